@@ -1,11 +1,17 @@
 //! A campaign: one seed after another within a time. Seeds are drawn from the campaign's own, so that
 //! a campaign can be repeated as a whole; each run can be replayed alone.
 
+mod decks;
+mod experiments;
+mod measure;
+mod settings;
+
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
 use checkers::Verdict;
+use faults::Scenario;
 use seeds::{Purpose, Stream};
 use serde::Serialize;
 
@@ -19,10 +25,14 @@ use crate::reports;
 use crate::reports::text::not_tried;
 use crate::store::StoreError;
 use crate::units::ms;
+pub use experiments::Experiments;
 
 /// What a run takes besides driving the cluster: start, healing, recovery, final reads, check. A
 /// run begins only when this much more than its duration is left.
 const OVERHEAD: Duration = Duration::from_secs(10);
+
+/// So many runs, or more, mean as many as fit into the time.
+pub(crate) const RUNS_UNLIMITED: u64 = 1_000_000;
 
 /// What to run.
 #[derive(Debug)]
@@ -39,6 +49,15 @@ pub struct Campaign<'a> {
     pub keep_all: bool,
 }
 
+/// How a campaign goes from run to run.
+#[derive(Debug, Default)]
+pub struct Course {
+    /// What varies; with none, only the seed does.
+    pub experiments: Option<Experiments>,
+    /// End after the first run with a violation.
+    pub fail_fast: bool,
+}
+
 /// What became of one run.
 #[derive(Debug, Serialize)]
 pub struct RunSummary {
@@ -48,6 +67,10 @@ pub struct RunSummary {
     pub system: String,
     /// The workload.
     pub workload: String,
+    /// The nodes, load and options that it had, as options of `run`.
+    pub settings: String,
+    /// The scenarios that it began, in order.
+    pub scenarios: Vec<Scenario>,
     /// The verdict.
     pub verdict: Verdict,
     /// Why, unless valid.
@@ -67,6 +90,12 @@ pub struct RunSummary {
     /// The verdict as text, for those that are not valid.
     #[serde(skip)]
     pub text: Option<String>,
+    /// How many operations contradict each other.
+    #[serde(skip)]
+    pub counterexample_operations: Option<usize>,
+    /// Whether it was not made because this machine lacks what was asked for.
+    #[serde(skip)]
+    pub is_refused: bool,
 }
 
 /// What became of all of them.
@@ -82,6 +111,8 @@ pub struct Summary {
     pub elapsed_ms: u64,
     /// How many runs were asked for.
     pub runs_asked: u64,
+    /// What was measured, and what was not tried.
+    pub remarks: Vec<String>,
     /// Each run made.
     pub runs: Vec<RunSummary>,
     /// How the command ends.
@@ -123,6 +154,11 @@ impl RunSummary {
             seed: outcome.plan.seed,
             system: outcome.plan.system.name.clone(),
             workload: outcome.plan.workload.name.clone(),
+            settings: settings::as_options(&outcome.plan),
+            scenarios: scenarios_begun(outcome),
+            counterexample_operations: judged
+                .and_then(|(_, judged)| Some(judged.report.counterexample.as_ref()?.core.len())),
+            is_refused: outcome.failure.as_ref().is_some_and(|it| it.is_unavailable),
             verdict: outcome.verdict(),
             reason: judged.and_then(|(_, judged)| judged.report.reason.clone()),
             failure: outcome.why_not_made().map(str::to_owned),
@@ -135,6 +171,24 @@ impl RunSummary {
             text,
         }
     }
+}
+
+/// The scenarios that a run came to.
+fn scenarios_begun(outcome: &Outcome) -> Vec<Scenario> {
+    let faults = outcome
+        .judged
+        .iter()
+        .flat_map(|(history, _)| history.faults());
+    let last = faults
+        .filter(|fault| fault.begin.is_some())
+        .map(|fault| fault.id)
+        .max();
+    let begun = outcome
+        .plan
+        .scenes()
+        .iter()
+        .filter(|scene| Some(scene.first_fault) <= last);
+    begun.map(|scene| scene.scenario).collect()
 }
 
 /// Why a campaign could not go on.
@@ -158,22 +212,53 @@ pub fn run(
     watch: &mut dyn FnMut(&Plan, &Notice),
     told: &mut dyn FnMut(&RunSummary),
 ) -> Result<Summary, CampaignError> {
+    run_course(campaign, Course::default(), interrupt, watch, told)
+}
+
+/// The same, with a course of its own.
+///
+/// # Errors
+/// As [`run`].
+pub fn run_course(
+    campaign: &Campaign<'_>,
+    mut course: Course,
+    interrupt: &Interrupt,
+    watch: &mut dyn FnMut(&Plan, &Notice),
+    told: &mut dyn FnMut(&RunSummary),
+) -> Result<Summary, CampaignError> {
     let start = Instant::now();
     let mut seeds = Stream::new(campaign.plan.seed, Purpose::Campaign, 0);
     let mut runs: Vec<RunSummary> = Vec::new();
     let (mut exits, mut exercised) = (Vec::new(), BTreeSet::new());
-    let needed = Duration::from_millis(campaign.plan.duration_ms) + OVERHEAD;
+    let mut run_ms = campaign.plan.duration_ms;
     while (runs.len() as u64) < campaign.runs_max && !interrupt.asked() {
         let left = Duration::from_millis(campaign.time_ms).saturating_sub(start.elapsed());
-        if left < needed {
+        // Seeds that are easy to read and to type.
+        let seed = seeds.below(1_000_000_000);
+        let plan = match &mut course.experiments {
+            Some(experiments) => experiments.next(seed, ms(left))?,
+            None => reseed(campaign.plan, seed)?,
+        };
+        run_ms = plan.duration_ms;
+        // The last scenario is played to its end.
+        let overrun_ms = if plan.scenes().is_empty() {
+            0
+        } else {
+            run_ms / 2
+        };
+        if left < Duration::from_millis(run_ms + overrun_ms) + OVERHEAD {
             break;
         }
-        // Seeds that are easy to read and to type.
-        let plan = reseed(campaign.plan, seeds.below(1_000_000_000))?;
-        let begun = Instant::now();
+        let (begun, mut start_ms) = (Instant::now(), 0);
         let outcome = crate::run(&plan, campaign.folder, interrupt, &mut |notice| {
-            watch(&plan, notice)
+            if let Notice::Ready { after_ms } = notice {
+                start_ms = *after_ms;
+            }
+            watch(&plan, notice);
         })?;
+        if let Some(experiments) = &mut course.experiments {
+            experiments.learn(&outcome, start_ms);
+        }
         exits.push(outcome.exit());
         let kinds = outcome
             .judged
@@ -188,7 +273,12 @@ pub fn run(
             outcome.folder.remove()?;
         }
         told(&summary);
+        let is_over =
+            course.fail_fast && (summary.verdict == Verdict::Invalid || summary.is_refused);
         runs.push(summary);
+        if is_over {
+            break;
+        }
     }
     for (run, exit) in runs.iter_mut().zip(&mut exits) {
         if run.excuse(&exercised) {
@@ -196,13 +286,18 @@ pub fn run(
         }
     }
     let exit = exits.into_iter().reduce(Exit::worse);
-    Ok(summarise(campaign, runs, exit, ms(start.elapsed())))
+    let mut summary = summarise(campaign, runs, exit, run_ms, ms(start.elapsed()));
+    if let (Some(experiments), false) = (&course.experiments, summary.runs.is_empty()) {
+        summary.remarks = experiments.remarks(&exercised);
+    }
+    Ok(summary)
 }
 
 fn summarise(
     campaign: &Campaign<'_>,
     runs: Vec<RunSummary>,
     exit: Option<Exit>,
+    run_ms: u64,
     elapsed_ms: u64,
 ) -> Summary {
     let verdict = runs
@@ -215,7 +310,7 @@ fn summarise(
         Some(run) => run.failure.clone().or_else(|| run.reason.clone()),
         None => Some(format!(
             "no run was made: one of {} ms does not fit into {} ms (hint: --run-time, --time)",
-            campaign.plan.duration_ms, campaign.time_ms
+            run_ms, campaign.time_ms
         )),
     };
     Summary {
@@ -224,6 +319,7 @@ fn summarise(
         operations: runs.iter().map(|run| run.operations).sum(),
         elapsed_ms,
         runs_asked: campaign.runs_max,
+        remarks: Vec::new(),
         runs,
         exit: exit.unwrap_or(Exit::NotRun),
     }
@@ -232,11 +328,12 @@ fn summarise(
 /// The summary for people.
 pub fn render(summary: &Summary) -> String {
     let mut text = String::new();
-    let lost = summary
+    let lost: BTreeSet<String> = summary
         .runs
         .iter()
-        .find_map(|run| not_tried(&run.unavailable));
-    text.extend(lost.map(|lost| format!("\n{lost}\n")));
+        .filter_map(|run| not_tried(&run.unavailable))
+        .collect();
+    text.extend(lost.iter().map(|lost| format!("\n{lost}\n")));
     text.push_str("\nseed        verdict   operations  seconds  what\n");
     for run in &summary.runs {
         let what = run
@@ -252,6 +349,11 @@ pub fn render(summary: &Summary) -> String {
             run.elapsed_ms as f64 / 1e3
         ));
         if let (Some(folder), false) = (&run.folder, run.verdict == Verdict::Valid) {
+            text.push_str(&format!("{:<43}with:  {}\n", "", run.settings));
+            if !run.scenarios.is_empty() {
+                let names: Vec<&str> = run.scenarios.iter().map(|it| it.name()).collect();
+                text.push_str(&format!("{:<43}after: {}\n", "", names.join(", ")));
+            }
             text.push_str(&format!(
                 "{:<43}again: whitewater replay {}\n",
                 "",
@@ -267,15 +369,19 @@ pub fn render(summary: &Summary) -> String {
             .count()
     };
     text.push_str(&format!(
-        "\n{} of {} runs made in {:.0} s: {} valid, {} unknown, {} invalid; {} operations\n",
+        "\n{}{} runs made in {:.0} s: {} valid, {} unknown, {} invalid; {} operations\n",
         summary.runs.len(),
-        summary.runs_asked,
+        match summary.runs_asked {
+            RUNS_UNLIMITED.. => String::new(),
+            asked => format!(" of {asked}"),
+        },
         summary.elapsed_ms as f64 / 1e3,
         count(Verdict::Valid),
         count(Verdict::Unknown),
         count(Verdict::Invalid),
         summary.operations
     ));
+    text.extend(summary.remarks.iter().map(|remark| format!("{remark}\n")));
     if let (true, Some(reason)) = (summary.runs.is_empty(), &summary.reason) {
         text.push_str(&format!("{reason}\n"));
     }
@@ -327,6 +433,10 @@ mod tests {
                 elapsed_ms: 1,
                 folder: None,
                 text: None,
+                settings: String::new(),
+                scenarios: Vec::new(),
+                counterexample_operations: None,
+                is_refused: false,
             };
             assert_eq!(run.excuse(&exercised), expected == Verdict::Valid);
             assert_eq!(run.verdict, expected, "{lacking:?}");

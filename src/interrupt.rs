@@ -1,10 +1,11 @@
 //! Ctrl-C and SIGTERM: the first asks the run to heal and be judged, the second ends everything.
 
+use std::collections::HashMap;
 use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};
-use std::thread;
+use std::thread::{self, ThreadId};
 
 use checkers::Cancel;
 use tokio::signal::unix::{SignalKind, signal};
@@ -22,8 +23,8 @@ pub struct Interrupt(Arc<Shared>);
 #[derive(Debug, Default)]
 struct Shared {
     asked: AtomicBool,
-    /// The folder of the run that is under way.
-    run: Mutex<Option<PathBuf>>,
+    /// The folder of the run that each thread has under way.
+    runs: Mutex<HashMap<ThreadId, PathBuf>>,
     /// Ends a check that is under way.
     check: Cancel,
 }
@@ -71,9 +72,14 @@ impl Interrupt {
         &self.0.check
     }
 
-    /// Says which run is under way, if any: it is told of an interruption by a file in its folder.
+    /// Says which run this thread has under way, if any: it is told of an interruption by a file in its folder.
     pub fn set_run(&self, folder: Option<&Path>) {
-        *self.0.run.lock().unwrap_or_else(PoisonError::into_inner) = folder.map(Path::to_owned);
+        let mut runs = self.0.runs.lock().unwrap_or_else(PoisonError::into_inner);
+        match folder {
+            Some(folder) => runs.insert(thread::current().id(), folder.to_owned()),
+            None => runs.remove(&thread::current().id()),
+        };
+        drop(runs);
         if self.asked() {
             self.tell();
         }
@@ -88,13 +94,13 @@ impl Interrupt {
         }
     }
 
-    /// Tells the run under way; false when there is none.
+    /// Tells the runs under way; false when there is none.
     fn tell(&self) -> bool {
-        let run = self.0.run.lock().unwrap_or_else(PoisonError::into_inner);
-        match &*run {
-            // On a disk so full that not even an empty file fits, the second signal remains.
-            Some(folder) => std::fs::write(folder.join(STOP_FILE), "").is_ok(),
-            None => false,
-        }
+        let runs = self.0.runs.lock().unwrap_or_else(PoisonError::into_inner);
+        // On a disk so full that not even an empty file fits, the second signal remains.
+        let told = runs
+            .values()
+            .filter(|folder| std::fs::write(folder.join(STOP_FILE), "").is_ok());
+        told.count() > 0
     }
 }

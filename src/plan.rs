@@ -12,15 +12,18 @@ use faults::{Kind, Name, Profile, Rhythm, Schedule};
 use maelstrom::MaelstromOptions;
 use serde::{Deserialize, Serialize};
 use systems::{Definition, parse};
-use workloads::TransactionOptions;
 use workloads::clients::ClientOptions;
+use workloads::{Mix, TransactionOptions};
 
-pub(crate) use make::{draw, of_options};
+pub(crate) use make::{draw, of_options, parse_options};
 pub use make::{make, reseed, set_schedule};
+pub use scenarios::ScenarioPlan;
 pub use versions::VersionPlan;
 
 mod make;
+mod names;
 pub mod of_maelstrom;
+pub(crate) mod scenarios;
 mod validate;
 mod versions;
 
@@ -237,10 +240,13 @@ pub struct WorkloadPlan {
     /// How transactions are drawn, where the workload has some.
     #[serde(skip_serializing_if = "is_usual")]
     pub transactions: TransactionOptions,
+    /// The share of reads and the size of values, where the workload lets them be chosen.
+    #[serde(skip_serializing_if = "is_usual")]
+    pub mix: Mix,
 }
 
-fn is_usual(transactions: &TransactionOptions) -> bool {
-    *transactions == TransactionOptions::default()
+fn is_usual<T: Default + PartialEq>(options: &T) -> bool {
+    *options == T::default()
 }
 
 /// What goes wrong, in general: what the schedule was drawn for.
@@ -273,6 +279,9 @@ pub struct FaultPlan {
     pub recovery_limit_ms: u64,
     /// The kinds, with their weights: how often each comes in a round.
     pub kinds: BTreeMap<Kind, u32>,
+    /// The scenarios; none for single faults at fixed times. With scenarios, a run goes on until the last has ended.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub scenarios: Option<ScenarioPlan>,
 }
 
 impl FaultPlan {
@@ -291,13 +300,14 @@ impl FaultPlan {
             quiet_end_ms: rhythm.quiet_end_ms,
             recovery_limit_ms: 0,
             kinds: profile.kinds(),
+            scenarios: None,
         }
     }
 
     /// Whether somebody asked for these kinds, by their names or by a profile's: then one that
     /// cannot be had is refused, and not left out.
     pub fn are_asked_for(&self) -> bool {
-        self.required || self.profile != Profile::default()
+        self.required || !matches!(self.profile, Profile::Default | Profile::Explore)
     }
 
     fn rhythm(&self) -> Rhythm {
@@ -369,7 +379,7 @@ impl Default for SystemPlan {
 }
 
 /// `n1`, `n2` and so on.
-fn node_names(count: u64) -> Vec<Name> {
+pub(crate) fn node_names(count: u64) -> Vec<Name> {
     (1..=count).map(|n| format!("n{n}").into()).collect()
 }
 
@@ -384,6 +394,7 @@ impl Default for WorkloadPlan {
             values: "unique".to_owned(),
             timeout_ms: 1_000,
             transactions: TransactionOptions::default(),
+            mix: Mix::default(),
         }
     }
 }

@@ -3,7 +3,12 @@
 //!
 //! What a run meets depends on how processes interleave, so a bug is found with a probability.
 
+mod drawn;
+
 use std::path::{Path, PathBuf};
+use std::sync::atomic::{AtomicUsize, Ordering};
+use std::sync::mpsc;
+use std::thread;
 use std::time::{Duration, Instant};
 
 use checkers::{Check, Verdict};
@@ -37,6 +42,17 @@ pub struct Zoo<'a> {
     pub time_ms: u64,
     /// Where the run folders are made. Those that found something are kept.
     pub folder: &'a Path,
+}
+
+/// How bugs are looked for.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Method {
+    /// By the recipe written for each.
+    Recipes,
+    /// By a campaign.
+    Drawn,
+    /// By a campaign of single faults in which only the seed varies.
+    DrawnFixed,
 }
 
 /// How the search for a bug ended.
@@ -116,16 +132,43 @@ pub fn run(
     interrupt: &Interrupt,
     told: &mut dyn FnMut(&Row),
 ) -> Result<Vec<Row>, StoreError> {
-    let mut rows = Vec::new();
-    for &bug in zoo.bugs {
-        let row = look_for(zoo, bug, interrupt)?;
-        told(&row);
-        let stopped = row.status == Status::Stopped;
-        rows.push(row);
-        if stopped {
-            break;
+    search(zoo, Method::Recipes, 1, interrupt, told)
+}
+
+/// Looks for each of the bugs by this method, for so many side by side. The rows are in the order of the bugs.
+///
+/// # Errors
+/// When run folders cannot be made.
+pub fn search(
+    zoo: &Zoo<'_>,
+    method: Method,
+    jobs: u64,
+    interrupt: &Interrupt,
+    told: &mut dyn FnMut(&Row),
+) -> Result<Vec<Row>, StoreError> {
+    let next = AtomicUsize::new(0);
+    let work = |done: mpsc::Sender<_>| {
+        while let Some(&bug) = zoo.bugs.get(next.fetch_add(1, Ordering::Relaxed)) {
+            let row = match method {
+                Method::Recipes => look_for(zoo, bug, interrupt),
+                _ => drawn::look_for(zoo, bug, method == Method::DrawnFixed, interrupt),
+            };
+            let is_last = row.is_err() || interrupt.asked();
+            if done.send(row).is_err() || is_last {
+                break;
+            }
         }
-    }
+    };
+    let mut rows = thread::scope(|scope| {
+        let (done, rows) = mpsc::channel();
+        for done in std::iter::repeat_n(done, jobs as usize) {
+            scope.spawn(|| work(done));
+        }
+        rows.iter()
+            .map(|row| row.inspect(&mut *told))
+            .collect::<Result<Vec<Row>, _>>()
+    })?;
+    rows.sort_by_key(|row| zoo.bugs.iter().position(|bug| bug.name() == row.bug));
     Ok(rows)
 }
 
@@ -146,21 +189,8 @@ pub fn exit(rows: &[Row], asked: usize) -> Exit {
 fn look_for(zoo: &Zoo<'_>, bug: Bug, interrupt: &Interrupt) -> Result<Row, StoreError> {
     let start = Instant::now();
     let recipe = bug.recipe();
-    let mut row = Row {
-        bug: bug.name(),
-        breaks: bug.breaks().name(),
-        source: bug.source(),
-        options: recipe.options,
-        schedule: (!recipe.schedule.is_empty()).then_some(recipe.schedule),
-        status: Status::Missed,
-        reason: None,
-        seed: None,
-        runs: 0,
-        elapsed_ms: 0,
-        counterexample_operations: None,
-        folder: None,
-        text: None,
-    };
+    let mut row = Row::new(bug, recipe.options);
+    row.schedule = (!recipe.schedule.is_empty()).then_some(recipe.schedule);
     if let Some(kinds) = missing_kinds(&recipe) {
         row.status = Status::Unavailable;
         row.reason = Some(format!("this version has no fault {kinds}"));
@@ -202,6 +232,24 @@ fn look_for(zoo: &Zoo<'_>, bug: Bug, interrupt: &Interrupt) -> Result<Row, Store
 }
 
 impl Row {
+    fn new(bug: Bug, options: &'static str) -> Self {
+        Row {
+            bug: bug.name(),
+            breaks: bug.breaks().name(),
+            source: bug.source(),
+            options,
+            schedule: None,
+            status: Status::Missed,
+            reason: None,
+            seed: None,
+            runs: 0,
+            elapsed_ms: 0,
+            counterexample_operations: None,
+            folder: None,
+            text: None,
+        }
+    }
+
     /// Takes up what a run with the bug showed; tells whether the search is over. The check that is
     /// to find it must, if there is one, and must call it by its name: that a cluster is down at the end
     /// is what some bugs lead to, and others do not break.
@@ -349,6 +397,14 @@ pub fn render(rows: &[Row]) -> String {
         count(Status::Failed),
         rows.iter().map(|row| row.elapsed_ms).sum::<u64>() as f64 / 1e3
     );
+    let mut times: Vec<_> = rows
+        .iter()
+        .map(|row| (row.status != Status::Found, row.elapsed_ms))
+        .collect();
+    times.sort_unstable();
+    if let (Some((false, median_ms)), 3..) = (times.get(times.len() / 2), times.len()) {
+        text += &format!("median time to a bug: {:.0} s\n", *median_ms as f64 / 1e3);
+    }
     let is_news = |row: &&Row| match row.status {
         Status::Found => false,
         Status::NotBlamed => row.reason.is_some(),

@@ -7,10 +7,12 @@ use std::str::FromStr;
 use serde::{Deserialize, Serialize};
 
 use crate::Name;
+use crate::cast::Casts;
 
 /// Something that comes about in a run. In a plan: `"leader elected"`, `"3 leaders elected"`, `"n1
 /// leads"`, `"2 nodes lead"`, `"1000 ok writes"`, `"500 ok reads"`, `"2000 ok operations"`, `"fault
-/// 2 injected"`, `"fault 2 healed"`.
+/// 2 injected"`, `"fault 2 healed"`, `"fault 2 began"`, `"fault 2 ended"`, `"all nodes follow"`, `"300ms"`,
+/// `"leader elected or 2s"`.
 #[derive(Debug, Clone, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(try_from = "String", into = "String")]
 pub enum Condition {
@@ -30,13 +32,27 @@ pub enum Condition {
     Injected(u64),
     /// The fault of this number was injected and healed.
     Healed(u64),
+    /// The fault of this number had its turn, whether or not it could be injected.
+    Began(u64),
+    /// The fault of this number is over, whether or not it could be injected and healed.
+    Ended(u64),
+    /// Every node answers, and all agree on one leader.
+    AllFollow,
+    /// So many milliseconds have passed.
+    Time(u64),
+    /// This came about, or so many milliseconds have passed.
+    Within(Box<Condition>, u64),
 }
 
 impl Condition {
     /// The number of the fault that it is about, if it is about one.
     pub fn fault(&self) -> Option<u64> {
         match self {
-            Condition::Injected(id) | Condition::Healed(id) => Some(*id),
+            Condition::Injected(id)
+            | Condition::Healed(id)
+            | Condition::Began(id)
+            | Condition::Ended(id) => Some(*id),
+            Condition::Within(condition, _) => condition.fault(),
             _ => None,
         }
     }
@@ -45,6 +61,7 @@ impl Condition {
     pub fn node(&self) -> Option<&Name> {
         match self {
             Condition::Leads(node) => Some(node),
+            Condition::Within(condition, _) => condition.node(),
             _ => None,
         }
     }
@@ -55,7 +72,8 @@ impl Condition {
 #[error(
     "{0:?} is nothing to wait for (hint: known: \"leader elected\", \"3 leaders elected\", \"n1 leads\", \"2 \
      nodes lead\", \"1000 ok writes\", \"1000 ok reads\", \"1000 ok operations\", \"fault 2 \
-     injected\", \"fault 2 healed\")"
+     injected\", \"fault 2 healed\", \"fault 2 began\", \"fault 2 ended\", \"all nodes follow\", \
+     \"300ms\", \"leader elected or 2s\")"
 )]
 pub struct UnknownCondition(String);
 
@@ -65,7 +83,16 @@ impl FromStr for Condition {
     fn from_str(text: &str) -> Result<Self, UnknownCondition> {
         let words: Vec<&str> = text.split_whitespace().collect();
         let number = |word: &str| word.parse::<u64>().ok().filter(|number| *number > 0);
+        let time_ms = |word| u64::try_from(humantime::parse_duration(word).ok()?.as_millis()).ok();
         let condition = match words[..] {
+            [time] => time_ms(time).map(Condition::Time),
+            [ref first @ .., "or", time] if !first.contains(&"or") => {
+                let both = first.join(" ").parse().ok().zip(time_ms(time));
+                both.map(|(first, limit_ms)| Condition::Within(Box::new(first), limit_ms))
+            }
+            ["all", "nodes", "follow"] => Some(Condition::AllFollow),
+            ["fault", id, "began"] => number(id).map(Condition::Began),
+            ["fault", id, "ended"] => number(id).map(Condition::Ended),
             ["leader", "elected"] => Some(Condition::Leaders(1)),
             [count, "leader" | "leaders", "elected"] => number(count).map(Condition::Leaders),
             [node, "leads"] => Some(Condition::Leads(node.into())),
@@ -93,6 +120,11 @@ impl fmt::Display for Condition {
             Condition::Operations(count) => write!(f, "{count} ok operations"),
             Condition::Injected(id) => write!(f, "fault {id} injected"),
             Condition::Healed(id) => write!(f, "fault {id} healed"),
+            Condition::Began(id) => write!(f, "fault {id} began"),
+            Condition::Ended(id) => write!(f, "fault {id} ended"),
+            Condition::AllFollow => f.write_str("all nodes follow"),
+            Condition::Time(time_ms) => write!(f, "{time_ms}ms"),
+            Condition::Within(condition, limit_ms) => write!(f, "{condition} or {limit_ms}ms"),
         }
     }
 }
@@ -130,12 +162,67 @@ pub struct Observed {
     pub healed: BTreeSet<u64>,
 }
 
+/// What an agenda knows besides what was [`Observed`].
+#[derive(Debug, Default)]
+pub(crate) struct Course {
+    pub now_ms: u64,
+    pub began: BTreeSet<u64>,
+    pub ended: BTreeSet<u64>,
+    pub casts: Casts,
+    pub all_follow: bool,
+}
+
+/// The counts that a condition starts from.
+#[derive(Debug, Clone, Copy)]
+struct Mark {
+    at_ms: u64,
+    leaders: u64,
+    ok_writes: u64,
+    ok_reads: u64,
+}
+
+impl Mark {
+    fn new(at_ms: u64, seen: &Observed) -> Self {
+        Mark {
+            at_ms,
+            leaders: seen.leaders,
+            ok_writes: seen.ok_writes,
+            ok_reads: seen.ok_reads,
+        }
+    }
+
+    fn has_met(&self, condition: &Condition, now: &Observed, course: &Course) -> bool {
+        let reads = now.ok_reads.saturating_sub(self.ok_reads);
+        let writes = now.ok_writes.saturating_sub(self.ok_writes);
+        let passed_ms = course.now_ms.saturating_sub(self.at_ms);
+        match condition {
+            Condition::Leaders(count) => now.leaders.saturating_sub(self.leaders) >= *count,
+            Condition::Leads(node) => {
+                now.leader.is_some() && now.leader.as_ref() == course.casts.node(node)
+            }
+            Condition::Leading(count) => now.leading >= *count,
+            Condition::Writes(count) => writes >= *count,
+            Condition::Reads(count) => reads >= *count,
+            Condition::Operations(count) => reads.saturating_add(writes) >= *count,
+            Condition::Injected(id) => now.injected.contains(id),
+            Condition::Healed(id) => now.healed.contains(id),
+            Condition::Began(id) => course.began.contains(id),
+            Condition::Ended(id) => course.ended.contains(id),
+            Condition::AllFollow => course.all_follow,
+            Condition::Time(time_ms) => passed_ms >= *time_ms,
+            Condition::Within(first, limit_ms) => {
+                passed_ms >= *limit_ms || self.has_met(first, now, course)
+            }
+        }
+    }
+}
+
 /// Conditions that must come about one after the other: each counts from when the one before it
 /// was met, the first from the start.
 #[derive(Debug, Clone)]
 pub struct Waiting<'a> {
     left: &'a [Condition],
-    since: Observed,
+    since: Mark,
 }
 
 impl<'a> Waiting<'a> {
@@ -146,33 +233,29 @@ impl<'a> Waiting<'a> {
 
     /// For these, in this order, from when this had been seen on.
     pub fn since(conditions: &'a [Condition], since: Observed) -> Self {
+        Waiting::from(conditions, 0, &since)
+    }
+
+    pub(crate) fn from(conditions: &'a [Condition], at_ms: u64, seen: &Observed) -> Self {
         Waiting {
             left: conditions,
-            since,
+            since: Mark::new(at_ms, seen),
         }
     }
 
-    /// Takes in what has been seen by now; tells whether everything waited for has come.
+    /// Takes in what has been seen by now; tells whether everything waited for has come. Only an
+    /// [`Agenda`](crate::Agenda) can decide conditions that need more than this, such as times.
     pub fn look(&mut self, now: &Observed) -> bool {
+        self.follow(now, &Course::default())
+    }
+
+    pub(crate) fn follow(&mut self, now: &Observed, course: &Course) -> bool {
         while let Some((next, rest)) = self.left.split_first() {
-            let since = &self.since;
-            let reads = now.ok_reads.saturating_sub(since.ok_reads);
-            let writes = now.ok_writes.saturating_sub(since.ok_writes);
-            let met = match next {
-                Condition::Leaders(count) => now.leaders.saturating_sub(since.leaders) >= *count,
-                Condition::Leads(node) => now.leader.as_ref() == Some(node),
-                Condition::Leading(count) => now.leading >= *count,
-                Condition::Writes(count) => writes >= *count,
-                Condition::Reads(count) => reads >= *count,
-                Condition::Operations(count) => reads.saturating_add(writes) >= *count,
-                Condition::Injected(id) => now.injected.contains(id),
-                Condition::Healed(id) => now.healed.contains(id),
-            };
-            if !met {
+            if !self.since.has_met(next, now, course) {
                 return false;
             }
             self.left = rest;
-            self.since = now.clone();
+            self.since = Mark::new(course.now_ms, now);
         }
         true
     }
@@ -204,6 +287,11 @@ mod tests {
             "7 ok operations",
             "fault 3 injected",
             "fault 3 healed",
+            "fault 3 began",
+            "fault 3 ended",
+            "all nodes follow",
+            "300ms",
+            "leader@old leads or 1500ms",
         ] {
             let condition: Condition = text.parse().expect(text);
             assert_eq!(condition.to_string(), text);
@@ -217,6 +305,10 @@ mod tests {
             "x ok reads",
             "leads",
             "0 nodes lead",
+            "300",
+            "or 1s",
+            "leader elected or n1 leads",
+            "leader elected or 1s or 2s",
         ] {
             let error = wrong.parse::<Condition>().expect_err(wrong);
             assert!(

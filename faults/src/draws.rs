@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use seeds::Stream;
 
-use crate::{Name, Role};
+use crate::{Kind, Name, Role};
 
 /// Whom faults of nodes hit, by weight: the leader about half the time, for most of what can go
 /// wrong in Raft goes wrong around a change of leader.
@@ -19,6 +19,14 @@ const TARGETS: [Role; 9] = [
     Role::Majority,
     Role::All,
 ];
+
+/// Cards of one kind in a deck, at most.
+const WEIGHT_MAX: u32 = 100;
+
+/// A kind as often as its weight says.
+pub(crate) fn cards((kind, weight): (&Kind, &u32)) -> std::iter::RepeatN<Kind> {
+    std::iter::repeat_n(*kind, (*weight).clamp(1, WEIGHT_MAX) as usize)
+}
 
 /// Chance for one schedule.
 pub(crate) struct Draws<'a> {

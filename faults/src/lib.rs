@@ -2,6 +2,7 @@
 //!
 //! - [`Schedule`]: which fault happens when and to whom; drawn once, by the rhythm of a [`Profile`], or
 //!   written by hand; stored in the plan. [`Agenda`] says what it asks for next.
+//! - [`Scenario`]: a sequence of faults with drawn parameters, which becomes part of a schedule.
 //! - [`Injector`]: takes each [`Planned`] fault through its life (undo noted, injected, healed)
 //!   and returns the event to record, with evidence that it took effect.
 //! - [`Ledger`]: the undos, written down before the faults.
@@ -13,6 +14,7 @@
 
 mod aim;
 mod bit_flip;
+mod cast;
 mod clock_drift;
 mod clock_freeze;
 mod clock_jump;
@@ -57,6 +59,7 @@ mod reset_connections;
 mod restart;
 mod role;
 mod rollback;
+mod scenario;
 mod schedule;
 mod shape;
 mod slow_fsync;
@@ -113,6 +116,7 @@ pub use reset_connections::ResetConnections;
 pub use restart::Restart;
 pub use role::Role;
 pub use rollback::Rollback;
+pub use scenario::{Scenario, Scene, Staging, Timing};
 pub use schedule::{
     Agenda, Draw, DrawError, Next, Planned, Problem, Rhythm, Schedule, ScheduleError,
 };

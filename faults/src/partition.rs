@@ -60,7 +60,9 @@ impl FaultKind for Partition {
     fn draw(draws: &mut Draws<'_>) -> Option<Self> {
         use Direction::{Both, In, Out};
         let divides = |shape: &&Shape| !shape.cuts(Both, draws.nodes, None).is_empty();
-        let shapes: Vec<Shape> = Shape::ALL.iter().filter(divides).copied().collect();
+        let mut shapes: Vec<Shape> = Shape::ALL.iter().filter(divides).copied().collect();
+        // A star around the leader would cut nothing that is in use. Scenarios know where to put one.
+        shapes.retain(|shape| *shape != Shape::Star);
         let shape = draws.deal("partition", &shapes)?;
         let direction = draws.deal("partition direction", &[Both, Both, Both, Both, In, Out])?;
         // Clients that still ask a node set apart are what finds wrong answers.

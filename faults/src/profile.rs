@@ -19,6 +19,8 @@ named! {
         Disk = "disk",
         /// Clocks that are wrong in every way, while leaders change.
         Clock = "clock",
+        /// Scenarios with faults of every family, as far as the system and the machine allow them.
+        Explore = "explore",
     }
 }
 
@@ -50,6 +52,31 @@ const HOSTILE: [Kind; 17] = [
     Kind::ClockDrift,
 ];
 
+/// Faults that scenarios use, and some that a correct system stands anywhere.
+const EXPLORED: [(Kind, u32); 21] = [
+    (Kind::Kill, 3),
+    (Kind::Pause, 1),
+    (Kind::Partition, 3),
+    (Kind::Restart, 1),
+    (Kind::CrashLoop, 1),
+    (Kind::KillAtStart, 1),
+    (Kind::Delay, 4),
+    (Kind::Loss, 1),
+    (Kind::Duplicate, 2),
+    (Kind::Reorder, 1),
+    (Kind::RateLimit, 1),
+    (Kind::ResetConnections, 1),
+    (Kind::ClockJump, 2),
+    (Kind::ClockDrift, 1),
+    (Kind::ClockFreeze, 1),
+    (Kind::PowerLoss, 1),
+    (Kind::TornWrite, 1),
+    (Kind::IoError, 1),
+    (Kind::SlowFsync, 1),
+    (Kind::MemberChange, 1),
+    (Kind::Command, 1),
+];
+
 impl Profile {
     /// The kinds it draws from, with their weights.
     pub fn kinds(self) -> BTreeMap<Kind, u32> {
@@ -62,6 +89,7 @@ impl Profile {
                 kinds.extend(HOSTILE.map(|kind| (kind, 1)));
                 kinds
             }
+            Profile::Explore => BTreeMap::from(EXPLORED),
             Profile::Disk => {
                 let mut kinds = BTreeMap::from([(Kind::Kill, 1), (Kind::Partition, 1)]);
                 kinds.extend(Kind::OF_SOUND_DISKS.map(|kind| (kind, 1)));
@@ -90,7 +118,7 @@ impl Profile {
                 overlap_max: 1,
                 ..Rhythm::default()
             },
-            Profile::Default | Profile::Disk => Rhythm::default(),
+            Profile::Default | Profile::Disk | Profile::Explore => Rhythm::default(),
             Profile::Clock => Rhythm {
                 mean_interval_ms: 1_000,
                 mean_duration_ms: 2_000,

@@ -18,9 +18,11 @@ use seeds::{Purpose, Stream};
 use serde::{Deserialize, Serialize};
 
 pub use agenda::{Agenda, Next};
+pub(crate) use draw::FAULTS_MAX;
 pub use draw::{Draw, DrawError, Rhythm};
 use entry::Entry;
 
+use crate::cast::Alias;
 use crate::{Action, Condition, Name};
 
 /// The faults of a run. In a plan file: an array of tables, `[[schedule]]`.
@@ -51,7 +53,7 @@ pub struct Planned {
     pub until: Vec<Condition>,
     /// What is done.
     pub action: Action,
-    /// The nodes in the order in which they are preferred for it.
+    /// The nodes in the order in which they are preferred for it. Names such as `leader@old` may come first.
     pub order: Vec<Name>,
 }
 
@@ -107,6 +109,14 @@ impl Schedule {
     pub fn validate(&self, nodes: &[Name], duration_ms: u64) -> Result<(), ScheduleError> {
         let mut problems = Vec::new();
         let mut ids = BTreeSet::new();
+        let all_ids: BTreeSet<u64> = self.faults.iter().map(|planned| planned.id).collect();
+        let ordered = self.faults.iter().flat_map(|planned| &planned.order);
+        let labels: BTreeSet<&str> = ordered
+            .filter_map(|name| Some(Alias::parse(name)?.label))
+            .collect();
+        let is_alias = |name: &Name| {
+            Alias::parse(name).is_some_and(|it| it.place < nodes.len() && labels.contains(it.label))
+        };
         for (entry, planned) in self.faults.iter().enumerate() {
             let mut problem = |field, why| problems.push(Problem { entry, field, why });
             if !ids.insert(planned.id) {
@@ -118,12 +128,12 @@ impl Schedule {
                 for id in conditions.iter().filter_map(Condition::fault) {
                     if id == planned.id {
                         problem(field, "a fault cannot wait for itself".to_owned());
-                    } else if !self.faults.iter().any(|other| other.id == id) {
+                    } else if !all_ids.contains(&id) {
                         problem(field, format!("there is no fault {id}"));
                     }
                 }
                 let named = conditions.iter().filter_map(Condition::node);
-                for stranger in named.filter(|node| !nodes.contains(node)) {
+                for stranger in named.filter(|node| !nodes.contains(node) && !is_alias(node)) {
                     problem(field, no_node(stranger, nodes));
                 }
             }
@@ -131,9 +141,11 @@ impl Schedule {
             if let Some((field, why)) = fault.problem() {
                 problem(field, why);
             }
-            if let Some(why) = why_no_permutation(&planned.order, nodes) {
+            let mut order = planned.order.clone();
+            order.retain(|name| !is_alias(name));
+            if let Some(why) = why_no_permutation(&order, nodes) {
                 problem("order", why);
-            } else if planned.hits_nothing() {
+            } else if planned.hits_nothing(&order) {
                 let (field, choice) = fault.aim().choice();
                 problem(
                     field,
@@ -167,9 +179,9 @@ impl Planned {
     }
 
     /// Whether it would do nothing with these nodes, whoever leads.
-    fn hits_nothing(&self) -> bool {
-        let leader = self.order.first().map(|node| &**node);
-        let prepared = self.action.fault().prepare(&self.order, leader);
+    fn hits_nothing(&self, order: &[Name]) -> bool {
+        let leader = order.first().map(|node| &**node);
+        let prepared = self.action.fault().prepare(order, leader);
         prepared.targets.is_empty()
     }
 }

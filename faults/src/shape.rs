@@ -22,6 +22,8 @@ named! {
         Bridge = "bridge",
         /// Every node sees a majority, no two see the same one.
         MajoritiesRing = "majorities-ring",
+        /// The first node sees all, and the others see only it.
+        Star = "star",
     }
 }
 
@@ -98,9 +100,9 @@ impl Shape {
         self.sets_leader_apart() || matches!(self, Shape::Bridge | Shape::MajoritiesRing)
     }
 
-    /// Whether there is a side that is set apart; in a ring there is none.
+    /// Whether there is a side that is set apart; in a ring or a star there is none.
     pub fn has_sides(self) -> bool {
-        self != Shape::MajoritiesRing
+        !matches!(self, Shape::MajoritiesRing | Shape::Star)
     }
 
     fn sets_leader_apart(self) -> bool {
@@ -128,7 +130,7 @@ impl Shape {
     /// How many nodes, the first ones, are set apart.
     fn apart(self, nodes: usize) -> usize {
         match self {
-            Shape::One | Shape::LeaderAlone => 1,
+            Shape::One | Shape::LeaderAlone | Shape::Star => 1,
             Shape::Halves | Shape::Bridge => nodes / 2,
             Shape::MinorityThird => nodes.saturating_sub(1) / 3,
             Shape::MajorityMinority => nodes.saturating_sub(1) / 2,
@@ -144,6 +146,7 @@ impl Shape {
             // The node in the middle sees both sides.
             Shape::Bridge => a != apart && b != apart && are_on_two_sides,
             Shape::MajoritiesRing => !ring_neighbours(a, b, nodes),
+            Shape::Star => !are_on_two_sides,
             _ => are_on_two_sides,
         }
     }

@@ -256,6 +256,36 @@ impl Bug {
         self.facts().recipe
     }
 
+    /// The options of a campaign without a recipe: the workload, and the feature that the bug is in.
+    pub fn topic(self) -> &'static str {
+        use Bug::*;
+        match self {
+            QuorumMinusOne
+            | CommitOldTerm
+            | SnapshotForgetsSessions
+            | ReplayAfterSnapshot
+            | ApplyTwiceOnRetry => "--workload kv",
+            SnapshotBeforeApply | PositionOfBatch => "--workload set",
+            WriteSkew | FracturedRead | AbortedRead | StaleSnapshot => "--workload list-append",
+            LostUpdate => "--workload rw-register",
+            VoteWhileLed | LeaseTooLong | LeaseSurvivesPause => "--system-option reads=lease",
+            LeaseByWallClock => "--system-option reads=lease --profile clock",
+            LeaseCountsLearners => {
+                "--system-option reads=lease --faults kill,partition,member-change"
+            }
+            SessionExpiryByLocalClock => "--workload kv --profile clock",
+            LastWriteWinsClock => "--profile clock",
+            SkipFsync | FsyncAfterReply | IgnoreFsyncError | RenameWithoutDirSync
+            | TornAccepted => "--profile disk",
+            IgnoreCrc | TruncateOnBadCrc => "--faults kill,partition,bit-flip",
+            NonVoterCounted
+            | ChangeWithoutNoop
+            | OverlappingChanges
+            | RemovedLeaderCountsItself => "--faults kill,partition,member-change",
+            _ => "--workload register",
+        }
+    }
+
     /// The check that must find it in a run of its recipe; `None` where any may.
     pub fn found_by(self) -> Option<&'static str> {
         match self {

@@ -1,5 +1,6 @@
 //! What was typed: every option optional, nothing computed. `crate::plan` says what it means.
 
+mod searches;
 mod transactions;
 
 use std::path::PathBuf;
@@ -8,6 +9,7 @@ use clap::{Args, Parser, Subcommand, ValueEnum};
 
 use crate::plan::{DiskKind, HistoryFormat, NetworkBackend};
 use crate::store::DEFAULT_STORE;
+pub use searches::{CampaignArgs, MixArgs, ScenarioArgs, ZooArgs};
 pub use transactions::TransactionArgs;
 
 /// Starts a real cluster of real node processes, breaks it on purpose, and decides whether what
@@ -37,7 +39,7 @@ pub enum Command {
     Replay(ReplayArgs),
     /// List the stored runs with their verdicts
     Runs(RunsArgs),
-    /// Run one seed after another within a time: what a nightly job calls
+    /// Look for bugs within a time, with other faults and settings in each run: what a nightly job calls
     Campaign(CampaignArgs),
     /// Run node programs written for Maelstrom, which speak JSON messages on standard input and output
     Maelstrom(Box<super::maelstrom::MaelstromArgs>),
@@ -124,7 +126,8 @@ pub struct PlanArgs {
     /// The number that everything random is drawn from [default: a fresh one, printed]
     #[arg(long, value_name = "N")]
     pub seed: Option<u64>,
-    /// What drawn faults are for: gentle, default, hostile, disk or clock [default: default]
+    /// What drawn faults are for: gentle, default, hostile, disk, clock or explore [default: default; in a
+    /// campaign, explore]
     #[arg(long, value_name = "NAME")]
     pub profile: Option<String>,
     /// Kinds of faults (docs/faults.md says what there is), separated by commas, with a weight where
@@ -135,6 +138,9 @@ pub struct PlanArgs {
     /// where this machine does not allow one of them
     #[arg(long, value_name = "KINDS")]
     pub require: Option<String>,
+    /// Which scenarios are drawn.
+    #[command(flatten)]
+    pub scenarios: ScenarioArgs,
     /// Faults written by hand, in a TOML file of `schedule` tables (docs/faults.md), instead of
     /// drawn ones
     #[arg(long, value_name = "FILE")]
@@ -185,6 +191,9 @@ pub struct PlanArgs {
     /// Values written: `unique`, so that a read names its write, or `few:N` [default: unique]
     #[arg(long, value_name = "MODE")]
     pub values: Option<String>,
+    /// How its operations are mixed.
+    #[command(flatten)]
+    pub mix: MixArgs,
     /// How its transactions are drawn.
     #[command(flatten)]
     pub transactions: TransactionArgs,
@@ -384,65 +393,6 @@ pub struct RunsArgs {
     /// Where the runs are.
     #[command(flatten)]
     pub store: StoreArgs,
-}
-
-/// `campaign`.
-#[derive(Debug, Clone, Args)]
-pub struct CampaignArgs {
-    /// How many runs at most
-    #[arg(long, value_name = "N", default_value_t = 20)]
-    pub runs: u64,
-    /// How long all runs may take together, e.g. 15m
-    #[arg(long = "time", value_name = "TIME", value_parser = time_ms, default_value = "15m")]
-    pub total_time: u64,
-    /// How long to drive the cluster in each run [default: 30s]
-    #[arg(long, value_name = "TIME", value_parser = time_ms)]
-    pub run_time: Option<u64>,
-    /// Keep the folders of valid runs too
-    #[arg(long)]
-    pub keep_all: bool,
-    /// Where to write the JUnit XML [default: junit.xml in the campaign's folder]
-    #[arg(long, value_name = "FILE")]
-    pub junit: Option<PathBuf>,
-    /// What each run is made of.
-    #[command(flatten)]
-    pub plan: PlanArgs,
-    /// Where the campaign's folder is made.
-    #[command(flatten)]
-    pub store: StoreArgs,
-    /// How the summary is printed.
-    #[command(flatten)]
-    pub output: OutputArgs,
-}
-
-/// `zoo`.
-#[derive(Debug, Clone, Args)]
-pub struct ZooArgs {
-    /// The bugs to look for (`whitewater raft-kv --list-bugs` names them) [default: all]
-    #[arg(value_name = "BUG")]
-    pub bugs: Vec<String>,
-    /// How many runs each bug gets at most
-    #[arg(long, value_name = "N", default_value_t = 20,
-        value_parser = clap::value_parser!(u64).range(1..=1_000_000))]
-    pub runs: u64,
-    /// How long the runs for one bug may take together, e.g. 5m
-    #[arg(long = "time", value_name = "TIME", value_parser = time_ms, default_value = "5m")]
-    pub total_time: u64,
-    /// The seed of each bug's first run; the next is one more
-    #[arg(long, value_name = "N", default_value_t = 1)]
-    pub seed: u64,
-    /// Make one run of each recipe without the bug: no run may be blamed
-    #[arg(long)]
-    pub correct: bool,
-    /// Where to write JUnit XML [default: nowhere]
-    #[arg(long, value_name = "FILE")]
-    pub junit: Option<PathBuf>,
-    /// Where the runs that found something are kept.
-    #[command(flatten)]
-    pub store: StoreArgs,
-    /// How the table is printed.
-    #[command(flatten)]
-    pub output: OutputArgs,
 }
 
 /// `systems`.

@@ -6,7 +6,7 @@ use super::args::CampaignArgs;
 use super::exit::Exit;
 use super::run::{fresh_seed, listen};
 use super::{fail, print};
-use crate::campaign::{self, Campaign};
+use crate::campaign::{self, Campaign, Course, Experiments, RUNS_UNLIMITED};
 use crate::plan;
 use crate::reports::json;
 use crate::reports::progress::{Display, say};
@@ -14,8 +14,9 @@ use crate::store;
 
 /// Makes the runs, tells of each, writes the summary.
 pub fn campaign(args: &CampaignArgs) -> Exit {
-    let plan = match plan::make(&args.plan, args.run_time, fresh_seed()) {
-        Ok(plan) => plan,
+    let planned = Experiments::or_fixed(&args.plan, args.run_time, fresh_seed(), args.fixed);
+    let (plan, experiments) = match planned {
+        Ok(planned) => planned,
         Err(error) => return fail(Exit::Usage, error),
     };
     if args.runs == 0 {
@@ -30,18 +31,25 @@ pub fn campaign(args: &CampaignArgs) -> Exit {
         return fail(Exit::NotRun, error);
     }
     say(format_args!(
-        "campaign with seed {}: at most {} runs in {:.0} s",
+        "campaign with seed {}: {} in {:.0} s",
         plan.seed,
-        args.runs,
+        match args.runs {
+            RUNS_UNLIMITED.. => "as many runs as fit".to_owned(),
+            runs => format!("at most {runs} runs"),
+        },
         args.total_time as f64 / 1e3
     ));
-    let made = campaign::run(
+    let made = campaign::run_course(
         &Campaign {
             plan: &plan,
             runs_max: args.runs,
             time_ms: args.total_time,
             folder: &folder,
             keep_all: args.keep_all,
+        },
+        Course {
+            experiments,
+            fail_fast: args.fail_fast,
         },
         &interrupt,
         &mut show(),

@@ -65,6 +65,8 @@ fn announce(plan: &Plan) {
     let kinds: Vec<&str> = plan.faults.kinds.keys().map(|kind| kind.name()).collect();
     let faults = if kinds.is_empty() {
         "no faults".to_owned()
+    } else if !plan.scenes().is_empty() {
+        amount(plan.scenes().len() as u64, "scenario")
     } else {
         kinds.join(", ")
     };

@@ -11,7 +11,7 @@ use super::{fail, print, write_junit};
 use crate::reports::progress::say;
 use crate::reports::{json, junit};
 use crate::units::amount;
-use crate::zoo::{self, Row, Zoo};
+use crate::zoo::{self, Method, Row, Zoo};
 
 /// Looks for the bugs, tells of each, prints the table.
 pub fn zoo(args: &ZooArgs) -> Exit {
@@ -25,7 +25,12 @@ pub fn zoo(args: &ZooArgs) -> Exit {
         Ok(interrupt) => interrupt,
         Err(exit) => return exit,
     };
-    let made = zoo::run(
+    let method = match (args.drawn, args.fixed) {
+        (false, _) => Method::Recipes,
+        (true, false) => Method::Drawn,
+        (true, true) => Method::DrawnFixed,
+    };
+    let made = zoo::search(
         &Zoo {
             bugs: &bugs,
             correct: args.correct,
@@ -34,6 +39,8 @@ pub fn zoo(args: &ZooArgs) -> Exit {
             time_ms: args.total_time,
             folder: &args.store.store,
         },
+        method,
+        args.jobs,
         &interrupt,
         &mut tell,
     );

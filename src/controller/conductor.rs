@@ -237,6 +237,7 @@ impl Run<'_> {
         let driving = Drive {
             workload,
             options,
+            mix: self.plan.workload.mix,
             transactions: self.plan.workload.transactions.clone(),
             lacking,
             seed: self.plan.seed,
@@ -265,7 +266,7 @@ impl Run<'_> {
                 self.walk(&mut injector);
                 injector
             });
-            let stopped = self.await_end(Duration::from_millis(self.plan.duration_ms));
+            let stopped = self.await_end(&|| self.election_ms().is_some() && !walker.is_finished());
             self.signal.advance(Phase::Heal);
             let mut injector = walker.join().map_err(|_| bug("the walker"))?;
             self.heal(&mut injector)?;
@@ -382,7 +383,7 @@ impl Run<'_> {
             };
             // Without a view of who leads, the schedule's own order decides whom faults hit.
             if entrance.enter().is_ok() {
-                watch.watch(&self.view, &self.signal, &|news| {
+                watch.watch(&self.view, &self.signal, self.election_ms(), &|news| {
                     // A history that cannot be written ends the run by way of the clients.
                     let _ = match news {
                         News::Leader(leader) => self.note_leader(leader),
@@ -414,13 +415,25 @@ impl Run<'_> {
                 ok_reads: self.tally.ok_reads.load(Ordering::Relaxed),
                 ..Observed::default()
             },
+            all_follow: &|| self.view.all_follow(),
             record: &|fault| self.record(&fault),
         };
         walker::walk(&walk, injector);
+        if let Some(time_ms) = self.election_ms() {
+            // Clients get some time to see what the last scenario did.
+            self.signal.wait_until(
+                Instant::now() + Duration::from_millis(time_ms),
+                Phase::Drive,
+            );
+        }
+    }
+
+    /// The election timeout, in a run of scenarios.
+    fn election_ms(&self) -> Option<u64> {
+        Some(self.plan.faults.scenarios.as_ref()?.timing.election_ms)
     }
 
     fn record(&self, fault: &Fault) {
-        let text = walker::describe(fault);
         self.excuses.note(fault, self.system, self.folder);
         let mut active = self.active.lock().unwrap_or_else(PoisonError::into_inner);
         match fault.phase {
@@ -436,7 +449,18 @@ impl Run<'_> {
         drop(active);
         // A history that cannot be written ends the run by way of the clients.
         let _ = self.recorder.fault(fault);
-        if fault.phase != FaultPhase::Begin {
+        let text = match fault.phase {
+            FaultPhase::Begin => {
+                let scene = self
+                    .plan
+                    .scenes()
+                    .iter()
+                    .find(|it| it.first_fault == fault.id);
+                scene.map(|scene| format!("scenario {}", scene.scenario))
+            }
+            _ => Some(walker::describe(fault)),
+        };
+        if let Some(text) = text {
             let _ = self.tell.send(Notice::Fault {
                 at_ms: ms(self.clock.elapsed()),
                 text,
@@ -444,16 +468,17 @@ impl Run<'_> {
         }
     }
 
-    /// Waits for the end of the first phase: its time is over, a stop is asked for (then `true`),
+    /// Waits for the end of the first phase: its time and its scenarios are over, a stop is asked for (then `true`),
     /// a host is lost, or the history cannot be written.
-    fn await_end(&self, duration: Duration) -> bool {
+    fn await_end(&self, is_playing: &dyn Fn() -> bool) -> bool {
         let start = self.clock.beginning();
-        let end = start + duration;
+        let end = start + Duration::from_millis(self.plan.duration_ms);
         let stop = self.folder.path().join(STOP_FILE);
         let mut rate = Rate::since(start);
         let mut told = Instant::now();
-        while Instant::now() < end {
-            let look = end.min(Instant::now() + Duration::from_millis(LOOK_MS));
+        while Instant::now() < end || is_playing() {
+            let look = Instant::now() + Duration::from_millis(LOOK_MS);
+            let look = if is_playing() { look } else { look.min(end) };
             if !self.signal.wait_until(look, Phase::Drive) {
                 return false;
             }

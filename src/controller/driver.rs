@@ -10,7 +10,7 @@ use histories::{Completion, Invocation, Outcome, Point, RecordError, Recorder};
 use seeds::{Purpose, Stream};
 use tokio::task::LocalSet;
 use tokio::time::{Instant, sleep_until};
-use workloads::{Client, Context, Generator, KeyRing, Options, TransactionOptions, Workload};
+use workloads::{Client, Context, Generator, KeyRing, Mix, Options, TransactionOptions, Workload};
 
 use super::clock::Clock;
 use super::final_reads::{Doubt, Doubts, FinalReads};
@@ -30,6 +30,8 @@ pub struct Drive {
     pub workload: &'static dyn Workload,
     /// Its options.
     pub options: Options,
+    /// How its operations are mixed.
+    pub mix: Mix,
     /// How its transactions are drawn, where it has some.
     pub transactions: TransactionOptions,
     /// The operations that the client does not have: left out of the workload.
@@ -144,9 +146,10 @@ impl ClientLoop {
             keys: drive.keys.clone(),
         };
         let (workload, seed) = (drive.workload, drive.seed);
-        let generator = workload
+        let mut generator = workload
             .transactions(seed, &context, &drive.transactions)
             .unwrap_or_else(|| workload.generator(seed, &context, &drive.options));
+        generator.set_mix(drive.mix);
         ClientLoop {
             process: Cell::new(u64::from(number)),
             generator,

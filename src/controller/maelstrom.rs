@@ -264,6 +264,7 @@ impl Run<'_> {
             start: self.start,
             signal: &self.signal,
             leader: &|| None,
+            all_follow: &|| false,
             observed: &|| Observed {
                 ok_writes: self.tally.ok_writes.load(Ordering::Relaxed),
                 ok_reads: self.tally.ok_reads.load(Ordering::Relaxed),

@@ -125,13 +125,14 @@ pub(super) fn sort_kinds(
 ) -> Result<(Vec<Kind>, Vec<UnavailableFault>), Failure> {
     let faults = &plan.faults;
     let (mut available, mut unavailable, mut missed) = (Vec::new(), Vec::new(), None);
+    let needs_disks = plan.disk_faults && faults.profile != faults::Profile::Explore;
     for kind in faults.kinds.keys() {
         let Err(why) = kind.available(target) else {
             available.push(*kind);
             continue;
         };
         let is_asked_for = faults.are_asked_for() || faults.must_have.contains(kind);
-        if is_asked_for || plan.disk_faults && kind.needs_disk() {
+        if is_asked_for || needs_disks && kind.needs_disk() {
             missed.get_or_insert_with(|| format!("the fault {kind} is unavailable: {why}"));
         }
         unavailable.push(UnavailableFault {
@@ -140,7 +141,7 @@ pub(super) fn sort_kinds(
             remedy: why.remedy,
         });
     }
-    if let (true, Err(why)) = (plan.disk_faults, target.disks()) {
+    if let (true, Err(why)) = (needs_disks, target.disks()) {
         missed.get_or_insert_with(|| {
             format!("a disk of its own for each node is unavailable: {why}")
         });

@@ -11,6 +11,9 @@ use super::signal::{Phase, Signal};
 
 /// How often every node is asked.
 const POLL_MS: u64 = 100;
+/// Scenarios act on a new leader at once: they look so many times in an election timeout, but no more often than this.
+const POLLS_PER_ELECTION: u64 = 8;
+const POLL_MS_MIN: u64 = 20;
 /// A leader that does not say so any more counts as one for so long: an answer may be late, and an election
 /// takes its time.
 const LEADERLESS_AFTER: Duration = Duration::from_secs(1);
@@ -38,6 +41,8 @@ struct Seen {
     changes: u64,
     /// How many nodes said at once, when they were last asked, that they lead.
     leading: u64,
+    /// Whether all answered then, and agreed on one leader.
+    all_follow: bool,
     /// How often the nodes were asked.
     looks: u64,
     /// Since which look each node says that it leads; 0 for one that does not.
@@ -89,6 +94,11 @@ impl View {
         self.seen().leading
     }
 
+    /// Whether every node answered when last asked, and all agreed on one leader.
+    pub fn all_follow(&self) -> bool {
+        self.seen().all_follow
+    }
+
     fn seen(&self) -> MutexGuard<'_, Seen> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
@@ -109,6 +119,11 @@ impl Seen {
         }
         let leading = answers.iter().flatten().filter(|standing| standing.leads);
         self.leading = leading.count() as u64;
+        let followers = answers.iter().flatten().filter(|standing| !standing.leads);
+        let followed: Vec<_> = followers.map(|standing| &standing.follows).collect();
+        self.all_follow = self.leading == 1
+            && followed.len() + 1 == answers.len()
+            && followed.windows(2).all(|pair| pair[0] == pair[1]);
         let leader = self.newest_leader(nodes, answers);
         if leader.is_some() {
             self.led = Some(now);
@@ -212,7 +227,16 @@ pub(super) struct RoleAsker {
 impl Watch<'_> {
     /// Asks every node again and again, on the calling thread, until the run is over; `tell` hears of
     /// everything new.
-    pub(super) fn watch(&self, view: &View, signal: &Signal, tell: &dyn Fn(News<'_>)) {
+    pub(super) fn watch(
+        &self,
+        view: &View,
+        signal: &Signal,
+        election_ms: Option<u64>,
+        tell: &dyn Fn(News<'_>),
+    ) {
+        let poll_ms = election_ms.map_or(POLL_MS, |time_ms| {
+            (time_ms / POLLS_PER_ELECTION).clamp(POLL_MS_MIN, POLL_MS)
+        });
         let Ok(runtime) = runtime() else {
             return;
         };
@@ -229,7 +253,7 @@ impl Watch<'_> {
             if is_led_anew {
                 tell(News::Leader(view.leader().as_ref()));
             }
-            runtime.block_on(async { tokio::time::sleep(Duration::from_millis(POLL_MS)).await });
+            runtime.block_on(async { tokio::time::sleep(Duration::from_millis(poll_ms)).await });
         }
     }
 

@@ -2,7 +2,7 @@
 
 use std::time::{Duration, Instant};
 
-use faults::{Agenda, Injector, Kind, Next, Observed, Planned, Schedule, Target};
+use faults::{Agenda, Condition, Injector, Kind, Next, Observed, Planned, Schedule, Target};
 use histories::{Fault, FaultPhase, Value};
 
 use super::signal::{Phase, Signal};
@@ -29,6 +29,8 @@ pub struct Walk<'a> {
     pub leader: &'a dyn Fn() -> Option<String>,
     /// What has been seen so far of leaders and operations; the walker adds the faults itself.
     pub observed: &'a dyn Fn() -> Observed,
+    /// Whether every node answers and all agree on one leader.
+    pub all_follow: &'a dyn Fn() -> bool,
     /// Records what happened.
     pub record: &'a dyn Fn(Fault),
 }
@@ -45,9 +47,10 @@ pub fn walk(walk: &Walk<'_>, injector: &mut Injector) {
             healed: faults_seen.healed.clone(),
             ..(walk.observed)()
         };
+        agenda.set_all_follow((walk.all_follow)());
         match agenda.next(ms(walk.start.elapsed()), &observed) {
             Next::Inject(planned) => {
-                if inject(walk, injector, planned) {
+                if inject(walk, injector, &agenda.cast(planned)) {
                     faults_seen.injected.insert(planned.id);
                 }
             }
@@ -84,7 +87,12 @@ pub fn walk(walk: &Walk<'_>, injector: &mut Injector) {
             }
         }
     }
-    for (planned, condition) in agenda.never_begun() {
+    // Of a sequence that was cut short, the first fault tells it all.
+    let mut never: Vec<_> = agenda.never_begun().collect();
+    never.dedup_by(|(_, waits_for), _| {
+        matches!(waits_for, Condition::Began(_) | Condition::Ended(_))
+    });
+    for (planned, condition) in never {
         (walk.record)(never_begun(planned, &condition.to_string()));
     }
 }

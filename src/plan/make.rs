@@ -4,17 +4,17 @@ use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::str::FromStr;
 
-use checkers::{Consistency, ModelKind};
 use clap::Parser;
-use faults::{Draw, DrawError, Kind, Name, Profile, Schedule};
-use raft_kv::Bug;
+use faults::{Draw, DrawError, Kind, Profile, Schedule};
 use serde::Deserialize;
-use systems::{Definition, parse};
-use workloads::{TransactionOptions, Values, by_name};
+use systems::parse;
+use workloads::by_name;
 
-use super::{FaultPlan, Plan, PlanError, SandboxMode, node_names, of_maelstrom, versions};
-use crate::cli::args::{Cli, Command, PlanArgs};
-use crate::criteria::Criteria;
+use super::{
+    DiskKind, FaultPlan, Plan, PlanError, SandboxMode, node_names, of_maelstrom, scenarios,
+    versions,
+};
+use crate::cli::args::{Cli, Command, PlanArgs, RunArgs};
 
 /// The plan that the options describe, with every default filled in and the schedule drawn.
 ///
@@ -35,6 +35,10 @@ pub fn make(args: &PlanArgs, time_ms: Option<u64>, fresh_seed: u64) -> Result<Pl
     overlay_system(&mut plan, args)?;
     overlay_workload(&mut plan, args)?;
     overlay_faults(&mut plan, args)?;
+    if args.plain {
+        plan.sandbox = SandboxMode::Plain;
+    }
+    scenarios::narrow_explored(&mut plan);
     exclude_kinds(&mut plan)?;
     set(&mut plan.seed, args.seed);
     set(&mut plan.duration_ms, time_ms);
@@ -43,9 +47,6 @@ pub fn make(args: &PlanArgs, time_ms: Option<u64>, fresh_seed: u64) -> Result<Pl
     plan.check.keep_going |= args.keep_going;
     if !args.consistency_models.is_empty() {
         plan.check.consistency.clone_from(&args.consistency_models);
-    }
-    if args.plain {
-        plan.sandbox = SandboxMode::Plain;
     }
     set(&mut plan.history_format, args.history_format);
     set(&mut plan.network.backend, args.network);
@@ -57,6 +58,7 @@ pub fn make(args: &PlanArgs, time_ms: Option<u64>, fresh_seed: u64) -> Result<Pl
     }
     if let Some(file) = &args.schedule {
         plan.schedule = read_schedule(file)?;
+        plan.faults.scenarios = None;
         plan.faults.explicit = true;
         complete(&mut plan);
     }
@@ -64,13 +66,22 @@ pub fn make(args: &PlanArgs, time_ms: Option<u64>, fresh_seed: u64) -> Result<Pl
     let written_by_hand = plan.faults.explicit && !plan.schedule.faults.is_empty();
     if written_by_hand {
         refuse_rhythm(args)?;
-    } else if !from_file || drawn_for != self::drawn_for(&plan) {
+    } else {
+        scenarios::overlay(&mut plan, args)?;
+    }
+    if !written_by_hand && (!from_file || drawn_for != self::drawn_for(&plan)) {
         // What it was drawn for is gone; what remains must be sound before anything is drawn.
         plan.schedule = Schedule::default();
         plan.validate()?;
         draw(&mut plan)?;
     }
-    plan.disk_faults |= plan.faults.kinds.keys().any(|kind| kind.needs_disk());
+    if !plan.disk_faults && plan.faults.kinds.keys().any(|kind| kind.needs_disk()) {
+        plan.disk_faults = true;
+        if plan.faults.profile == Profile::Explore && !plan.faults.required {
+            // Disks that were not asked for are no harsher than a common file system.
+            plan.disk = args.disk.unwrap_or(DiskKind::Ordered);
+        }
+    }
     if args.disk.is_some() && !plan.disk_faults {
         let error = PlanError::new("--disk: the nodes have no disks of their own in this run");
         return Err(error.with_hint("add --disk-faults, or --faults with a fault of disks"));
@@ -130,6 +141,7 @@ struct ScheduleFile {
 pub fn set_schedule(plan: &mut Plan, text: &str) -> Result<(), PlanError> {
     let read: ScheduleFile = parse::toml(text)?;
     plan.schedule = read.schedule;
+    plan.faults.scenarios = None;
     plan.faults.explicit = true;
     complete(plan);
     versions::settle(plan)?;
@@ -147,17 +159,23 @@ pub(crate) fn of_options(
     time_ms: Option<u64>,
     seed: u64,
 ) -> Result<Plan, String> {
-    let typed = ["whitewater", "run"].iter().chain(options);
-    let cli = Cli::try_parse_from(typed).map_err(|error| error.to_string())?;
-    let Command::Run(args) = cli.command else {
-        return Err("a recipe is for `run`".to_owned());
-    };
+    let args = parse_options(options)?;
     let made = make(&args.plan, time_ms.or(args.time), seed);
     let mut plan = made.map_err(|error| error.to_string())?;
     if !schedule.is_empty() {
         set_schedule(&mut plan, schedule).map_err(|error| error.to_string())?;
     }
     Ok(plan)
+}
+
+/// These options of `run`, as if they were typed.
+pub(crate) fn parse_options(options: &[&str]) -> Result<RunArgs, String> {
+    let typed = ["whitewater", "run"].iter().chain(options);
+    let cli = Cli::try_parse_from(typed).map_err(|error| error.to_string())?;
+    let Command::Run(args) = cli.command else {
+        return Err("a recipe is for `run`".to_owned());
+    };
+    Ok(args)
 }
 
 /// A file with `[[schedule]]` tables.
@@ -176,6 +194,11 @@ fn read_schedule(file: &Path) -> Result<Schedule, PlanError> {
 fn refuse_rhythm(args: &PlanArgs) -> Result<(), PlanError> {
     let typed = [
         ("--profile", args.profile.is_some()),
+        ("--scenarios", args.scenarios.scenarios.is_some()),
+        (
+            "--election-timeout",
+            args.scenarios.election_timeout.is_some(),
+        ),
         ("--faults", args.faults.is_some()),
         ("--fault-interval", args.fault_interval.is_some()),
         ("--fault-duration", args.fault_duration.is_some()),
@@ -229,7 +252,10 @@ pub(crate) fn draw(plan: &mut Plan) -> Result<(), PlanError> {
             duration_ms: plan.duration_ms,
             rhythm: plan.faults.rhythm(),
         };
-        let mut drawn = Schedule::draw(&draw);
+        let mut drawn = match &mut plan.faults.scenarios {
+            Some(scenarios) => scenarios.draw(&draw, plan.faults.required),
+            None => Schedule::draw(&draw),
+        };
         if let (Ok(schedule), true) = (&mut drawn, is_upgraded) {
             // As many as there are versions to go to.
             let upgrades = plan.system.versions.len().saturating_sub(1);
@@ -329,6 +355,8 @@ fn overlay_workload(plan: &mut Plan, args: &PlanArgs) -> Result<(), PlanError> {
     set(&mut workload.ops_per_key, args.ops_per_key);
     set(&mut workload.values, args.values.clone());
     set(&mut workload.timeout_ms, args.timeout);
+    workload.mix.read_percent = args.mix.reads.or(workload.mix.read_percent);
+    set(&mut workload.mix.value_bytes, args.mix.value_bytes);
     let (drawn, typed) = (&mut workload.transactions, &args.transactions);
     if let Some((min, max)) = typed.txn_steps {
         (drawn.steps_min, drawn.steps_max) = (min, max);
@@ -362,6 +390,10 @@ fn overlay_faults(plan: &mut Plan, args: &PlanArgs) -> Result<(), PlanError> {
     }
     if let Some(kinds) = &args.require {
         faults.must_have = kinds_of(kinds)?.into_keys().collect();
+    }
+    if args.disk_faults && faults.profile == Profile::Explore && !faults.required {
+        // That profile alone would go on without disks where the machine has none.
+        faults.must_have.insert(Kind::PowerLoss);
     }
     set(&mut faults.interval_ms, args.fault_interval);
     set(&mut faults.duration_ms, args.fault_duration);
@@ -421,129 +453,4 @@ fn kinds_of(text: &str) -> Result<BTreeMap<Kind, u32>, PlanError> {
         kinds.insert(kind, weight);
     }
     Ok(kinds)
-}
-
-/// Refuses consistency models that are none, transactions that cannot be drawn, and either where there are no
-/// transactions.
-fn validate_transactions(plan: &Plan) -> Result<(), PlanError> {
-    let (models, drawn) = (&plan.check.consistency, &plan.workload.transactions);
-    for model in models {
-        Consistency::from_str(model).map_err(|error| PlanError::new(error.to_string()))?;
-    }
-    drawn
-        .validate()
-        .map_err(|why| PlanError::new(format!("`workload.transactions`: {why}")))?;
-    let options = match *drawn == TransactionOptions::default() {
-        true if models.is_empty() => return Ok(()),
-        true => "--consistency-model is",
-        false => "--txn-steps, --txn-read-only and --txn-keys are",
-    };
-    match Criteria::of_plan(plan).is_ok_and(|one| one.has_transactions()) {
-        true => Ok(()),
-        false => Err(PlanError::new(format!(
-            "{options} for transactions, and the workload {} has none",
-            plan.workload.name
-        ))
-        .with_hint("--workload list-append or rw-register")),
-    }
-}
-
-/// Refuses names that nothing is known by, suggesting the nearest one.
-pub(super) fn validate_names(plan: &Plan) -> Result<(), PlanError> {
-    match &plan.maelstrom {
-        Some(options) => of_maelstrom::validate(plan, options)?,
-        None => validate_system_and_workload(plan)?,
-    }
-    if !plan.check.model.is_empty() {
-        ModelKind::from_str(&plan.check.model)
-            .map_err(|error| PlanError::new(error.to_string()))?;
-    }
-    validate_transactions(plan)?;
-    validate_nodes(plan)?;
-    plan.schedule
-        .validate(&plan.system.nodes, plan.duration_ms)
-        .map_err(|error| PlanError::new(error.to_string()))
-}
-
-fn validate_system_and_workload(plan: &Plan) -> Result<(), PlanError> {
-    let definition = plan.system.definition()?;
-    validate_system(plan, &definition)?;
-    let workloads = workloads::ALL.map(|workload| workload.name());
-    if !workloads.contains(&plan.workload.name.as_str()) {
-        return Err(PlanError::unknown(
-            "workload",
-            &plan.workload.name,
-            workloads,
-        ));
-    }
-    if !definition.workloads.contains(&plan.workload.name) {
-        return Err(PlanError::new(format!(
-            "the definition of {} has no workload `{}`, only {}",
-            definition.name,
-            plan.workload.name,
-            definition.workloads.join(", ")
-        )));
-    }
-    Values::from_str(&plan.workload.values)
-        .map(drop)
-        .map_err(|error| PlanError::new(error.to_string()))
-}
-
-fn validate_nodes(plan: &Plan) -> Result<(), PlanError> {
-    let mut names: Vec<&Name> = plan.system.nodes.iter().collect();
-    names.sort_unstable();
-    names.dedup();
-    if names.len() != plan.system.nodes.len() {
-        return Err(PlanError::new("`system.nodes` names a node twice"));
-    }
-    if let Some(name) = names.iter().find(|name| !is_node_name(name)) {
-        return Err(PlanError::new(format!(
-            "`system.nodes` has the name {name:?}, expected 1 to 32 letters, digits or dashes"
-        )));
-    }
-    Ok(())
-}
-
-/// Refuses bugs and options that the system does not have.
-fn validate_system(plan: &Plan, definition: &Definition) -> Result<(), PlanError> {
-    versions::validate(&plan.system, definition)?;
-    let is_embedded = definition.program.embedded.is_some();
-    for bug in &plan.system.bugs {
-        if !is_embedded {
-            let error = PlanError::new(format!(
-                "`system.bugs`: {} has no bugs to switch on",
-                definition.name
-            ));
-            return Err(error.with_hint("only raft-kv, the embedded system, has"));
-        }
-        if Bug::from_str(bug).is_err() {
-            let error = PlanError::unknown("bug", bug, Bug::ALL.iter().map(|bug| bug.name()));
-            return Err(error.or_hint("`whitewater raft-kv --list-bugs` lists them"));
-        }
-    }
-    plan.system.client()?;
-    if is_embedded && plan.system.binary.is_none() {
-        return raft_kv::cli::check_options(&plan.system.options)
-            .map_err(|why| PlanError::new(format!("`system.options`: {why}")));
-    }
-    if !definition.node.pass_option.is_empty() {
-        return Ok(());
-    }
-    for name in plan.system.options.keys() {
-        if !definition.options.contains_key(name) {
-            let known = definition.options.keys().map(String::as_str);
-            let what = format!("option of {}", definition.name);
-            return Err(PlanError::unknown(&what, name, known));
-        }
-    }
-    Ok(())
-}
-
-/// Node names become folder names and arguments.
-fn is_node_name(name: &str) -> bool {
-    (1..=32).contains(&name.len())
-        && name != faults::CLIENTS
-        && name
-            .bytes()
-            .all(|byte| byte.is_ascii_alphanumeric() || byte == b'-')
 }

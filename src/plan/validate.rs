@@ -1,6 +1,6 @@
 //! What a plan may say.
 
-use super::{NetworkPlan, PLAN_VERSION, Plan, PlanError, SandboxMode, make};
+use super::{NetworkPlan, PLAN_VERSION, Plan, PlanError, SandboxMode, names};
 
 impl Plan {
     /// Refuses what cannot be run, naming the field.
@@ -29,6 +29,16 @@ impl Plan {
                 "workload.ops_per_key",
                 self.workload.ops_per_key,
                 0..=1_000_000_000,
+            ),
+            (
+                "workload.mix.read_percent",
+                self.workload.mix.read_percent.unwrap_or(0),
+                0..=99,
+            ),
+            (
+                "workload.mix.value_bytes",
+                self.workload.mix.value_bytes,
+                0..=100_000,
             ),
             ("workload.timeout_ms", self.workload.timeout_ms, 1..=600_000),
             (
@@ -82,7 +92,7 @@ impl Plan {
         }
         self.network.validate(self.sandbox)?;
         self.validate_hosts()?;
-        make::validate_names(self)
+        names::validate_names(self)
     }
 
     /// What runs on hosts has a host for each node, what runs in containers no hosts, and neither has

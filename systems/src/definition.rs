@@ -11,6 +11,7 @@ use crate::parse::{self, Problem, line_of_field};
 use crate::probe::{Probe, client};
 use crate::replicas::Replicas;
 use crate::roles::Roles;
+use crate::vary::{Times, Vary};
 use crate::versions::{ProgramVersion, version_numbers};
 use workloads::Pattern;
 
@@ -80,8 +81,18 @@ pub struct Definition {
     /// The faults that it cannot stand.
     #[serde(default, skip_serializing_if = "Faults::is_empty")]
     pub faults: Faults,
+    /// How fast it is.
+    #[serde(default, skip_serializing_if = "is_default")]
+    pub timing: Times,
+    /// What a campaign may change from run to run.
+    #[serde(default, skip_serializing_if = "is_default")]
+    pub vary: Vary,
     /// The client that speaks to it.
     pub client: ClientOptions,
+}
+
+fn is_default<T: Default + PartialEq>(table: &T) -> bool {
+    *table == T::default()
 }
 
 /// What a system does when it is told to.

@@ -17,6 +17,7 @@ mod probe;
 mod replicas;
 mod roles;
 mod validate;
+mod vary;
 mod versions;
 
 pub use builtin::{BUILTIN, builtin};
@@ -29,4 +30,5 @@ pub use parse::Problem;
 pub use probe::{HttpProbe, Probe, TcpProbe};
 pub use replicas::Replicas;
 pub use roles::{Extract, Roles, Standing, Test};
+pub use vary::{Setting, Times, Vary};
 pub use versions::{ProgramVersion, is_version_name, version_numbers};

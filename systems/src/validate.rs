@@ -37,7 +37,44 @@ impl Definition {
         if let Some(roles) = &self.roles {
             validate_test("roles.leads", &roles.leads)?;
         }
+        self.validate_variations()?;
         self.validate_client()
+    }
+
+    /// `[timing]` has numbers, with the defaults and with every value of `[vary]`.
+    fn validate_variations(&self) -> Check {
+        let about = |field: &str, problem| Invalid {
+            field: field.to_owned(),
+            problem,
+        };
+        self.timing_with(&BTreeMap::new(), None)
+            .map_err(|problem| about("timing", problem))?;
+        if let Some(found) = self
+            .vary
+            .nodes
+            .iter()
+            .find(|nodes| !(1..=31).contains(*nodes))
+        {
+            return Err(invalid(
+                "vary.nodes",
+                format!("found {found}, expected 1 to 31"),
+            ));
+        }
+        for (name, values) in &self.vary.options {
+            let field = format!("vary.options.{name}");
+            if !self.options.contains_key(name) && self.node.pass_option.is_empty() {
+                return Err(about(&field, self.unknown_option(name)));
+            }
+            if values.is_empty() {
+                return Err(invalid(field, "expected at least one value"));
+            }
+            for value in values {
+                let options = BTreeMap::from([(name.clone(), value.clone())]);
+                self.timing_with(&options, None)
+                    .map_err(|problem| about(&field, problem))?;
+            }
+        }
+        Ok(())
     }
 
     /// The client's options are sound, and it can read and change in every workload.

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use histories::Value;
 use seeds::{Purpose, Stream};
 
-use crate::{Context, Generator, Invocation, Options, Outcome, Values};
+use crate::{Context, Generator, Invocation, Mix, Options, Outcome, Values};
 
 /// What one workload's operations are.
 #[derive(Debug)]
@@ -49,6 +49,7 @@ pub(crate) struct Mixed {
     names: Vec<Arc<str>>,
     stream: Stream,
     values: Values,
+    mix: Mix,
     counter: u64,
     /// The key used last, its slot, and the value it had, where that was seen.
     seen: Option<Seen>,
@@ -73,6 +74,7 @@ impl Mixed {
                 .collect(),
             stream: Stream::new(seed, Purpose::Client, client),
             values: options.values,
+            mix: Mix::default(),
             counter: 0,
             seen: None,
             slot: 0,
@@ -92,10 +94,29 @@ impl Mixed {
             }
             Values::Few(few) => Fresh::Few(self.stream.below(few)),
         };
-        (self.recipe.value)(fresh)
+        match (self.recipe.value)(fresh) {
+            Value::Text(text) if (text.len() as u64) < self.mix.value_bytes => {
+                let padding = "x".repeat(self.mix.value_bytes as usize - text.len());
+                format!("{}{padding} ", text.trim_end()).into()
+            }
+            value => value,
+        }
     }
 
     fn draw_name(&mut self) -> Arc<str> {
+        let reads = self
+            .mix
+            .read_percent
+            .map(|percent| self.stream.chance(percent, 100));
+        loop {
+            let name = self.draw_by_weight();
+            if reads.is_none_or(|reads| reads == (&*name == self.recipe.read)) {
+                return name;
+            }
+        }
+    }
+
+    fn draw_by_weight(&mut self) -> Arc<str> {
         let whole = self.recipe.mix.iter().map(|(_, weight)| weight).sum();
         let mut drawn = self.stream.below(whole);
         for (name, (_, weight)) in self.names.iter().zip(self.recipe.mix) {
@@ -155,6 +176,10 @@ impl Generator for Mixed {
                 value: Value::Nil,
             },
         }
+    }
+
+    fn set_mix(&mut self, mix: Mix) {
+        self.mix = mix;
     }
 
     fn observe(&mut self, invocation: &Invocation, outcome: &Outcome) {

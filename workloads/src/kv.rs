@@ -56,6 +56,14 @@ impl Workload for Kv {
         &["append", "cas", "delete"]
     }
 
+    fn has_mix(&self) -> bool {
+        true
+    }
+
+    fn has_text_values(&self) -> bool {
+        true
+    }
+
     fn defaults(&self) -> Options {
         Options {
             keys: 5,

@@ -41,7 +41,7 @@ pub use keys::{KeyRing, SLOTS_MAX};
 pub use kv::Kv;
 pub use leader_election::LEADER_ELECTION;
 pub use lock::{FENCED_LOCK, LOCK, Locks};
-pub use options::{KeyChoice, Options, TransactionOptions, UnknownValues, Values};
+pub use options::{KeyChoice, Mix, Options, TransactionOptions, UnknownValues, Values};
 pub use pattern::Pattern;
 pub use queue::QUEUE;
 pub use register::Register;

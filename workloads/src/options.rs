@@ -17,6 +17,17 @@ pub struct Options {
     pub values: Values,
 }
 
+/// Changes to a workload's usual operations.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields, default)]
+pub struct Mix {
+    /// How many of 100 operations are drawn as reads. The others keep their proportions.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub read_percent: Option<u64>,
+    /// Texts are padded to so many bytes.
+    pub value_bytes: u64,
+}
+
 /// Which values are written. As text: `unique` or `few:N`.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub enum Values {

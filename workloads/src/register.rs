@@ -55,6 +55,10 @@ impl Workload for Register {
         &["cas"]
     }
 
+    fn has_mix(&self) -> bool {
+        true
+    }
+
     fn defaults(&self) -> Options {
         Options {
             keys: 5,

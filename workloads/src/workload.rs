@@ -6,7 +6,8 @@ use histories::Value;
 
 use crate::{
     APPEND, BANK, BROADCAST, COUNTER, FENCED_LOCK, KeyRing, Kv, LEADER_ELECTION, LIST_APPEND, LOCK,
-    Options, Outcome, QUEUE, RW_REGISTER, Register, SET, TransactionOptions, UNIQUE_IDS, Watch,
+    Mix, Options, Outcome, QUEUE, RW_REGISTER, Register, SET, TransactionOptions, UNIQUE_IDS,
+    Watch,
 };
 
 /// A set of operations with their mix, and the model that judges what came of them.
@@ -52,6 +53,16 @@ pub trait Workload: Sync + std::fmt::Debug {
     /// operations, as far as the keys have been used alike and the answers were the same.
     fn generator(&self, seed: u64, context: &Context, options: &Options) -> Box<dyn Generator>;
 
+    /// Whether its generators follow [`Generator::set_mix`].
+    fn has_mix(&self) -> bool {
+        false
+    }
+
+    /// Whether its values are texts, which a [`Mix`] can pad.
+    fn has_text_values(&self) -> bool {
+        false
+    }
+
     /// The generator of one client's transactions, drawn as these options say; none for a workload that has none.
     fn transactions(
         &self,
@@ -95,6 +106,9 @@ pub trait Generator: Send {
 
     /// What came of the operation drawn last, so that a compare-and-set can expect what was seen.
     fn observe(&mut self, invocation: &Invocation, outcome: &Outcome);
+
+    /// Draws by this mix from now on, if its workload [has one](Workload::has_mix).
+    fn set_mix(&mut self, _mix: Mix) {}
 }
 
 /// Who draws, among whom, on which keys.

@@ -1,6 +1,9 @@
 //! The agenda: what a schedule asks for next, given the time and what has been seen.
 
+use std::collections::BTreeSet;
+
 use super::{Planned, Schedule};
+use crate::condition::Course;
 use crate::{Condition, Kind, Observed, Waiting};
 
 /// A schedule on its way. Whoever walks it asks [`next`](Agenda::next) again and again, and does
@@ -11,6 +14,8 @@ pub struct Agenda<'a> {
     /// With the time at which each begins.
     due: Vec<(u64, &'a Planned)>,
     open: Vec<Open<'a>>,
+    kinds: Vec<Kind>,
+    course: Course,
 }
 
 /// A fault in force.
@@ -30,10 +35,10 @@ struct Open<'a> {
 
 impl Open<'_> {
     /// Takes in what has been seen by now: what it lasts until may have come.
-    fn look(&mut self, now_ms: u64, observed: &Observed) {
+    fn look(&mut self, observed: &Observed, course: &Course) {
         let has_end = !self.planned.until.is_empty();
-        if has_end && self.until.look(observed) {
-            self.ends_ms = self.ends_ms.min(now_ms);
+        if has_end && self.until.follow(observed, course) {
+            self.ends_ms = self.ends_ms.min(course.now_ms);
         }
     }
 
@@ -68,9 +73,18 @@ impl<'a> Agenda<'a> {
             waiting: Vec::new(),
             due: Vec::new(),
             open: Vec::new(),
+            kinds: kinds.to_vec(),
+            course: Course::default(),
         };
+        // A fault that is passed over keeps its turn if another waits for that turn.
+        let conditions = schedule
+            .faults
+            .iter()
+            .flat_map(|planned| planned.after.iter().chain(&planned.until));
+        let turns = conditions.filter(|it| matches!(it, Condition::Began(_) | Condition::Ended(_)));
+        let awaited: BTreeSet<u64> = turns.filter_map(Condition::fault).collect();
         for planned in &schedule.faults {
-            if kinds.contains(&planned.action.kind()) {
+            if kinds.contains(&planned.action.kind()) || awaited.contains(&planned.id) {
                 let waiting = Waiting::new(&planned.after);
                 agenda.waiting.push((planned, waiting));
             }
@@ -82,9 +96,33 @@ impl<'a> Agenda<'a> {
     /// Takes in what has been seen by `now_ms` (milliseconds after the start), and says what to do.
     /// What ends comes before what begins at the same time.
     pub fn next(&mut self, now_ms: u64, observed: &Observed) -> Next<'a> {
+        loop {
+            match self.next_of_any_kind(now_ms, observed) {
+                Next::Inject(planned) | Next::Heal(planned) | Next::Beat(planned)
+                    if !self.kinds.contains(&planned.action.kind()) => {}
+                next => return next,
+            }
+        }
+    }
+
+    /// Takes in whether every node answers and all agree on one leader.
+    pub fn set_all_follow(&mut self, all_follow: bool) {
+        self.course.all_follow = all_follow;
+    }
+
+    /// A fault that is to be injected, with nodes in the place of names such as `leader@old`.
+    pub fn cast(&self, planned: &Planned) -> Planned {
+        Planned {
+            order: self.course.casts.resolve(&planned.order),
+            ..planned.clone()
+        }
+    }
+
+    fn next_of_any_kind(&mut self, now_ms: u64, observed: &Observed) -> Next<'a> {
+        self.course.now_ms = now_ms;
         self.look(now_ms, observed);
         for open in &mut self.open {
-            open.look(now_ms, observed);
+            open.look(observed, &self.course);
         }
         self.time_beats(now_ms);
         let open_at = soonest(self.open.iter().map(Open::next_ms));
@@ -101,11 +139,15 @@ impl<'a> Agenda<'a> {
                     return Next::At(at_ms);
                 }
                 let (_, planned) = self.due.remove(place);
+                self.course.began.insert(planned.id);
+                self.course
+                    .casts
+                    .give_out(&planned.order, observed.leader.as_ref());
                 self.open.push(Open {
                     planned,
                     // One that comes late, as another took its time, lasts as long all the same.
                     ends_ms: now_ms.saturating_add(planned.for_ms),
-                    until: Waiting::since(&planned.until, observed.clone()),
+                    until: Waiting::from(&planned.until, now_ms, observed),
                     beats: 0,
                     beat_ms: None,
                     is_timed: false,
@@ -120,6 +162,7 @@ impl<'a> Agenda<'a> {
     fn end_or_beat(&mut self, place: usize, now_ms: u64) -> Next<'a> {
         let open = &mut self.open[place];
         if open.ends_ms <= now_ms {
+            self.course.ended.insert(open.planned.id);
             return Next::Heal(self.open.remove(place).planned);
         }
         open.beats += 1;
@@ -153,7 +196,7 @@ impl<'a> Agenda<'a> {
     fn look(&mut self, now_ms: u64, observed: &Observed) {
         let due = &mut self.due;
         self.waiting.retain_mut(|(planned, waiting)| {
-            let has_come = waiting.look(observed);
+            let has_come = waiting.follow(observed, &self.course);
             if has_come {
                 // Without conditions everything has come at time zero.
                 let from_ms = planned

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use seeds::{Purpose, Stream};
 
 use super::{Planned, Schedule};
-use crate::draws::Draws;
+use crate::draws::{Draws, cards};
 use crate::{Action, Kind, Name};
 
 /// What a schedule is drawn from.
@@ -78,7 +78,7 @@ pub enum DrawError {
 }
 
 /// Faults in a schedule, at most.
-const FAULTS_MAX: usize = 100_000;
+pub(crate) const FAULTS_MAX: usize = 100_000;
 /// Ordinary faults last at least this long: an election timeout.
 const LENGTH_MS_MIN: u64 = 500;
 /// After a fault that took a majority down nothing begins for this long, so that the cluster
@@ -88,8 +88,6 @@ const RECOVERY_MS: u64 = 1_000;
 const GAP_MEANS_MAX: u64 = 2;
 /// A fault lasts at most this many times the mean.
 const LENGTH_MEANS_MAX: u64 = 3;
-/// Cards of one kind in a deck, at most.
-const WEIGHT_MAX: u32 = 100;
 
 impl Schedule {
     /// Draws a schedule: intervals and lengths from the exponential distribution, kinds, targets
@@ -158,9 +156,6 @@ impl<'a> Dealer<'a> {
         let mut stream = Stream::new(draw.seed, Purpose::Schedule, 0);
         let mut first: Vec<Kind> = draw.kinds.keys().copied().collect();
         stream.shuffle(&mut first);
-        let cards = |(kind, weight): (&Kind, &u32)| {
-            std::iter::repeat_n(*kind, (*weight).clamp(1, WEIGHT_MAX) as usize)
-        };
         let fifth = draw.duration_ms / 5;
         let rhythm = Rhythm {
             mean_duration_ms: draw.rhythm.mean_duration_ms.max(1),

@@ -15,7 +15,7 @@ impl Run<'_> {
     /// Records what is known before the first operation.
     pub(super) fn note_beginning(&self, leader: Option<&Leader>) -> Result<(), String> {
         // A history that cannot be written ends the run by way of the clients.
-        if self.plan.disk_faults {
+        if self.plan.disk_faults && self.cluster.target().disks().is_ok() {
             let kind = match self.plan.disk {
                 DiskKind::Strict => "strict",
                 DiskKind::Ordered => "ordered",

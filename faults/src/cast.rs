@@ -1,0 +1,110 @@
+//! Names for nodes by the part they played at one moment, such as the leader that was cut off.
+
+use std::collections::BTreeMap;
+
+use crate::Name;
+
+/// `leader@LABEL` or `followerN@LABEL`. The parts of a label are given out when the first fault that names one
+/// of them begins, and never change.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) struct Alias<'a> {
+    /// 0 for the leader, then the followers.
+    pub place: usize,
+    pub label: &'a str,
+}
+
+impl<'a> Alias<'a> {
+    pub fn parse(name: &'a str) -> Option<Self> {
+        let (part, label) = name.split_once('@')?;
+        let place = match part {
+            "leader" => 0,
+            _ => part
+                .strip_prefix("follower")?
+                .parse()
+                .ok()
+                .filter(|place| *place > 0)?,
+        };
+        (!label.is_empty()).then_some(Alias { place, label })
+    }
+
+    pub fn name(self) -> Name {
+        match self.place {
+            0 => format!("leader@{}", self.label).into(),
+            place => format!("follower{place}@{}", self.label).into(),
+        }
+    }
+}
+
+/// The nodes of each label, the leader first.
+#[derive(Debug, Default)]
+pub(crate) struct Casts(BTreeMap<String, Vec<Name>>);
+
+impl Casts {
+    /// Gives out the parts of the new labels in a fault's order. The followers keep that order.
+    pub fn give_out(&mut self, order: &[Name], leader: Option<&Name>) {
+        for alias in order.iter().filter_map(|name| Alias::parse(name)) {
+            self.0.entry(alias.label.to_owned()).or_insert_with(|| {
+                let mut nodes = order.to_vec();
+                nodes.retain(|name| Alias::parse(name).is_none());
+                nodes.sort_by_key(|node| Some(node) != leader);
+                nodes
+            });
+        }
+    }
+
+    /// The node that a name means; `None` for a part that is not given out yet.
+    pub fn node<'a>(&'a self, name: &'a Name) -> Option<&'a Name> {
+        match Alias::parse(name) {
+            Some(alias) => self.0.get(alias.label)?.get(alias.place),
+            None => Some(name),
+        }
+    }
+
+    /// The same order with each node once, by its own name.
+    pub fn resolve(&self, order: &[Name]) -> Vec<Name> {
+        let mut nodes = Vec::new();
+        for node in order.iter().filter_map(|name| self.node(name)) {
+            if !nodes.contains(node) {
+                nodes.push(node.clone());
+            }
+        }
+        nodes
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn names(text: &str) -> Vec<Name> {
+        text.split(' ').map(Name::from).collect()
+    }
+
+    #[test]
+    fn a_part_stays_with_its_node_when_the_leader_changes() {
+        let mut casts = Casts::default();
+        casts.give_out(&names("leader@old n3 n1 n2"), Some(&"n2".into()));
+        let later = names("follower2@old leader@old leader@new n1 n2 n3");
+        casts.give_out(&later, Some(&"n3".into()));
+        assert_eq!(casts.resolve(&later), names("n1 n2 n3"));
+        assert_eq!(casts.node(&"leader@new".into()), Some(&"n3".into()));
+        assert_eq!(casts.node(&"leader@never".into()), None);
+    }
+
+    #[test]
+    fn only_leaders_and_numbered_followers_are_parts() {
+        for name in ["leader@a", "follower12@7"] {
+            assert_eq!(Alias::parse(name).map(Alias::name), Some(name.into()));
+        }
+        for name in [
+            "n1",
+            "leader",
+            "leader@",
+            "follower@a",
+            "follower0@a",
+            "n1@a",
+        ] {
+            assert_eq!(Alias::parse(name), None, "{name}");
+        }
+    }
+}

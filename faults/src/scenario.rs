@@ -1,0 +1,189 @@
+//! Scenarios: sequences of faults that are known to break consensus systems, with parameters drawn from the seed.
+//!
+//! A scenario is a function that writes a [`Script`], and one line here.
+
+mod disks;
+mod draw;
+mod elections;
+mod logs;
+mod members;
+mod moves;
+mod reads;
+mod script;
+#[cfg(test)]
+mod tests;
+
+use std::collections::BTreeMap;
+use std::ops::RangeInclusive;
+
+use serde::{Deserialize, Serialize};
+
+pub use draw::{Scene, Staging};
+use script::Script;
+
+use crate::Kind::{self, *};
+use crate::names::named;
+
+/// How fast a system is. Scenarios take all their times from it.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct Timing {
+    /// The shortest time that followers wait for a silent leader, in milliseconds.
+    pub election_ms: u64,
+    /// How long a node takes to start, in milliseconds.
+    pub start_ms: u64,
+    /// After how many writes a node takes a snapshot, if that is known.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub snapshot_writes: Option<u64>,
+}
+
+/// What a scenario needs, and how it goes.
+struct Pattern {
+    /// It is played with one of these kinds; empty for any kind.
+    with_one_of: &'static [Kind],
+    /// And with all of these.
+    needs: &'static [Kind],
+    nodes: RangeInclusive<usize>,
+    weight: u64,
+    write: fn(&mut Script<'_>, Kind),
+}
+
+const ANY: usize = usize::MAX;
+
+macro_rules! scenarios {
+    ($($(#[$about:meta])* $scenario:ident = $name:literal, $write:path,
+        with $with:tt and $needs:tt, nodes $nodes:expr, weight $weight:literal;)+) => {
+        named! {
+            /// A sequence of faults with open parameters.
+            Scenario, "scenario" {
+                $($(#[$about])* $scenario = $name),+
+            }
+        }
+
+        impl Scenario {
+            fn pattern(self) -> Pattern {
+                match self {
+                    $(Scenario::$scenario => Pattern {
+                        with_one_of: &$with,
+                        needs: &$needs,
+                        nodes: $nodes,
+                        weight: $weight,
+                        write: $write,
+                    }),+
+                }
+            }
+        }
+    };
+}
+
+scenarios! {
+    /// A few drawn faults that overlap.
+    SingleFaults = "single-faults", moves::single_faults,
+        with [] and [], nodes 3..=ANY, weight 2;
+    /// Leader after leader is taken out, each just after a write.
+    Failover = "failover", elections::failover,
+        with [Kill, Pause, Partition] and [], nodes 3..=ANY, weight 4;
+    /// The same while all packets are late, lost, doubled or out of order.
+    FailoverOnBadLinks = "failover-on-bad-links", elections::failover_on_bad_links,
+        with [Delay, Loss, Duplicate, Reorder] and [Partition], nodes 3..=ANY, weight 4;
+    /// The leader is gone, and two minorities each try to elect another.
+    SplitVote = "split-vote", elections::split_vote,
+        with [Partition] and [], nodes 4..=ANY, weight 2;
+    /// Voters restart in the middle of an election.
+    RestartInElection = "restart-in-election", elections::restart_in_election,
+        with [Kill, PowerLoss] and [], nodes 3..=ANY, weight 1;
+    /// All nodes restart at once; one may come back late.
+    RestartAll = "restart-all", elections::restart_all,
+        with [Kill, PowerLoss] and [], nodes 3..=ANY, weight 4;
+    /// A leader takes writes while it is cut off, comes back, and may lead again.
+    DeposedLeader = "deposed-leader", logs::deposed_leader,
+        with [Partition] and [], nodes 3..=ANY, weight 5;
+    /// An old leader with the longest log is the only possible candidate.
+    LongerLog = "longer-log", logs::longer_log,
+        with [Partition] and [], nodes 3..=ANY, weight 2;
+    /// A follower lags by some writes or a snapshot, and then stands for election.
+    LaggingFollower = "lagging-follower", logs::lagging_follower,
+        with [Kill, Pause, Partition] and [], nodes 3..=ANY, weight 2;
+    /// Figure 8 of the Raft paper: entries of an old term reach a majority and are replaced.
+    Figure8 = "figure-8", logs::figure_8,
+        with [Partition] and [Delay], nodes 3..=ANY, weight 1;
+    /// A paused leader wakes up cut off, after its successor took writes.
+    PausedLeader = "paused-leader", reads::paused_leader,
+        with [Pause] and [Partition], nodes 3..=ANY, weight 2;
+    /// A follower that does not hear the leader stands for election while the leader's lease runs.
+    UnheardLeader = "unheard-leader", reads::unheard_leader,
+        with [Partition] and [], nodes 3..=ANY, weight 2;
+    /// Answers to the leader come later and later, and still arrive after it is deposed.
+    LateAnswers = "late-answers", reads::late_answers,
+        with [Delay] and [Partition], nodes 3..=ANY, weight 1;
+    /// The leader's clock falls behind, and it is cut off.
+    SlowClock = "slow-clock", reads::slow_clock,
+        with [ClockJump, ClockFreeze, ClockDrift] and [Partition], nodes 3..=ANY, weight 2;
+    /// Clients miss their replies and retry, across a snapshot, an election or a jump of all clocks.
+    LostReplies = "lost-replies", reads::lost_replies,
+        with [Partition] and [], nodes 3..=ANY, weight 2;
+    /// The followers' disks are slow, the power fails, and the leader stays away.
+    SlowDisks = "slow-disks", disks::slow_disks,
+        with [SlowFsync] and [PowerLoss], nodes 3..=ANY, weight 2;
+    /// Syncs fail, and the nodes restart.
+    FailedSync = "failed-sync", disks::failed_sync,
+        with [Kill, PowerLoss] and [IoError], nodes 3..=ANY, weight 2;
+    /// A follower's writes are torn while it catches up, and then it leads.
+    TornLog = "torn-log", disks::torn_log,
+        with [TornWrite] and [Partition], nodes 3..=ANY, weight 2;
+    /// A minority restarts on damaged files, and is left with nodes that lag.
+    DamagedLog = "damaged-log", disks::damaged_log,
+        with [BitFlip] and [Kill, Partition], nodes 3..=ANY, weight 2;
+    /// A node loses its vote, and is cut off in a group that is a majority only if it counts.
+    LostVote = "lost-vote", members::lost_vote,
+        with [MemberChange] and [Partition], nodes 3..=ANY, weight 2;
+    /// A leader in a minority is told to remove the nodes it does not reach.
+    OverlappingChanges = "overlapping-changes", members::overlapping_changes,
+        with [MemberChange] and [Partition], nodes 3..=ANY, weight 1;
+    /// Two leaders in a row each begin another change of members.
+    RivalChanges = "rival-changes", members::rival_changes,
+        with [MemberChange] and [Partition], nodes 4..=4, weight 1;
+}
+
+impl Scenario {
+    /// Whether it can be played with these kinds of faults on so many nodes.
+    pub fn fits(self, kinds: &BTreeMap<Kind, u32>, nodes: usize) -> bool {
+        let pattern = self.pattern();
+        pattern.nodes.contains(&nodes)
+            && pattern.needs.iter().all(|kind| kinds.contains_key(kind))
+            && kinds.keys().any(|kind| self.is_played_with(*kind))
+    }
+
+    /// What it needs, in words.
+    pub fn needs(self) -> String {
+        let pattern = self.pattern();
+        let names = |kinds: &[Kind]| kinds.iter().map(|kind| kind.name()).collect::<Vec<_>>();
+        let one_of = match pattern.with_one_of {
+            [] => "any fault".to_owned(),
+            kinds => names(kinds).join(" or "),
+        };
+        let nodes = match pattern.nodes.into_inner() {
+            (least, ANY) => format!("at least {least} nodes"),
+            (exactly, _) => format!("{exactly} nodes"),
+        };
+        [vec![&*one_of], names(pattern.needs), vec![&nodes]]
+            .concat()
+            .join(", ")
+    }
+
+    /// How often a campaign plays it, relative to the others.
+    pub fn weight(self) -> u64 {
+        self.pattern().weight
+    }
+
+    fn is_played_with(self, kind: Kind) -> bool {
+        let kinds = self.pattern().with_one_of;
+        kinds.contains(&kind) || kinds.is_empty() && !is_lasting(kind)
+    }
+}
+
+/// Whether a fault's effect stays after it is healed. A correct node may refuse to start on damaged files, so a run
+/// damages a minority once, at its end.
+fn is_lasting(kind: Kind) -> bool {
+    kind == BitFlip
+}

@@ -1,0 +1,91 @@
+//! Scenarios about what disks keep.
+
+use super::script::Script;
+use crate::{Action, BitFlip, DiskOperation, IoError, Kind, Role, Shape, SlowFsync, TornWrite};
+
+pub(super) fn slow_disks(script: &mut Script<'_>, _: Kind) {
+    let nodes = script.cast();
+    let slow = SlowFsync {
+        target: Role::Followers,
+        added_ms: script.time_ms(3.0..=6.0),
+        ..SlowFsync::default()
+    };
+    let slow = script.begin(Action::SlowFsync(slow), &nodes[..1]);
+    script.sleep(0.3..=0.8);
+    script.take_out(Kind::PowerLoss, &nodes[0]);
+    let dark = script.stop(Kind::PowerLoss, Role::All, &[]);
+    script.end(slow);
+    script.end(dark);
+    script.elected();
+    script.serve();
+}
+
+pub(super) fn failed_sync(script: &mut Script<'_>, by: Kind) {
+    let error = IoError {
+        target: script.pick([Role::Followers, Role::All]),
+        operation: DiskOperation::Fsync,
+        once: !script.one_in(3),
+        ..IoError::default()
+    };
+    let failing = script.begin(Action::IoError(error), &[]);
+    script.sleep(0.5..=1.5);
+    if script.one_in(2) {
+        script.end(failing);
+        script.serve();
+    }
+    let down = script.stop(by, Role::All, &[]);
+    script.end(failing);
+    script.end(down);
+    script.serve();
+}
+
+pub(super) fn torn_log(script: &mut Script<'_>, _: Kind) {
+    let victim = &script.cast()[1..2];
+    // A node that catches up writes several sectors at once, so there is something to tear.
+    let apart = script.isolate(&victim[0]);
+    script.writes(20..=50);
+    for _ in 0..script.number(2..=4) {
+        let tear = TornWrite {
+            nth: script.pick([1, 1, 2]),
+            keep_permille: script.number(500..=999),
+            ..TornWrite::default()
+        };
+        let torn = script.begin(Action::TornWrite(tear), victim);
+        script.end(apart);
+        script.sleep(1.0..=1.5);
+        script.end(torn);
+    }
+    script.settle();
+    script.crown(&victim[0]);
+}
+
+pub(super) fn damaged_log(script: &mut Script<'_>, _: Kind) {
+    let nodes = script.cast();
+    let minority = (nodes.len() - 1) / 2;
+    let (sound, damaged) = nodes.split_at(nodes.len() - minority);
+    // The lagging node will be in a majority with the damaged ones.
+    let apart = script.one_in(2).then(|| script.isolate(&sound[minority]));
+    script.writes(5..=30);
+    let flip = BitFlip {
+        target: Role::Minority,
+        count: script.pick([1, 2, 4]),
+        last_bytes: script.pick([0, 4, 64, 512]),
+        positions: script.number(0..=u32::MAX.into()),
+        ..BitFlip::default()
+    };
+    let flipped = script.begin(Action::BitFlip(flip), damaged);
+    // No program can tell damage in its very last record from a torn write.
+    script.writes(5..=10);
+    script.end(flipped);
+    let down = script.stop(Kind::Kill, Role::Minority, damaged);
+    if let Some(apart) = apart {
+        script.cut(Shape::MajorityMinority, sound);
+        script.end(apart);
+        script.end(down);
+        script.elected();
+    } else {
+        script.end(down);
+        script.settle();
+        script.crown(&damaged[0]);
+    }
+}

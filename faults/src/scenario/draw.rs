@@ -1,0 +1,126 @@
+//! Drawing a schedule of scenarios from a seed.
+
+use std::collections::BTreeSet;
+
+use seeds::{Purpose, Stream};
+use serde::{Deserialize, Serialize};
+
+use super::script::Script;
+use super::{Scenario, Timing, is_lasting};
+use crate::draws::Draws;
+use crate::schedule::FAULTS_MAX;
+use crate::{Draw, DrawError, Kind, Schedule};
+
+/// One scenario in so many is played under a fault of [`BACKGROUND`].
+const BACKGROUND_ONE_IN: u64 = 5;
+/// Faults under which a cluster goes on, so that the scenario still takes its course.
+const BACKGROUND: [Kind; 8] = [
+    Kind::Loss,
+    Kind::Duplicate,
+    Kind::Reorder,
+    Kind::RateLimit,
+    Kind::ClockJump,
+    Kind::ClockDrift,
+    Kind::ClockStrobe,
+    Kind::Command,
+];
+
+/// What a schedule of scenarios is drawn from, besides a [`Draw`].
+#[derive(Debug, Clone, Copy)]
+pub struct Staging<'a> {
+    /// The scenarios to draw from. Those that do not [fit](Scenario::fits) are left out.
+    pub scenarios: &'a BTreeSet<Scenario>,
+    /// How fast the system is.
+    pub timing: Timing,
+    /// Whether every kind of fault must occur, even if the run gets longer.
+    pub every_kind: bool,
+}
+
+/// A scenario in a schedule.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct Scene {
+    /// Which.
+    pub scenario: Scenario,
+    /// The id of its first fault. It goes on until the next scene's.
+    pub first_fault: u64,
+}
+
+impl Schedule {
+    /// Draws scenarios, one after the other, until they should fill the time. How long they take depends on the
+    /// cluster.
+    ///
+    /// # Errors
+    /// The schedule would be beyond all bounds.
+    pub fn draw_scenarios(
+        draw: &Draw<'_>,
+        staging: &Staging<'_>,
+    ) -> Result<(Schedule, Vec<Scene>), DrawError> {
+        let draws = Draws::new(Stream::new(draw.seed, Purpose::Schedule, 0), draw.nodes);
+        let mut script = Script::new(draws, draw.kinds, staging.timing);
+        let fits = |scenario: &Scenario| scenario.fits(draw.kinds, draw.nodes.len());
+        let fitting: Vec<Scenario> = staging.scenarios.iter().copied().filter(fits).collect();
+        let mut deck = fitting.clone();
+        deck.retain(|scenario| {
+            !scenario
+                .pattern()
+                .with_one_of
+                .iter()
+                .copied()
+                .any(is_lasting)
+        });
+        let mut scenes = Vec::new();
+        script.serve();
+        while (scenes.is_empty() || script.expected_ms < draw.duration_ms)
+            && let Some(scenario) = script.draws.deal("scenarios", &deck)
+            && let Some(kind) = script.kind(|kind| scenario.is_played_with(kind))
+        {
+            if script.faults.len() >= FAULTS_MAX {
+                return Err(DrawError::TooMany {
+                    duration_ms: draw.duration_ms,
+                });
+            }
+            scenes.push(play(&mut script, scenario, kind));
+        }
+        let mut kinds: Vec<Kind> = draw.kinds.keys().copied().collect();
+        kinds.sort_by_key(|kind| is_lasting(*kind));
+        for kind in kinds {
+            let occurs = script
+                .faults
+                .iter()
+                .any(|fault| fault.action.kind() == kind);
+            if !occurs && (staging.every_kind || is_lasting(kind)) {
+                let mut own = fitting.clone();
+                own.retain(|scenario| scenario.pattern().with_one_of.contains(&kind));
+                let own = script.draws.stream.pick(&own).copied();
+                scenes.push(play(
+                    &mut script,
+                    own.unwrap_or(Scenario::SingleFaults),
+                    kind,
+                ));
+            }
+        }
+        Ok((
+            Schedule {
+                faults: script.faults,
+            },
+            scenes,
+        ))
+    }
+}
+
+fn play(script: &mut Script<'_>, scenario: Scenario, kind: Kind) -> Scene {
+    let first_fault = script.next_id();
+    if script.one_in(BACKGROUND_ONE_IN)
+        && let Some(background) = script.kind(|kind| BACKGROUND.contains(&kind))
+    {
+        script.any(background);
+    }
+    (scenario.pattern().write)(script, kind);
+    script.end_all();
+    script.settle();
+    Scene {
+        scenario,
+        first_fault,
+    }
+}

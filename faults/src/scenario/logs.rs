@@ -1,0 +1,96 @@
+//! Scenarios about logs that differ: uncommitted tails, lagging followers, snapshots.
+
+use std::slice;
+
+use super::script::Script;
+use crate::{Direction, Kind, Peers, Role, Shape};
+
+pub(super) fn deposed_leader(script: &mut Script<'_>, _: Kind) {
+    let nodes = script.cast();
+    let shape = script.pick([Shape::One, Shape::One, Shape::MajorityMinority]);
+    let direction = script.pick([Direction::Both, Direction::Both, Direction::Out]);
+    let apart = script.cut_only(shape, direction, Peers::Nodes, &nodes[..1]);
+    script.elected();
+    script.serve();
+    if shape == Shape::One && script.has(Kind::Kill) && script.one_in(2) {
+        // The next leader does not know where the old one's log parts from its own.
+        script.bounce(Kind::Kill, Role::Leader, &[]);
+        script.elected();
+    }
+    script.end(apart);
+    if script.one_in(2) {
+        script.settle();
+        script.crown(&nodes[0]);
+    }
+}
+
+pub(super) fn longer_log(script: &mut Script<'_>, _: Kind) {
+    let old = &script.cast()[0];
+    let apart = script.isolate(old);
+    // No other node leads yet, so all writes go to the old leader.
+    let no_election = script.favour(old);
+    script.sleep(0.5..=2.0);
+    script.end(no_election);
+    script.elected();
+    script.writes(1..=1);
+    let by = script.kill_or_cut();
+    script.depose(by);
+    script.favour(old);
+    script.end(apart);
+    script.leads(old);
+}
+
+pub(super) fn lagging_follower(script: &mut Script<'_>, by: Kind) {
+    let nodes = script.cast();
+    let (leader, lagging) = (&nodes[0], &nodes[1]);
+    let away = script.take_out(by, lagging);
+    match script.one_in(2) {
+        true => script.snapshot(),
+        false => script.serve(),
+    }
+    if script.one_in(2) {
+        // It may have a part of what it lacks when its leader goes.
+        script.end(away);
+        script.sleep(0.05..=1.0);
+    }
+    script.take_out(by, leader);
+    if script.has(Kind::Partition) {
+        script.favour(lagging);
+    }
+    script.end(away);
+    script.leads(lagging);
+}
+
+pub(super) fn figure_8(script: &mut Script<'_>, _: Kind) {
+    let nodes = script.cast();
+    let (first, rival) = (&nodes[0], &nodes[1]);
+    // Slow packets leave time to cut a leader off between two of its messages.
+    let late_ms = script.time_ms(0.25..=0.4);
+    let slow = |script: &mut Script<'_>, node| {
+        script.delay(Role::One, Direction::Out, late_ms, slice::from_ref(node))
+    };
+    // The first leader has entries that no other node has.
+    let star = script.favour(rival);
+    script.sleep(0.1..=0.2);
+    let first_apart = script.isolate(first);
+    // So has the rival, of a later term.
+    let rival_slow = slow(script, rival);
+    script.leads(rival);
+    let rival_apart = script.isolate(rival);
+    script.end(star);
+    // The first leads again, and spreads some of its old entries.
+    let star = script.favour(first);
+    slow(script, first);
+    script.end(first_apart);
+    script.elected();
+    let trips = script.number(2..=4);
+    script.sleep_ms(trips * late_ms);
+    script.isolate(first);
+    script.end(star);
+    // The rival replaces them.
+    script.favour(rival);
+    script.end(rival_slow);
+    script.end(rival_apart);
+    script.leads(rival);
+    script.writes(1..=3);
+}

@@ -1,0 +1,56 @@
+//! Scenarios about changes of members.
+
+use std::slice;
+
+use super::script::Script;
+use crate::{Action, Kind, MemberChange, Name, Role, Shape};
+
+/// Asks the leader to take a node's vote, and waits at most so many election timeouts for the cluster to agree.
+fn unseat(script: &mut Script<'_>, node: &Name, learner: bool, timeouts: f64) {
+    let wait_ms = script.time_ms(timeouts..=timeouts).clamp(40, 2_000);
+    let change = MemberChange {
+        target: Role::One,
+        learner,
+        wait_ms,
+    };
+    script.begin(Action::MemberChange(change), slice::from_ref(node));
+}
+
+pub(super) fn lost_vote(script: &mut Script<'_>, _: Kind) {
+    let nodes = script.cast();
+    let (place, learner) = script.pick([(0, false), (1, true), (1, true), (1, false)]);
+    unseat(script, &nodes[place], learner, 4.0);
+    script.writes(1..=3);
+    script.cut(Shape::Halves, &nodes);
+    script.elected();
+    script.serve();
+}
+
+pub(super) fn overlapping_changes(script: &mut Script<'_>, _: Kind) {
+    let nodes = script.cast();
+    script.cut(Shape::MajorityMinority, &nodes);
+    // Until the leader's side is a majority of the rest.
+    let minority = (nodes.len() - 1) / 2;
+    for node in &nodes[2 * minority - 1..] {
+        unseat(script, node, false, 0.2);
+    }
+    script.elected();
+    script.serve();
+}
+
+/// Ongaro's correction of 2015 to changes of one member at a time.
+pub(super) fn rival_changes(script: &mut Script<'_>, _: Kind) {
+    let nodes = script.cast();
+    let (first, voter, second, fourth) = (&nodes[0], &nodes[1], &nodes[2], &nodes[3]);
+    let star = script.favour(second);
+    let first_apart = script.isolate(first);
+    unseat(script, fourth, false, 0.2);
+    script.leads(second);
+    // Each half is a majority of the members as its own leader knows them.
+    script.cut(Shape::Halves, &[first.clone(), voter.clone()]);
+    script.end(star);
+    unseat(script, first, false, 0.2);
+    script.end(first_apart);
+    script.leads(first);
+    script.serve();
+}

@@ -1,0 +1,167 @@
+//! The moves that scenarios are made of.
+
+use std::slice;
+
+use super::is_lasting;
+use super::script::{Begun, Script};
+use crate::{
+    Action, Delay, Direction, Duplicate, Kill, Kind, Name, Partition, Pause, Peers, PowerLoss,
+    Role, Shape,
+};
+
+/// How long a power loss waits for unsynced data. The steps after it wait too.
+const POWER_WAIT_MS: u64 = 50;
+
+impl Script<'_> {
+    /// Sets the first nodes apart, as many as the shape takes.
+    pub fn cut(&mut self, shape: Shape, first: &[Name]) -> Begun {
+        self.cut_only(shape, Direction::Both, Peers::Nodes, first)
+    }
+
+    pub fn cut_only(
+        &mut self,
+        shape: Shape,
+        direction: Direction,
+        peers: Peers,
+        first: &[Name],
+    ) -> Begun {
+        let partition = Partition {
+            shape,
+            direction,
+            peers,
+            ..Partition::default()
+        };
+        self.begin(Action::Partition(partition), first)
+    }
+
+    pub fn isolate(&mut self, node: &Name) -> Begun {
+        self.cut(Shape::One, slice::from_ref(node))
+    }
+
+    /// Leaves only the links of this node, so that no other can win an election.
+    pub fn favour(&mut self, node: &Name) -> Begun {
+        self.cut(Shape::Star, slice::from_ref(node))
+    }
+
+    /// Pauses or kills nodes, or cuts their power.
+    pub fn stop(&mut self, by: Kind, target: Role, first: &[Name]) -> Begun {
+        let action = match by {
+            Kind::Pause => Action::Pause(Pause { target }),
+            Kind::PowerLoss => Action::PowerLoss(PowerLoss {
+                target,
+                wait_ms: POWER_WAIT_MS,
+            }),
+            _ => Action::Kill(Kill { target }),
+        };
+        self.begin(action, first)
+    }
+
+    /// Stops nodes, and starts them again at once.
+    pub fn bounce(&mut self, by: Kind, target: Role, first: &[Name]) {
+        let down = self.stop(by, target, first);
+        self.sleep(0.01..=0.1);
+        self.end(down);
+    }
+
+    /// Stops a node or cuts it off.
+    pub fn take_out(&mut self, by: Kind, node: &Name) -> Begun {
+        match by {
+            Kind::Partition => self.isolate(node),
+            _ => self.stop(by, Role::One, slice::from_ref(node)),
+        }
+    }
+
+    /// Stops or cuts off the node that leads at that moment.
+    pub fn depose(&mut self, by: Kind) -> Begun {
+        match by {
+            Kind::Partition => self.cut(Shape::LeaderAlone, &[]),
+            _ => self.stop(by, Role::Leader, &[]),
+        }
+    }
+
+    /// Deposes the leader until another is elected.
+    pub fn change_leader(&mut self, by: Kind) {
+        let out = self.depose(by);
+        self.elected();
+        self.end(out);
+    }
+
+    /// A kill or a partition, for a scenario that has partitions.
+    pub fn kill_or_cut(&mut self) -> Kind {
+        match self.has(Kind::Kill) && self.one_in(2) {
+            true => Kind::Kill,
+            false => Kind::Partition,
+        }
+    }
+
+    /// Makes this node the leader, so that clients see its state.
+    pub fn crown(&mut self, node: &Name) {
+        let star = self.favour(node);
+        // Only it hears the leader now, so its log becomes the newest.
+        self.sleep(0.2..=0.3);
+        let out = self.depose(Kind::Partition);
+        self.leads(node);
+        self.end(out);
+        self.end(star);
+        self.serve();
+    }
+
+    /// Lets clients write, and then read what they wrote.
+    pub fn serve(&mut self) {
+        self.writes(2..=5);
+        self.sleep(0.3..=1.5);
+    }
+
+    /// Holds the packets between these nodes and the others.
+    pub fn delay(
+        &mut self,
+        target: Role,
+        direction: Direction,
+        mean_ms: u64,
+        first: &[Name],
+    ) -> Begun {
+        let delay = Delay {
+            target,
+            direction,
+            mean_ms,
+            jitter_ms: 0,
+            ..Delay::default()
+        };
+        self.begin(Action::Delay(delay), first)
+    }
+
+    /// Sends every packet between nodes twice.
+    pub fn double_packets(&mut self) -> Begun {
+        let apart = self.pick([0.02, 0.02, 0.3, 1.5]);
+        let duplicate = Duplicate {
+            target: Role::All,
+            permille: 1_000,
+            apart_ms: self.time_ms(0.0..=apart),
+            ..Duplicate::default()
+        };
+        self.begin(Action::Duplicate(duplicate), &[])
+    }
+
+    /// Begins a fault of this kind with drawn parameters.
+    pub fn any(&mut self, kind: Kind) -> Option<Begun> {
+        let action = kind.draw(&mut self.draws)?;
+        Some(self.begin(action, &[]))
+    }
+}
+
+pub(super) fn single_faults(script: &mut Script<'_>, kind: Kind) {
+    let mut older = script.any(kind);
+    script.sleep(1.0..=2.5);
+    for _ in 0..script.number(0..=2) {
+        // A change of members takes a cluster that serves.
+        let next = script.kind(|next| !is_lasting(next) && next != Kind::MemberChange);
+        let newer = next.and_then(|next| script.any(next));
+        script.sleep(0.1..=1.5);
+        if kind != Kind::MemberChange
+            && let Some(older) = std::mem::replace(&mut older, newer)
+        {
+            script.end(older);
+        }
+        script.sleep(1.0..=2.0);
+    }
+}

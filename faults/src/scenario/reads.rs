@@ -1,0 +1,105 @@
+//! Scenarios about what clients are told: reads, leases and retries.
+
+use super::script::Script;
+use crate::{
+    Action, Clock, ClockDrift, ClockFreeze, ClockJump, Direction, Kind, Peers, Role, Shape,
+};
+
+const HOUR_MS: i64 = 3_600_000;
+
+pub(super) fn paused_leader(script: &mut Script<'_>, _: Kind) {
+    let old = &script.cast()[0];
+    let paused = script.take_out(Kind::Pause, old);
+    script.isolate(old);
+    script.elected();
+    script.serve();
+    script.end(paused);
+    script.sleep(1.0..=1.5);
+}
+
+pub(super) fn unheard_leader(script: &mut Script<'_>, _: Kind) {
+    let nodes = script.cast();
+    let leader = &nodes[..1];
+    // Without writes all logs stay equal, so any follower can win.
+    let idle = script.cut_only(Shape::One, Direction::Both, Peers::Clients, leader);
+    script.sleep(0.2..=0.4);
+    let shape = script.pick([Shape::Bridge, Shape::MajoritiesRing]);
+    script.cut(shape, leader);
+    script.sleep(0.8..=1.1);
+    script.isolate(&nodes[0]);
+    script.end(idle);
+    script.elected();
+    script.serve();
+}
+
+pub(super) fn late_answers(script: &mut Script<'_>, _: Kind) {
+    let leader = &script.cast()[..1];
+    // Delays add up. Each step is a silence too short for the leader to step down.
+    let late_ms = script.time_ms(2.5..=3.5);
+    let steps = script.pick([8, 16, 24]);
+    let step_ms = (late_ms / steps).max(1);
+    for _ in 0..steps {
+        script.delay(Role::One, Direction::In, step_ms, leader);
+        script.sleep_ms(step_ms + step_ms / 2);
+    }
+    script.cut_only(Shape::One, Direction::Out, Peers::Nodes, leader);
+    script.sleep_ms(late_ms);
+}
+
+pub(super) fn slow_clock(script: &mut Script<'_>, how: Kind) {
+    let nodes = script.cast();
+    // Leases may rightly trust the monotonic clock.
+    let (target, clock) = (Role::One, Clock::Realtime);
+    let offset_ms = script.pick([-60_000, -HOUR_MS]);
+    let action = match how {
+        Kind::ClockJump => Action::ClockJump(ClockJump {
+            target,
+            offset_ms,
+            clock,
+        }),
+        Kind::ClockDrift => Action::ClockDrift(ClockDrift {
+            target,
+            rate_ppm: -900_000,
+            clock,
+        }),
+        _ => Action::ClockFreeze(ClockFreeze { target, clock }),
+    };
+    if script.one_in(2) {
+        script.begin(action, &nodes[..1]);
+        script.serve();
+        script.isolate(&nodes[0]);
+    } else {
+        script.isolate(&nodes[0]);
+        script.begin(action, &nodes[..1]);
+    }
+    script.elected();
+    script.serve();
+}
+
+pub(super) fn lost_replies(script: &mut Script<'_>, _: Kind) {
+    for _ in 0..2 {
+        let lost = script.cut_only(Shape::LeaderAlone, Direction::Out, Peers::Clients, &[]);
+        // Clients retry by their own timeouts, not by the cluster's.
+        let quiet_ms = script.number(100..=250);
+        script.sleep_ms(quiet_ms);
+        let meanwhile = script.kind(|kind| matches!(kind, Kind::Kill | Kind::ClockJump));
+        match meanwhile.filter(|_| !script.one_in(3)) {
+            Some(Kind::Kill) => {
+                let target = script.pick([Role::Leader, Role::All]);
+                script.bounce(Kind::Kill, target, &[]);
+            }
+            Some(_) => {
+                let jump = ClockJump {
+                    target: Role::All,
+                    offset_ms: script.pick([2, 48]) * HOUR_MS,
+                    clock: Clock::Realtime,
+                };
+                script.begin(Action::ClockJump(jump), &[]);
+            }
+            None => {}
+        }
+        script.sleep_ms(quiet_ms);
+        script.end(lost);
+        script.serve();
+    }
+}

@@ -1,0 +1,298 @@
+//! The plans of a campaign's runs: each another experiment, drawn from the campaign's seed.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use faults::{Kind, Profile, Scenario, Schedule, Timing};
+
+use super::decks::Decks;
+use super::{measure, settings};
+use crate::Outcome;
+use crate::cli::args::PlanArgs;
+use crate::plan::{self, DiskKind, Plan, PlanError, ScenarioPlan, scenarios};
+
+/// A short run lasts so many election timeouts, within these bounds.
+const SHORT_ELECTIONS: u64 = 30;
+const SHORT_MS: (u64, u64) = (6_000, 30_000);
+/// Every so many runs one is long, by this factor.
+const LONG_EVERY: u64 = 16;
+const LONG_FACTOR: u64 = 4;
+/// Every so many runs one has single faults at fixed times instead of scenarios.
+const TIMED_EVERY: u64 = 10;
+/// How many kinds such a run has at most.
+const TIMED_KINDS_MAX: usize = 4;
+/// How many scenarios a run draws from.
+const SCENARIOS_PER_RUN: usize = 5;
+/// Stands in for the election timeout of a system without one, for rates and lengths of runs.
+const USUAL_ELECTION_MS: u64 = 400;
+/// How many runs may try to measure the election timeout.
+const MEASURINGS_MAX: u64 = 2;
+
+/// What varies from run to run, and what the runs so far have shown of system and machine.
+#[derive(Debug)]
+pub struct Experiments {
+    base: Plan,
+    typed: PlanArgs,
+    run_time_ms: Option<u64>,
+    sizes: Vec<usize>,
+    decks: Decks,
+    runs: u64,
+    /// How often each scenario of the campaign was played; empty where it has none.
+    played: BTreeMap<Scenario, u64>,
+    /// The election timeout and the start-up time, in milliseconds.
+    measured: Option<(u64, u64)>,
+    is_measuring: bool,
+    remarks: Vec<String>,
+}
+
+impl Experiments {
+    /// The plan that all runs start from, and experiments that keep what was typed. There are none with `is_fixed`,
+    /// or with a plan or a schedule from a file.
+    ///
+    /// # Errors
+    /// The options make no plan, or name a scenario that no run could play.
+    pub fn or_fixed(
+        typed: &PlanArgs,
+        run_time_ms: Option<u64>,
+        fresh_seed: u64,
+        is_fixed: bool,
+    ) -> Result<(Plan, Option<Self>), PlanError> {
+        if is_fixed || typed.plan.is_some() || typed.schedule.is_some() {
+            return Ok((plan::make(typed, run_time_ms, fresh_seed)?, None));
+        }
+        let experiments = Experiments::new(typed, run_time_ms, fresh_seed)?;
+        Ok((experiments.base.clone(), Some(experiments)))
+    }
+
+    fn new(typed: &PlanArgs, run_time_ms: Option<u64>, fresh_seed: u64) -> Result<Self, PlanError> {
+        let mut args = typed.clone();
+        if args.faults.is_none() && !args.has_rhythm() {
+            args.profile
+                .get_or_insert_with(|| Profile::Explore.to_string());
+        }
+        let asked = args.scenarios.scenarios.replace("none".to_owned());
+        let mut base = plan::make(&args, run_time_ms, fresh_seed)?;
+        base.schedule = Schedule::default();
+        let mut sizes = settings::sizes(&base, &*base.system.definition()?, typed);
+        let named = asked.as_deref().map_or(Ok(None), scenarios::named)?;
+        let mut wanted = named
+            .clone()
+            .unwrap_or_else(|| Scenario::ALL.iter().copied().collect());
+        let mut remarks = Vec::new();
+        if asked.is_some() && !wanted.is_empty() {
+            scenarios::refuse_unplayable(&base, typed, named.as_ref(), &sizes)?;
+            sizes.retain(|nodes| wanted.iter().any(|it| it.fits(&base.faults.kinds, *nodes)));
+        } else if asked.is_some() || typed.has_rhythm() || base.faults.profile == Profile::Gentle {
+            wanted.clear();
+        } else if let Some(why) = base.why_no_scenarios() {
+            remarks.push(format!("no scenarios: {why}"));
+            wanted.clear();
+        }
+        Ok(Experiments {
+            decks: Decks::new(base.seed),
+            base,
+            typed: typed.clone(),
+            run_time_ms,
+            sizes,
+            runs: 0,
+            played: wanted.into_iter().map(|scenario| (scenario, 0)).collect(),
+            measured: None,
+            is_measuring: false,
+            remarks,
+        })
+    }
+
+    /// What the summary says about the experiments as a whole.
+    pub(super) fn remarks(&self, exercised: &BTreeSet<String>) -> Vec<String> {
+        let fits = |it: Scenario| {
+            self.sizes
+                .iter()
+                .any(|nodes| it.fits(&self.base.faults.kinds, *nodes))
+        };
+        let unplayed = self
+            .played
+            .iter()
+            .filter(|(it, count)| **count == 0 && fits(**it));
+        let unplayed: Vec<&str> = unplayed.map(|(it, _)| it.name()).collect();
+        let kinds = self.base.faults.kinds.keys().map(|kind| kind.name());
+        let idle: Vec<&str> = kinds.filter(|kind| !exercised.contains(*kind)).collect();
+        let gaps = [
+            ("scenarios not played", unplayed),
+            ("faults not exercised", idle),
+        ];
+        let gaps = gaps.iter().filter(|(_, names)| !names.is_empty());
+        let gaps = gaps.map(|(what, names)| format!("{what}: {}", names.join(", ")));
+        self.remarks.iter().cloned().chain(gaps).collect()
+    }
+
+    /// The plan of the next run. A long one is drawn only if the time that is left has room for it.
+    pub(super) fn next(&mut self, seed: u64, left_ms: u64) -> Result<Plan, PlanError> {
+        self.runs += 1;
+        let mut plan = Plan {
+            seed,
+            ..self.base.clone()
+        };
+        self.is_measuring = !self.played.is_empty() && self.timing(&plan)?.is_none();
+        if self.is_measuring && (self.runs > MEASURINGS_MAX || !measure::prepare(&mut plan)) {
+            self.remarks.push(
+                "no scenarios: no failover was seen, so the election timeout is not known (hint: --election-timeout)"
+                    .to_owned(),
+            );
+            self.played.clear();
+            self.is_measuring = false;
+        }
+        if !self.is_measuring {
+            self.vary(&mut plan, left_ms)?;
+        }
+        plan.validate()?;
+        plan::draw(&mut plan)?;
+        self.drop_unused_disks(&mut plan);
+        plan.validate()?;
+        Ok(plan)
+    }
+
+    /// Takes in what a run showed; `start_ms` is how long its cluster took to start.
+    pub(super) fn learn(&mut self, outcome: &Outcome, start_ms: u64) {
+        let lacks = |kind: &Kind| outcome.unavailable.iter().any(|it| it.kind == kind.name());
+        self.base.faults.kinds.retain(|kind, _| !lacks(kind));
+        let Some((history, _)) = &outcome.judged else {
+            return;
+        };
+        for scenario in super::scenarios_begun(outcome) {
+            self.played.entry(scenario).and_modify(|count| *count += 1);
+        }
+        if self.is_measuring
+            && let Some(election_ms) = measure::election_ms(history)
+        {
+            let start_ms = start_ms.next_multiple_of(500);
+            self.measured = Some((election_ms, start_ms));
+            self.remarks.push(format!(
+                "measured: an election timeout of about {election_ms} ms, a start within {start_ms} ms"
+            ));
+        }
+    }
+
+    fn timing(&self, plan: &Plan) -> Result<Option<Timing>, PlanError> {
+        let definition = plan.system.definition()?;
+        let (election_ms, start_ms) = self.measured.unzip();
+        let election_ms = self.typed.scenarios.election_timeout.or(election_ms);
+        let timing = definition.timing_with(&plan.system.options, election_ms)?;
+        let start_ms = start_ms.filter(|_| definition.timing.start_ms.is_none());
+        Ok(timing.map(|timing| Timing {
+            start_ms: start_ms.unwrap_or(timing.start_ms),
+            ..timing
+        }))
+    }
+
+    fn vary(&mut self, plan: &mut Plan, left_ms: u64) -> Result<(), PlanError> {
+        settings::vary_system(
+            plan,
+            &*plan.system.definition()?,
+            &self.sizes,
+            &mut self.decks,
+        );
+        let timing = self.timing(plan)?;
+        let election_ms = timing.map_or(USUAL_ELECTION_MS, |timing| timing.election_ms);
+        settings::vary_load(
+            &mut plan.workload,
+            election_ms,
+            &self.typed,
+            &mut self.decks,
+        );
+        let short_ms = election_ms
+            .saturating_mul(SHORT_ELECTIONS)
+            .clamp(SHORT_MS.0, SHORT_MS.1);
+        let long_ms = short_ms * LONG_FACTOR;
+        let is_long = self.runs.is_multiple_of(LONG_EVERY) && left_ms > 3 * long_ms;
+        plan.duration_ms = self
+            .run_time_ms
+            .unwrap_or(if is_long { long_ms } else { short_ms });
+        let is_timed =
+            self.runs.is_multiple_of(TIMED_EVERY) && self.typed.scenarios.scenarios.is_none();
+        let among = self.due_scenarios(plan);
+        match timing.filter(|_| !is_timed && !among.is_empty()) {
+            Some(timing) => {
+                self.leave_out_kinds(plan, &among);
+                plan.faults.scenarios = Some(ScenarioPlan::new(among, timing));
+            }
+            None => self.choose_timed_kinds(plan),
+        }
+        Ok(())
+    }
+
+    /// The scenarios that were played least, for their weights.
+    fn due_scenarios(&mut self, plan: &Plan) -> BTreeSet<Scenario> {
+        let mut turns = Vec::new();
+        for scenario in plan.fitting_scenarios() {
+            if let Some(count) = self.played.get(&scenario) {
+                let turn = count * 1_000 + 250 + self.decks.stream.below(500);
+                turns.push((turn / scenario.weight(), scenario));
+            }
+        }
+        turns.sort_unstable();
+        turns
+            .into_iter()
+            .take(SCENARIOS_PER_RUN)
+            .map(|(_, scenario)| scenario)
+            .collect()
+    }
+
+    /// Leaves out a quarter of the kinds that the scenarios can do without. One fault may hide what another would
+    /// show: a restart repairs a node's memory.
+    fn leave_out_kinds(&mut self, plan: &mut Plan, among: &BTreeSet<Scenario>) {
+        for kind in self.optional_kinds(plan) {
+            let mut fewer = plan.faults.kinds.clone();
+            fewer.remove(&kind);
+            // Damage is drawn only by the scenario that keeps it to a minority.
+            let goes = self.decks.stream.chance(1, 4) || kind == Kind::BitFlip;
+            if goes
+                && among
+                    .iter()
+                    .all(|it| it.fits(&fewer, plan.system.nodes.len()))
+            {
+                plan.faults.kinds = fewer;
+            }
+        }
+    }
+
+    /// Keeps a few kinds, so that each comes often enough to take effect.
+    fn choose_timed_kinds(&mut self, plan: &mut Plan) {
+        let all = self.optional_kinds(plan);
+        let mut cards = all.clone();
+        if self.played.contains_key(&Scenario::DamagedLog) && cards.len() > 1 {
+            cards.retain(|kind| *kind != Kind::BitFlip);
+        }
+        let most = cards.len().min(TIMED_KINDS_MAX);
+        let count = self
+            .decks
+            .deal("how many kinds", &[most, most.saturating_sub(1).max(1)]);
+        let dealt = (0..count.unwrap_or(most)).filter_map(|_| self.decks.deal("kinds", &cards));
+        let dealt: BTreeSet<Kind> = dealt.collect();
+        plan.faults
+            .kinds
+            .retain(|kind, _| dealt.contains(kind) || !all.contains(kind));
+    }
+
+    /// The kinds that a run may go without.
+    fn optional_kinds(&self, plan: &Plan) -> Vec<Kind> {
+        let kinds = plan.faults.kinds.keys().copied();
+        kinds
+            .filter(|kind| !kind.needs_versions() && !plan.faults.must_have.contains(kind))
+            .collect()
+    }
+
+    /// Gives the nodes disks of their own only where the schedule or the user asks for them.
+    fn drop_unused_disks(&self, plan: &mut Plan) {
+        let mut drawn = plan.schedule.faults.iter().map(|fault| fault.action.kind());
+        let mut required = plan.faults.must_have.iter().copied();
+        if !drawn.any(Kind::needs_disk)
+            && !required.any(Kind::needs_disk)
+            && !self.typed.disk_faults
+        {
+            (plan.disk_faults, plan.disk) = (false, DiskKind::default());
+            plan.faults.kinds.retain(|kind, _| !kind.needs_disk());
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests;

@@ -1,0 +1,51 @@
+//! Measuring the election timeout of a system whose definition does not give it.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use faults::{Kind, Scenario, Timing};
+use histories::History;
+
+use crate::plan::{Plan, ScenarioPlan};
+use crate::roles::Roles;
+
+/// Only for the limits of the measuring run: it waits up to 20 s for each election.
+const PATIENT: Timing = Timing {
+    election_ms: 500,
+    start_ms: 17_000,
+    snapshot_writes: None,
+};
+
+/// Makes this a run of a few failovers; false if it has no fault for that.
+pub(super) fn prepare(plan: &mut Plan) -> bool {
+    // A kill comes last: closed connections may start an election before any timeout.
+    let mut ways = [Kind::Partition, Kind::Pause, Kind::Kill].into_iter();
+    let Some(kind) = ways.find(|kind| plan.faults.kinds.contains_key(kind)) else {
+        return false;
+    };
+    plan.faults.kinds = BTreeMap::from([(kind, 1)]);
+    plan.faults.scenarios = Some(ScenarioPlan::new(
+        BTreeSet::from([Scenario::Failover]),
+        PATIENT,
+    ));
+    plan.duration_ms = 2 * PATIENT.election_ms;
+    plan.check.keep_going = true;
+    true
+}
+
+/// The election timeout that such a run shows; `None` if no leader was elected during a fault.
+pub(super) fn election_ms(history: &History) -> Option<u64> {
+    let changes_ns = Roles::of(history).changes_ns();
+    let failovers = history.faults().into_iter().filter_map(|fault| {
+        let during = fault.inject?.time_ns..fault.heal?.time_ns + NOTED_NS;
+        let elected_ns = changes_ns.iter().find(|at_ns| during.contains(at_ns))?;
+        Some((elected_ns - during.start) / 1_000_000)
+    });
+    let mut failovers_ms: Vec<u64> = failovers.collect();
+    failovers_ms.sort_unstable();
+    let median_ms = failovers_ms.get(failovers_ms.len().checked_sub(1)? / 2)?;
+    // Timeouts are drawn from one to two times the shortest, and the first to expire counts.
+    Some((median_ms * 3 / 4).max(1).next_multiple_of(50))
+}
+
+/// The fault ends as soon as the new leader is seen, which may be recorded a little later.
+const NOTED_NS: u64 = 50_000_000;

@@ -1,0 +1,120 @@
+//! Options for finding bugs: scenarios, campaigns and the zoo.
+
+use std::path::PathBuf;
+
+use clap::Args;
+use clap::builder::ArgPredicate::IsPresent;
+
+use super::{OutputArgs, PlanArgs, StoreArgs, time_ms};
+
+/// Which scenarios are drawn.
+#[derive(Debug, Clone, Default, Args)]
+pub struct ScenarioArgs {
+    /// Draw scenarios, such as a leader that is cut off and comes back (docs/scenarios.md): all, none, or names
+    /// separated by commas [default: all in a campaign and with --profile explore, else none]
+    #[arg(long, value_name = "NAMES")]
+    pub scenarios: Option<String>,
+    /// The system's shortest election timeout, from which scenarios take their times [default: what its definition
+    /// says; else a campaign measures it]
+    #[arg(long, value_name = "TIME", value_parser = time_ms)]
+    pub election_timeout: Option<u64>,
+}
+
+/// The mix of operations of `register` and `kv`.
+#[derive(Debug, Clone, Default, Args)]
+pub struct MixArgs {
+    /// How many of 100 operations of register and kv are drawn as reads [default: 45]
+    #[arg(long, value_name = "PERCENT")]
+    pub reads: Option<u64>,
+    /// Pad the values of kv to so many bytes [default: no padding]
+    #[arg(long, value_name = "N")]
+    pub value_bytes: Option<u64>,
+}
+
+impl PlanArgs {
+    /// Whether an option says when single faults come.
+    pub(crate) fn has_rhythm(&self) -> bool {
+        self.fault_interval.is_some()
+            || self.fault_duration.is_some()
+            || self.fault_overlap.is_some()
+    }
+}
+
+/// `campaign`.
+#[derive(Debug, Clone, Args)]
+pub struct CampaignArgs {
+    /// How many runs at most; with --time alone, as many as fit
+    #[arg(
+        long,
+        value_name = "N",
+        default_value_t = 20,
+        default_value_if("total_time", IsPresent, "1000000")
+    )]
+    pub runs: u64,
+    /// How long all runs may take together, e.g. 15m
+    #[arg(long = "time", value_name = "TIME", value_parser = time_ms, default_value = "15m")]
+    pub total_time: u64,
+    /// How long to drive the cluster in each run [default: mostly short runs, and a few long ones]
+    #[arg(long, value_name = "TIME", value_parser = time_ms)]
+    pub run_time: Option<u64>,
+    /// Change only the seed from run to run, and keep the defaults of `run` (docs/campaigns.md)
+    #[arg(long)]
+    pub fixed: bool,
+    /// End after the first run with a violation
+    #[arg(long)]
+    pub fail_fast: bool,
+    /// Keep the folders of valid runs too
+    #[arg(long)]
+    pub keep_all: bool,
+    /// Where to write the JUnit XML [default: junit.xml in the campaign's folder]
+    #[arg(long, value_name = "FILE")]
+    pub junit: Option<PathBuf>,
+    /// What each run is made of.
+    #[command(flatten)]
+    pub plan: PlanArgs,
+    /// Where the campaign's folder is made.
+    #[command(flatten)]
+    pub store: StoreArgs,
+    /// How the summary is printed.
+    #[command(flatten)]
+    pub output: OutputArgs,
+}
+
+/// `zoo`.
+#[derive(Debug, Clone, Args)]
+pub struct ZooArgs {
+    /// The bugs to look for (`whitewater raft-kv --list-bugs` names them) [default: all]
+    #[arg(value_name = "BUG")]
+    pub bugs: Vec<String>,
+    /// How many runs each bug gets at most; with --drawn alone, as many as fit
+    #[arg(long, value_name = "N", default_value_t = 20, default_value_if("drawn", "true", "1000000"),
+        value_parser = clap::value_parser!(u64).range(1..=1_000_000))]
+    pub runs: u64,
+    /// How long the runs for one bug may take together, e.g. 5m
+    #[arg(long = "time", visible_alias = "budget", value_name = "TIME", value_parser = time_ms, default_value = "5m")]
+    pub total_time: u64,
+    /// The seed of each bug's first run; the next is one more
+    #[arg(long, value_name = "N", default_value_t = 1)]
+    pub seed: u64,
+    /// Use no recipes: run a campaign for each bug, with only the options that the bug is about
+    #[arg(long)]
+    pub drawn: bool,
+    /// Make those campaigns as `campaign --fixed` does: single faults, and nothing varied
+    #[arg(long, requires = "drawn")]
+    pub fixed: bool,
+    /// How many bugs are looked for side by side; more than one needs namespaces
+    #[arg(long, value_name = "N", default_value_t = 1, value_parser = clap::value_parser!(u64).range(1..=64))]
+    pub jobs: u64,
+    /// Make one run of each recipe (with --drawn, each campaign) without the bug: no run may be blamed
+    #[arg(long)]
+    pub correct: bool,
+    /// Where to write JUnit XML [default: nowhere]
+    #[arg(long, value_name = "FILE")]
+    pub junit: Option<PathBuf>,
+    /// Where the runs that found something are kept.
+    #[command(flatten)]
+    pub store: StoreArgs,
+    /// How the table is printed.
+    #[command(flatten)]
+    pub output: OutputArgs,
+}

@@ -1,0 +1,160 @@
+//! Whether the names in a plan are known, and fit together.
+
+use std::str::FromStr;
+
+use checkers::{Consistency, ModelKind};
+use faults::Name;
+use raft_kv::Bug;
+use systems::Definition;
+use workloads::{TransactionOptions, Values, by_name};
+
+use super::{Plan, PlanError, of_maelstrom, scenarios, versions};
+use crate::criteria::Criteria;
+
+/// Refuses a mix that the workload does not follow.
+fn validate_mix(plan: &Plan) -> Result<(), PlanError> {
+    let (mix, name) = (plan.workload.mix, &plan.workload.name);
+    let (option, workloads) = match by_name(name) {
+        Ok(workload) if mix.read_percent.is_some() && !workload.has_mix() => {
+            ("--reads", "register and kv")
+        }
+        Ok(workload) if mix.value_bytes > 0 && !workload.has_text_values() => {
+            ("--value-bytes", "kv")
+        }
+        _ => return Ok(()),
+    };
+    Err(PlanError::new(format!(
+        "{option} is for {workloads}, and the workload is {name}"
+    )))
+}
+
+/// Refuses consistency models that are none, transactions that cannot be drawn, and either where there are no
+/// transactions.
+fn validate_transactions(plan: &Plan) -> Result<(), PlanError> {
+    let (models, drawn) = (&plan.check.consistency, &plan.workload.transactions);
+    for model in models {
+        Consistency::from_str(model).map_err(|error| PlanError::new(error.to_string()))?;
+    }
+    drawn
+        .validate()
+        .map_err(|why| PlanError::new(format!("`workload.transactions`: {why}")))?;
+    let options = match *drawn == TransactionOptions::default() {
+        true if models.is_empty() => return Ok(()),
+        true => "--consistency-model is",
+        false => "--txn-steps, --txn-read-only and --txn-keys are",
+    };
+    match Criteria::of_plan(plan).is_ok_and(|one| one.has_transactions()) {
+        true => Ok(()),
+        false => Err(PlanError::new(format!(
+            "{options} for transactions, and the workload {} has none",
+            plan.workload.name
+        ))
+        .with_hint("--workload list-append or rw-register")),
+    }
+}
+
+/// Refuses names that nothing is known by, suggesting the nearest one.
+pub(super) fn validate_names(plan: &Plan) -> Result<(), PlanError> {
+    match &plan.maelstrom {
+        Some(options) => of_maelstrom::validate(plan, options)?,
+        None => validate_system_and_workload(plan)?,
+    }
+    if !plan.check.model.is_empty() {
+        ModelKind::from_str(&plan.check.model)
+            .map_err(|error| PlanError::new(error.to_string()))?;
+    }
+    validate_transactions(plan)?;
+    validate_nodes(plan)?;
+    validate_mix(plan)?;
+    scenarios::validate(plan)?;
+    let end_ms = match plan.faults.scenarios {
+        Some(_) => u64::MAX,
+        None => plan.duration_ms,
+    };
+    plan.schedule
+        .validate(&plan.system.nodes, end_ms)
+        .map_err(|error| PlanError::new(error.to_string()))
+}
+
+fn validate_system_and_workload(plan: &Plan) -> Result<(), PlanError> {
+    let definition = plan.system.definition()?;
+    validate_system(plan, &definition)?;
+    let workloads = workloads::ALL.map(|workload| workload.name());
+    if !workloads.contains(&plan.workload.name.as_str()) {
+        return Err(PlanError::unknown(
+            "workload",
+            &plan.workload.name,
+            workloads,
+        ));
+    }
+    if !definition.workloads.contains(&plan.workload.name) {
+        return Err(PlanError::new(format!(
+            "the definition of {} has no workload `{}`, only {}",
+            definition.name,
+            plan.workload.name,
+            definition.workloads.join(", ")
+        )));
+    }
+    Values::from_str(&plan.workload.values)
+        .map(drop)
+        .map_err(|error| PlanError::new(error.to_string()))
+}
+
+fn validate_nodes(plan: &Plan) -> Result<(), PlanError> {
+    let mut names: Vec<&Name> = plan.system.nodes.iter().collect();
+    names.sort_unstable();
+    names.dedup();
+    if names.len() != plan.system.nodes.len() {
+        return Err(PlanError::new("`system.nodes` names a node twice"));
+    }
+    if let Some(name) = names.iter().find(|name| !is_node_name(name)) {
+        return Err(PlanError::new(format!(
+            "`system.nodes` has the name {name:?}, expected 1 to 32 letters, digits or dashes"
+        )));
+    }
+    Ok(())
+}
+
+/// Refuses bugs and options that the system does not have.
+fn validate_system(plan: &Plan, definition: &Definition) -> Result<(), PlanError> {
+    versions::validate(&plan.system, definition)?;
+    let is_embedded = definition.program.embedded.is_some();
+    for bug in &plan.system.bugs {
+        if !is_embedded {
+            let error = PlanError::new(format!(
+                "`system.bugs`: {} has no bugs to switch on",
+                definition.name
+            ));
+            return Err(error.with_hint("only raft-kv, the embedded system, has"));
+        }
+        if Bug::from_str(bug).is_err() {
+            let error = PlanError::unknown("bug", bug, Bug::ALL.iter().map(|bug| bug.name()));
+            return Err(error.or_hint("`whitewater raft-kv --list-bugs` lists them"));
+        }
+    }
+    plan.system.client()?;
+    if is_embedded && plan.system.binary.is_none() {
+        return raft_kv::cli::check_options(&plan.system.options)
+            .map_err(|why| PlanError::new(format!("`system.options`: {why}")));
+    }
+    if !definition.node.pass_option.is_empty() {
+        return Ok(());
+    }
+    for name in plan.system.options.keys() {
+        if !definition.options.contains_key(name) {
+            let known = definition.options.keys().map(String::as_str);
+            let what = format!("option of {}", definition.name);
+            return Err(PlanError::unknown(&what, name, known));
+        }
+    }
+    Ok(())
+}
+
+/// Node names become folder names and arguments.
+fn is_node_name(name: &str) -> bool {
+    (1..=32).contains(&name.len())
+        && name != faults::CLIENTS
+        && name
+            .bytes()
+            .all(|byte| byte.is_ascii_alphanumeric() || byte == b'-')
+}

@@ -1,0 +1,188 @@
+//! The part of a plan that says which scenarios are drawn, and for what speed of the system.
+
+use std::collections::BTreeSet;
+
+use faults::{Draw, Kind, Profile, Scenario, Scene, Schedule, Staging, Timing};
+use serde::{Deserialize, Serialize};
+
+use super::{Plan, PlanError, SandboxMode};
+use crate::cli::args::PlanArgs;
+
+/// The scenarios of a run.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct ScenarioPlan {
+    /// Those that the schedule is drawn from.
+    pub among: BTreeSet<Scenario>,
+    /// How fast the system is taken to be.
+    pub timing: Timing,
+    /// Those that were drawn, in order.
+    #[serde(default)]
+    pub scenes: Vec<Scene>,
+}
+
+impl ScenarioPlan {
+    pub(crate) fn new(among: BTreeSet<Scenario>, timing: Timing) -> Self {
+        ScenarioPlan {
+            among,
+            timing,
+            scenes: Vec::new(),
+        }
+    }
+
+    pub(super) fn draw(
+        &mut self,
+        draw: &Draw<'_>,
+        every_kind: bool,
+    ) -> Result<Schedule, faults::DrawError> {
+        let staging = Staging {
+            scenarios: &self.among,
+            timing: self.timing,
+            every_kind,
+        };
+        let (schedule, scenes) = Schedule::draw_scenarios(draw, &staging)?;
+        self.scenes = scenes;
+        Ok(schedule)
+    }
+}
+
+impl Plan {
+    /// The scenarios in its schedule, in order.
+    pub fn scenes(&self) -> &[Scene] {
+        self.faults
+            .scenarios
+            .as_ref()
+            .map_or(&[], |plan| &plan.scenes)
+    }
+
+    /// The scenarios that its kinds of faults and its nodes allow.
+    pub(crate) fn fitting_scenarios(&self) -> BTreeSet<Scenario> {
+        let fits = |it: &Scenario| it.fits(&self.faults.kinds, self.system.nodes.len());
+        Scenario::ALL.iter().copied().filter(fits).collect()
+    }
+
+    /// Why it can have no scenarios, whatever the system's speed.
+    pub(crate) fn why_no_scenarios(&self) -> Option<&'static str> {
+        if !self.system.definition().is_ok_and(|it| it.roles.is_some()) {
+            Some("the system's definition has no [roles]")
+        } else if self.faults.kinds.keys().any(|kind| kind.needs_versions()) {
+            Some("upgrades are drawn at fixed times")
+        } else if self.fitting_scenarios().is_empty() {
+            Some("they need faults and at least 3 nodes")
+        } else {
+            None
+        }
+    }
+}
+
+/// The scenarios that `--scenarios` names; `None` for `all`.
+pub(crate) fn named(text: &str) -> Result<Option<BTreeSet<Scenario>>, PlanError> {
+    match text.trim() {
+        "all" => Ok(None),
+        "none" => Ok(Some(BTreeSet::new())),
+        names => {
+            let named: Result<_, faults::UnknownName> =
+                names.split(',').map(|name| name.trim().parse()).collect();
+            named
+                .map(Some)
+                .map_err(|error| PlanError::new(error.to_string()))
+        }
+    }
+}
+
+/// Refuses scenarios that were asked for and cannot be played on any of these numbers of nodes.
+pub(crate) fn refuse_unplayable(
+    plan: &Plan,
+    args: &PlanArgs,
+    named: Option<&BTreeSet<Scenario>>,
+    sizes: &[usize],
+) -> Result<(), PlanError> {
+    let rhythm =
+        "--fault-interval, --fault-duration and --fault-overlap are for faults at fixed times";
+    if let Some(why) = plan
+        .why_no_scenarios()
+        .or(args.has_rhythm().then_some(rhythm))
+    {
+        let error = PlanError::new(format!("no scenarios can be drawn: {why}"));
+        return Err(error.with_hint("--scenarios none draws single faults"));
+    }
+    let fits = |it: &Scenario| {
+        sizes
+            .iter()
+            .any(|nodes| it.fits(&plan.faults.kinds, *nodes))
+    };
+    match named.into_iter().flatten().find(|it| !fits(it)) {
+        None => Ok(()),
+        Some(unfit) => {
+            let error = PlanError::new(format!("the scenario {unfit} needs {}", unfit.needs()));
+            Err(error.with_hint(
+                "--faults or --profile say which faults a run has, --nodes how many nodes",
+            ))
+        }
+    }
+}
+
+/// Applies `--scenarios` and `--election-timeout`. The profile `explore` means all scenarios.
+pub(super) fn overlay(plan: &mut Plan, args: &PlanArgs) -> Result<(), PlanError> {
+    let typed = &args.scenarios;
+    let explores = args.profile.as_deref() == Some(Profile::Explore.name());
+    let Some(text) = typed.scenarios.as_deref().or(explores.then_some("all")) else {
+        match (&mut plan.faults.scenarios, typed.election_timeout) {
+            (Some(scenarios), Some(time_ms)) => scenarios.timing.election_ms = time_ms,
+            (None, Some(_)) => {
+                let error =
+                    PlanError::new("--election-timeout is for scenarios, and the run has none");
+                return Err(error.with_hint("add --scenarios all"));
+            }
+            _ => {}
+        }
+        return Ok(());
+    };
+    let named = named(text)?;
+    if named.as_ref().is_some_and(BTreeSet::is_empty) {
+        plan.faults.scenarios = None;
+        return Ok(());
+    }
+    let definition = plan.system.definition()?;
+    refuse_unplayable(plan, args, named.as_ref(), &[plan.system.nodes.len()])?;
+    let timing = definition.timing_with(&plan.system.options, typed.election_timeout)?;
+    let timing = timing.ok_or_else(|| {
+        PlanError::new(format!("scenarios need the election timeout of {}", definition.name))
+            .with_hint("--election-timeout 1s, or [timing] in its definition; `whitewater campaign` measures it")
+    })?;
+    let among = named.unwrap_or_else(|| plan.fitting_scenarios());
+    plan.faults.scenarios = Some(ScenarioPlan::new(among, timing));
+    Ok(())
+}
+
+/// Leaves out of the profile `explore` what the system has no means for, and disks where there is no sandbox.
+pub(super) fn narrow_explored(plan: &mut Plan) {
+    let is_explored = plan.faults.profile == Profile::Explore && !plan.faults.required;
+    let (true, Ok(definition)) = (is_explored, plan.system.definition()) else {
+        return;
+    };
+    let has_disks = plan.disk_faults || plan.system.is_here() && plan.sandbox != SandboxMode::Plain;
+    plan.faults.kinds.retain(|kind, _| match kind {
+        Kind::MemberChange => definition.members.is_some(),
+        Kind::Command => !definition.commands.is_empty(),
+        kind => has_disks || !kind.needs_disk(),
+    });
+}
+
+/// Refuses times from which no schedule can be drawn.
+pub(super) fn validate(plan: &Plan) -> Result<(), PlanError> {
+    let Some(ScenarioPlan { timing, .. }) = &plan.faults.scenarios else {
+        return Ok(());
+    };
+    for (what, time_ms, least) in [
+        ("election timeout", timing.election_ms, 10),
+        ("start-up time", timing.start_ms, 0),
+    ] {
+        if !(least..=600_000).contains(&time_ms) {
+            return Err(PlanError::new(format!(
+                "the {what} for scenarios is {time_ms} ms, expected {least} to 600000"
+            )));
+        }
+    }
+    Ok(())
+}

@@ -1,0 +1,79 @@
+//! The zoo without recipes: a campaign for each bug, as a user would run it on a system with unknown bugs.
+
+use checkers::Verdict;
+use raft_kv::Bug;
+
+use super::{Row, Status, Zoo};
+use crate::campaign::{self, Campaign, CampaignError, Course, Experiments, Summary};
+use crate::interrupt::Interrupt;
+use crate::plan::{self, PlanError};
+use crate::store::StoreError;
+
+/// Looks for a bug until a run is invalid or the budget is spent. With `is_fixed`, as `campaign --fixed` does.
+pub(super) fn look_for(
+    zoo: &Zoo<'_>,
+    bug: Bug,
+    is_fixed: bool,
+    interrupt: &Interrupt,
+) -> Result<Row, StoreError> {
+    let mut row = Row::new(bug, bug.topic());
+    // With one seed for all bugs, they would all have the same luck.
+    let seed = (zoo.first_seed % 1_000_000_000) * 100 + bug as u64;
+    match campaign_for(zoo, bug, seed, is_fixed, interrupt) {
+        Ok(summary) => take_in(&mut row, summary, zoo.correct, interrupt),
+        Err(CampaignError::Plan(error)) => {
+            (row.status, row.reason) = (Status::Failed, Some(error.to_string()))
+        }
+        Err(CampaignError::Store(error)) => return Err(error),
+    }
+    Ok(row)
+}
+
+fn campaign_for(
+    zoo: &Zoo<'_>,
+    bug: Bug,
+    seed: u64,
+    is_fixed: bool,
+    interrupt: &Interrupt,
+) -> Result<Summary, CampaignError> {
+    let options: Vec<&str> = bug.topic().split_whitespace().collect();
+    let mut args = plan::parse_options(&options).map_err(PlanError::new)?.plan;
+    args.bugs
+        .extend((!zoo.correct).then(|| bug.name().to_owned()));
+    let (plan, experiments) = Experiments::or_fixed(&args, None, seed, is_fixed)?;
+    let campaign = Campaign {
+        plan: &plan,
+        runs_max: zoo.seeds_max,
+        time_ms: zoo.time_ms,
+        folder: zoo.folder,
+        keep_all: false,
+    };
+    let course = Course {
+        experiments,
+        fail_fast: true,
+    };
+    campaign::run_course(&campaign, course, interrupt, &mut |_, _| {}, &mut |_| {})
+}
+
+fn take_in(row: &mut Row, mut summary: Summary, is_correct: bool, interrupt: &Interrupt) {
+    (row.runs, row.elapsed_ms) = (summary.runs.len() as u64, summary.elapsed_ms);
+    row.reason = summary.reason.filter(|_| summary.verdict != Verdict::Valid);
+    if let Some(run) = summary.runs.pop_if(|run| run.verdict == Verdict::Invalid) {
+        row.status = if is_correct {
+            Status::Blamed
+        } else {
+            Status::Found
+        };
+        row.counterexample_operations = run.counterexample_operations;
+        (row.seed, row.folder, row.text, row.reason) =
+            (Some(run.seed), run.folder, run.text, run.reason);
+    } else if interrupt.asked() {
+        row.status = Status::Stopped;
+    } else if summary.runs.iter().any(|run| run.is_refused) {
+        row.status = Status::Unavailable;
+    } else if summary.runs.iter().all(|run| run.failure.is_some()) {
+        row.status = Status::Failed;
+    } else if is_correct {
+        row.status = Status::NotBlamed;
+    }
+}

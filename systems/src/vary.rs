@@ -1,0 +1,110 @@
+//! What scenarios and campaigns need to know of a system: how fast it is, and what may be varied.
+
+use std::collections::BTreeMap;
+
+use faults::Timing;
+use serde::{Deserialize, Serialize};
+
+use crate::{Definition, Problem};
+
+/// Where no start-up time is given, it counts as so many election timeouts.
+const START_ELECTIONS: u64 = 3;
+
+/// How fast a system is: `[timing]`.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields, default)]
+pub struct Times {
+    /// The shortest time that followers wait for a silent leader, in milliseconds.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub election_ms: Option<Setting>,
+    /// How long a node takes to start, in milliseconds.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub start_ms: Option<Setting>,
+    /// After how many writes a node takes a snapshot.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub snapshot_writes: Option<Setting>,
+}
+
+/// A number that is fixed, or that an option of the system sets.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(
+    untagged,
+    deny_unknown_fields,
+    expecting = "expected a whole number, or { option = \"NAME\" }"
+)]
+pub enum Setting {
+    /// Always this.
+    Fixed(u64),
+    /// The value of an option.
+    Option {
+        /// Its name.
+        option: String,
+        /// Its default, where `[options]` does not declare it.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        default: Option<u64>,
+    },
+}
+
+/// What a campaign may change from run to run: `[vary]`. The system must be correct with every combination.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields, default)]
+pub struct Vary {
+    /// Numbers of nodes. One that stands twice comes twice as often.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub nodes: Vec<u64>,
+    /// Values for the system's options.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub options: BTreeMap<String, Vec<String>>,
+}
+
+impl Definition {
+    /// How fast the system is with these options. `election_ms` overrides the definition. `None` where neither
+    /// gives an election timeout.
+    ///
+    /// # Errors
+    /// An option that `[timing]` names is no number.
+    pub fn timing_with(
+        &self,
+        options: &BTreeMap<String, String>,
+        election_ms: Option<u64>,
+    ) -> Result<Option<Timing>, Problem> {
+        let read = |setting: &Option<Setting>| {
+            setting
+                .as_ref()
+                .map(|it| self.number(it, options))
+                .transpose()
+        };
+        let start_ms = read(&self.timing.start_ms)?;
+        let snapshot_writes = read(&self.timing.snapshot_writes)?.filter(|writes| *writes > 0);
+        let election_ms = election_ms.or(read(&self.timing.election_ms)?);
+        Ok(election_ms.map(|election_ms| Timing {
+            election_ms,
+            start_ms: start_ms.unwrap_or(election_ms.saturating_mul(START_ELECTIONS)),
+            snapshot_writes,
+        }))
+    }
+
+    fn number(
+        &self,
+        setting: &Setting,
+        options: &BTreeMap<String, String>,
+    ) -> Result<u64, Problem> {
+        let (name, default) = match setting {
+            Setting::Fixed(number) => return Ok(*number),
+            Setting::Option { option, default } => (option, *default),
+        };
+        let declared = self.options.get(name).map(|option| &option.default);
+        match options.get(name).or(declared) {
+            Some(text) => text.parse().map_err(|_| {
+                Problem::new(format!(
+                    "the option {name} is {text:?}, and [timing] needs a whole number"
+                ))
+            }),
+            None => default.ok_or_else(|| self.unknown_option(name)),
+        }
+    }
+
+    pub(crate) fn unknown_option(&self, name: &str) -> Problem {
+        Problem::unknown("option", name, self.options.keys().map(String::as_str))
+    }
+}
