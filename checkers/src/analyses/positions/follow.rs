@@ -82,6 +82,8 @@ enum Call {
     Read,
     /// That this becomes the value of the key.
     Write(Packed),
+    /// That this value is replaced by itself, which a system may or may not log as a change.
+    Rewrite(Packed),
     /// That this becomes a part of it.
     Add(Packed),
     /// That the key, or the first of what is in it, is taken away.
@@ -97,6 +99,8 @@ enum Call {
 struct Written {
     /// By how many operations that have not failed.
     writers: u32,
+    /// Whether it may have been written again over itself.
+    is_rewritten: bool,
     /// Where, once that is known.
     mark: Option<(u64, Told)>,
 }
@@ -169,6 +173,9 @@ impl OnlinePositions {
         known.changes += u64::from(!matches!(call, Call::Read | Call::Nothing));
         match call {
             Call::Write(value) => self.values.entry((key, value)).or_default().writers += 1,
+            Call::Rewrite(value) => {
+                self.values.entry((key, value)).or_default().is_rewritten = true
+            }
             Call::Add(value) => {
                 known.is_composed = true;
                 self.values.entry((key, value)).or_default().writers += 1;
@@ -212,7 +219,7 @@ impl OnlinePositions {
             // A delete answers whether there was anything.
             Call::Take if matches!(event.value, Value::Bool(_)) => Packed::NIL,
             Call::Read | Call::Take => self.words.value(&event.value),
-            Call::Nothing | Call::Untold => Packed::NIL,
+            Call::Rewrite(_) | Call::Nothing | Call::Untold => Packed::NIL,
         };
         let is_change = match begun.call {
             // Writing what is there already may be no change.
@@ -220,7 +227,7 @@ impl OnlinePositions {
                 !is_refused && self.is_of_one(begun.key, value)
             }
             Call::Take => !is_refused && !event.value.is_nil(),
-            Call::Read | Call::Nothing | Call::Untold => false,
+            Call::Read | Call::Rewrite(_) | Call::Nothing | Call::Untold => false,
         };
         let mut told = self.words.told(event, begun.number, begun.key, value);
         told.is_change = is_change;
@@ -470,7 +477,8 @@ impl OnlinePositions {
     /// Whether only one operation can have brought a value under a key.
     fn is_of_one(&self, key: u32, value: Packed) -> bool {
         let written = self.values.get(&(key, value));
-        written.is_some_and(|written| written.writers == 1) && self.initial != Some(value)
+        written.is_some_and(|written| written.writers == 1 && !written.is_rewritten)
+            && self.initial != Some(value)
     }
 }
 
@@ -482,7 +490,7 @@ fn call(event: &Event, words: &mut Words) -> Call {
         "write" | "put" => Call::Write(words.value(value)),
         "cas" => match value.as_list() {
             Some([expected, new]) if expected != new => Call::Write(words.value(new)),
-            Some([_, _]) => Call::Nothing,
+            Some([_, same]) => Call::Rewrite(words.value(same)),
             _ => Call::Untold,
         },
         // They add nothing.

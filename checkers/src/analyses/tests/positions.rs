@@ -460,6 +460,17 @@ fn sentences() {
             Valid,
             "",
         ),
+        // A compare-and-set of a value to itself may be a change, or none.
+        (
+            "n1 write k 3 _ 5, n1 cas k [3,3] true 6, n1 read k _ 3 6",
+            Valid,
+            "",
+        ),
+        (
+            "n1 write k 3 _ 5, n1 cas k [3,3] true 5, n1 read k _ 3 5",
+            Valid,
+            "",
+        ),
         // Either write may have been read.
         (
             "n1 write k 1 _ 5, n1 write k 2 _ 6, n1 write k 1 _ 7, n2 read k _ 1 7, n2 read k _ 1 8",
