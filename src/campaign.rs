@@ -135,8 +135,9 @@ impl RunSummary {
     /// Makes the run valid if all that it lacks are kinds of faults that other runs exercised: a campaign
     /// shows what all its runs do.
     fn excuse(&mut self, exercised: &BTreeSet<String>) -> bool {
-        let is_excused =
-            !self.lacking.is_empty() && self.lacking.iter().all(|kind| exercised.contains(kind));
+        let is_excused = self.failure.is_none()
+            && !self.lacking.is_empty()
+            && self.lacking.iter().all(|kind| exercised.contains(kind));
         if is_excused {
             let kinds = self.lacking.join(", ");
             self.verdict = Verdict::Valid;
@@ -146,7 +147,7 @@ impl RunSummary {
         is_excused
     }
 
-    fn new(outcome: &Outcome, elapsed_ms: u64, folder: Option<PathBuf>) -> Self {
+    fn new(outcome: &Outcome, elapsed_ms: u64) -> Self {
         let judged = outcome.judged.as_ref();
         let is_valid = outcome.verdict() == Verdict::Valid;
         let text = if is_valid { None } else { outcome.text() };
@@ -167,7 +168,7 @@ impl RunSummary {
                 .map_or_else(Vec::new, |(history, judged)| lacking_kinds(history, judged)),
             operations: judged.map_or(0, |(_, judged)| judged.report.operations),
             elapsed_ms,
-            folder,
+            folder: None,
             text,
         }
     }
@@ -259,18 +260,22 @@ pub fn run_course(
         if let Some(experiments) = &mut course.experiments {
             experiments.learn(&outcome, start_ms);
         }
-        exits.push(outcome.exit());
         let kinds = outcome
             .judged
             .iter()
             .flat_map(|(_, judged)| &judged.coverage);
         let kinds = kinds.filter(|kind| kind.is_exercised());
         exercised.extend(kinds.map(|kind| kind.kind.clone()));
-        let keep = campaign.keep_all || outcome.exit() != Exit::Valid;
-        let folder = keep.then(|| outcome.folder.path().to_owned());
-        let summary = RunSummary::new(&outcome, ms(begun.elapsed()), folder);
-        if !keep {
-            outcome.folder.remove()?;
+        let mut summary = RunSummary::new(&outcome, ms(begun.elapsed()));
+        let exit = if summary.excuse(&exercised) {
+            Exit::Valid
+        } else {
+            outcome.exit()
+        };
+        exits.push(exit);
+        match campaign.keep_all || exit != Exit::Valid {
+            true => summary.folder = Some(outcome.folder.path().to_owned()),
+            false => outcome.folder.remove()?,
         }
         told(&summary);
         let is_over =
@@ -288,7 +293,7 @@ pub fn run_course(
     let exit = exits.into_iter().reduce(Exit::worse);
     let mut summary = summarise(campaign, runs, exit, run_ms, ms(start.elapsed()));
     if let (Some(experiments), false) = (&course.experiments, summary.runs.is_empty()) {
-        summary.remarks = experiments.remarks(&exercised);
+        summary.remarks = experiments.remarks();
     }
     Ok(summary)
 }

@@ -106,7 +106,7 @@ scenarios! {
         with [Kill, Pause, Partition] and [], nodes 3..=ANY, weight 2;
     /// Figure 8 of the Raft paper: entries of an old term reach a majority and are replaced.
     Figure8 = "figure-8", logs::figure_8,
-        with [Partition] and [Delay], nodes 3..=ANY, weight 1;
+        with [Partition] and [Delay, RateLimit], nodes 3..=ANY, weight 2;
     /// A paused leader wakes up cut off, after its successor took writes.
     PausedLeader = "paused-leader", reads::paused_leader,
         with [Pause] and [Partition], nodes 3..=ANY, weight 2;

@@ -38,6 +38,8 @@ pub struct Experiments {
     runs: u64,
     /// How often each scenario of the campaign was played; empty where it has none.
     played: BTreeMap<Scenario, u64>,
+    /// The kinds of faults that have taken effect.
+    exercised: BTreeSet<Kind>,
     /// The election timeout and the start-up time, in milliseconds.
     measured: Option<(u64, u64)>,
     is_measuring: bool,
@@ -95,6 +97,7 @@ impl Experiments {
             sizes,
             runs: 0,
             played: wanted.into_iter().map(|scenario| (scenario, 0)).collect(),
+            exercised: BTreeSet::new(),
             measured: None,
             is_measuring: false,
             remarks,
@@ -102,7 +105,7 @@ impl Experiments {
     }
 
     /// What the summary says about the experiments as a whole.
-    pub(super) fn remarks(&self, exercised: &BTreeSet<String>) -> Vec<String> {
+    pub(super) fn remarks(&self) -> Vec<String> {
         let fits = |it: Scenario| {
             self.sizes
                 .iter()
@@ -113,8 +116,13 @@ impl Experiments {
             .iter()
             .filter(|(it, count)| **count == 0 && fits(**it));
         let unplayed: Vec<&str> = unplayed.map(|(it, _)| it.name()).collect();
-        let kinds = self.base.faults.kinds.keys().map(|kind| kind.name());
-        let idle: Vec<&str> = kinds.filter(|kind| !exercised.contains(*kind)).collect();
+        let idle = self
+            .base
+            .faults
+            .kinds
+            .keys()
+            .filter(|kind| !self.exercised.contains(kind));
+        let idle: Vec<&str> = idle.map(|kind| kind.name()).collect();
         let gaps = [
             ("scenarios not played", unplayed),
             ("faults not exercised", idle),
@@ -154,9 +162,12 @@ impl Experiments {
     pub(super) fn learn(&mut self, outcome: &Outcome, start_ms: u64) {
         let lacks = |kind: &Kind| outcome.unavailable.iter().any(|it| it.kind == kind.name());
         self.base.faults.kinds.retain(|kind, _| !lacks(kind));
-        let Some((history, _)) = &outcome.judged else {
+        let Some((history, judged)) = &outcome.judged else {
             return;
         };
+        let exercised = judged.coverage.iter().filter(|kind| kind.is_exercised());
+        self.exercised
+            .extend(exercised.filter_map(|it| it.kind.parse::<Kind>().ok()));
         for scenario in super::scenarios_begun(outcome) {
             self.played.entry(scenario).and_modify(|count| *count += 1);
         }
@@ -225,6 +236,12 @@ impl Experiments {
         for scenario in plan.fitting_scenarios() {
             if let Some(count) = self.played.get(&scenario) {
                 let turn = count * 1_000 + 250 + self.decks.stream.below(500);
+                // A run has room for damage only once, at its end, so every run gets it.
+                let turn = if scenario == Scenario::DamagedLog {
+                    0
+                } else {
+                    turn
+                };
                 turns.push((turn / scenario.weight(), scenario));
             }
         }
@@ -242,8 +259,7 @@ impl Experiments {
         for kind in self.optional_kinds(plan) {
             let mut fewer = plan.faults.kinds.clone();
             fewer.remove(&kind);
-            // Damage is drawn only by the scenario that keeps it to a minority.
-            let goes = self.decks.stream.chance(1, 4) || kind == Kind::BitFlip;
+            let goes = self.decks.stream.chance(1, 4);
             if goes
                 && among
                     .iter()
@@ -258,6 +274,7 @@ impl Experiments {
     fn choose_timed_kinds(&mut self, plan: &mut Plan) {
         let all = self.optional_kinds(plan);
         let mut cards = all.clone();
+        // Drawn freely, damage reaches a majority, which no system survives.
         if self.played.contains_key(&Scenario::DamagedLog) && cards.len() > 1 {
             cards.retain(|kind| *kind != Kind::BitFlip);
         }
@@ -272,11 +289,19 @@ impl Experiments {
             .retain(|kind, _| dealt.contains(kind) || !all.contains(kind));
     }
 
-    /// The kinds that a run may go without.
+    /// The kinds that a run may go without. One that was asked for by name stays until it has taken effect.
     fn optional_kinds(&self, plan: &Plan) -> Vec<Kind> {
-        let kinds = plan.faults.kinds.keys().copied();
-        kinds
-            .filter(|kind| !kind.needs_versions() && !plan.faults.must_have.contains(kind))
+        let faults = &plan.faults;
+        let stays = |kind: &Kind| {
+            kind.needs_versions()
+                || faults.must_have.contains(kind)
+                || faults.required && !self.exercised.contains(kind)
+        };
+        faults
+            .kinds
+            .keys()
+            .copied()
+            .filter(|kind| !stays(kind))
             .collect()
     }
 

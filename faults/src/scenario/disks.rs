@@ -66,17 +66,21 @@ pub(super) fn damaged_log(script: &mut Script<'_>, _: Kind) {
     // The lagging node will be in a majority with the damaged ones.
     let apart = script.one_in(2).then(|| script.isolate(&sound[minority]));
     script.writes(5..=30);
-    let flip = BitFlip {
-        target: Role::Minority,
-        count: script.pick([1, 2, 4]),
-        last_bytes: script.pick([0, 4, 64, 512]),
-        positions: script.number(0..=u32::MAX.into()),
-        ..BitFlip::default()
-    };
-    let flipped = script.begin(Action::BitFlip(flip), damaged);
-    // No program can tell damage in its very last record from a torn write.
-    script.writes(5..=10);
-    script.end(flipped);
+    // At the end of a file there is mostly a value, where damage shows only in a checksum.
+    let last_bytes = script.pick([0, 2, 4, 64]);
+    for _ in 0..script.number(1..=4) {
+        let positions = script.number(0..=u32::MAX.into());
+        let flip = BitFlip {
+            target: Role::Minority,
+            last_bytes,
+            positions,
+            ..BitFlip::default()
+        };
+        let flipped = script.begin(Action::BitFlip(flip), damaged);
+        // No program can tell damage in its very last record from a torn write.
+        script.writes(2..=5);
+        script.end(flipped);
+    }
     let down = script.stop(Kind::Kill, Role::Minority, damaged);
     if let Some(apart) = apart {
         script.cut(Shape::MajorityMinority, sound);

@@ -3,7 +3,7 @@
 use std::slice;
 
 use super::script::Script;
-use crate::{Direction, Kind, Peers, Role, Shape};
+use crate::{Action, Direction, Kind, Peers, RateLimit, Role, Shape};
 
 pub(super) fn deposed_leader(script: &mut Script<'_>, _: Kind) {
     let nodes = script.cast();
@@ -64,27 +64,27 @@ pub(super) fn lagging_follower(script: &mut Script<'_>, by: Kind) {
 pub(super) fn figure_8(script: &mut Script<'_>, _: Kind) {
     let nodes = script.cast();
     let (first, rival) = (&nodes[0], &nodes[1]);
-    // Slow packets leave time to cut a leader off between two of its messages.
-    let late_ms = script.time_ms(0.25..=0.4);
-    let slow = |script: &mut Script<'_>, node| {
-        script.delay(Role::One, Direction::Out, late_ms, slice::from_ref(node))
-    };
     // The first leader has entries that no other node has.
     let star = script.favour(rival);
     script.sleep(0.1..=0.2);
     let first_apart = script.isolate(first);
-    // So has the rival, of a later term.
-    let rival_slow = slow(script, rival);
+    // So has the rival, of a later term. Slow packets leave time to cut it off before they arrive.
+    let late_ms = script.time_ms(0.25..=0.4);
+    let rival_slow = script.delay(Role::One, Direction::Out, late_ms, slice::from_ref(rival));
     script.leads(rival);
     let rival_apart = script.isolate(rival);
     script.end(star);
-    // The first leads again, and spreads some of its old entries.
+    // The first leads again, and its old entries trickle out: some ten small messages in an election timeout.
     let star = script.favour(first);
-    slow(script, first);
+    let trickle = RateLimit {
+        direction: Direction::Out,
+        kbit_per_s: (12_000 / script.time_ms(0.6..=1.4)).max(1),
+        ..RateLimit::default()
+    };
+    script.begin(Action::RateLimit(trickle), slice::from_ref(first));
     script.end(first_apart);
     script.elected();
-    let trips = script.number(2..=4);
-    script.sleep_ms(trips * late_ms);
+    script.sleep(0.3..=1.0);
     script.isolate(first);
     script.end(star);
     // The rival replaces them.
