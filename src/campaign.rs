@@ -147,6 +147,26 @@ impl RunSummary {
         is_excused
     }
 
+    /// Makes the run valid if some of its faults took effect, and it only lacks kinds that it might as well have gone
+    /// without. The summary names the kinds that no run exercised.
+    fn excuse_optional(&mut self, outcome: &Outcome) -> bool {
+        let faults = &outcome.plan.faults;
+        let mut coverage = outcome
+            .judged
+            .iter()
+            .flat_map(|(_, judged)| &judged.coverage);
+        let optional = faults
+            .kinds
+            .keys()
+            .filter(|kind| !faults.required && !faults.must_have.contains(kind));
+        let is_excused = coverage.any(|kind| kind.is_exercised())
+            && self.excuse(&optional.map(ToString::to_string).collect());
+        if is_excused {
+            self.reason = Some(format!("no effect of {} here", self.lacking.join(", ")));
+        }
+        is_excused
+    }
+
     fn new(outcome: &Outcome, elapsed_ms: u64) -> Self {
         let judged = outcome.judged.as_ref();
         let is_valid = outcome.verdict() == Verdict::Valid;
@@ -267,7 +287,9 @@ pub fn run_course(
         let kinds = kinds.filter(|kind| kind.is_exercised());
         exercised.extend(kinds.map(|kind| kind.kind.clone()));
         let mut summary = RunSummary::new(&outcome, ms(begun.elapsed()));
-        let exit = if summary.excuse(&exercised) {
+        let is_excused = summary.excuse(&exercised)
+            || course.experiments.is_some() && summary.excuse_optional(&outcome);
+        let exit = if is_excused {
             Exit::Valid
         } else {
             outcome.exit()

@@ -8,6 +8,7 @@ mod bounds;
 mod campaign;
 mod check;
 mod convert;
+mod demo;
 mod doctor;
 mod heal;
 mod init;
@@ -18,6 +19,7 @@ pub mod maelstrom;
 mod replay;
 mod run;
 mod runs;
+mod serve;
 mod systems;
 mod zoo;
 
@@ -53,7 +55,7 @@ impl From<End> for ExitCode {
 
 /// Runs the command that these arguments (program name first) ask for.
 pub fn run(args: impl IntoIterator<Item = OsString>) -> End {
-    let args: Vec<OsString> = args.into_iter().collect();
+    let mut args: Vec<OsString> = args.into_iter().collect();
     // First thing, while there is no thread yet: this program may be a stage of its own sandbox.
     if let Some(code) = cluster::hidden::run(args.iter().cloned()) {
         return End::Stage(code);
@@ -62,6 +64,14 @@ pub fn run(args: impl IntoIterator<Item = OsString>) -> End {
         && first == CONDUCTOR
     {
         return End::Stage(controller::conduct_inside(&PathBuf::from(folder)));
+    }
+    if let Some(problem) = pasted_dash(&args) {
+        return End::Command(fail(Exit::Usage, problem));
+    }
+    // Maelstrom's users type these after its name.
+    if matches!(&args[..], [_, first, second, ..] if first == "maelstrom" && (second == "serve" || second == "demo"))
+    {
+        args.remove(1);
     }
     let cli = match Cli::try_parse_from(args) {
         Ok(cli) => cli,
@@ -83,6 +93,8 @@ pub fn run(args: impl IntoIterator<Item = OsString>) -> End {
         Command::Runs(args) => runs::runs(&args),
         Command::Campaign(args) => campaign::campaign(&args),
         Command::Maelstrom(args) => maelstrom::maelstrom(&args),
+        Command::Demo(args) => demo::demo(&args),
+        Command::Serve(args) => serve::serve(&args),
         Command::Zoo(args) => zoo::zoo(&args),
         Command::Known(args) => known::known(&args),
         Command::Systems(args) => systems::systems(&args),
@@ -90,6 +102,24 @@ pub fn run(args: impl IntoIterator<Item = OsString>) -> End {
         Command::Doctor(args) => doctor::doctor(&args),
         Command::Heal(args) => heal::heal(&args),
         Command::RaftKv(args) => return End::Stage(raft_kv::cli::run(args)),
+    })
+}
+
+/// Names an option in which a web page or a word processor has replaced hyphens by a dash.
+fn pasted_dash(args: &[OsString]) -> Option<String> {
+    const DASHES: [(char, &str); 3] = [
+        ('–', "an en dash"),
+        ('—', "an em dash"),
+        ('−', "a minus sign"),
+    ];
+    let words = args.iter().skip(1).map(|word| word.to_string_lossy());
+    words.take_while(|word| word != "--").find_map(|word| {
+        let option = word.split('=').next()?;
+        let (dash, called) = DASHES.iter().find(|(dash, _)| option.contains(*dash))?;
+        let name = option.strip_prefix(['-', *dash])?.trim_start_matches(['-', *dash]).replace(*dash, "-");
+        let hyphens = if name.len() == 1 { "-" } else { "--" };
+        let is_file = std::path::Path::new(&*word).exists();
+        (!is_file).then(|| format!("`{option}` has {called}, as text pasted from a web page may (hint: type {hyphens}{name})"))
     })
 }
 

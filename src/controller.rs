@@ -3,7 +3,7 @@
 //! Outside is the command the user started, with the terminal. It starts itself again inside a
 //! sandbox ([`cluster::Sandbox`]), where the conductor starts the nodes, the clients and the walker of
 //! the faults, and tells outside what happens by [`notice`]s. In plain mode there is no sandbox, and
-//! the conductor runs in the command's own process; so does the one of runs of Maelstrom's protocol,
+//! the conductor runs in the command's own process; so it does for Maelstrom's protocol,
 //! whose nodes have no network but ours.
 
 pub mod notice;
@@ -81,19 +81,14 @@ pub fn conduct(
         watch(notice);
     };
     interrupt.set_run(Some(folder.path()));
-    let ended = match (&plan.maelstrom, plan.sandbox) {
-        (Some(options), _) => {
-            maelstrom::conduct(plan, options, folder, &mut watch);
-            None
-        }
-        // Nodes on hosts and in containers are in no sandbox, and this machine is not touched.
-        (None, SandboxMode::Auto) if plan.system.is_here() && Mode::detect().0 == Mode::Sandbox => {
-            conduct_in_sandbox(folder, &mut watch)
-        }
-        (None, _) => {
-            conductor::conduct(plan, folder, Mode::Plain, &mut watch);
-            None
-        }
+    // Nodes on hosts, in containers or on pipes are in no sandbox, and this machine's network is not touched.
+    let wants_sandbox =
+        plan.sandbox == SandboxMode::Auto && plan.system.is_here() && plan.maelstrom.is_none();
+    let ended = if wants_sandbox && Mode::detect().0 == Mode::Sandbox {
+        conduct_in_sandbox(folder, &mut watch)
+    } else {
+        conductor::conduct(plan, folder, Mode::Plain, &mut watch);
+        None
     };
     interrupt.set_run(None);
     let (status, said) = ended.unwrap_or_default();

@@ -2,6 +2,7 @@
 
 use checkers::{Analysis, Consistency, ModelKind, ModelOptions};
 use histories::Value;
+use workloads::Workload;
 
 use crate::plan::Plan;
 use crate::plan::of_maelstrom::SYSTEM;
@@ -88,7 +89,7 @@ impl Criteria {
         if system != SYSTEM {
             return Criteria::of_workload(workload, model);
         }
-        let workload = maelstrom::workloads::by_name(workload);
+        let workload = maelstrom::Challenge::by_name(workload);
         let names = workload.map_or(&[][..], |workload| workload.checks());
         let analyses: Result<Vec<Analysis>, _> = names.iter().map(|name| name.parse()).collect();
         let kind: Option<ModelKind> = match model {
@@ -127,7 +128,7 @@ mod tests {
         }
         let unknown = Criteria::of_workload("register", "regster").expect_err("no model");
         assert!(unknown.contains("no model is named"), "{unknown}");
-        for workload in maelstrom::workloads::ALL {
+        for workload in &maelstrom::CHALLENGES {
             let model = workload.model().unwrap_or_default();
             let criteria = Criteria::of_run(SYSTEM, workload.name(), model).expect("known");
             assert!(criteria.model.is_some() || !criteria.analyses.is_empty());

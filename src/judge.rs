@@ -19,8 +19,10 @@ use crate::units::ms;
 mod exits;
 mod logs;
 mod losses;
+pub(crate) mod named_models;
 mod nodes;
 pub mod of_maelstrom;
+mod protocol;
 mod terms;
 
 /// The nemesis' event for a node that ended by itself: value `{node, text}`.
@@ -37,8 +39,11 @@ pub const SQL: &str = "sql";
 /// The nemesis' event for the moment from which on nothing changes any more: value `{keys, nodes}`, and
 /// where nodes tell digests of their states `{digests, unasked, quiet_ms}` besides.
 pub const REPLICAS: &str = "replicas";
-/// The nemesis' event for how the cluster came back: value `{limit_ms, took_ms}`.
+/// The nemesis' event for how the cluster came back: value `{limit_ms, took_ms}`, and `decides` false where it is
+/// only reported.
 pub const RECOVERY: &str = "recovery";
+/// The nemesis' event for a run that could not go on, as a host or a node program was lost: value the reason.
+pub const CUT_SHORT: &str = "cut-short";
 /// The nemesis' event for which nodes serve after healing: value `{limit_ms, problems, logs, without_data}`.
 /// The problems say of each node why it does not serve, nil for one that does; the logs, how those of nodes
 /// in doubt end; and the nodes without data have written nothing to disk.
@@ -87,8 +92,14 @@ pub fn judge(
         true => Contention::InTurn,
         false => Contention::Together,
     };
-    let mut checks = vec![checkers::assumptions(&operations, &faults, run, contention)];
     let nemesis: Vec<Event> = history.events.nemesis().collect();
+    let demanded = run.map(|run| protocol::demanded(run, &nemesis));
+    let mut checks = vec![checkers::assumptions(
+        &operations,
+        &faults,
+        demanded.as_ref(),
+        contention,
+    )];
     if run.is_some() {
         checks.extend(checks_of_run(&operations, &nemesis, &faults));
         checks.extend(checkers::replicas(&operations, &nemesis, &faults));
@@ -141,6 +152,17 @@ pub fn judge(
         if check.verdict == Verdict::Invalid {
             check.details.extend(promised_while.clone());
         }
+        if analysis.is_of_transactions() && criteria.consistency.is_empty() {
+            for (name, stronger) in of_maelstrom::proved_by_stronger(&nemesis) {
+                let context = AnalysisContext {
+                    consistency: &[stronger],
+                    ..context
+                };
+                named_models::settle(&mut check, name, stronger, || {
+                    analysis.check(&operations, &context)
+                });
+            }
+        }
         check
     }));
     if run.is_some() && !is_maelstrom && criteria.has_transactions() {
@@ -155,6 +177,9 @@ pub fn judge(
     if criteria.model.is_none() && criteria.analyses.is_empty() {
         let reason = "neither a model nor a check of its own says what a correct system does";
         checks.push(Check::unknown("criteria", reason));
+    }
+    if let (Some(run), true) = (run, is_maelstrom) {
+        protocol::amend(&mut checks, run, &nemesis);
     }
     let mut violations = checks
         .iter_mut()

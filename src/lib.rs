@@ -23,6 +23,7 @@ pub mod store;
 pub mod versions;
 pub mod zoo;
 
+mod serve;
 mod units;
 
 use std::path::Path;

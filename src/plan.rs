@@ -9,7 +9,7 @@ use std::sync::Arc;
 
 use cluster::remote::Host;
 use faults::{Kind, Name, Profile, Rhythm, Schedule};
-use maelstrom::MaelstromOptions;
+use maelstrom::{Availability, Challenge, MaelstromOptions};
 use serde::{Deserialize, Serialize};
 use systems::{Definition, parse};
 use workloads::clients::ClientOptions;
@@ -229,6 +229,12 @@ pub struct WorkloadPlan {
     /// Operations per second over all clients, arriving on schedule; 0 for as fast as the clients
     /// get answers.
     pub rate_per_s: u64,
+    /// The fraction of that rate, in thousandths.
+    #[serde(skip_serializing_if = "is_usual")]
+    pub rate_thousandths: u64,
+    /// How long the nodes are left alone before the final reads, in milliseconds.
+    #[serde(skip_serializing_if = "is_usual")]
+    pub settle_ms: u64,
     /// How many keys are in use at once; 0 for the workload's own default.
     pub keys: u64,
     /// After how many operations a key is retired; 0 for the workload's own default.
@@ -330,6 +336,9 @@ pub struct CheckPlan {
     /// What transactions must be; what the system promises where nothing is said.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub consistency: Vec<String>,
+    /// How many operations must be acknowledged.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub availability: Option<Availability>,
     /// How long the check may take, in milliseconds.
     pub time_limit_ms: u64,
     /// How much memory the check may take, in MiB.
@@ -389,6 +398,8 @@ impl Default for WorkloadPlan {
             name: "register".to_owned(),
             clients: 10,
             rate_per_s: 0,
+            rate_thousandths: 0,
+            settle_ms: 0,
             keys: 0,
             ops_per_key: 0,
             values: "unique".to_owned(),
@@ -410,6 +421,7 @@ impl Default for CheckPlan {
         CheckPlan {
             model: String::new(),
             consistency: Vec::new(),
+            availability: None,
             time_limit_ms: 60_000,
             memory_limit_mib: 2_048,
             keep_going: false,
@@ -487,6 +499,23 @@ impl Plan {
 
     pub(crate) fn parse(text: &str) -> Result<Self, PlanError> {
         parse::toml(text)
+    }
+
+    /// How many operations must be acknowledged, if that is asked for.
+    pub(crate) fn availability(&self) -> Option<Availability> {
+        self.check
+            .availability
+            .or_else(|| self.maelstrom.as_ref()?.availability)
+    }
+
+    /// How long the nodes are left alone before the final reads, if they are.
+    pub(crate) fn settle_ms(&self) -> Option<u64> {
+        match self.workload.settle_ms {
+            0 => Challenge::by_name(&self.workload.name)?
+                .settles
+                .then_some(self.maelstrom.as_ref()?.settle_ms),
+            settle_ms => Some(settle_ms),
+        }
     }
 
     /// The plan as TOML.

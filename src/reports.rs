@@ -5,15 +5,20 @@ pub mod context;
 pub mod html;
 pub mod json;
 pub mod junit;
+pub mod lamport;
 pub mod messages;
+pub mod operations;
 pub mod progress;
 pub mod terminal;
 pub mod text;
 pub mod transactions;
 
+use std::fs::File;
+use std::io::BufReader;
+
 use crate::Outcome;
 
-/// Writes `verdict.json` and `report.html` into the run folder; returns what could not be written.
+/// Writes `verdict.json`, `report.html` and `messages.svg` into the run folder; returns what could not be written.
 pub fn write(outcome: &Outcome) -> Vec<String> {
     let mut complaints = Vec::new();
     let mut write = |name: &str, text: String| {
@@ -25,8 +30,14 @@ pub fn write(outcome: &Outcome) -> Vec<String> {
         "verdict.json",
         json::to_text(&json::Document::of_run(outcome)),
     );
+    let report = outcome.judged.as_ref().map(|(_, judged)| &judged.report);
+    let log = File::open(outcome.folder.messages_path()).ok();
+    let diagram = log.and_then(|log| lamport::Diagram::read(BufReader::new(log), report));
+    if let Some(diagram) = &diagram {
+        write("messages.svg", diagram.svg().into_string());
+    }
     if let Some((history, judged)) = &outcome.judged {
-        let page = html::render(&html::Input {
+        let input = html::Input {
             plan: &outcome.plan,
             history,
             report: &judged.report,
@@ -34,8 +45,8 @@ pub fn write(outcome: &Outcome) -> Vec<String> {
             replay_command: &outcome.replay_command(),
             checked_in_ms: Some(judged.elapsed_ms),
             unavailable: &outcome.unavailable,
-        });
-        write("report.html", page);
+        };
+        write("report.html", html::render_with(&input, diagram.as_ref()));
     }
     complaints
 }

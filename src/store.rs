@@ -28,6 +28,14 @@ pub struct RunFolder {
     path: PathBuf,
 }
 
+/// What lists of runs read of a `verdict.json` or `campaign.json`.
+#[derive(Debug, serde::Deserialize)]
+pub(crate) struct StoredVerdict {
+    pub verdict: String,
+    pub reason: Option<String>,
+    pub operations: u64,
+}
+
 /// Why a run folder cannot be made, read or written.
 #[derive(Debug, thiserror::Error)]
 pub enum StoreError {
@@ -153,6 +161,11 @@ impl RunFolder {
     /// Where packets are captured, if they are.
     pub fn capture_path(&self) -> PathBuf {
         self.path.join("packets.pcapng")
+    }
+
+    /// The log of messages, in a run of Maelstrom's protocol.
+    pub fn messages_path(&self) -> PathBuf {
+        self.path.join("messages.jsonl")
     }
 
     /// The file of the faults' undos.

@@ -41,7 +41,7 @@ pub struct Latency {
 
 impl Latency {
     /// The quantiles of these times, in nanoseconds; `None` of none.
-    pub(crate) fn of(name: &'static str, mut times_ns: Vec<u64>) -> Option<Self> {
+    pub fn of(name: &'static str, mut times_ns: Vec<u64>) -> Option<Self> {
         times_ns.sort_unstable();
         let max_ns = *times_ns.last()?;
         let count = times_ns.len();

@@ -4,11 +4,13 @@ use std::sync::mpsc::{Receiver, RecvTimeoutError};
 use std::time::{Duration, Instant};
 
 use faults::Name;
-use serde_json::{Value as Json, json};
+use serde_json::Value as Json;
 
 use crate::errors::ErrorReply;
+use crate::exact::Exact;
 use crate::message::{Body, Message};
 use crate::net::Net;
+use crate::stats::Remark;
 
 /// One client, with a name that no other has or had.
 pub struct Client {
@@ -16,6 +18,8 @@ pub struct Client {
     name: Name,
     inbox: Receiver<Message>,
     last_msg_id: u64,
+    /// What was wrong with a message that looked like the answer to the last request.
+    unmatched: Option<String>,
 }
 
 /// Why a request has no answer to go by.
@@ -41,6 +45,7 @@ impl Client {
             name,
             inbox,
             last_msg_id: 0,
+            unmatched: None,
         }
     }
 
@@ -57,6 +62,7 @@ impl Client {
         timeout_ms: u64,
     ) -> Result<Body, CallError> {
         self.last_msg_id += 1;
+        self.unmatched = None;
         let mut request = crate::message::body(fields);
         request.insert("type".to_owned(), kind.into());
         request.insert("msg_id".to_owned(), self.last_msg_id.into());
@@ -71,14 +77,21 @@ impl Client {
                 Ok(message) if message.in_reply_to() == Some(self.last_msg_id.cast_signed()) => {
                     break message;
                 }
-                Ok(_) => {}
+                Ok(other) => self.unmatched = self.unmatched.take().or(self.mismatch(&other)),
                 Err(RecvTimeoutError::Timeout | RecvTimeoutError::Disconnected) => {
+                    match &self.unmatched {
+                        Some(why) => self.remark(Remark::Unmatched, why.clone()),
+                        None => {
+                            self.net
+                                .give_up(&self.name, self.last_msg_id.cast_signed(), timeout_ms)
+                        }
+                    }
                     return Err(CallError::Timeout(timeout_ms));
                 }
             }
         };
         let wrong = |expected: &str| {
-            let (node, body) = (&answer.src, Json::Object(answer.body.clone()));
+            let (node, body) = (&answer.src, Exact(&answer.body));
             CallError::Wrong(format!(
                 "node {node} answered {shown} with {body}, expected {expected}"
             ))
@@ -91,6 +104,27 @@ impl Client {
             answered if answered.strip_suffix("_ok") == Some(kind) => Ok(answer.body),
             _ => Err(wrong(&format!("the type \"{kind}_ok\" or \"error\""))),
         }
+    }
+
+    /// Why a message answers none of this client's requests; `None` if it answers an earlier one.
+    fn mismatch(&self, message: &Message) -> Option<String> {
+        let is_earlier = message
+            .in_reply_to()
+            .is_some_and(|id| (1..self.last_msg_id.cast_signed()).contains(&id));
+        (!is_earlier).then(|| unmatched(message, self.last_msg_id.cast_signed()))
+    }
+
+    /// The error of the last call in words, with its cause where that is known.
+    pub(crate) fn explain(&self, error: &CallError) -> String {
+        match (error, &self.unmatched) {
+            (CallError::Timeout(_), Some(why)) => why.clone(),
+            (CallError::Error(reply), _) => reply.to_string(),
+            _ => error.to_string(),
+        }
+    }
+
+    pub(crate) fn remark(&self, sort: Remark, text: String) {
+        self.net.remark(sort, text);
     }
 
     /// A field of an answer.
@@ -107,7 +141,7 @@ impl Client {
         answer.get(name).and_then(read).ok_or_else(|| {
             CallError::Wrong(format!(
                 "node {node} answered with {}, expected a `{name}` that is {expected}",
-                json!(answer)
+                Exact(answer)
             ))
         })
     }
@@ -116,6 +150,16 @@ impl Client {
     pub fn name(&self) -> &Name {
         &self.name
     }
+}
+
+/// Why a message is no answer to the request with this `msg_id`.
+pub(crate) fn unmatched(message: &Message, msg_id: i64) -> String {
+    let has = match message.body.get("in_reply_to") {
+        None => "without `in_reply_to`".to_owned(),
+        Some(id) => format!("with the `in_reply_to` {}", Exact(id)),
+    };
+    let (node, kind) = (&message.sender, message.kind());
+    format!("node {node} sent `{kind}` {has}: it must be the `msg_id` of the request, {msg_id}")
 }
 
 impl Drop for Client {

@@ -6,6 +6,7 @@ use std::path::Path;
 
 use serde_json::json;
 
+use crate::exact::Exact;
 use crate::message::Message;
 use crate::print::Print;
 
@@ -92,7 +93,7 @@ impl Journal {
         if let Some(why) = why {
             line["why"] = why.into();
         }
-        let line = format!("{line}\n");
+        let line = format!("{}\n", Exact(&line));
         self.bytes += line.len() as u64;
         let is_full = self.bytes > BYTES_MAX;
         let line = match is_full {

@@ -1,7 +1,12 @@
 //! Messages: one JSON object a line.
 
+use std::collections::BTreeMap;
+
 use faults::Name;
+use serde_json::value::RawValue;
 use serde_json::{Map, Value as Json};
+
+use crate::exact::{self, Exact};
 
 /// The fields of a message's body.
 pub type Body = Map<String, Json>;
@@ -50,44 +55,29 @@ impl Message {
         }
     }
 
-    /// Reads a line that a node wrote.
+    /// Reads a line that a node wrote. Its body may be anything.
     ///
     /// # Errors
     /// What is wrong with it.
     pub fn parse(line: &str) -> Result<Self, Malformed> {
-        let json: Json =
-            serde_json::from_str(line).map_err(|error| Malformed::NotJson(error.to_string()))?;
+        let parts: BTreeMap<String, &RawValue> = serde_json::from_str(line).map_err(|error| {
+            Malformed::NotJson(if error.is_data() {
+                "it is no object".to_owned()
+            } else {
+                error.to_string()
+            })
+        })?;
         let field = |field, expected| Malformed::Field { field, expected };
-        let Json::Object(mut parts) = json else {
-            return Err(Malformed::NotJson("it is no object".to_owned()));
-        };
-        let text = |name| match parts.get(name) {
-            Some(Json::String(text)) => Ok(Name::from(text.as_str())),
+        let text = |name| match parts.get(name).map(|raw| exact::read(raw)) {
+            Some(Json::String(text)) => Ok(Name::from(text)),
             _ => Err(field(name, "a string")),
         };
         let (src, dest) = (text("src")?, text("dest")?);
-        let Some(Json::Object(body)) = parts.remove("body") else {
-            return Err(field("body", "an object"));
+        let raw = parts.get("body").ok_or(field("body", "an object"))?;
+        let body = match exact::read(raw) {
+            Json::Object(fields) => fields,
+            _ => exact::verbatim(raw.get()),
         };
-        if !body.get("type").is_some_and(Json::is_string) {
-            return Err(field("body.type", "a string"));
-        }
-        for name in ["msg_id", "in_reply_to"] {
-            if body
-                .get(name)
-                .is_some_and(|id| !id.is_u64() && !id.is_i64())
-            {
-                let field = if name == "msg_id" {
-                    "body.msg_id"
-                } else {
-                    "body.in_reply_to"
-                };
-                return Err(Malformed::Field {
-                    field,
-                    expected: "a whole number",
-                });
-            }
-        }
         Ok(Message::new(src, dest, body))
     }
 
@@ -99,7 +89,7 @@ impl Message {
             "dest": &*self.dest,
             "body": &self.body,
         });
-        format!("{json}\n")
+        format!("{}\n", Exact(&json))
     }
 
     /// The body's type.
@@ -115,6 +105,11 @@ impl Message {
     /// The number of the message that it answers, if it answers one.
     pub fn in_reply_to(&self) -> Option<i64> {
         self.body.get("in_reply_to").and_then(Json::as_i64)
+    }
+
+    /// Whether it answers a message, whatever that one's id is.
+    pub(crate) fn is_reply(&self) -> bool {
+        self.body.get("in_reply_to").is_some_and(|id| !id.is_null())
     }
 
     /// Whether it goes to a client or was written by one.
@@ -161,14 +156,19 @@ mod tests {
                 Err("`dest`"),
             ),
             (r#"{"src":"n0","dest":"c1"}"#, Err("`body`")),
-            (r#"{"src":"n0","dest":"c1","body":{}}"#, Err("`body.type`")),
+            (r#"{"src":"n0","dest":"c1","body":{}}"#, Ok(())),
+            (r#"{"src":"n0","dest":"n1","body":[1,"x"]}"#, Ok(())),
+            (
+                r#"{"src":"n0","dest":"n1","body":{"msg_id":null,"in_reply_to":null}}"#,
+                Ok(()),
+            ),
             (
                 r#"{"src":"n0","dest":"c1","body":{"type":"x","msg_id":"1"}}"#,
-                Err("`body.msg_id`"),
+                Ok(()),
             ),
             (
                 r#"{"src":"n0","dest":"c1","body":{"type":"x","in_reply_to":1.5}}"#,
-                Err("`body.in_reply_to`"),
+                Ok(()),
             ),
         ];
         for (line, expected) in rows {

@@ -4,22 +4,24 @@
 //! Each message has a deadline of its own, so that none keeps another waiting. What is due at once
 //! is delivered by whoever sends it; a thread delivers the rest.
 
-use std::collections::{BTreeMap, BinaryHeap};
-use std::sync::mpsc::{Receiver, Sender, SyncSender, TrySendError, channel};
+mod inbox;
+
+use std::collections::{BTreeMap, BTreeSet, BinaryHeap};
+use std::sync::mpsc::{Receiver, Sender, SyncSender, channel};
 use std::sync::{Arc, Condvar, Mutex, MutexGuard, OnceLock, PoisonError};
 use std::thread;
 use std::time::{Duration, Instant};
 
 use cluster::switch::LinkRule;
-use faults::{CLIENTS, Name, Rule, RuleCounts};
+use faults::{Name, Rule, RuleCounts};
 use histories::Value;
-use serde_json::Value as Json;
 
 use crate::journal::Journal;
 use crate::link::{Departure, Dropped, Link, Weather};
 use crate::message::{Body, Message, is_client};
 use crate::services::{self, SERVICES, Service};
-use crate::stats::Stats;
+use crate::stats::{Remark, Stats};
+use inbox::Inbox;
 
 /// How often the log of messages is handed to the system.
 const FLUSH: Duration = Duration::from_millis(200);
@@ -29,6 +31,12 @@ const FLIGHTS_MAX: usize = 2_000_000;
 const CLIENTS_PORT: u8 = 200;
 /// The port of the first service.
 const SERVICES_PORT: u8 = 201;
+
+/// How many nodes a network can have: each has a port, beside those of clients and services.
+pub const NODES_MAX: u64 = 250;
+
+/// The ports that a link goes from and to.
+type Ports = (u8, u8);
 
 /// The network of a run.
 #[derive(Clone)]
@@ -44,12 +52,13 @@ struct Shared {
 
 struct State {
     is_over: bool,
-    /// The nodes' names, in order: their ports are numbered from 1.
-    nodes: Vec<Name>,
+    /// The ports of nodes and services.
+    ports: BTreeMap<Name, u8>,
     seed: u64,
     weather: Weather,
-    links: BTreeMap<(u8, u8), Link>,
-    rules: Vec<Rule>,
+    links: BTreeMap<Ports, Link>,
+    /// Each with its links.
+    rules: Vec<(Arc<Rule>, BTreeSet<Ports>)>,
     /// What rules did that are no more, by fault.
     retired: BTreeMap<u64, RuleCounts>,
     flights: BinaryHeap<Flight>,
@@ -60,7 +69,9 @@ struct State {
     clients: BTreeMap<Name, Sender<Message>>,
     /// The client that starts nodes: no fault reaches what it sends and gets.
     init_client: Option<Name>,
-    inboxes: BTreeMap<Name, SyncSender<String>>,
+    /// For each request that timed out: when, and after how many milliseconds.
+    given_up: BTreeMap<(Name, i64), (u64, u64)>,
+    inboxes: BTreeMap<Name, Inbox>,
     services: BTreeMap<Name, Box<dyn Service>>,
     stats: Stats,
     /// The moment from which the log counts, since the network's beginning.
@@ -72,7 +83,7 @@ struct State {
 struct Flight {
     departure: Departure,
     order: u64,
-    link: (u8, u8),
+    link: Ports,
     /// The message's number on its link.
     number: u64,
     is_copy: bool,
@@ -99,9 +110,11 @@ impl Net {
         start: Instant,
     ) -> Self {
         let of_name = |name: &str| Some((Name::from(name), services::by_name(name, seed)?));
+        let free = (1..CLIENTS_PORT).chain(SERVICES_PORT + SERVICES.len() as u8..=u8::MAX);
+        let of_services = SERVICES.into_iter().map(Name::from).zip(SERVICES_PORT..);
         let state = State {
             is_over: false,
-            nodes,
+            ports: nodes.iter().cloned().zip(free).chain(of_services).collect(),
             seed,
             weather,
             links: BTreeMap::new(),
@@ -113,7 +126,11 @@ impl Net {
             next_client: 0,
             clients: BTreeMap::new(),
             init_client: None,
-            inboxes: BTreeMap::new(),
+            given_up: BTreeMap::new(),
+            inboxes: nodes
+                .into_iter()
+                .map(|node| (node, Inbox::default()))
+                .collect(),
             services: SERVICES.into_iter().filter_map(of_name).collect(),
             stats: Stats::default(),
             zero_ns: 0,
@@ -168,7 +185,9 @@ impl Net {
     /// From now on the log of messages counts time from this moment; what was before has less.
     pub fn begin(&self, zero: Instant) {
         let zero_ns = zero.saturating_duration_since(self.0.start).as_nanos();
-        self.state().zero_ns = i64::try_from(zero_ns).unwrap_or(i64::MAX);
+        let mut state = self.state();
+        state.stats.between_nodes = 0;
+        state.zero_ns = i64::try_from(zero_ns).unwrap_or(i64::MAX);
     }
 
     /// Why the run cannot go on, if so.
@@ -196,6 +215,17 @@ impl Net {
         self.state().clients.remove(name);
     }
 
+    /// A client has waited so long for the answer to this request, and waits no more.
+    pub(crate) fn give_up(&self, client: &Name, msg_id: i64, timeout_ms: u64) {
+        self.state()
+            .given_up
+            .insert((client.clone(), msg_id), (self.now_ns(), timeout_ms));
+    }
+
+    pub(crate) fn remark(&self, sort: Remark, text: String) {
+        self.state().stats.remark(sort, text);
+    }
+
     /// No fault reaches what this client sends and gets.
     pub(crate) fn set_init_client(&self, name: Name) {
         self.state().init_client = Some(name);
@@ -205,14 +235,17 @@ impl Net {
     /// the message that starts it.
     pub(crate) fn open_inbox(&self, node: &Name, inbox: SyncSender<String>, src: Name, init: Body) {
         let mut state = self.state();
-        state.inboxes.insert(node.clone(), inbox);
+        state.inboxes.entry(node.clone()).or_default().pipe = Some(inbox);
         let now_ns = self.now_ns();
         state.send(now_ns, Message::new(src, node.clone(), init));
     }
 
     /// The node is down.
     pub(crate) fn close_inbox(&self, node: &Name) {
-        self.state().inboxes.remove(node);
+        let mut state = self.state();
+        for message in state.inboxes.remove(node).unwrap_or_default().held {
+            state.drop_message(self.now_ns(), Dropped::NodeDown, &message);
+        }
     }
 
     /// Sends a message, on the link from who wrote it to whom it is for.
@@ -278,7 +311,7 @@ impl Net {
 
 impl State {
     fn is_known(&self, name: &Name) -> bool {
-        self.nodes.contains(name) || self.services.contains_key(name) || self.is_client_name(name)
+        self.ports.contains_key(name) || self.is_client_name(name)
     }
 
     /// Whether there is or was such a client: answers may come late.
@@ -290,18 +323,10 @@ impl State {
     }
 
     fn port(&self, name: &Name) -> u8 {
-        if is_client(name) {
-            return CLIENTS_PORT;
-        }
-        // A plan has at most 31 nodes.
-        if let Some(place) = self.nodes.iter().position(|node| node == name) {
-            return place as u8 + 1;
-        }
-        let place = SERVICES.iter().position(|service| **service == **name);
-        SERVICES_PORT + place.unwrap_or(0) as u8
+        self.ports.get(name).copied().unwrap_or(CLIENTS_PORT)
     }
 
-    fn link(&mut self, ports: (u8, u8), now_ns: u64) -> &mut Link {
+    fn link(&mut self, ports: Ports, now_ns: u64) -> &mut Link {
         if !self.links.contains_key(&ports) {
             let is_of_clients = ports.0 == CLIENTS_PORT || ports.1 == CLIENTS_PORT;
             let weather = match is_of_clients {
@@ -325,6 +350,7 @@ impl State {
         };
         self.stats.sent(&message);
         self.journal.sent(self.log_time(now_ns), &message);
+        self.note_sender(now_ns, &message);
         let init_client = self.init_client.as_ref();
         if init_client.is_some_and(|name| [&message.sender, &message.dest].contains(&name)) {
             self.hand_over(now_ns, message);
@@ -348,6 +374,36 @@ impl State {
                     });
                 }
             }
+        }
+    }
+
+    /// Gives a node what was held for it, if this is its answer to `init`.
+    fn note_sender(&mut self, now_ns: u64, message: &Message) {
+        let Some(inbox) = self.inboxes.get_mut(&message.sender) else {
+            return;
+        };
+        inbox.has_sent = true;
+        if self.init_client.as_ref() == Some(&message.dest) && message.kind() == "init_ok" {
+            inbox.is_ready = true;
+            for held in std::mem::take(&mut inbox.held) {
+                self.hand_over(now_ns, held);
+            }
+        }
+    }
+
+    /// Remarks on an answer whose client has given up.
+    fn note_if_late(&mut self, now_ns: u64, answer: &Message) {
+        let request = answer
+            .in_reply_to()
+            .map(|msg_id| (answer.dest.clone(), msg_id));
+        if let Some((at_ns, timeout_ms)) =
+            request.and_then(|request| self.given_up.remove(&request))
+        {
+            let took_ms = timeout_ms + now_ns.saturating_sub(at_ns) / 1_000_000;
+            let (node, kind) = (&answer.sender, answer.kind());
+            self.stats.remark(Remark::Late, format!(
+                "node {node} answered too late: its `{kind}` came after {took_ms} ms, and clients wait {timeout_ms} ms (--timeout)"
+            ));
         }
     }
 
@@ -386,13 +442,14 @@ impl State {
         if let Some(service) = self.services.get_mut(&message.dest) {
             let mut answer = service.answer(&message.src, &message.body);
             self.received(now_ns, &message);
-            if let Some(msg_id) = message.msg_id() {
-                answer.insert("in_reply_to".to_owned(), Json::from(msg_id));
+            if let Some(msg_id) = message.body.get("msg_id") {
+                answer.insert("in_reply_to".to_owned(), msg_id.clone());
             }
             self.send(now_ns, Message::new(message.dest, message.src, answer));
             return;
         }
         if is_client(&message.dest) {
+            self.note_if_late(now_ns, &message);
             let sender = self.clients.get(&message.dest);
             match sender.map(|sender| sender.send(message.clone())) {
                 Some(Ok(())) => self.received(now_ns, &message),
@@ -400,15 +457,12 @@ impl State {
             }
             return;
         }
-        let inbox = self.inboxes.get(&message.dest);
-        match inbox.map(|inbox| inbox.try_send(message.to_line())) {
-            Some(Ok(())) => self.received(now_ns, &message),
-            Some(Err(TrySendError::Full(_))) => {
-                self.drop_message(now_ns, Dropped::InboxFull, &message);
-            }
-            Some(Err(TrySendError::Disconnected(_))) | None => {
-                self.drop_message(now_ns, Dropped::NodeDown, &message);
-            }
+        let is_init = self.init_client.as_ref() == Some(&message.sender);
+        let inbox = self.inboxes.get_mut(&message.dest).ok_or(Dropped::NodeDown);
+        match inbox.and_then(|inbox| inbox.put(&message, is_init)) {
+            Ok(true) => self.received(now_ns, &message),
+            Ok(false) => {}
+            Err(why) => self.drop_message(now_ns, why, &message),
         }
     }
 
@@ -422,8 +476,21 @@ impl State {
     }
 
     fn set_rules(&mut self, now_ns: u64, rules: &[Rule]) {
-        self.rules = rules.to_vec();
-        let ports: Vec<(u8, u8)> = self.links.keys().copied().collect();
+        let with_ports = |rule: &Rule| {
+            let ports = rule
+                .links
+                .iter()
+                .map(|link| (self.port(&link.from), self.port(&link.to)));
+            (
+                Arc::new(Rule {
+                    links: Vec::new(),
+                    ..rule.clone()
+                }),
+                ports.collect(),
+            )
+        };
+        self.rules = rules.iter().map(with_ports).collect();
+        let ports: Vec<Ports> = self.links.keys().copied().collect();
         for ports in ports {
             let fresh = self.rules_of(ports, now_ns);
             let retired = self.link(ports, now_ns).replace(fresh);
@@ -447,25 +514,13 @@ impl State {
     }
 
     /// The rules of a link, as if they came into force now.
-    fn rules_of(&self, ports: (u8, u8), now_ns: u64) -> Vec<LinkRule> {
-        let port = |name: &Name| match &**name {
-            CLIENTS => CLIENTS_PORT,
-            _ => self.port(name),
-        };
-        let is_about = |rule: &&Rule| {
-            let mut links = rule.links.iter();
-            links.any(|link| (port(&link.from), port(&link.to)) == ports)
-        };
-        self.rules
+    fn rules_of(&self, ports: Ports, now_ns: u64) -> Vec<LinkRule> {
+        let rules = self
+            .rules
             .iter()
-            .filter(is_about)
-            .map(|rule| {
-                let one = Rule {
-                    links: Vec::new(),
-                    ..rule.clone()
-                };
-                LinkRule::new(Arc::new(one), self.seed, ports.0, ports.1, now_ns)
-            })
+            .filter(|(_, links)| links.contains(&ports));
+        rules
+            .map(|(rule, _)| LinkRule::new(rule.clone(), self.seed, ports.0, ports.1, now_ns))
             .collect()
     }
 }

@@ -293,10 +293,20 @@ impl Inits {
             }
             let mut state = self.state();
             let open = state.open.get(&answer.src);
-            if answer.kind() == "init_ok"
-                && open.is_some_and(|(number, _)| answer.in_reply_to() == Some(*number))
+            match open
+                .filter(|_| answer.kind() == "init_ok")
+                .map(|(number, _)| *number)
             {
-                state.open.remove(&answer.src);
+                Some(number) if answer.in_reply_to() == Some(number) => {
+                    state.open.remove(&answer.src);
+                }
+                // The answer of a process that was killed meanwhile.
+                Some(number)
+                    if answer
+                        .in_reply_to()
+                        .is_some_and(|id| (1..number).contains(&id)) => {}
+                Some(number) => net.fail(crate::client::unmatched(&answer, number)),
+                None => {}
             }
             self.changed.notify_all();
         }

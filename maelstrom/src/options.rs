@@ -4,6 +4,7 @@ use std::fmt;
 use std::str::FromStr;
 
 use serde::{Deserialize, Serialize};
+use workloads::TransactionOptions;
 
 use crate::{Latency, Topology};
 
@@ -60,6 +61,16 @@ impl Default for MaelstromOptions {
             log_net_send: false,
             log_net_recv: false,
             latency: Latency::default(),
+        }
+    }
+}
+
+impl MaelstromOptions {
+    /// How transactions are drawn.
+    pub fn transactions(&self) -> TransactionOptions {
+        TransactionOptions {
+            steps_max: self.max_txn_length.max(1),
+            ..TransactionOptions::default()
         }
     }
 }

@@ -14,6 +14,7 @@ use serde_json::{Value as Json, json};
 use crate::errors::{
     ErrorReply, KEY_DOES_NOT_EXIST, MALFORMED_REQUEST, NOT_SUPPORTED, PRECONDITION_FAILED,
 };
+use crate::exact::Exact;
 use crate::message::{Body, body};
 
 /// The services' names.
@@ -51,13 +52,18 @@ impl Request {
             let missing = || refusal(MALFORMED_REQUEST, format!("`{name}` is missing"));
             request.get(name).cloned().ok_or_else(missing)
         };
+        let create = request.get("create_if_not_exists") == Some(&Json::Bool(true));
         let asked = match request.get("type").and_then(Json::as_str) {
             Some("read") => Request::Read,
             Some("write") => Request::Write(field("value")?),
             Some("cas") => Request::Cas {
-                from: field("from")?,
+                from: if create {
+                    field("from").unwrap_or_default()
+                } else {
+                    field("from")?
+                },
                 to: field("to")?,
-                create: request.get("create_if_not_exists") == Some(&Json::Bool(true)),
+                create,
             },
             other => return Err(unsupported(other)),
         };
@@ -74,7 +80,7 @@ impl Request {
             Request::Write(value) => Ok((Some(value), body(json!({"type": "write_ok"})))),
             Request::Cas { from, to, create } => match value {
                 Some(value) if *value != from => {
-                    let text = format!("current value {value} is not {from}");
+                    let text = format!("current value {} is not {}", Exact(value), Exact(&from));
                     Err(refusal(PRECONDITION_FAILED, text))
                 }
                 None if !create => {
@@ -195,7 +201,41 @@ mod tests {
             reads[20..].iter().all(|read| *read == reads[39]),
             "{reads:?}"
         );
-        assert_eq!(ask(&mut *service, "n0", "c 1 1 2"), "10");
+        assert_eq!(ask(&mut *service, "n0", "c 1 0 2"), "22");
+        assert_eq!(
+            ask(&mut *service, "n0", &format!("c 1 {} 2", reads[39])),
+            "ok"
+        );
+    }
+
+    #[test]
+    fn a_sequential_store_may_order_a_write_that_changes_nothing_into_the_past() {
+        // After its own change, a reader sees the newest state.
+        let last_read = |seed| {
+            let mut service = by_name("seq-kv", seed).expect("a service");
+            let steps = [
+                ("n1", "w 1 1"),
+                ("n2", "w 9 1"),
+                ("n2", "c 1 1 2"),
+                ("n1", "w 1 1"),
+                ("n2", "w 9 2"),
+            ];
+            for (node, request) in steps {
+                assert_eq!(ask(&mut *service, node, request), "ok");
+            }
+            ask(&mut *service, "n2", "r 1")
+        };
+        let reads: std::collections::BTreeSet<String> = (0..50).map(last_read).collect();
+        assert_eq!(Vec::from_iter(reads), ["1", "2"]);
+    }
+
+    #[test]
+    fn a_cas_that_may_create_needs_no_from() {
+        let mut service = by_name("lin-kv", 1).expect("a service");
+        let create = body(json!({"type": "cas", "key": 1, "to": 5, "create_if_not_exists": true}));
+        assert_eq!(service.answer("n0", &create)["type"], "cas_ok");
+        assert_eq!(service.answer("n0", &create)["code"], PRECONDITION_FAILED);
+        assert_eq!(ask(&mut *service, "n0", "r 1"), "5");
     }
 
     #[test]

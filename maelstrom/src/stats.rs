@@ -10,6 +10,14 @@ use crate::message::Message;
 /// Types of messages that are counted apart, at most.
 const TYPES_MAX: usize = 100;
 
+/// A departure from the protocol that does not end the run.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Remark {
+    Unmatched,
+    Late,
+    ZeroForNull,
+}
+
 /// How many messages there were.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Stats {
@@ -17,6 +25,10 @@ pub(crate) struct Stats {
     servers: Counts,
     /// Those to and from clients.
     clients: Counts,
+    /// Those from one node to another, since the clients began.
+    pub between_nodes: u64,
+    /// The first remark of each sort, and how many there were.
+    remarks: BTreeMap<Remark, (String, u64)>,
     dropped: BTreeMap<Dropped, u64>,
     duplicated: u64,
     overtaken: u64,
@@ -36,12 +48,20 @@ impl Stats {
         if message.is_of_client() {
             return;
         }
+        let is_node = |name: &str| !crate::SERVICES.contains(&name);
+        self.between_nodes += u64::from(
+            message.sender != message.dest && is_node(&message.sender) && is_node(&message.dest),
+        );
         let kind = message.kind();
         if let Some(count) = self.types.get_mut(kind) {
             *count += 1;
         } else if self.types.len() < TYPES_MAX {
             self.types.insert(kind.to_owned(), 1);
         }
+    }
+
+    pub fn remark(&mut self, sort: Remark, text: String) {
+        self.remarks.entry(sort).or_insert((text, 0)).1 += 1;
     }
 
     pub fn received(&mut self, message: &Message) {
@@ -92,11 +112,25 @@ impl Stats {
             .types
             .iter()
             .map(|(kind, count)| (kind.as_str(), *count));
+        let remarks = self.remarks.iter().map(|(sort, (text, count))| {
+            let name = match sort {
+                Remark::Unmatched => "unmatched",
+                Remark::Late => "late",
+                Remark::ZeroForNull => "zero_for_null",
+            };
+            let fields = vec![
+                ("first".into(), text.as_str().into()),
+                ("count".into(), int(*count)),
+            ];
+            (name.into(), Value::Map(fields))
+        });
         Value::Map(vec![
             ("operations".into(), int(operations)),
             count("all", all),
             count("clients", self.clients),
             count("servers", self.servers),
+            ("between_nodes".into(), int(self.between_nodes)),
+            ("remarks".into(), Value::Map(remarks.collect())),
             ("dropped".into(), Value::Map(dropped.map(named).collect())),
             ("duplicated".into(), int(self.duplicated)),
             ("overtaken".into(), int(self.overtaken)),

@@ -43,6 +43,10 @@ pub enum Command {
     Campaign(CampaignArgs),
     /// Run node programs written for Maelstrom, which speak JSON messages on standard input and output
     Maelstrom(Box<super::maelstrom::MaelstromArgs>),
+    /// Run the example nodes for Maelstrom's workloads; needs python3
+    Demo(super::demo::DemoArgs),
+    /// Show the stored runs in a browser
+    Serve(super::serve::ServeArgs),
     /// Look for every bug of raft-kv, and say which were found and how soon
     Zoo(ZooArgs),
     /// List what is known of real systems; run what must show it (docs/known.md)
@@ -81,6 +85,9 @@ pub struct RunArgs {
     /// How long to drive the cluster, e.g. 30s or 5m [default: 30s]
     #[arg(long, value_name = "TIME", value_parser = time_ms)]
     pub time: Option<u64>,
+    /// How many runs to make, with one seed after another; the first that is not valid is the last
+    #[arg(long, value_name = "N", default_value_t = 1, value_parser = clap::value_parser!(u64).range(1..))]
+    pub test_count: u64,
     /// The run.
     #[command(flatten)]
     pub plan: PlanArgs,
@@ -204,6 +211,12 @@ pub struct PlanArgs {
     /// three times as long as the cluster took to start, and 10s at least]
     #[arg(long, value_name = "TIME", value_parser = time_ms)]
     pub recovery_limit: Option<u64>,
+    /// How many operations must be acknowledged: `total`, or a share such as 0.9
+    #[arg(long, value_name = "SHARE")]
+    pub availability: Option<maelstrom::Availability>,
+    /// How long the healed nodes are left alone before the final reads [default: not at all]
+    #[arg(long, value_name = "TIME", value_parser = time_ms)]
+    pub settle: Option<u64>,
     /// Go on after the first violation that is found while the run goes on [default: heal the
     /// cluster, judge what there is, and end]
     #[arg(long)]

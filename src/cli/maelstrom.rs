@@ -1,20 +1,23 @@
 //! `whitewater maelstrom`: node programs written for Maelstrom, with its options and ours.
 
+mod args;
+
 use std::collections::BTreeMap;
 use std::path::PathBuf;
 
-use clap::Args;
 use faults::{Kind, Name};
-use maelstrom::workloads::{self, Workload};
 use maelstrom::{
-    Availability, Latency, LatencyDist, MaelstromOptions, Partitions, Topology, fraction_ppm,
+    Availability, CHALLENGES, Challenge, Latency, LatencyDist, MaelstromOptions, Partitions,
+    Topology, fraction_ppm,
 };
+use workloads::Workload;
 
-use super::args::{LimitArgs, OutputArgs, StoreArgs, time_ms};
 use super::exit::Exit;
-use super::{fail, run};
-use crate::plan::of_maelstrom::{KINDS, SYSTEM};
+use super::run;
+use crate::plan::of_maelstrom::{KINDS, LINK_KINDS, SYSTEM};
 use crate::plan::{self, Plan, PlanError};
+use crate::reports::progress::say;
+pub use args::MaelstromArgs;
 use systems::parse::nearest;
 
 /// How long an answer is waited for unless something else is asked for, in milliseconds.
@@ -22,145 +25,23 @@ const TIMEOUT_MS: u64 = 5_000;
 /// The same with `lin-kv`, at least.
 const LIN_KV_TIMEOUT_MS: u64 = 1_000;
 
-/// `maelstrom`.
-#[derive(Debug, Clone, Args)]
-pub struct MaelstromArgs {
-    /// As in Maelstrom's own command line; may be left out
-    #[arg(value_name = "test", value_parser = ["test"])]
-    pub command: Option<String>,
-    /// What the clients do: echo, broadcast, g-set, g-counter, pn-counter, unique-ids, lin-kv,
-    /// txn-list-append, txn-rw-register or kafka
-    #[arg(short, long, value_name = "NAME")]
-    pub workload: String,
-    /// The program that runs as each node
-    #[arg(long, value_name = "FILE")]
-    pub bin: PathBuf,
-    /// The program's arguments
-    #[arg(last = true, value_name = "ARGS")]
-    pub args: Vec<String>,
-    /// How many nodes: n0, n1, … [default: n1 to n5]
-    #[arg(long, value_name = "N", conflicts_with = "nodes")]
-    pub node_count: Option<u64>,
-    /// The nodes' names, separated by commas
-    #[arg(long, value_name = "NAMES", value_delimiter = ',')]
-    pub nodes: Vec<String>,
-    /// How long to drive the nodes, in seconds or with a unit
-    #[arg(long, value_name = "TIME", value_parser = seconds, default_value = "60")]
-    pub time_limit: u64,
-    /// How many runs to make, with one seed after another; the first that is not valid is the last
-    #[arg(long, value_name = "N", default_value_t = 1, value_parser = clap::value_parser!(u64).range(1..))]
-    pub test_count: u64,
-    /// How many operations begin each second, over all clients; 0 for as many as the clients get
-    /// answers to
-    #[arg(long, value_name = "N", default_value_t = 5)]
-    pub rate: u64,
-    /// How many clients at once; 4n is four for each node
-    #[arg(long, value_name = "N", default_value = "1n")]
-    pub concurrency: String,
-    /// How long messages between nodes and services take on average, in milliseconds or with a
-    /// unit; those of clients take no time
-    #[arg(long, value_name = "TIME", value_parser = milliseconds, default_value = "0")]
-    pub latency: u64,
-    /// How latencies are spread: constant, uniform (from 0 to twice the mean) or exponential
-    #[arg(long, value_name = "DIST", default_value = "constant",
-        value_parser = ["constant", "uniform", "exponential"])]
-    pub latency_dist: String,
-    /// What share of the messages between nodes and services is lost, e.g. 0.05
-    #[arg(long, value_name = "P", default_value = "0")]
-    pub p_loss: String,
-    /// Faults, separated by commas: partition, one-way, kill, pause, loss, duplicate, reorder, delay,
-    /// restart, crash-loop, kill-at-start (docs/faults.md)
-    #[arg(long, value_name = "FAULTS", value_delimiter = ',')]
-    pub nemesis: Vec<String>,
-    /// How long a fault lasts on average, and how long it is until the next, in seconds or with a
-    /// unit
-    #[arg(long, value_name = "TIME", value_parser = seconds, default_value = "10")]
-    pub nemesis_interval: u64,
-    /// Which nodes `broadcast` makes neighbours: line, grid, tree, tree2, tree3, tree4 or total
-    /// [default: grid]
-    #[arg(long, value_name = "NAME")]
-    pub topology: Option<String>,
-    /// What transactions must be: read-uncommitted, read-committed, snapshot-isolation,
-    /// serializable, strict-serializable, separated by commas [default: strict-serializable]
-    #[arg(long, value_name = "MODELS", value_delimiter = ',')]
-    pub consistency_models: Vec<String>,
-    /// How many operations must be acknowledged: `total`, or a share such as 0.9
-    #[arg(long, value_name = "SHARE")]
-    pub availability: Option<String>,
-    /// How many keys are in use at once [default: the workload's own]
-    #[arg(long, value_name = "N")]
-    pub key_count: Option<u64>,
-    /// How many operations a transaction has at most [default: 4]
-    #[arg(long, value_name = "N")]
-    pub max_txn_length: Option<u64>,
-    /// After how many writes a key of transactions is retired for a fresh one [default: 16]
-    #[arg(long, value_name = "N")]
-    pub max_writes_per_key: Option<u64>,
-    /// Also show what nodes write on standard error
-    #[arg(long)]
-    pub log_stderr: bool,
-    /// Also show messages as they are sent
-    #[arg(long)]
-    pub log_net_send: bool,
-    /// Also show messages as they are received
-    #[arg(long)]
-    pub log_net_recv: bool,
-    /// The number that everything random is drawn from, the fates of messages too [default: a fresh
-    /// one, printed]
-    #[arg(long, value_name = "N")]
-    pub seed: Option<u64>,
-    /// How long an answer is waited for [default: 5s; with lin-kv ten times the latency, and at
-    /// least 1s]
-    #[arg(long, value_name = "TIME", value_parser = time_ms)]
-    pub timeout: Option<u64>,
-    /// How long nodes are left alone after everything is healed, before the last reads, where what
-    /// one knows is to become known to all
-    #[arg(long, value_name = "TIME", value_parser = seconds, default_value = "10")]
-    pub settle: u64,
-    /// Within how long a node must answer `init`
-    #[arg(long, value_name = "TIME", value_parser = seconds, default_value = "10")]
-    pub init_timeout: u64,
-    /// Within how long the healed nodes must serve again [default: 10s]
-    #[arg(long, value_name = "TIME", value_parser = time_ms)]
-    pub recovery_limit: Option<u64>,
-    /// Go on after the first violation that is found while the run goes on
-    #[arg(long)]
-    pub keep_going: bool,
-    /// Limits of the check.
-    #[command(flatten)]
-    pub limits: LimitArgs,
-    /// Where the run is kept.
-    #[command(flatten)]
-    pub store: StoreArgs,
-    /// How the verdict is printed.
-    #[command(flatten)]
-    pub output: OutputArgs,
-}
-
 /// Makes the runs that were asked for, up to the first that is not valid.
 pub fn maelstrom(args: &MaelstromArgs) -> Exit {
-    let interrupt = match run::listen() {
-        Ok(interrupt) => interrupt,
-        Err(exit) => return exit,
-    };
-    let fresh_seed = run::fresh_seed();
-    let mut exit = Exit::Valid;
-    for number in 0..args.test_count {
-        exit = match plan_of(args, fresh_seed, number) {
-            Ok(plan) => run::make_until(&plan, &args.store.store, &args.output, &interrupt),
-            Err(error) => fail(Exit::Usage, error),
-        };
-        if exit != Exit::Valid || interrupt.asked() {
-            break;
-        }
+    for remark in remarks(args) {
+        say(format_args!("whitewater: {remark}"));
     }
-    exit
+    let fresh_seed = run::fresh_seed();
+    let plans = (0..args.test_count).map(|number| plan_of(args, fresh_seed, number));
+    run::make_each(plans, &args.store.store, &args.output)
 }
 
 /// The plan that the options describe for the run of this number, from 0, with the schedule drawn.
-fn plan_of(args: &MaelstromArgs, fresh_seed: u64, number: u64) -> Result<Plan, PlanError> {
+pub(super) fn plan_of(
+    args: &MaelstromArgs,
+    fresh_seed: u64,
+    number: u64,
+) -> Result<Plan, PlanError> {
     let workload = workload(&args.workload)?;
-    refuse_idle(args, workload)?;
     let mut plan = Plan {
         seed: args.seed.unwrap_or(fresh_seed).wrapping_add(number),
         duration_ms: args.time_limit,
@@ -171,7 +52,10 @@ fn plan_of(args: &MaelstromArgs, fresh_seed: u64, number: u64) -> Result<Plan, P
     plan.system.binary = Some(program(&args.bin)?);
     plan.workload.name = workload.name().to_owned();
     plan.workload.clients = concurrency(&args.concurrency, plan.system.nodes.len() as u64)?;
-    plan.workload.rate_per_s = args.rate;
+    let rate = args
+        .rate_thousandths
+        .unwrap_or(args.rate.saturating_mul(1_000));
+    (plan.workload.rate_per_s, plan.workload.rate_thousandths) = (rate / 1_000, rate % 1_000);
     plan.workload.keys = args.key_count.unwrap_or(0);
     plan.workload.timeout_ms = args.timeout.unwrap_or_else(|| match workload.name() {
         "lin-kv" => LIN_KV_TIMEOUT_MS.max(args.latency.saturating_mul(10)),
@@ -193,9 +77,9 @@ fn plan_of(args: &MaelstromArgs, fresh_seed: u64, number: u64) -> Result<Plan, P
     Ok(plan)
 }
 
-fn workload(name: &str) -> Result<&'static dyn Workload, PlanError> {
-    workloads::by_name(name).ok_or_else(|| {
-        let known = workloads::ALL.map(|workload| workload.name());
+fn workload(name: &str) -> Result<&'static Challenge, PlanError> {
+    Challenge::by_name(name).ok_or_else(|| {
+        let known = CHALLENGES.each_ref().map(Challenge::name);
         let error = PlanError::new(format!(
             "unknown workload {name:?} (known: {})",
             known.join(", ")
@@ -207,9 +91,9 @@ fn workload(name: &str) -> Result<&'static dyn Workload, PlanError> {
     })
 }
 
-/// Refuses options that would do nothing with this workload.
-fn refuse_idle(args: &MaelstromArgs, workload: &dyn Workload) -> Result<(), PlanError> {
-    let name = workload.name();
+/// What was typed and may not do what was meant. It is not refused: a course's script gives all workloads the same.
+fn remarks(args: &MaelstromArgs) -> Vec<String> {
+    let name = args.workload.as_str();
     let of_txns = ["txn-list-append", "txn-rw-register"];
     let rows = [
         ("--topology", args.topology.is_some(), &["broadcast"][..]),
@@ -230,16 +114,38 @@ fn refuse_idle(args: &MaelstromArgs, workload: &dyn Workload) -> Result<(), Plan
             &["txn-list-append", "txn-rw-register", "kafka"],
         ),
     ];
-    match rows
+    let idle = rows
         .iter()
-        .find(|(_, typed, workloads)| *typed && !workloads.contains(&name))
-    {
-        None => Ok(()),
-        Some((option, _, workloads)) => Err(PlanError::new(format!(
+        .filter(|(_, typed, workloads)| *typed && !workloads.contains(&name));
+    let idle = idle.map(|(option, _, workloads)| {
+        format!(
             "{option} does nothing with the workload {name} (it is for {})",
             workloads.join(", ")
-        ))),
+        )
+    });
+    let mut remarks: Vec<String> = idle.collect();
+    if args.node_count.is_some() && !args.nodes.is_empty() {
+        remarks.push("--node-count overrides --nodes".to_owned());
     }
+    if nodes(args).is_ok_and(|nodes| nodes.len() == 1) {
+        let moot = args.nemesis.iter().filter(|name| is_of_links(name.trim()));
+        remarks.extend(
+            moot.map(|name| {
+                format!("--nemesis {name} does nothing with one node, and is left out")
+            }),
+        );
+    }
+    if !args.loose_words().is_empty() {
+        remarks.push(format!(
+            "arguments for the nodes' program: {}",
+            args.loose_words().join(" ")
+        ));
+    }
+    remarks
+}
+
+fn is_of_links(fault: &str) -> bool {
+    fault == "one-way" || LINK_KINDS.map(Kind::name).contains(&fault)
 }
 
 fn nodes(args: &MaelstromArgs) -> Result<Vec<Name>, PlanError> {
@@ -297,6 +203,7 @@ fn faults(args: &MaelstromArgs, plan: &mut Plan) -> Result<Partitions, PlanError
     for name in args.nemesis.iter().map(|name| name.trim()) {
         let kind = match name {
             "" | "none" => continue,
+            _ if plan.system.nodes.len() == 1 && is_of_links(name) => continue,
             "one-way" => {
                 one_way = true;
                 Kind::Partition
@@ -362,7 +269,7 @@ fn options(args: &MaelstromArgs, partitions: Partitions) -> Result<MaelstromOpti
         PlanError::new(format!("--p-loss is {found:?}, expected 0 to 1"))
     })?;
     Ok(MaelstromOptions {
-        args: args.args.clone(),
+        args: [args.loose_words(), args.args.clone()].concat(),
         loss_ppm,
         topology: topology.unwrap_or_default(),
         consistency_models: args
@@ -390,20 +297,6 @@ fn options(args: &MaelstromArgs, partitions: Partitions) -> Result<MaelstromOpti
             },
         },
     })
-}
-
-/// A time in seconds, as Maelstrom takes it, or with a unit; in milliseconds.
-fn seconds(text: &str) -> Result<u64, String> {
-    match text.parse::<f64>() {
-        Ok(seconds) if (0.0..=604_800.0).contains(&seconds) => Ok((seconds * 1e3).round() as u64),
-        Ok(_) => Err("expected 0 to 604800 seconds".to_owned()),
-        Err(_) => time_ms(text),
-    }
-}
-
-/// A time in milliseconds, as Maelstrom takes it, or with a unit.
-fn milliseconds(text: &str) -> Result<u64, String> {
-    text.parse().or_else(|_| time_ms(text))
 }
 
 #[cfg(test)]
@@ -467,17 +360,26 @@ mod tests {
     }
 
     #[test]
-    fn what_would_do_nothing_or_means_nothing_is_refused() {
+    fn maelstroms_ways_to_say_it_work() {
+        let typed = plan("test --bin sh one -n a -n b --rate 0.5 two -- -c").expect("a plan");
+        assert_eq!(typed.workload.name, "lin-kv");
+        assert_eq!(typed.system.nodes.join(" "), "a b");
+        assert_eq!(
+            (typed.workload.rate_per_s, typed.workload.rate_thousandths),
+            (0, 500)
+        );
+        assert_eq!(
+            typed.maelstrom.expect("its options").args,
+            ["one", "two", "-c"]
+        );
+        let typed = plan("--bin sh one --nodes a,b --node-count 250").expect("a plan");
+        assert_eq!(typed.system.nodes.len(), 250);
+        assert_eq!(typed.maelstrom.expect("its options").args, ["one"]);
+    }
+
+    #[test]
+    fn what_means_nothing_is_refused() {
         let rows = [
-            (
-                "-w lin-kv --bin sh --topology grid",
-                "--topology does nothing",
-            ),
-            ("-w echo --bin sh --key-count 3", "--key-count does nothing"),
-            (
-                "-w lin-kv --bin sh --consistency-models serializable",
-                "does nothing",
-            ),
             ("-w broadcast --bin sh --topology ring", "unknown topology"),
             ("-w lin --bin sh", "did you mean lin-kv"),
             ("-w lin-kv --bin ./none-such", "--bin ./none-such"),
@@ -490,11 +392,9 @@ mod tests {
             ("-w lin-kv --bin sh --node-count 0", "--node-count"),
             ("-w lin-kv --bin sh --nodes c1,n2", "those of clients"),
             ("-w lin-kv --bin sh --nodes lin-kv", "of services"),
-            (
-                "-w lin-kv --bin sh --node-count 1 --nemesis partition",
-                "not possible",
-            ),
-            ("-w lin-kv --bin sh --rate 0.5", "0.5"),
+            ("--bin sh --node-count 251", "1 to 250"),
+            ("--bin sh --consistency-models strict", "consistency model"),
+            ("--bin sh --rate 0.0001", "0.001"),
         ];
         for (words, expected) in rows {
             let error = plan(words).expect_err(words);

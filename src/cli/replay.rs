@@ -8,7 +8,7 @@ use crate::store::RunFolder;
 /// Makes the run again, in a folder of its own.
 pub fn replay(args: &ReplayArgs) -> Exit {
     match RunFolder::open(&args.run).and_then(|folder| folder.plan()) {
-        Ok(plan) => run::make(&plan, &args.store.store, &args.output),
+        Ok(plan) => run::make_each([Ok(plan)], &args.store.store, &args.output),
         Err(error) => fail(Exit::Usage, error),
     }
 }

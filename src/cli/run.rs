@@ -12,27 +12,38 @@ use crate::units::amount;
 
 /// Makes the run that was asked for.
 pub fn run(args: &RunArgs) -> Exit {
-    match plan::make(&args.plan, args.time, fresh_seed()) {
-        Ok(plan) => make(&plan, &args.store.store, &args.output),
+    let first = match plan::make(&args.plan, args.time, fresh_seed()) {
+        Ok(plan) => plan,
+        Err(error) => return fail(Exit::Usage, error),
+    };
+    let plans = (0..args.test_count).map(|number| match number {
+        0 => Ok(first.clone()),
+        _ => plan::reseed(&first, first.seed.wrapping_add(number)),
+    });
+    make_each(plans, &args.store.store, &args.output)
+}
+
+/// Makes the runs of these plans, up to the first that is not valid.
+pub fn make_each(
+    plans: impl IntoIterator<Item = Result<Plan, plan::PlanError>>,
+    store: &std::path::Path,
+    output: &OutputArgs,
+) -> Exit {
+    let interrupt = match listen() {
+        Ok(interrupt) => interrupt,
+        Err(exit) => return exit,
+    };
+    let mut exits = plans.into_iter().map(|plan| match plan {
+        Ok(plan) => make(&plan, store, output, &interrupt),
         Err(error) => fail(Exit::Usage, error),
-    }
+    });
+    exits
+        .find(|exit| *exit != Exit::Valid || interrupt.asked())
+        .unwrap_or(Exit::Valid)
 }
 
 /// Makes the run of this plan, shows how it goes, and prints the verdict.
-pub fn make(plan: &Plan, store: &std::path::Path, output: &OutputArgs) -> Exit {
-    match listen() {
-        Ok(interrupt) => make_until(plan, store, output, &interrupt),
-        Err(exit) => exit,
-    }
-}
-
-/// The same, until it is interrupted so.
-pub fn make_until(
-    plan: &Plan,
-    store: &std::path::Path,
-    output: &OutputArgs,
-    interrupt: &Interrupt,
-) -> Exit {
+fn make(plan: &Plan, store: &std::path::Path, output: &OutputArgs, interrupt: &Interrupt) -> Exit {
     announce(plan);
     let mut display = Display::new(plan.duration_ms);
     let outcome = crate::run(plan, store, interrupt, &mut |notice| display.show(notice));

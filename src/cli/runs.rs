@@ -1,19 +1,9 @@
 //! `whitewater runs`: list the stored runs with their verdicts.
 
-use serde::Deserialize;
-
 use super::args::RunsArgs;
 use super::exit::Exit;
 use super::{fail, print};
-use crate::store::RunFolder;
-
-/// What is read of a `verdict.json`.
-#[derive(Debug, Deserialize)]
-struct Stored {
-    verdict: String,
-    reason: Option<String>,
-    operations: u64,
-}
+use crate::store::{RunFolder, StoredVerdict};
 
 /// Lists them, oldest first.
 pub fn runs(args: &RunsArgs) -> Exit {
@@ -48,7 +38,7 @@ fn line(folder: &RunFolder, store: &std::path::Path) -> String {
     );
     let none = |reason: &str| ("none".to_owned(), "?".to_owned(), Some(reason.to_owned()));
     let (verdict, operations, reason) = match std::fs::read(folder.verdict_path()) {
-        Ok(text) => match serde_json::from_slice::<Stored>(&text) {
+        Ok(text) => match serde_json::from_slice::<StoredVerdict>(&text) {
             Ok(stored) => (stored.verdict, stored.operations.to_string(), stored.reason),
             Err(_) => none("its verdict.json cannot be read"),
         },

@@ -9,11 +9,6 @@ use std::time::{Duration, Instant};
 pub(super) struct Clock(Arc<OnceLock<Instant>>);
 
 impl Clock {
-    /// One that has started then.
-    pub fn started(at: Instant) -> Self {
-        Clock(Arc::new(at.into()))
-    }
-
     /// Starts it, unless it has started.
     pub fn start(&self) {
         self.0.get_or_init(Instant::now);

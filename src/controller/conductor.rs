@@ -12,7 +12,6 @@ use std::time::{Duration, Instant};
 use cluster::Mode;
 use faults::{Injector, Kind, Ledger, Observed};
 use histories::{Fault, FaultPhase, Recorder};
-use systems::Members;
 use workloads::clients::{Complaints, Factory, Node};
 use workloads::{KeyRing, Workload};
 
@@ -22,13 +21,11 @@ use super::driver::{Drive, Tally, drive};
 use super::exits::Exits;
 use super::final_reads::{Doubts, FinalReads};
 use super::logs::{self, Excuses};
-use super::member_requests::RequestedMembers;
-use super::membership::RaftKvMembers;
 use super::notice::{Failure, Notice, Progress};
-use super::setup::{sort_kinds, start_cluster, start_recorder};
+use super::setup::{Started, sort_kinds, start_recorder};
 use super::signal::{Phase, Signal};
 use super::system::System;
-use super::view::{Leader, News, RoleAsker, View, Watch};
+use super::view::{News, RoleAsker, View, Watch};
 use super::walker::{self, Walk};
 use crate::interrupt::STOP_FILE;
 use crate::judge::LOG_FAILURES;
@@ -43,16 +40,12 @@ const CLIENTS_SLOW_MS: u64 = 1_000;
 /// How often it tells where it stands.
 const PROGRESS_MS: u64 = 500;
 
-/// Does the work on a thread of its own and passes on what it tells meanwhile. What it returns, or
-/// why it failed, is told last.
-pub(super) fn told(
-    watch: &mut dyn FnMut(&Notice),
-    work: impl FnOnce(&mpsc::Sender<Notice>) -> Result<Notice, Failure> + Send,
-) {
+/// Makes the run on a thread of its own and tells what happens; the last notice is `Finished` or `Failed`.
+pub fn conduct(plan: &Plan, folder: &RunFolder, mode: Mode, watch: &mut dyn FnMut(&Notice)) {
     let (tell, notices) = mpsc::channel();
     let failed = thread::scope(|scope| {
         let work = scope.spawn(move || {
-            let last = work(&tell);
+            let last = conduct_run(plan, folder, mode, &tell);
             let _ = tell.send(last.unwrap_or_else(Notice::Failed));
         });
         for notice in notices {
@@ -68,11 +61,6 @@ pub(super) fn told(
     }
 }
 
-/// Makes the run and tells what happens; the last notice is `Finished` or `Failed`.
-pub fn conduct(plan: &Plan, folder: &RunFolder, mode: Mode, watch: &mut dyn FnMut(&Notice)) {
-    told(watch, |tell| conduct_run(plan, folder, mode, tell));
-}
-
 /// The run in named steps. Errors are for people.
 fn conduct_run(
     plan: &Plan,
@@ -82,22 +70,21 @@ fn conduct_run(
 ) -> Result<Notice, Failure> {
     let begun = Instant::now();
     let exits = Exits::default();
-    let (system, mut cluster) = start_cluster(plan, folder, mode, &exits)?;
-    let nodes = system.client_nodes();
-    set_membership(&mut cluster, &system, &nodes)?;
-    let (clients, complaints) = system.clients(plan, folder)?;
-    let (available, unavailable) = sort_kinds(plan, cluster.target())?;
-    let _ = tell.send(Notice::Phase {
-        text: system.told(),
-    });
-    let _ = tell.send(Notice::Sandbox {
-        namespaces: mode == Mode::Sandbox,
-        hosts: plan.system.hosts.len() as u64,
-        image: plan.system.docker.clone(),
-        unavailable,
-    });
-    let askers = system.role_askers()?;
-    let leader = first_leader(&system, &cluster, &nodes, &askers)?;
+    let started = Started::new(plan, folder, mode, &exits)?;
+    let (available, unavailable) = sort_kinds(plan, started.cluster.target())?;
+    if let Some(system) = &started.system {
+        let _ = tell.send(Notice::Phase {
+            text: system.told(),
+        });
+        let _ = tell.send(Notice::Sandbox {
+            namespaces: mode == Mode::Sandbox,
+            hosts: plan.system.hosts.len() as u64,
+            image: plan.system.docker.clone(),
+            unavailable,
+        });
+    }
+    let leader = started.first_leader()?;
+    let (cluster, system) = (started.cluster, started.system);
     let clock = Clock::default();
     let recorder = Arc::new(start_recorder(plan, folder, &available, clock.clone())?);
     exits.record_from_now(recorder.clone(), clock.clone(), tell.clone());
@@ -107,11 +94,11 @@ fn conduct_run(
         plan,
         folder,
         cluster: &cluster,
-        system: &system,
-        clients,
-        complaints,
-        askers,
-        nodes,
+        system: system.as_ref(),
+        clients: started.clients,
+        complaints: started.complaints,
+        askers: started.askers,
+        nodes: started.nodes,
         available,
         signal: Signal::default(),
         view: View::of(leader.clone()),
@@ -126,10 +113,13 @@ fn conduct_run(
     };
     run.note_beginning(leader.as_ref())?;
     let excuses = run.excuses.clone();
-    let stopped = run
-        .conduct()
-        // What failed then failed because of that.
-        .map_err(|why| cluster.lost().unwrap_or(why))?;
+    let conducted = run.conduct(started.workload);
+    run.note_end();
+    // What failed after a loss failed because of it.
+    let stopped = cluster.lost().map_or(conducted, Err).inspect_err(|_| {
+        // What was recorded until then is still judged.
+        let _ = run.recorder.finish();
+    })?;
     let recorder = run.recorder.clone();
     drop(run);
     let missed = cluster.missed_packets();
@@ -140,7 +130,7 @@ fn conduct_run(
     }
     let ended = cluster.stop();
     // Only now are the logs complete.
-    if let Some(failures) = logs::failures(&system, folder, &excuses) {
+    if let Some(failures) = system.and_then(|system| logs::failures(&system, folder, &excuses)) {
         let noted = recorder.note(LOG_FAILURES, failures);
         noted.map_err(|error| error.to_string())?;
     }
@@ -152,50 +142,11 @@ fn conduct_run(
     })
 }
 
-/// Lets members be changed, where the system's definition says how.
-fn set_membership(cluster: &mut Driven, system: &System, nodes: &[Node]) -> Result<(), String> {
-    let entrance = cluster.control_entrance();
-    match &system.definition.members {
-        None => {}
-        Some(Members::RaftKv(_)) => cluster.set_membership(Box::new(RaftKvMembers {
-            nodes: nodes.into(),
-            entrance,
-        })),
-        Some(Members::Requests(requests)) => {
-            let members = RequestedMembers::new(requests, system, entrance)?;
-            cluster.set_membership(Box::new(members));
-        }
-    }
-    Ok(())
-}
-
-/// Who leads before anything goes wrong; none where the system has no leaders, or may lack one.
-fn first_leader(
-    system: &System,
-    cluster: &Driven,
-    nodes: &[Node],
-    askers: &[RoleAsker],
-) -> Result<Option<Leader>, String> {
-    let Some(roles) = &system.definition.roles else {
-        return Ok(None);
-    };
-    let watch = Watch { nodes, askers };
-    let limit_ms = system.definition.ready.limit_ms;
-    let led = cluster
-        .control_entrance()
-        .run(|| watch.await_leader(limit_ms))
-        .map_err(|error| error.to_string())?;
-    match led {
-        Err(_) if roles.may_lack => Ok(None),
-        led => led.map(Some),
-    }
-}
-
 /// A run with its nodes serving.
 struct Run<'a> {
     plan: &'a Plan,
     folder: &'a RunFolder,
-    system: &'a System,
+    system: Option<&'a System>,
     cluster: &'a Driven,
     clients: Box<dyn Factory>,
     /// What is wrong with the clients themselves.
@@ -223,31 +174,40 @@ struct Run<'a> {
 impl Run<'_> {
     /// Clients and faults side by side, then healing, recovery, final reads. Tells whether the run
     /// was ended early.
-    fn conduct(&self) -> Result<bool, String> {
-        let workload =
-            workloads::by_name(&self.plan.workload.name).map_err(|error| error.to_string())?;
+    fn conduct(&self, workload: &'static dyn Workload) -> Result<bool, String> {
         let options = self.options(workload)?;
         let lacking = self.lacking(workload)?;
         let ledger = File::create(self.folder.ledger_path())
             .map_err(|error| format!("failed to create the ledger of undos: {error}"))?;
         let mut injector = Injector::new(Ledger::new(ledger));
-        let keys = Arc::new(KeyRing::new(options.keys, options.ops_per_key));
+        let (keys, transactions) = match &self.plan.maelstrom {
+            Some(own) => (
+                KeyRing::numbered(options.keys, options.ops_per_key),
+                own.transactions(),
+            ),
+            None => (
+                KeyRing::new(options.keys, options.ops_per_key),
+                self.plan.workload.transactions.clone(),
+            ),
+        };
         let (recovered, recoveries) = mpsc::channel();
         let (ready, clients_ready) = mpsc::channel();
         let driving = Drive {
             workload,
             options,
             mix: self.plan.workload.mix,
-            transactions: self.plan.workload.transactions.clone(),
+            transactions,
             lacking,
             seed: self.plan.seed,
             clients: u32::try_from(self.plan.workload.clients).unwrap_or(u32::MAX),
-            rate_per_s: self.plan.workload.rate_per_s,
-            keys: keys.clone(),
+            rate_per_1000_s: self.plan.workload.rate_per_s * 1_000
+                + self.plan.workload.rate_thousandths,
+            keys: Arc::new(keys),
             signal: self.signal.clone(),
             recorder: self.recorder.clone(),
             tally: self.tally.clone(),
             done_driving: AtomicU64::new(0),
+            done_reading: AtomicU64::new(0),
             disturbed: self.disturbed.clone(),
             doubts: Doubts::default(),
             final_reads: FinalReads::default(),
@@ -270,9 +230,9 @@ impl Run<'_> {
             self.signal.advance(Phase::Heal);
             let mut injector = walker.join().map_err(|_| bug("the walker"))?;
             self.heal(&mut injector)?;
-            self.signal.advance(match self.complaints.first() {
-                Some(_) => Phase::Over,
-                None => Phase::Recover,
+            self.signal.advance(match self.is_broken() {
+                true => Phase::Over,
+                false => Phase::Recover,
             });
             if self.signal.phase() < Phase::Over
                 && let Some(has_recovered) = self.await_recovery(&recoveries)
@@ -285,6 +245,15 @@ impl Run<'_> {
             // What a broken client saw says nothing about the system.
             self.complaints.first().map_or(Ok(stopped), Err)
         })
+    }
+
+    /// Whether the run cannot go on, for a reason of the clients or the cluster.
+    fn is_broken(&self) -> bool {
+        self.complaints.first().is_some() || self.cluster.lost().is_some()
+    }
+
+    fn roles(&self) -> Option<&systems::Roles> {
+        self.system?.definition.roles.as_ref()
     }
 
     /// Waits until every client is ready, and the clock runs; gives the operations that they do not have.
@@ -304,6 +273,9 @@ impl Run<'_> {
             }
         };
         self.clock.start();
+        if let Some(cluster) = self.cluster.piped() {
+            cluster.net().begin(self.clock.beginning());
+        }
         let took_ms = ms(begun.elapsed());
         if took_ms >= CLIENTS_SLOW_MS {
             self.phase(&format!("clients ready after {took_ms} ms"));
@@ -334,6 +306,9 @@ impl Run<'_> {
 
     /// The operations of the workload that the client does not have.
     fn lacking(&self, workload: &dyn Workload) -> Result<Vec<&'static str>, String> {
+        if self.system.is_none() {
+            return Ok(Vec::new());
+        }
         let client = self.plan.system.client();
         let client = client.map_err(|error| error.to_string())?;
         let mut lacking = workload.optional().to_vec();
@@ -344,7 +319,10 @@ impl Run<'_> {
 
     fn options(&self, workload: &dyn Workload) -> Result<workloads::Options, String> {
         let plan = &self.plan.workload;
-        let defaults = workload.defaults();
+        let mut defaults = workload.defaults();
+        if let (Some(own), None) = (&self.plan.maelstrom, workload.model()) {
+            defaults.ops_per_key = own.max_writes_per_key;
+        }
         let or = |typed, default| if typed == 0 { default } else { typed };
         Ok(workloads::Options {
             keys: or(plan.keys, defaults.keys),
@@ -372,7 +350,7 @@ impl Run<'_> {
     }
 
     fn spawn_watcher<'scope>(&'scope self, scope: &'scope Scope<'scope, '_>) -> Result<(), String> {
-        if self.system.definition.roles.is_none() {
+        if self.roles().is_none() {
             return Ok(());
         }
         let entrance = self.cluster.control_entrance();
@@ -434,7 +412,9 @@ impl Run<'_> {
     }
 
     fn record(&self, fault: &Fault) {
-        self.excuses.note(fault, self.system, self.folder);
+        if let Some(system) = self.system {
+            self.excuses.note(fault, system, self.folder);
+        }
         let mut active = self.active.lock().unwrap_or_else(PoisonError::into_inner);
         match fault.phase {
             FaultPhase::Begin => {}
@@ -485,10 +465,7 @@ impl Run<'_> {
             if stop.exists() {
                 return true;
             }
-            if self.complaints.first().is_some() {
-                return false;
-            }
-            if self.cluster.lost().is_some() {
+            if self.is_broken() {
                 return false;
             }
             if told.elapsed() >= Duration::from_millis(PROGRESS_MS) {
@@ -500,10 +477,7 @@ impl Run<'_> {
     }
 
     fn progress(&self, rate: &mut Rate) -> Progress {
-        let tally = &self.tally;
-        let [reads, writes, fail, info] =
-            [&tally.ok_reads, &tally.ok_writes, &tally.fail, &tally.info]
-                .map(|count| count.load(Ordering::Relaxed));
+        let [reads, writes, fail, info] = self.tally.counts();
         let ok = reads + writes;
         let faults = self.active.lock().unwrap_or_else(PoisonError::into_inner);
         Progress {
@@ -520,7 +494,7 @@ impl Run<'_> {
 
     /// Who leads, in words; nothing for a system without leaders.
     fn leader(&self) -> Option<String> {
-        self.system.definition.roles.as_ref()?;
+        self.roles()?;
         let leader = self.view.leader();
         Some(leader.map_or_else(|| "none".to_owned(), |leader| leader.to_string()))
     }

@@ -1,4 +1,4 @@
-//! The cluster that a run drives: on this machine, on hosts beyond it, or in containers.
+//! The cluster that a run drives: on this machine, on hosts beyond it, in containers, or on pipes.
 
 use cluster::network::Network;
 use cluster::remote::Remote;
@@ -11,6 +11,8 @@ pub(super) enum Driven {
     Here(Box<Cluster>),
     /// A node on each of several hosts, or in each of several containers.
     Apart(Box<Remote>),
+    /// Programs that speak Maelstrom's protocol on their standard input and output.
+    Piped(Box<maelstrom::Cluster>),
 }
 
 impl Driven {
@@ -19,6 +21,7 @@ impl Driven {
         match self {
             Driven::Here(cluster) => &**cluster,
             Driven::Apart(remote) => &**remote,
+            Driven::Piped(cluster) => &**cluster,
         }
     }
 
@@ -27,6 +30,7 @@ impl Driven {
         match self {
             Driven::Here(cluster) => cluster.set_membership(membership),
             Driven::Apart(remote) => remote.set_membership(membership),
+            Driven::Piped(_) => {}
         }
     }
 
@@ -34,7 +38,7 @@ impl Driven {
     pub fn clients_entrance(&self) -> Entrance {
         match self {
             Driven::Here(cluster) => cluster.clients_entrance(),
-            Driven::Apart(_) => Entrance::plain(),
+            Driven::Apart(_) | Driven::Piped(_) => Entrance::plain(),
         }
     }
 
@@ -42,7 +46,7 @@ impl Driven {
     pub fn control_entrance(&self) -> Entrance {
         match self {
             Driven::Here(cluster) => cluster.control_entrance(),
-            Driven::Apart(_) => Entrance::plain(),
+            Driven::Apart(_) | Driven::Piped(_) => Entrance::plain(),
         }
     }
 
@@ -50,15 +54,24 @@ impl Driven {
     pub fn missed_packets(&self) -> u64 {
         match self {
             Driven::Here(cluster) => cluster.packet_network().map_or(0, Network::missed_packets),
-            Driven::Apart(_) => 0,
+            Driven::Apart(_) | Driven::Piped(_) => 0,
         }
     }
 
-    /// Why the run cannot go on, if a host was lost.
+    /// The cluster of Maelstrom's protocol, if it is one.
+    pub fn piped(&self) -> Option<&maelstrom::Cluster> {
+        match self {
+            Driven::Piped(cluster) => Some(cluster),
+            _ => None,
+        }
+    }
+
+    /// Why the run cannot go on, if a host was lost, or a program on pipes ended or broke the protocol.
     pub fn lost(&self) -> Option<String> {
         match self {
             Driven::Here(_) => None,
             Driven::Apart(remote) => remote.lost().map(|lost| lost.to_string()),
+            Driven::Piped(cluster) => cluster.net().failure().map(str::to_owned),
         }
     }
 
@@ -66,6 +79,7 @@ impl Driven {
     pub fn stop(self) -> Result<(), String> {
         match self {
             Driven::Here(cluster) => cluster.stop().map_err(|error| error.to_string()),
+            Driven::Piped(cluster) => cluster.stop().map_err(|error| error.to_string()),
             Driven::Apart(remote) => remote.stop().map_err(|error| error.to_string()),
         }
     }

@@ -13,13 +13,16 @@ use tokio::time::{Instant, sleep_until};
 use workloads::{Client, Context, Generator, KeyRing, Mix, Options, TransactionOptions, Workload};
 
 use super::clock::Clock;
-use super::final_reads::{Doubt, Doubts, FinalReads};
+use super::final_reads::{ATTEMPTS_MAX, Doubt, Doubts, FinalReads};
 use super::signal::{Phase, Signal};
 
 /// How often a waiting client looks whether the run goes on.
 const LOOK_MS: u64 = 50;
 /// How often a client at rest looks whether there is something to read.
 const REST_LOOK_MS: u64 = 5;
+
+/// At a low rate, a cluster that has recovered might else not be asked within its limit.
+const RECOVERY_GAP_MAX: Duration = Duration::from_millis(500);
 
 /// How many operations in a row may be ones that the client does not have.
 const DRAWS_MAX: u32 = 10_000;
@@ -40,8 +43,8 @@ pub struct Drive {
     pub seed: u64,
     /// How many clients.
     pub clients: u32,
-    /// Operations per second over all clients; 0 for as fast as they get answers.
-    pub rate_per_s: u64,
+    /// Operations in 1000 seconds over all clients; 0 for as fast as they get answers.
+    pub rate_per_1000_s: u64,
     /// The keys in use.
     pub keys: Arc<KeyRing>,
     /// Where the run stands.
@@ -52,6 +55,8 @@ pub struct Drive {
     pub tally: Arc<Tally>,
     /// How many clients have ended the last operation that they drew.
     pub done_driving: AtomicU64,
+    /// How many clients have made their own final reads.
+    pub done_reading: AtomicU64,
     /// Whether a fault is in force.
     pub disturbed: Arc<AtomicBool>,
     /// The keys whose state may differ between nodes.
@@ -67,9 +72,10 @@ pub struct Drive {
 }
 
 impl Drive {
-    /// Whether an operation only reads. A cluster that answers nothing else has not recovered.
-    fn is_read(&self, invocation: &workloads::Invocation) -> bool {
-        Some(&*invocation.f) == self.workload.read() || invocation.is_read_only_txn()
+    /// Whether all final reads are made: those that any client can make, and each client's own.
+    pub fn has_read(&self) -> bool {
+        self.done_reading.load(Ordering::Relaxed) >= u64::from(self.clients)
+            && self.final_reads.are_over()
     }
 
     /// Whether no client is busy any more with an operation that it drew: what such an operation
@@ -92,6 +98,14 @@ pub struct Tally {
     pub info: AtomicU64,
 }
 
+impl Tally {
+    /// Reads and updates that were acknowledged, failures, and unknown outcomes.
+    pub fn counts(&self) -> [u64; 4] {
+        [&self.ok_reads, &self.ok_writes, &self.fail, &self.info]
+            .map(|count| count.load(Ordering::Relaxed))
+    }
+}
+
 /// Runs every client until the run is over, on the calling thread; returns why recording failed,
 /// if it did.
 pub fn drive(
@@ -99,6 +113,7 @@ pub fn drive(
     mut new_client: impl FnMut(u32) -> Box<dyn Client>,
 ) -> std::io::Result<Result<(), RecordError>> {
     let runtime = tokio::runtime::Builder::new_current_thread()
+        .max_blocking_threads(drive.clients.max(1) as usize)
         .enable_all()
         .build()?;
     let failure: Rc<RefCell<Result<(), RecordError>>> = Rc::new(RefCell::new(Ok(())));
@@ -136,6 +151,8 @@ struct ClientLoop {
     arrivals: Option<Arrivals>,
     /// Whether it has ended the last operation that it drew.
     is_done_driving: bool,
+    /// Whether it has made its own final reads.
+    is_done_reading: bool,
 }
 
 impl ClientLoop {
@@ -157,6 +174,7 @@ impl ClientLoop {
             context,
             arrivals: None,
             is_done_driving: false,
+            is_done_reading: false,
         }
     }
 
@@ -181,7 +199,7 @@ impl ClientLoop {
                     };
                     let recovering = drive.signal.phase() == Phase::Recover;
                     let outcome = self.operate(drive, &invocation).await?;
-                    let update = !drive.is_read(&invocation);
+                    let update = !drive.workload.is_read(&invocation);
                     if recovering && update && matches!(outcome, workloads::Outcome::Ok(_)) {
                         // When nobody waits any more, it was not the first.
                         let _ = drive.recovered.send(());
@@ -191,6 +209,7 @@ impl ClientLoop {
                     self.rest(drive);
                     tokio::time::sleep(Duration::from_millis(REST_LOOK_MS)).await;
                 }
+                Phase::FinalReads if !self.is_done_reading => self.read_own(drive).await?,
                 Phase::FinalReads => self.read_finally(drive).await?,
                 Phase::Over => return Ok(()),
             }
@@ -203,6 +222,20 @@ impl ClientLoop {
             // Only a count: no other memory depends on its order.
             drive.done_driving.fetch_add(1, Ordering::Relaxed);
         }
+    }
+
+    /// Makes the next final read that is this client's own. One that is never answered is the last.
+    async fn read_own(&mut self, drive: &Drive) -> Result<(), RecordError> {
+        if let Some(read) = self.generator.next_final(&self.context) {
+            for _ in (0..ATTEMPTS_MAX).take_while(|_| drive.signal.phase() < Phase::Over) {
+                if let workloads::Outcome::Ok(_) = self.operate(drive, &read).await? {
+                    return Ok(());
+                }
+            }
+        }
+        self.is_done_reading = true;
+        drive.done_reading.fetch_add(1, Ordering::Relaxed);
+        Ok(())
     }
 
     /// Makes the next of the final reads, or waits a moment where there is none.
@@ -247,7 +280,7 @@ impl ClientLoop {
         let completion = self.client.invoke(invocation).await;
         let (outcome, value, count) = match &completion.outcome {
             workloads::Outcome::Ok(value) => {
-                let reads_or_writes = match drive.is_read(invocation) {
+                let reads_or_writes = match drive.workload.is_read(invocation) {
                     true => &drive.tally.ok_reads,
                     false => &drive.tally.ok_writes,
                 };
@@ -280,7 +313,7 @@ impl ClientLoop {
 
     /// Remembers a key whose change may not have reached every node.
     fn note_doubt(&self, drive: &Drive, invocation: &workloads::Invocation, outcome: Outcome) {
-        let is_change = !drive.is_read(invocation);
+        let is_change = !drive.workload.is_read(invocation);
         let doubt = match outcome {
             Outcome::Info => Doubt::Unknown,
             Outcome::Ok if drive.disturbed.load(Ordering::Relaxed) => Doubt::Disturbed,
@@ -301,9 +334,8 @@ struct Arrivals {
 
 impl Arrivals {
     fn new(drive: &Drive, number: u32) -> Option<Self> {
-        let rate_per_s = drive.rate_per_s;
-        (rate_per_s > 0).then(|| {
-            let mean_ns = 1_000_000_000 * u64::from(drive.clients) / rate_per_s;
+        (drive.rate_per_1000_s > 0).then(|| {
+            let mean_ns = 1_000_000_000_000 * u64::from(drive.clients) / drive.rate_per_1000_s;
             let mut stream = Stream::new(drive.seed, Purpose::Arrivals, number);
             let first = Duration::from_nanos(stream.exponential(mean_ns));
             Arrivals {
@@ -318,8 +350,10 @@ impl Arrivals {
     /// are to do something else by now.
     async fn wait(&mut self, signal: &Signal) -> bool {
         while Instant::now() < self.next {
-            if signal.phase() > Phase::Recover {
-                return false;
+            match signal.phase() {
+                Phase::Drive | Phase::Heal => {}
+                Phase::Recover => self.next = self.next.min(Instant::now() + RECOVERY_GAP_MAX),
+                _ => return false,
             }
             let look = Instant::now() + Duration::from_millis(LOOK_MS);
             if self.next <= look {

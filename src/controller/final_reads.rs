@@ -8,7 +8,7 @@ use histories::Value;
 use workloads::{Client, Invocation, Outcome, Workload};
 
 /// How often a final read is tried before it is given up.
-const ATTEMPTS_MAX: u32 = 5;
+pub const ATTEMPTS_MAX: u32 = 5;
 /// The same of a read through one node.
 const ATTEMPTS_THROUGH_MAX: u32 = 2;
 

@@ -7,18 +7,99 @@ use cluster::remote::{Remote, RemoteNodes};
 use cluster::{Addresses, CaptureSpec, Cluster, ClusterSpec, Entrance, Mode, NetworkSpec};
 use faults::{Kind, Target};
 use histories::{Header, Recorder, RunInfo};
+use systems::Members;
+use workloads::Workload;
+use workloads::clients::{Complaints, Factory, Node};
 
 use super::clock::Clock;
 use super::commands::SystemCommands;
 use super::driven::Driven;
 use super::exits::Exits;
+use super::member_requests::RequestedMembers;
+use super::membership::RaftKvMembers;
 use super::notice::{Failure, UnavailableFault};
 use super::system::System;
+use super::view::{Leader, RoleAsker, Watch};
 use crate::plan::{DiskKind, NetworkPlan, Plan};
 use crate::store::RunFolder;
 
-/// Starts every node and waits until each serves.
-pub(super) fn start_cluster(
+/// A cluster whose nodes serve, and what it is driven with.
+pub(super) struct Started {
+    pub cluster: Driven,
+    pub workload: &'static dyn Workload,
+    pub clients: Box<dyn Factory>,
+    /// What is wrong with the clients themselves.
+    pub complaints: Complaints,
+    /// The definition, filled in. Programs on pipes have none, and no addresses or roles.
+    pub system: Option<System>,
+    pub nodes: Arc<[Node]>,
+    /// How each node is asked who leads.
+    pub askers: Vec<RoleAsker>,
+}
+
+impl Started {
+    /// Starts every node and waits until each serves.
+    pub fn new(plan: &Plan, folder: &RunFolder, mode: Mode, exits: &Exits) -> Result<Self, String> {
+        if let Some(options) = &plan.maelstrom {
+            return super::maelstrom::start(plan, options, folder);
+        }
+        let workload =
+            workloads::by_name(&plan.workload.name).map_err(|error| error.to_string())?;
+        let (system, mut cluster) = start_cluster(plan, folder, mode, exits)?;
+        let nodes = system.client_nodes();
+        set_membership(&mut cluster, &system, &nodes)?;
+        let (clients, complaints) = system.clients(plan, folder)?;
+        let askers = system.role_askers()?;
+        Ok(Started {
+            cluster,
+            workload,
+            clients,
+            complaints,
+            system: Some(system),
+            nodes,
+            askers,
+        })
+    }
+
+    /// Who leads before anything goes wrong; none where the system has no leaders, or may lack one.
+    pub fn first_leader(&self) -> Result<Option<Leader>, String> {
+        let definition = self.system.as_ref().map(|system| &system.definition);
+        let Some((Some(roles), ready)) = definition.map(|it| (&it.roles, &it.ready)) else {
+            return Ok(None);
+        };
+        let watch = Watch {
+            nodes: &self.nodes,
+            askers: &self.askers,
+        };
+        let led = self
+            .cluster
+            .control_entrance()
+            .run(|| watch.await_leader(ready.limit_ms));
+        match led.map_err(|error| error.to_string())? {
+            Err(_) if roles.may_lack => Ok(None),
+            led => led.map(Some),
+        }
+    }
+}
+
+/// Lets members be changed, where the system's definition says how.
+fn set_membership(cluster: &mut Driven, system: &System, nodes: &[Node]) -> Result<(), String> {
+    let entrance = cluster.control_entrance();
+    match &system.definition.members {
+        None => {}
+        Some(Members::RaftKv(_)) => cluster.set_membership(Box::new(RaftKvMembers {
+            nodes: nodes.into(),
+            entrance,
+        })),
+        Some(Members::Requests(requests)) => {
+            let members = RequestedMembers::new(requests, system, entrance)?;
+            cluster.set_membership(Box::new(members));
+        }
+    }
+    Ok(())
+}
+
+fn start_cluster(
     plan: &Plan,
     folder: &RunFolder,
     mode: Mode,

@@ -4,6 +4,9 @@ use checkers::{Check, Consistency, Verdict};
 use histories::{Event, Operations, Outcome, Value};
 use maelstrom::Availability;
 
+use super::CUT_SHORT;
+use super::named_models::bounds;
+
 /// The nemesis' event for how many operations are to be acknowledged: value `{wanted}`.
 pub const AVAILABILITY: &str = "availability";
 /// The nemesis' event for what transactions must be: value `{models, promised_while}`.
@@ -29,6 +32,9 @@ pub fn availability(nemesis: &[Event], operations: &Operations<'_>) -> Option<Ch
     let is_enough = ok * 1_000_000 >= count * u64::from(availability.ppm);
     Some(match (count, is_enough) {
         (0, _) => Check::unknown(NAME, "there are no operations"),
+        _ if last(nemesis, CUT_SHORT).is_some() => {
+            Check::unknown(NAME, format!("{found}, but the run stopped early"))
+        }
         (_, true) => Check::valid(NAME).with_details(vec![found]),
         (_, false) => Check {
             verdict: Verdict::Invalid,
@@ -39,12 +45,24 @@ pub fn availability(nemesis: &[Event], operations: &Operations<'_>) -> Option<Ch
 
 /// What transactions must be, where that was asked for.
 pub fn consistency(nemesis: &[Event]) -> Vec<Consistency> {
+    models(nemesis).map(|(_, (weaker, _))| weaker).collect()
+}
+
+/// Of the models that were asked for, those that only a stronger one can prove, each with that one.
+pub(super) fn proved_by_stronger(nemesis: &[Event]) -> Vec<(&str, Consistency)> {
+    let between = models(nemesis).filter(|(_, (weaker, stronger))| weaker != stronger);
+    between
+        .map(|(name, (_, stronger))| (name, stronger))
+        .collect()
+}
+
+fn models(nemesis: &[Event]) -> impl Iterator<Item = (&str, (Consistency, Consistency))> {
     let models = last(nemesis, CONSISTENCY).and_then(|value| value.get("models"));
     let names = models.and_then(Value::as_list).unwrap_or(&[]).iter();
     // Written by us, from names that were read before.
     names
-        .filter_map(|name| name.as_text()?.parse().ok())
-        .collect()
+        .filter_map(Value::as_text)
+        .filter_map(|name| Some((name, bounds(name)?)))
 }
 
 /// When the system promises that, in words, where it does not always.
@@ -64,7 +82,7 @@ pub fn messages(nemesis: &[Event]) -> Option<Value> {
     last(nemesis, MESSAGES).cloned()
 }
 
-fn last<'a>(nemesis: &'a [Event], f: &str) -> Option<&'a Value> {
+pub(super) fn last<'a>(nemesis: &'a [Event], f: &str) -> Option<&'a Value> {
     let mut events = nemesis.iter().rev();
     events
         .find(|event| &*event.f == f)

@@ -44,6 +44,7 @@ pub fn make(args: &PlanArgs, time_ms: Option<u64>, fresh_seed: u64) -> Result<Pl
     set(&mut plan.duration_ms, time_ms);
     set(&mut plan.check.time_limit_ms, args.limits.check_time);
     set(&mut plan.check.memory_limit_mib, args.limits.check_memory);
+    plan.check.availability = args.availability.or(plan.check.availability);
     plan.check.keep_going |= args.keep_going;
     if !args.consistency_models.is_empty() {
         plan.check.consistency.clone_from(&args.consistency_models);
@@ -351,6 +352,8 @@ fn overlay_workload(plan: &mut Plan, args: &PlanArgs) -> Result<(), PlanError> {
         );
     }
     set(&mut workload.rate_per_s, args.rate);
+    set(&mut workload.rate_thousandths, args.rate.map(|_| 0));
+    set(&mut workload.settle_ms, args.settle);
     set(&mut workload.keys, args.keys);
     set(&mut workload.ops_per_key, args.ops_per_key);
     set(&mut workload.values, args.values.clone());

@@ -1,12 +1,12 @@
 //! What a plan of Maelstrom's protocol must be, and what is drawn for it.
 
-use std::str::FromStr;
-
 use checkers::Consistency;
 use faults::{Action, Direction, Kind, Peers, Schedule};
-use maelstrom::{MaelstromOptions, Partitions, workloads};
+use maelstrom::{CHALLENGES, Challenge, MaelstromOptions, Partitions};
+use workloads::Workload;
 
 use super::{Plan, PlanError};
+use crate::judge::named_models;
 
 /// The system's name in plans and histories.
 pub const SYSTEM: &str = "maelstrom";
@@ -25,6 +25,15 @@ pub const KINDS: [Kind; 10] = [
     Kind::KillAtStart,
 ];
 
+/// Those of them that act on the messages between nodes.
+pub(crate) const LINK_KINDS: [Kind; 5] = [
+    Kind::Partition,
+    Kind::Loss,
+    Kind::Duplicate,
+    Kind::Reorder,
+    Kind::Delay,
+];
+
 /// Refuses what such a run cannot have.
 pub(super) fn validate(plan: &Plan, options: &MaelstromOptions) -> Result<(), PlanError> {
     if plan.system.name != SYSTEM {
@@ -37,8 +46,8 @@ pub(super) fn validate(plan: &Plan, options: &MaelstromOptions) -> Result<(), Pl
         return Err(PlanError::new("`system.binary` is missing")
             .with_hint("the program that is to run as each node"));
     }
-    if workloads::by_name(&plan.workload.name).is_none() {
-        let known = workloads::ALL.map(|workload| workload.name());
+    if Challenge::by_name(&plan.workload.name).is_none() {
+        let known = CHALLENGES.iter().map(Challenge::name);
         return Err(PlanError::unknown("workload", &plan.workload.name, known));
     }
     let strange = plan.faults.kinds.keys().find(|kind| !KINDS.contains(kind));
@@ -49,7 +58,7 @@ pub(super) fn validate(plan: &Plan, options: &MaelstromOptions) -> Result<(), Pl
         )));
     }
     for model in &options.consistency_models {
-        if Consistency::from_str(model).is_err() {
+        if named_models::bounds(model).is_none() {
             let known = Consistency::ALL.map(Consistency::as_str);
             return Err(PlanError::unknown("consistency model", model, known));
         }

@@ -16,7 +16,7 @@ impl Plan {
             (
                 "system.nodes (how many)",
                 self.system.nodes.len() as u64,
-                1..=31,
+                1..=self.maelstrom.as_ref().map_or(31, |_| maelstrom::NODES_MAX),
             ),
             ("workload.clients", self.workload.clients, 1..=1_000),
             (
@@ -24,6 +24,12 @@ impl Plan {
                 self.workload.rate_per_s,
                 0..=1_000_000,
             ),
+            (
+                "workload.rate_thousandths",
+                self.workload.rate_thousandths,
+                0..=999,
+            ),
+            ("workload.settle_ms", self.workload.settle_ms, 0..=3_600_000),
             ("workload.keys", self.workload.keys, 0..=100_000),
             (
                 "workload.ops_per_key",

@@ -15,6 +15,7 @@ use checkers::{Counterexample, Report, Verdict};
 use histories::{History, Outcome};
 use maud::{DOCTYPE, Markup, PreEscaped, html};
 
+use super::lamport::Diagram;
 use super::text::still_holds;
 use crate::controller::notice::UnavailableFault;
 use crate::coverage::coverage;
@@ -23,6 +24,8 @@ use crate::reports::transactions::Violation;
 use crate::versions::versions;
 use facts::{Facts, plain};
 use scale::duration;
+
+pub(crate) const STYLE: &str = include_str!("html/style.css");
 
 /// What a page is made of.
 #[derive(Debug, Clone, Copy)]
@@ -45,6 +48,11 @@ pub struct Input<'a> {
 
 /// The page. The same input always gives the same page.
 pub fn render(run: &Input<'_>) -> String {
+    render_with(run, None)
+}
+
+/// The page with a diagram of messages, where the run has one.
+pub fn render_with(run: &Input<'_>, messages: Option<&Diagram>) -> String {
     let facts = Facts::new(run.history);
     let found = run.report.counterexample.as_ref();
     let page = html! {
@@ -57,7 +65,7 @@ pub fn render(run: &Input<'_>) -> String {
                 meta http-equiv="Content-Security-Policy"
                     content="default-src 'none'; style-src 'unsafe-inline'";
                 title { (run.report.verdict) " – " (run.folder) }
-                style { (PreEscaped(include_str!("html/style.css"))) }
+                style { (PreEscaped(STYLE)) }
             }
             body {
                 (definitions())
@@ -68,6 +76,10 @@ pub fn render(run: &Input<'_>) -> String {
                 h2 { "Checks" }
                 (tables::checks(run.report))
                 @if let Some(found) = found { (counterexample(&facts, found)) }
+                @if let Some(diagram) = messages {
+                    h2 { (diagram.title()) }
+                    div.messages.from-end[diagram.ends_in_violation()] tabindex="0" { (diagram.svg()) }
+                }
                 h2 { "Operations per second" }
                 (chart::rate(&facts))
                 h2 { "Latency" }

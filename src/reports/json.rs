@@ -8,6 +8,7 @@ use crate::Outcome;
 use crate::controller::notice::UnavailableFault;
 use crate::coverage::KindCoverage;
 use crate::judge::Judged;
+use crate::reports::operations::{OperationType, by_type};
 use crate::reports::terminal::harmless_json;
 use crate::reports::transactions::{Transaction, Violation};
 use crate::versions::{VersionSpan, versions};
@@ -27,6 +28,9 @@ pub struct Document<'a> {
     pub elapsed_ms: u64,
     /// Each check.
     pub checks: &'a [Check],
+    /// The operations by type, for the history of a run.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub operation_types: Vec<OperationType>,
     /// What each kind of fault exercised.
     pub faults: &'a [KindCoverage],
     /// Which version each node ran when, where there were several.
@@ -75,6 +79,7 @@ impl<'a> Document<'a> {
             keys: report.keys,
             elapsed_ms: judged.elapsed_ms,
             checks: &report.checks,
+            operation_types: Vec::new(),
             faults: &judged.coverage,
             versions: Vec::new(),
             messages: judged.messages.as_ref().map(super::messages::json),
@@ -88,6 +93,7 @@ impl<'a> Document<'a> {
     pub fn with_history(self, history: &History) -> Self {
         let violation = Violation::first(self.checks, history);
         Document {
+            operation_types: by_type(history),
             versions: versions(history),
             transactions: violation.map_or_else(Vec::new, |it| it.transactions),
             ..self
@@ -114,6 +120,7 @@ impl<'a> Document<'a> {
                 keys: 0,
                 elapsed_ms: 0,
                 checks: &[],
+                operation_types: Vec::new(),
                 faults: &[],
                 versions: Vec::new(),
                 messages: None,

@@ -5,8 +5,7 @@ use std::fmt::Write;
 use histories::Value;
 use serde_json::{Map, Value as Json};
 
-/// `messages  all 1230 sent, 1204 received, 12.30 for each operation`, and so for clients and
-/// servers; then what became of those that were not received, if there are any.
+/// How many messages were sent and received, in all and for each operation; then what became of the others.
 pub fn lines(messages: Option<&Value>) -> String {
     let Some(messages) = messages else {
         return String::new();
@@ -14,9 +13,9 @@ pub fn lines(messages: Option<&Value>) -> String {
     let mut text = String::new();
     let number = |value: Option<&Value>| value.and_then(Value::as_int).unwrap_or(0);
     for (name, label) in [
-        ("all", "messages"),
-        ("clients", "  of clients"),
-        ("servers", "  of servers"),
+        ("servers", "messages between servers"),
+        ("clients", "messages of clients"),
+        ("all", "all messages"),
     ] {
         let Some(counts) = messages.get(name) else {
             continue;
@@ -24,7 +23,7 @@ pub fn lines(messages: Option<&Value>) -> String {
         let each = counts.get("per_operation").and_then(Value::as_text);
         let _ = writeln!(
             text,
-            "  {label:<14} {:>8} sent  {:>8} received  {:>8} for each operation",
+            "  {label:<24} {:>8} sent  {:>8} received  {:>8} for each operation",
             number(counts.get("sent")),
             number(counts.get("received")),
             each.unwrap_or("?"),
@@ -44,7 +43,7 @@ pub fn lines(messages: Option<&Value>) -> String {
         }
     }
     if !fates.is_empty() {
-        let _ = writeln!(text, "  {:<14} {}", "", fates.join(", "));
+        let _ = writeln!(text, "  {:<24} {}", "", fates.join(", "));
     }
     text
 }

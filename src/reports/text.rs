@@ -8,9 +8,9 @@ use checkers::{Check, Counterexample, Report, Verdict};
 use histories::{History, Operation, Outcome, Point, RunInfo};
 
 use super::context::{describe_fault, describe_operation, faults_between};
-use super::messages;
 use super::terminal::{COLUMNS, hanging, harmless, shortened, width};
 use super::transactions::Violation;
+use super::{messages, operations};
 use crate::controller::notice::UnavailableFault;
 use crate::coverage::KindCoverage;
 use crate::judge::{DISK, Judged};
@@ -71,6 +71,7 @@ pub fn render(judged: &Judged, history: &History, context: &Context<'_>) -> Stri
     for check in &report.checks {
         text.push_str(&check_lines(check));
     }
+    text.push_str(&operations::table(&operations::by_type(history)));
     text.push_str(&coverage_lines(&judged.coverage, context.unavailable));
     text.push_str(disk_line(history));
     text.push_str(&version_lines(&versions(history)));

@@ -18,6 +18,7 @@ pub struct KeyRing {
     /// Operations begun on each slot.
     begun: Vec<AtomicU64>,
     ops_per_key: u64,
+    is_numbered: bool,
 }
 
 impl KeyRing {
@@ -29,6 +30,22 @@ impl KeyRing {
         KeyRing {
             begun,
             ops_per_key: ops_per_key.max(1),
+            is_numbered: false,
+        }
+    }
+
+    /// The same with whole numbers as keys, instead of texts.
+    pub fn numbered(slots: u64, ops_per_key: u64) -> Self {
+        KeyRing {
+            is_numbered: true,
+            ..KeyRing::new(slots, ops_per_key)
+        }
+    }
+
+    fn key(&self, slot: u64, generation: u64) -> Value {
+        match self.is_numbered {
+            true => Value::Int((generation * self.slots() + slot).cast_signed()),
+            false => format!("k{slot}-{generation}").into(),
         }
     }
 
@@ -42,13 +59,13 @@ impl KeyRing {
         let slot = slot % self.slots();
         // Only a count: no other memory depends on its order.
         let begun = self.begun[slot as usize].fetch_add(1, Ordering::Relaxed);
-        key(slot, begun / self.ops_per_key)
+        self.key(slot, begun / self.ops_per_key)
     }
 
     /// The key now in use in this slot, for an operation that does not count.
     pub fn look(&self, slot: u64) -> Value {
         let slot = slot % self.slots();
-        key(
+        self.key(
             slot,
             self.begun[slot as usize].load(Ordering::Relaxed) / self.ops_per_key,
         )
@@ -67,7 +84,7 @@ impl KeyRing {
                     return keys;
                 }
                 if let Some(generation) = generation.checked_sub(age) {
-                    keys.push(key(slot, generation));
+                    keys.push(self.key(slot, generation));
                 }
             }
         }
@@ -77,10 +94,6 @@ impl KeyRing {
 
 /// Slots in a ring, at most.
 pub const SLOTS_MAX: u64 = 100_000;
-
-fn key(slot: u64, generation: u64) -> Value {
-    format!("k{slot}-{generation}").into()
-}
 
 #[cfg(test)]
 mod tests {

@@ -142,7 +142,8 @@ impl Drawn {
     }
 
     fn write(&mut self, slot: u64, context: &Context) -> Value {
-        let value = u64::from(context.clients) * self.written + u64::from(context.client);
+        // Never 0, which some stores give for a missing key.
+        let value = u64::from(context.clients) * self.written + u64::from(context.client) + 1;
         self.written += 1;
         let value = Value::Int(value.cast_signed());
         step(self.write, context.keys.take(slot), value)

@@ -33,6 +33,11 @@ pub trait Workload: Sync + std::fmt::Debug {
     /// The operation that looks at a key; none where every operation changes something.
     fn read(&self) -> Option<&'static str>;
 
+    /// Whether an operation only reads. A cluster that answers nothing else has not recovered.
+    fn is_read(&self, invocation: &Invocation) -> bool {
+        Some(&*invocation.f) == self.read() || invocation.is_read_only_txn()
+    }
+
     /// Whether reads change nothing, so that every node can be asked for the same.
     fn has_pure_reads(&self) -> bool {
         self.read().is_some()
@@ -106,6 +111,11 @@ pub trait Generator: Send {
 
     /// What came of the operation drawn last, so that a compare-and-set can expect what was seen.
     fn observe(&mut self, invocation: &Invocation, outcome: &Outcome);
+
+    /// The next operation that this very client makes at the end of a run, besides the workload's final reads.
+    fn next_final(&mut self, _context: &Context) -> Option<Invocation> {
+        None
+    }
 
     /// Draws by this mix from now on, if its workload [has one](Workload::has_mix).
     fn set_mix(&mut self, _mix: Mix) {}

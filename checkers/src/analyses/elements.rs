@@ -242,8 +242,15 @@ impl<'a> Elements<'a> {
             tally.add("never read", 1);
             return;
         }
+        // Broadcasts are measured by how long some read still missed them, which may be no time.
+        let is_broadcast = element.adds.iter().any(|add| &*add.f == "broadcast");
+        let stable_after = |tally: &mut Tally, time_ns| {
+            if is_broadcast {
+                tally.time("stable latency", time_ns);
+            }
+        };
         let Some(last_missed) = self.last_missed(from, &element.found_by) else {
-            return;
+            return stable_after(tally, 0);
         };
         let seen_until = found.clone().filter_map(done_at).max().unwrap_or(0);
         let told = match std::ptr::eq(witness, acknowledged.unwrap_or(witness))
@@ -286,6 +293,7 @@ impl<'a> Elements<'a> {
             };
             tally.oddity(STALE, key, text, &[witness, last_missed]);
             tally.time("stale for", since(last_missed.invoked));
+            stable_after(tally, since(last_missed.invoked));
         }
     }
 

@@ -24,7 +24,12 @@ fn state(mean_ms: u64) -> (State, Receiver<String>) {
     };
     let mut state = shared.state.into_inner().expect("no panic");
     let (sender, inbox) = sync_channel(2);
-    state.inboxes.insert(Name::from("n1"), sender);
+    let ready = Inbox {
+        pipe: Some(sender),
+        is_ready: true,
+        ..Inbox::default()
+    };
+    state.inboxes = BTreeMap::from([("n1".into(), ready)]);
     (state, inbox)
 }
 
@@ -173,4 +178,55 @@ fn services_answer_over_the_network() {
     let line = answers.try_recv().expect("an answer");
     let answer = Message::parse(line.trim_end()).expect("a message");
     assert_eq!((answer.kind(), answer.in_reply_to()), ("write_ok", Some(7)));
+}
+
+#[test]
+fn until_a_node_has_answered_init_it_gets_only_answers_to_its_own_requests() {
+    let (mut state, inbox) = state(0);
+    state.init_client = Some("c0".into());
+    state.inboxes.get_mut("n1").expect("it is there").is_ready = false;
+    let from_n1 = |state: &mut State, dest: &str, fields| {
+        state.send(0, Message::new("n1".into(), dest.into(), body(fields)));
+        state.run_due(0);
+    };
+    send(&mut state, 0, 1);
+    send(&mut state, 0, 2);
+    from_n1(
+        &mut state,
+        "lin-tso",
+        json!({"type": "ts", "msg_id": "first"}),
+    );
+    let lines: Vec<String> = inbox.try_iter().collect();
+    assert!(
+        matches!(&lines[..], [line] if line.contains(r#""in_reply_to":"first""#)),
+        "{lines:?}"
+    );
+    from_n1(
+        &mut state,
+        "c0",
+        json!({"type": "init_ok", "in_reply_to": 1}),
+    );
+    assert_eq!(received(&inbox), [1, 2]);
+}
+
+#[test]
+fn every_node_of_the_largest_network_has_a_port_of_its_own() {
+    let nodes = (0..NODES_MAX)
+        .map(|number| format!("n{number}").into())
+        .collect();
+    let net = Net::new(
+        nodes,
+        1,
+        Weather::default(),
+        Journal::none(),
+        Instant::now(),
+    );
+    let ports: BTreeSet<u8> = net
+        .state()
+        .ports
+        .values()
+        .copied()
+        .chain([CLIENTS_PORT])
+        .collect();
+    assert_eq!(ports.len(), NODES_MAX as usize + SERVICES.len() + 1);
 }

@@ -8,7 +8,7 @@ use std::collections::BTreeMap;
 use seeds::{Purpose, Stream};
 use serde_json::Value as Json;
 
-use super::{Request, Service, error_body, unsupported};
+use super::{Request, Service, error_body};
 use crate::message::Body;
 
 /// How many replicas there are.
@@ -65,7 +65,6 @@ impl Service for LwwKv {
         }
         let at = self.draw();
         let (key, request) = match Request::parse(request) {
-            Ok((_, Request::Cas { .. })) => return error_body(unsupported(Some("cas"))),
             Ok(parsed) => parsed,
             Err(error) => return error_body(error),
         };

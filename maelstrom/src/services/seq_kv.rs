@@ -66,13 +66,13 @@ impl Service for SeqKv {
         let oldest = oldest.max(self.seen.get(src).copied().unwrap_or(0));
         let mut state = oldest + self.stream.below(self.newest - oldest + 1);
         let mut ran = request.clone().run(self.value(&key, state));
-        if matches!(ran, Ok((Some(_), _))) {
+        if matches!(&ran, Ok((Some(after), _)) if Some(after) != self.value(&key, state)) {
             state = self.newest;
             ran = request.run(self.value(&key, state));
         }
         let answer = match ran {
             Ok((after, answer)) => {
-                if let Some(after) = after {
+                if let Some(after) = after.filter(|after| Some(after) != self.value(&key, state)) {
                     self.set(key, after);
                     state = self.newest;
                 }

@@ -17,6 +17,7 @@ use super::super::setup::RECOVERY_LIMIT_MIN_MS;
 use super::super::signal::Phase;
 use super::super::walker;
 use super::{LOOK_MS, Run};
+use crate::judge::of_maelstrom::SETTLED;
 use crate::judge::{NODES, RECOVERY, REPLICAS};
 use crate::units::{amount, ms};
 
@@ -37,13 +38,18 @@ impl Run<'_> {
         self.phase("healing");
         let target = self.cluster.target();
         let healed = walker::heal(injector, target, &|fault| self.record(&fault));
+        if let Some(why) = self.cluster.lost() {
+            return Err(why);
+        }
         for node in target.nodes() {
             target
                 .start(&node)
                 .map_err(|error| format!("failed to start {node} again: {error}"))?;
         }
         if healed {
-            Ok(())
+            self.cluster
+                .piped()
+                .map_or(Ok(()), |cluster| cluster.nodes().await_inits())
         } else {
             Err("a fault could not be taken back (hint: the history says which and why)".to_owned())
         }
@@ -55,9 +61,7 @@ impl Run<'_> {
         match self.plan.faults.recovery_limit_ms {
             0 => self
                 .system
-                .definition
-                .ready
-                .recovery_limit_ms
+                .and_then(|it| it.definition.ready.recovery_limit_ms)
                 .unwrap_or(by_start),
             typed => typed,
         }
@@ -75,7 +79,7 @@ impl Run<'_> {
             match recoveries.recv_timeout(look) {
                 Ok(()) => break true,
                 // Clients that are broken do not see whether the cluster serves.
-                Err(_) if self.complaints.first().is_some() => return None,
+                Err(_) if self.is_broken() => return None,
                 Err(mpsc::RecvTimeoutError::Timeout) if look < left => {}
                 Err(_) => break false,
             }
@@ -86,11 +90,15 @@ impl Run<'_> {
         } else {
             Value::Nil
         };
-        let value = Value::Map(vec![
+        let mut fields = vec![
             ("limit_ms".into(), Value::Int(limit_ms.cast_signed())),
             ("took_ms".into(), took),
-        ]);
-        let _ = self.recorder.note(RECOVERY, value);
+        ];
+        // Maelstrom asks for no recovery.
+        if self.plan.maelstrom.is_some() && self.plan.faults.recovery_limit_ms == 0 {
+            fields.push(("decides".into(), false.into()));
+        }
+        let _ = self.recorder.note(RECOVERY, Value::Map(fields));
         self.phase(&if came {
             format!("serving again after {took_ms} ms")
         } else {
@@ -102,19 +110,22 @@ impl Run<'_> {
     /// Waits until every node serves, and records which do not, with the end of their logs: one update shows
     /// only that a majority does. Where not even that came, the logs of all are of interest.
     pub(super) fn await_nodes(&self, has_recovered: bool) -> Result<(), String> {
-        let nodes = Served::all(self.system)?;
+        let Some(system) = self.system else {
+            return Ok(());
+        };
+        let nodes = Served::all(system)?;
         let limit_ms = self.recovery_limit_ms();
-        let limit_ms = limit_ms.max(self.system.definition.ready.limit_ms);
-        let is_over = || self.signal.phase() >= Phase::Over || self.complaints.first().is_some();
+        let limit_ms = limit_ms.max(system.definition.ready.limit_ms);
+        let is_over = || self.signal.phase() >= Phase::Over || self.is_broken();
         let entrance = self.cluster.control_entrance();
         let problems = entrance.run(|| serving::await_all(&nodes, limit_ms, &is_over));
         let problems = problems.map_err(|error| error.to_string())?;
         let (mut told, mut logs, mut without_data) = (Vec::new(), Vec::new(), Vec::new());
         for (at, problem) in problems.iter().enumerate() {
-            let place = self.system.place(at);
+            let place = system.place(at);
             let name = || Value::from(&*place.name);
             if (problem.is_some() || !has_recovered)
-                && let Some(lines) = logs::last_lines(self.system, self.folder, at)
+                && let Some(lines) = logs::last_lines(system, self.folder, at)
             {
                 logs.push((name(), lines.as_str().into()));
             }
@@ -143,7 +154,7 @@ impl Run<'_> {
     ) -> Result<(), String> {
         let wait = |limit_ms, is_done: &dyn Fn() -> bool| {
             let end = Instant::now() + Duration::from_millis(limit_ms);
-            while !clients.is_finished() && Instant::now() < end {
+            while !clients.is_finished() && !self.is_broken() && Instant::now() < end {
                 if is_done() {
                     return true;
                 }
@@ -152,19 +163,30 @@ impl Run<'_> {
             false
         };
         self.signal.advance(Phase::Rest);
-        if !wait(FINAL_READS_LIMIT_MS, &|| driving.is_at_rest()) {
+        if !wait(
+            FINAL_READS_LIMIT_MS + self.plan.workload.timeout_ms,
+            &|| driving.is_at_rest(),
+        ) {
             return Ok(());
+        }
+        if let Some(settle_ms) = self.plan.settle_ms() {
+            self.phase(&format!("leaving the nodes alone for {settle_ms} ms"));
+            wait(settle_ms, &|| false);
+            let _ = self.recorder.note(SETTLED, Value::Nil);
         }
         let mut reads = driving.workload.final_reads(&driving.keys);
         let digests = self.compare_digests()?;
-        self.note_rest(reads.len(), digests.as_ref());
-        let keys = amount(reads.len() as u64, "key");
-        self.phase(&format!("reading {keys} once more"));
+        if self.system.is_some() {
+            self.note_rest(reads.len(), digests.as_ref());
+        }
+        self.phase(&match reads.len() as u64 {
+            0 => "last reads".to_owned(),
+            keys => format!("reading {} once more", amount(keys, "key")),
+        });
         let final_reads = &driving.final_reads;
         final_reads.add(reads.iter().cloned().map(FinalRead::anywhere));
         self.signal.advance(Phase::FinalReads);
-        if !wait(FINAL_READS_LIMIT_MS, &|| final_reads.are_over())
-            || !driving.workload.has_pure_reads()
+        if !wait(FINAL_READS_LIMIT_MS, &|| driving.has_read()) || !driving.workload.has_pure_reads()
         {
             return Ok(());
         }
@@ -195,12 +217,13 @@ impl Run<'_> {
     /// The nodes' digests of their states, once they are equal or had their time to become so; none
     /// where the definition knows no digest.
     fn compare_digests(&self) -> Result<Option<Digests>, String> {
-        let Some(replicas) = &self.system.definition.replicas else {
+        let Some((system, Some(replicas))) = self.system.map(|it| (it, &it.definition.replicas))
+        else {
             return Ok(None);
         };
         self.phase("comparing the states of the nodes");
         let entrance = self.cluster.control_entrance();
-        Digests::settled(replicas, self.system, &entrance).map(Some)
+        Digests::settled(replicas, system, &entrance).map(Some)
     }
 
     /// Records that nothing changes from now on, and what the nodes said of their states.

@@ -6,8 +6,8 @@ use workloads::clients::Node;
 use super::super::view::{Answer, Leader};
 use super::Run;
 use crate::criteria::Criteria;
-use crate::judge::of_maelstrom::CONSISTENCY;
-use crate::judge::{DISK, SQL};
+use crate::judge::of_maelstrom::{AVAILABILITY, CONSISTENCY, MESSAGES};
+use crate::judge::{CUT_SHORT, DISK, SQL};
 use crate::plan::DiskKind;
 use crate::roles::{LEADER, ROLE};
 
@@ -25,12 +25,34 @@ impl Run<'_> {
         if leader.is_some() {
             let _ = self.note_leader(leader);
         }
-        self.note_transactions()
+        if let Some(availability) = self.plan.availability() {
+            let value = vec![("wanted".into(), availability.to_string().into())];
+            let _ = self.recorder.note(AVAILABILITY, Value::Map(value));
+        }
+        match &self.plan.maelstrom {
+            Some(own) => self.note_models(
+                own.consistency_models.iter().map(String::as_str).collect(),
+                None,
+            ),
+            None => self.note_transactions(),
+        }
+    }
+
+    /// Records how many messages there were, and why the run was cut short.
+    pub(super) fn note_end(&self) {
+        if let Some(cluster) = self.cluster.piped() {
+            let operations = self.tally.counts().iter().sum();
+            let _ = self
+                .recorder
+                .note(MESSAGES, cluster.net().stats(operations));
+        }
+        if let Some(why) = self.cluster.lost() {
+            let _ = self.recorder.note(CUT_SHORT, why.into());
+        }
     }
 
     /// Records the SQL of transactions, and what they must be: as typed, else as the system promises.
     fn note_transactions(&self) -> Result<(), String> {
-        let criteria = Criteria::of_plan(self.plan)?;
         let client = self.plan.system.client();
         let client = client.map_err(|error| error.to_string())?;
         if let Some(script) = client.script(&self.plan.workload.name) {
@@ -48,7 +70,11 @@ impl Run<'_> {
             ),
             false => (typed.collect(), None),
         };
-        if criteria.has_transactions() && !models.is_empty() {
+        self.note_models(models, promised_while)
+    }
+
+    fn note_models(&self, models: Vec<&str>, promised_while: Option<&str>) -> Result<(), String> {
+        if Criteria::of_plan(self.plan)?.has_transactions() && !models.is_empty() {
             let models = models.into_iter().map(Value::from).collect();
             let mut value = vec![("models".into(), Value::List(models))];
             value.extend(promised_while.map(|words| ("promised_while".into(), words.into())));
@@ -74,8 +100,7 @@ impl Run<'_> {
                 value.extend(number("commit", standing.commit));
                 let follows = standing.follows.as_deref();
                 value.extend(follows.map(|leader| ("follows".into(), leader.into())));
-                let roles = self.system.definition.roles.as_ref();
-                if roles.is_some_and(|roles| roles.term_is_kept) {
+                if self.roles().is_some_and(|roles| roles.term_is_kept) {
                     value.push(("term_is_kept".into(), true.into()));
                 }
             }

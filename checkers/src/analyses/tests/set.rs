@@ -122,3 +122,19 @@ fn the_time_that_an_element_was_missing_is_measured() {
     };
     assert_eq!((latency.name, latency.max_ns), ("lost after", 30_000_000));
 }
+
+#[test]
+fn stable_latencies_are_of_all_broadcasts_and_not_only_of_stale_ones() {
+    let row = "broadcast 1 -> nil @0 10; broadcast 2 -> nil @0 10; broadcast 3 -> nil @0 10; \
+               read nil -> [1 2] @40 41; read nil -> [1 2 3] @50 51";
+    let found = judge(Analysis::Set, samples(row)).findings.unwrap();
+    let stable = found
+        .latencies
+        .iter()
+        .find(|it| it.name == "stable latency")
+        .unwrap();
+    assert_eq!(
+        (stable.count, stable.p50_ns, stable.max_ns),
+        (3, 0, 30_000_000)
+    );
+}

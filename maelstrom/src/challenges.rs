@@ -1,0 +1,263 @@
+//! Maelstrom's workloads: which operations are drawn, and how a node is asked for each.
+
+mod kafka;
+mod keyless;
+mod lin_kv;
+mod txn;
+
+use faults::Name;
+use histories::Value;
+use seeds::Stream;
+use serde_json::{Map, Value as Json, json};
+use workloads::{
+    Context, Generator, Invocation, KeyRing, LIST_APPEND, Options, RW_REGISTER, Register,
+    TransactionOptions, Values, Workload,
+};
+
+use crate::session::Session;
+use crate::{CallError, Client, Topology};
+
+/// How long a node may take to answer `topology`, in milliseconds.
+const TOPOLOGY_LIMIT_MS: u64 = 10_000;
+/// Final reads of keys, at most.
+const FINAL_READS_MAX: usize = 200;
+
+/// A workload of Maelstrom, with its requests.
+#[derive(Debug)]
+pub struct Challenge {
+    name: &'static str,
+    checks: &'static [&'static str],
+    operations: &'static [&'static str],
+    draws: Draws,
+    /// Whether nodes only have to agree in the end: then they are left alone for a while before the last reads.
+    pub settles: bool,
+    pub(crate) ask: fn(&mut Session, &Invocation) -> Result<Value, CallError>,
+}
+
+/// Where its operations come from.
+#[derive(Debug)]
+enum Draws {
+    /// Reads, if it has any, and one update, whose argument is made of chance or a fresh number.
+    Keyless(fn(&mut Stream, i64) -> Value),
+    Registers,
+    Transactions(&'static dyn Workload),
+    Logs,
+}
+
+/// Every workload of Maelstrom.
+pub static CHALLENGES: [Challenge; 10] = [
+    Challenge {
+        name: "echo",
+        checks: &["echo"],
+        operations: &["echo"],
+        draws: Draws::Keyless(|_, fresh| format!("echo number {fresh}").into()),
+        settles: false,
+        ask: keyless::echo,
+    },
+    Challenge {
+        name: "broadcast",
+        checks: &["set", "eventual-set"],
+        operations: &["broadcast", "read"],
+        draws: Draws::Keyless(|_, fresh| fresh.into()),
+        settles: true,
+        ask: |session, operation| keyless::set(session, operation, "message", "messages"),
+    },
+    Challenge {
+        name: "g-set",
+        checks: &["set", "eventual-set"],
+        operations: &["add", "read"],
+        draws: Draws::Keyless(|_, fresh| fresh.into()),
+        settles: true,
+        ask: |session, operation| keyless::set(session, operation, "element", "value"),
+    },
+    Challenge {
+        name: "g-counter",
+        checks: &["final-counter"],
+        operations: &["add", "read"],
+        draws: Draws::Keyless(|stream, _| stream.below(5).cast_signed().into()),
+        settles: true,
+        ask: keyless::counter,
+    },
+    Challenge {
+        name: "pn-counter",
+        checks: &["final-counter"],
+        operations: &["add", "read"],
+        draws: Draws::Keyless(|stream, _| (stream.below(10).cast_signed() - 5).into()),
+        settles: true,
+        ask: keyless::counter,
+    },
+    Challenge {
+        name: "unique-ids",
+        checks: &["unique-ids"],
+        operations: &["generate"],
+        draws: Draws::Keyless(|_, _| Value::Nil),
+        settles: false,
+        ask: keyless::generate,
+    },
+    Challenge {
+        name: "lin-kv",
+        checks: &[],
+        operations: &["read", "write", "cas"],
+        draws: Draws::Registers,
+        settles: false,
+        ask: lin_kv::ask,
+    },
+    Challenge {
+        name: "txn-list-append",
+        checks: &["list-append"],
+        operations: &["txn"],
+        draws: Draws::Transactions(&LIST_APPEND),
+        settles: false,
+        ask: txn::ask,
+    },
+    Challenge {
+        name: "txn-rw-register",
+        checks: &["rw-register"],
+        operations: &["txn"],
+        draws: Draws::Transactions(&RW_REGISTER),
+        settles: false,
+        ask: txn::ask_registers,
+    },
+    Challenge {
+        name: "kafka",
+        checks: &["kafka"],
+        operations: &["send", "poll", "commit", "list"],
+        draws: Draws::Logs,
+        settles: true,
+        ask: kafka::ask,
+    },
+];
+
+impl Challenge {
+    /// The workload of this name.
+    pub fn by_name(name: &str) -> Option<&'static Challenge> {
+        CHALLENGES.iter().find(|challenge| challenge.name == name)
+    }
+
+    /// Tells the nodes what they must know before the first operation: in `broadcast`, their neighbours.
+    ///
+    /// # Errors
+    /// In words: which node did not answer.
+    pub fn introduce(
+        &self,
+        nodes: &[Name],
+        topology: Topology,
+        client: &mut Client,
+    ) -> Result<(), String> {
+        if self.name != "broadcast" {
+            return Ok(());
+        }
+        let neighbours = topology.neighbours(nodes).into_iter();
+        let topology: Map<String, Json> = neighbours
+            .map(|(node, others)| (node.to_string(), json!(others)))
+            .collect();
+        for node in nodes {
+            let told = client.call(
+                node,
+                "topology",
+                json!({"topology": topology}),
+                TOPOLOGY_LIMIT_MS,
+            );
+            told.map_err(|error| {
+                format!(
+                    "node {node} did not take its `topology`: {}",
+                    client.explain(&error)
+                )
+            })?;
+        }
+        Ok(())
+    }
+}
+
+impl Workload for Challenge {
+    fn name(&self) -> &'static str {
+        self.name
+    }
+
+    fn model(&self) -> Option<&'static str> {
+        Register
+            .model()
+            .filter(|_| matches!(self.draws, Draws::Registers))
+    }
+
+    fn checks(&self) -> &'static [&'static str] {
+        self.checks
+    }
+
+    fn read(&self) -> Option<&'static str> {
+        self.operations.contains(&"read").then_some("read")
+    }
+
+    fn is_read(&self, operation: &Invocation) -> bool {
+        matches!(&*operation.f, "read" | "poll" | "list") || operation.is_read_only_txn()
+    }
+
+    fn operations(&self) -> Vec<&'static str> {
+        self.operations.to_vec()
+    }
+
+    fn defaults(&self) -> Options {
+        let (keys, ops_per_key) = match self.draws {
+            Draws::Keyless(_) => (1, 1),
+            Draws::Registers => (3, 200),
+            Draws::Transactions(_) => (10, 16),
+            Draws::Logs => (4, 16),
+        };
+        Options {
+            keys,
+            ops_per_key,
+            values: Values::Unique,
+        }
+    }
+
+    fn generator(&self, seed: u64, context: &Context, options: &Options) -> Box<dyn Generator> {
+        match self.draws {
+            Draws::Keyless(argument) => {
+                Box::new(keyless::Keyless::new(self, argument, seed, context))
+            }
+            Draws::Registers => Box::new(lin_kv::Registers(
+                Register.generator(seed, context, options),
+            )),
+            Draws::Transactions(workload) => workload.generator(seed, context, options),
+            Draws::Logs => Box::new(kafka::Consumer::new(seed, context)),
+        }
+    }
+
+    fn transactions(
+        &self,
+        seed: u64,
+        context: &Context,
+        options: &TransactionOptions,
+    ) -> Option<Box<dyn Generator>> {
+        match self.draws {
+            Draws::Transactions(workload) => workload.transactions(seed, context, options),
+            _ => None,
+        }
+    }
+
+    fn final_reads(&self, keys: &KeyRing) -> Vec<Invocation> {
+        let mut reads = match self.draws {
+            Draws::Registers => Register.final_reads(keys),
+            Draws::Transactions(workload) => workload.final_reads(keys),
+            // Each client reads at its own node.
+            Draws::Keyless(_) | Draws::Logs => Vec::new(),
+        };
+        reads.truncate(FINAL_READS_MAX);
+        reads
+    }
+}
+
+/// An operation without a key.
+fn operation(f: &str, value: Value) -> Invocation {
+    Invocation {
+        f: f.into(),
+        key: None,
+        value,
+    }
+}
+
+/// A number that no client draws twice, and no other client draws. `drawn` counts this client's.
+fn fresh(context: &Context, drawn: &mut i64) -> i64 {
+    *drawn += 1;
+    (*drawn - 1) * i64::from(context.clients) + i64::from(context.client)
+}

@@ -1,0 +1,221 @@
+//! `kafka`: logs under keys, to which messages are sent, and which are polled from an offset on.
+//!
+//! | operation | argument | result |
+//! |---|---|---|
+//! | `send` | the message; the key is the log's | `[offset message]` |
+//! | `poll` | map from log to the offset wanted first | map from log to a list of `[offset message]` |
+//! | `commit` | map from log to offset | nil |
+//! | `list` | list of logs | map from log to offset |
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use histories::Value;
+use seeds::{Purpose, Stream};
+use serde_json::{Value as Json, json};
+use workloads::{Context, Generator, Invocation, Outcome};
+
+use super::{fresh, operation};
+use crate::CallError;
+use crate::session::{Session, json_of, list};
+
+/// Logs that are polled at once, at most.
+const POLLED_MAX: usize = 5;
+/// Logs that are polled in the end, at most.
+const FINAL_LOGS_MAX: usize = 200;
+/// Polls of one client in the end, at most.
+const FINAL_POLLS_MAX: usize = 2_000;
+
+pub(super) fn ask(session: &mut Session, operation: &Invocation) -> Result<Value, CallError> {
+    let value = json_of(&operation.value);
+    match &*operation.f {
+        "send" => {
+            let log = operation.key.as_ref().map(json_of);
+            let answer = session.call("send", json!({"key": log, "msg": value}))?;
+            let offset = session.field(&answer, "offset", "a whole number", Json::as_i64)?;
+            Ok(Value::List(vec![offset.into(), operation.value.clone()]))
+        }
+        "poll" => {
+            let answer = session.call("poll", json!({"offsets": value}))?;
+            session.field(
+                &answer,
+                "msgs",
+                "a map from keys to lists of [offset, whole number]",
+                messages,
+            )
+        }
+        "commit" => session
+            .call("commit_offsets", json!({"offsets": value}))
+            .map(|_| Value::Nil),
+        _ => {
+            let answer = session.call("list_committed_offsets", json!({"keys": value}))?;
+            session.field(
+                &answer,
+                "offsets",
+                "a map from keys to whole numbers",
+                offsets,
+            )
+        }
+    }
+}
+
+/// A log's name: a text, as keys of JSON objects are.
+fn name(log: &Value) -> Value {
+    log.to_string().into()
+}
+
+fn messages(json: &Json) -> Option<Value> {
+    let pair = |pair: &Json| {
+        let [offset, message] = &pair.as_array()?[..] else {
+            return None;
+        };
+        let pair = vec![offset.as_i64()?.into(), message.as_i64()?.into()];
+        Some(Value::List(pair))
+    };
+    let log = |(name, pairs): (&String, &Json)| {
+        let pairs: Option<Vec<Value>> = list(pairs)?.iter().map(pair).collect();
+        Some((name.as_str().into(), Value::List(pairs?)))
+    };
+    entries(json, log)
+}
+
+fn offsets(json: &Json) -> Option<Value> {
+    entries(json, |(name, offset)| {
+        Some((name.as_str().into(), offset.as_i64()?.into()))
+    })
+}
+
+fn entries(
+    json: &Json,
+    read: impl FnMut((&String, &Json)) -> Option<(Value, Value)>,
+) -> Option<Value> {
+    let fields = json.as_object()?;
+    let entries: Option<Vec<(Value, Value)>> = fields.iter().map(read).collect();
+    entries.map(Value::Map)
+}
+
+/// Sends to the logs in use, and polls each from where it has read it to.
+pub(super) struct Consumer {
+    stream: Stream,
+    sent: i64,
+    /// Of each log, which offset comes next.
+    positions: BTreeMap<String, i64>,
+    /// Logs that may have more to poll.
+    open: BTreeSet<String>,
+    final_polls: usize,
+}
+
+impl Consumer {
+    pub fn new(seed: u64, context: &Context) -> Self {
+        Consumer {
+            stream: Stream::new(seed, Purpose::Client, context.client),
+            sent: 0,
+            positions: BTreeMap::new(),
+            open: BTreeSet::new(),
+            final_polls: 0,
+        }
+    }
+
+    fn slot(&mut self, context: &Context) -> u64 {
+        self.stream.below(context.keys.slots())
+    }
+
+    fn poll(&mut self, context: &Context) -> Invocation {
+        let mut wanted: BTreeMap<String, i64> = BTreeMap::new();
+        for _ in 0..=self.stream.below(2) {
+            let slot = self.slot(context);
+            let log = context.keys.look(slot).to_string();
+            let next = self.positions.get(&log).copied().unwrap_or(0);
+            wanted.insert(log, next);
+        }
+        operation("poll", map(&wanted))
+    }
+}
+
+fn map(offsets: &BTreeMap<String, i64>) -> Value {
+    let entries = offsets
+        .iter()
+        .map(|(log, offset)| (log.as_str().into(), (*offset).into()));
+    Value::Map(entries.collect())
+}
+
+impl Generator for Consumer {
+    fn next(&mut self, context: &Context) -> Invocation {
+        match self.stream.below(20) {
+            0..9 => {
+                let slot = self.slot(context);
+                let log = context.keys.take(slot);
+                Invocation {
+                    key: Some(name(&log)),
+                    ..operation("send", fresh(context, &mut self.sent).into())
+                }
+            }
+            9..18 => self.poll(context),
+            18 if !self.positions.is_empty() => {
+                let read = self.positions.iter().take(POLLED_MAX);
+                let read = read
+                    .map(|(log, next)| (log.clone(), (*next - 1).max(0)))
+                    .collect();
+                operation("commit", map(&read))
+            }
+            _ => {
+                let slot = self.slot(context);
+                let log = name(&context.keys.look(slot));
+                operation("list", Value::List(vec![log]))
+            }
+        }
+    }
+
+    /// Every log that was used, from its beginning until a poll gets nothing more.
+    fn next_final(&mut self, context: &Context) -> Option<Invocation> {
+        if self.final_polls == 0 {
+            self.positions.clear();
+            self.open = context
+                .keys
+                .used(FINAL_LOGS_MAX)
+                .iter()
+                .map(Value::to_string)
+                .collect();
+        }
+        self.final_polls += 1;
+        let is_over = self.open.is_empty() || self.final_polls > FINAL_POLLS_MAX;
+        let open = std::iter::from_fn(|| self.open.pop_first())
+            .take(POLLED_MAX)
+            .map(|log| {
+                let next = self.positions.get(&log).copied().unwrap_or(0);
+                (log, next)
+            });
+        let wanted: BTreeMap<String, i64> = open.collect();
+        (!is_over).then(|| operation("poll", map(&wanted)))
+    }
+
+    fn observe(&mut self, operation: &Invocation, outcome: &Outcome) {
+        let Outcome::Ok(Value::Map(logs)) = outcome else {
+            return;
+        };
+        if &*operation.f != "poll" {
+            return;
+        }
+        if let Value::Map(wanted) = &operation.value {
+            // Open are those of which there may be more.
+            let has_more = |log: &Value| {
+                let found = logs.iter().find(|(name, _)| name == log);
+                found.is_some_and(|(_, pairs)| pairs.as_list().is_some_and(|it| !it.is_empty()))
+            };
+            for (log, _) in wanted {
+                let Some(name) = log.as_text() else { continue };
+                match has_more(log) {
+                    true => self.open.insert(name.to_owned()),
+                    false => self.open.remove(name),
+                };
+            }
+        }
+        for (log, pairs) in logs {
+            let last = pairs
+                .as_list()
+                .and_then(|pairs| pairs.last()?.as_list()?.first()?.as_int());
+            if let (Some(log), Some(last)) = (log.as_text(), last) {
+                self.positions.insert(log.to_owned(), last + 1);
+            }
+        }
+    }
+}

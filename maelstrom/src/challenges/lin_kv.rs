@@ -1,0 +1,72 @@
+//! `lin-kv`: registers of whole numbers under keys of whole numbers, which must be linearizable.
+//!
+//! A key that does not exist and a compare-and-set that found another value are observations, and
+//! are judged as such: a node that forgets a key, or refuses every compare-and-set, is found out.
+
+use histories::Value;
+use serde_json::{Value as Json, json};
+use workloads::{Context, Generator, Invocation, Outcome};
+
+use crate::CallError;
+use crate::errors::{KEY_DOES_NOT_EXIST, PRECONDITION_FAILED};
+use crate::session::{Session, json_of, value_of};
+
+pub(super) fn ask(session: &mut Session, operation: &Invocation) -> Result<Value, CallError> {
+    let key = operation.key.as_ref().map(json_of);
+    let value = &operation.value;
+    match &*operation.f {
+        "read" => {
+            let read = session.call("read", json!({"key": key}));
+            let read = read.and_then(|answer| {
+                session.field(&answer, "value", "there", |value| Some(value_of(value)))
+            });
+            observed(read, &[KEY_DOES_NOT_EXIST], &Value::Nil)
+        }
+        "write" => session
+            .call("write", json!({"key": key, "value": json_of(value)}))
+            .map(|_| Value::Nil),
+        _ => {
+            let ends = value.as_list().unwrap_or(&[]);
+            let end = |at: usize| ends.get(at).map_or(Json::Null, json_of);
+            let fields = json!({"key": key, "from": end(0), "to": end(1)});
+            let swapped = session.call("cas", fields).map(|_| true.into());
+            observed(
+                swapped,
+                &[KEY_DOES_NOT_EXIST, PRECONDITION_FAILED],
+                &false.into(),
+            )
+        }
+    }
+}
+
+/// An answer with one of these codes is an observation with this result.
+fn observed(
+    called: Result<Value, CallError>,
+    codes: &[i64],
+    result: &Value,
+) -> Result<Value, CallError> {
+    match called {
+        Err(CallError::Error(error)) if codes.contains(&error.code) => Ok(result.clone()),
+        other => other,
+    }
+}
+
+/// The operations of `register`. The protocol has no way to expect a missing key, so such a compare-and-set expects
+/// a value that is never written.
+pub(super) struct Registers(pub Box<dyn Generator>);
+
+impl Generator for Registers {
+    fn next(&mut self, context: &Context) -> Invocation {
+        let mut operation = self.0.next(context);
+        if let Value::List(ends) = &mut operation.value
+            && let Some(from @ Value::Nil) = ends.first_mut()
+        {
+            *from = Value::Int(-1);
+        }
+        operation
+    }
+
+    fn observe(&mut self, operation: &Invocation, outcome: &Outcome) {
+        self.0.observe(operation, outcome);
+    }
+}

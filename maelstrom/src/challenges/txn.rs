@@ -1,0 +1,60 @@
+//! `txn-list-append` and `txn-rw-register`: transactions of reads and writes of several keys.
+//!
+//! A transaction is a list of `[f key value]`: `r` reads (the value is `nil` until it is known),
+//! `append` adds to the list under the key, `w` writes the register under it.
+
+use histories::Value;
+use serde_json::{Value as Json, json};
+use workloads::Invocation;
+
+use crate::CallError;
+use crate::session::{Session, json_of, value_of};
+use crate::stats::Remark;
+
+pub(super) fn ask(session: &mut Session, operation: &Invocation) -> Result<Value, CallError> {
+    let asked = operation.value.as_list().unwrap_or(&[]);
+    let answer = session.call("txn", json!({"txn": json_of(&operation.value)}))?;
+    let expected = "the transaction that was asked for, with what its reads found";
+    session.field(&answer, "txn", expected, |txn| completed(asked, txn))
+}
+
+/// A map in Go gives 0 for a missing key. No client writes 0, so a read of it is a read of nothing.
+pub(super) fn ask_registers(
+    session: &mut Session,
+    operation: &Invocation,
+) -> Result<Value, CallError> {
+    let mut done = ask(session, operation)?;
+    if let Value::List(steps) = &mut done {
+        for step in steps {
+            if let Value::List(step) = step
+                && let [_, key, value @ Value::Int(0)] = &mut step[..]
+            {
+                *value = Value::Nil;
+                let node = session.node();
+                session.client.remark(Remark::ZeroForNull, format!(
+                    "node {node} read 0 from key {key}, which is taken as a missing key: the protocol has `null` for that"
+                ));
+            }
+        }
+    }
+    Ok(done)
+}
+
+/// The transaction with what its reads found; `None` where it is not the one asked for.
+fn completed(asked: &[Value], answer: &Json) -> Option<Value> {
+    let steps = answer.as_array()?;
+    if steps.len() != asked.len() {
+        return None;
+    }
+    let same = |(asked, answer): (&Value, &Json)| {
+        let answer = value_of(answer);
+        let ([f, key, value], [of_f, of_key, of_value]) = (asked.as_list()?, answer.as_list()?)
+        else {
+            return None;
+        };
+        let is_read = *f == "r".into();
+        (f == of_f && key == of_key && (is_read || value == of_value)).then_some(answer)
+    };
+    let steps: Option<Vec<Value>> = asked.iter().zip(steps).map(same).collect();
+    steps.map(Value::List)
+}

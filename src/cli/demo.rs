@@ -1,0 +1,106 @@
+//! `whitewater demo`: the example nodes, each with its workload of Maelstrom.
+
+use std::io;
+use std::path::{Path, PathBuf};
+
+use clap::{Args, Parser};
+
+use super::args::{Cli, Command, StoreArgs};
+use super::exit::Exit;
+use super::{fail, maelstrom, print, run};
+use crate::plan::PlanError;
+
+macro_rules! examples {
+    ($($name:literal),+) => { [$(($name, include_str!(concat!("../../examples/maelstrom/", $name)))),+] };
+}
+
+const FILES: [(&str, &str); 8] = examples!(
+    "node.py",
+    "echo.py",
+    "unique_ids.py",
+    "broadcast.py",
+    "counter.py",
+    "lin_kv.py",
+    "txn.py",
+    "kafka.py"
+);
+
+/// Each workload with its program.
+const DEMOS: [(&str, &str); 10] = [
+    ("echo", "echo.py"),
+    ("unique-ids", "unique_ids.py"),
+    ("broadcast", "broadcast.py"),
+    ("g-set", "broadcast.py"),
+    ("g-counter", "counter.py"),
+    ("pn-counter", "counter.py"),
+    ("lin-kv", "lin_kv.py"),
+    ("txn-list-append", "txn.py"),
+    ("txn-rw-register", "txn.py"),
+    ("kafka", "kafka.py"),
+];
+
+const OPTIONS: &str = "whitewater maelstrom --bin python3 --node-count 3 --concurrency 2n --rate 50 --time-limit 2 --settle 2 -w";
+
+/// `demo`.
+#[derive(Debug, Clone, Args)]
+pub struct DemoArgs {
+    /// Only this workload [default: all]
+    #[arg(short, long, value_name = "NAME")]
+    pub workload: Option<String>,
+    /// Where the runs and the programs are kept.
+    #[command(flatten)]
+    pub store: StoreArgs,
+}
+
+/// Runs the demos, up to the first that is not valid.
+pub fn demo(args: &DemoArgs) -> Exit {
+    let mut demos = DEMOS.to_vec();
+    if let Some(name) = &args.workload {
+        demos.retain(|(workload, _)| workload == name);
+        if demos.is_empty() {
+            return fail(
+                Exit::Usage,
+                PlanError::unknown("workload", name, DEMOS.map(|it| it.0)),
+            );
+        }
+    }
+    let store = &args.store.store;
+    let programs = match write_programs(store) {
+        Ok(programs) => programs,
+        Err(error) => {
+            let store = store.display();
+            return fail(
+                Exit::NotRun,
+                format!("failed to write the demo's programs into {store}: {error}"),
+            );
+        }
+    };
+    let plans = demos.iter().map(|(workload, program)| {
+        let program = programs.join(program).display().to_string();
+        let words = OPTIONS.split(' ').chain([*workload, "--", &program]);
+        match Cli::try_parse_from(words).map(|cli| cli.command) {
+            Ok(Command::Maelstrom(args)) => maelstrom::plan_of(&args, run::fresh_seed(), 0),
+            _ => Err(PlanError::new(
+                "the demo's options are wrong; this is a bug in Whitewater",
+            )),
+        }
+    });
+    let exit = run::make_each(plans, store, &Default::default());
+    if exit == Exit::Valid {
+        let (programs, store) = (programs.display(), store.display());
+        print(&format!(
+            "\nevery demo is valid\nprograms: {programs}\nreports:  whitewater serve --store {store}\n"
+        ));
+    }
+    exit
+}
+
+/// They stay in the store, so that the runs can be replayed. A file that is there may have been edited, and is kept.
+fn write_programs(store: &Path) -> io::Result<PathBuf> {
+    let folder = std::path::absolute(store)?.join("demo-programs");
+    std::fs::create_dir_all(&folder)?;
+    for (name, text) in FILES.iter().filter(|(name, _)| !folder.join(name).exists()) {
+        std::fs::write(folder.join(name), text)?;
+    }
+    Ok(folder)
+}

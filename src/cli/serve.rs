@@ -1,0 +1,49 @@
+//! `whitewater serve`: the store in a browser.
+
+use std::net::{IpAddr, TcpListener};
+
+use clap::Args;
+
+use super::args::StoreArgs;
+use super::exit::Exit;
+use super::fail;
+use crate::reports::progress::say;
+
+/// `serve`.
+#[derive(Debug, Clone, Args)]
+pub struct ServeArgs {
+    /// The address to listen on; with any but loopback, all who reach it can read the store
+    #[arg(short = 'b', long, value_name = "IP", default_value = "127.0.0.1")]
+    pub host: IpAddr,
+    /// The port to listen on; 0 for any that is free
+    #[arg(short, long, value_name = "PORT", default_value_t = 8080)]
+    pub port: u16,
+    /// Where the runs are.
+    #[command(flatten)]
+    pub store: StoreArgs,
+}
+
+/// Serves until the process is ended.
+pub fn serve(args: &ServeArgs) -> Exit {
+    let store = &args.store.store;
+    if !store.is_dir() {
+        let store = store.display();
+        return fail(
+            Exit::Usage,
+            format!("there is no folder {store} (hint: make a run first, or --store DIR)"),
+        );
+    }
+    let Err(error) = TcpListener::bind((args.host, args.port)).and_then(|listener| {
+        say(format_args!(
+            "serving {} at http://{}/ (Ctrl-C ends it)",
+            store.display(),
+            listener.local_addr()?
+        ));
+        crate::serve::serve(store, listener)
+    });
+    let (host, port) = (args.host, args.port);
+    fail(
+        Exit::NotRun,
+        format!("failed to serve on port {port} of {host}: {error} (hint: --port, --host)"),
+    )
+}

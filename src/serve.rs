@@ -1,0 +1,141 @@
+//! The store in a browser: a read-only HTTP server for the files below one folder.
+
+mod listing;
+
+use std::convert::Infallible;
+use std::fs::File;
+use std::io::{self, Read};
+use std::net::{IpAddr, TcpListener};
+use std::path::{Path, PathBuf};
+use std::time::Duration;
+
+use http_body_util::StreamBody;
+use hyper::body::{Bytes, Frame};
+use hyper::header::{
+    CONTENT_SECURITY_POLICY, CONTENT_TYPE, HOST, HeaderValue, X_CONTENT_TYPE_OPTIONS,
+};
+use hyper::http::uri::Authority;
+use hyper::server::conn::http1;
+use hyper::service::service_fn;
+use hyper::{Method, Request, Response, StatusCode};
+use hyper_util::rt::{TokioIo, TokioTimer};
+use percent_encoding::percent_decode_str;
+
+const CHUNK_BYTES: u64 = 64 << 10;
+const HTML: &str = "text/html; charset=utf-8";
+const TEXT: &str = "text/plain; charset=utf-8";
+/// Nodes write into the store, so nothing in it may run scripts or load anything.
+const POLICY: &str = "default-src 'none'; style-src 'unsafe-inline'";
+
+type Content = Box<dyn Read + Send>;
+
+/// Serves the store until the process ends.
+///
+/// # Errors
+/// The store is not there, or the listener cannot be used.
+pub fn serve(store: &Path, listener: TcpListener) -> io::Result<Infallible> {
+    let store = store.canonicalize()?;
+    let is_local = listener.local_addr()?.ip().is_loopback();
+    listener.set_nonblocking(true)?;
+    let runtime = tokio::runtime::Builder::new_current_thread()
+        .enable_all()
+        .build()?;
+    runtime.block_on(async {
+        let listener = tokio::net::TcpListener::from_std(listener)?;
+        loop {
+            let Ok((stream, _)) = listener.accept().await else {
+                // Out of descriptors: some connection will end.
+                tokio::time::sleep(Duration::from_millis(100)).await;
+                continue;
+            };
+            let store = store.clone();
+            let service = service_fn(move |request| {
+                let response = answer(&store, is_local, &request)
+                    .map(|content| StreamBody::new(futures_util::stream::iter(chunks(content))));
+                std::future::ready(Ok::<_, Infallible>(response))
+            });
+            tokio::spawn(
+                http1::Builder::new()
+                    .timer(TokioTimer::new())
+                    .serve_connection(TokioIo::new(stream), service),
+            );
+        }
+    })
+}
+
+fn answer<B>(store: &Path, is_local: bool, request: &Request<B>) -> Response<Content> {
+    let refuse = |status, why: &'static str| response(status, TEXT, Box::new(why.as_bytes()));
+    if ![Method::GET, Method::HEAD].contains(request.method()) {
+        return refuse(StatusCode::METHOD_NOT_ALLOWED, "the store is read-only\n");
+    }
+    if is_local && !names_this_machine(request) {
+        return refuse(
+            StatusCode::FORBIDDEN,
+            "ask for localhost or an IP address\n",
+        );
+    }
+    match locate(store, request.uri().path()).and_then(|path| open(store, &path).ok()) {
+        Some((kind, content)) => response(StatusCode::OK, kind, content),
+        None => refuse(StatusCode::NOT_FOUND, "the store has no such file\n"),
+    }
+}
+
+/// A web page could else read the store by pointing its own domain at the loopback address.
+fn names_this_machine<B>(request: &Request<B>) -> bool {
+    let host = request
+        .headers()
+        .get(HOST)
+        .and_then(|host| Authority::try_from(host.as_bytes()).ok());
+    host.is_some_and(|it| {
+        it.host() == "localhost" || it.host().trim_matches(['[', ']']).parse::<IpAddr>().is_ok()
+    })
+}
+
+/// The file or folder that a URL's path means, if it is inside the store once links are followed.
+fn locate(store: &Path, url_path: &str) -> Option<PathBuf> {
+    let decoded = percent_decode_str(url_path).decode_utf8().ok()?;
+    let path = store
+        .join(decoded.trim_start_matches('/'))
+        .canonicalize()
+        .ok()?;
+    (path.starts_with(store) && (path.is_dir() || path.is_file())).then_some(path)
+}
+
+fn open(store: &Path, path: &Path) -> io::Result<(&'static str, Content)> {
+    if path.is_dir() {
+        return Ok((HTML, Box::new(io::Cursor::new(listing::page(store, path)?))));
+    }
+    let kind = match path.extension().and_then(|it| it.to_str()) {
+        Some("html") => HTML,
+        Some("svg") => "image/svg+xml",
+        Some("json" | "jsonl" | "log" | "toml" | "txt" | "xml" | "py") => TEXT,
+        _ => "application/octet-stream",
+    };
+    Ok((kind, Box::new(File::open(path)?)))
+}
+
+fn response(status: StatusCode, kind: &'static str, content: Content) -> Response<Content> {
+    let mut response = Response::new(content);
+    *response.status_mut() = status;
+    for (name, value) in [
+        (CONTENT_TYPE, kind),
+        (CONTENT_SECURITY_POLICY, POLICY),
+        (X_CONTENT_TYPE_OPTIONS, "nosniff"),
+    ] {
+        response
+            .headers_mut()
+            .insert(name, HeaderValue::from_static(value));
+    }
+    response
+}
+
+/// A history may be larger than memory.
+fn chunks(mut content: Content) -> impl Iterator<Item = io::Result<Frame<Bytes>>> {
+    std::iter::from_fn(move || {
+        let mut chunk = Vec::new();
+        match content.by_ref().take(CHUNK_BYTES).read_to_end(&mut chunk) {
+            Ok(0) => None,
+            read => Some(read.map(|_| Frame::data(chunk.into()))),
+        }
+    })
+}
