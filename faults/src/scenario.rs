@@ -115,7 +115,7 @@ scenarios! {
         with [Partition] and [], nodes 3..=ANY, weight 2;
     /// Answers to the leader come later and later, and still arrive after it is deposed.
     LateAnswers = "late-answers", reads::late_answers,
-        with [Delay] and [Partition], nodes 3..=ANY, weight 1;
+        with [Delay] and [Partition], nodes 3..=ANY, weight 2;
     /// The leader's clock falls behind, and it is cut off.
     SlowClock = "slow-clock", reads::slow_clock,
         with [ClockJump, ClockFreeze, ClockDrift] and [Partition], nodes 3..=ANY, weight 2;

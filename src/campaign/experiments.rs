@@ -79,6 +79,11 @@ impl Experiments {
         let mut wanted = named
             .clone()
             .unwrap_or_else(|| Scenario::ALL.iter().copied().collect());
+        let timing = base
+            .system
+            .definition()?
+            .timing_with(&base.system.options, typed.scenarios.election_timeout)?;
+        scenarios::validate(timing)?;
         let mut remarks = Vec::new();
         if asked.is_some() && !wanted.is_empty() {
             scenarios::refuse_unplayable(&base, typed, named.as_ref(), &sizes)?;
@@ -235,7 +240,7 @@ impl Experiments {
         let mut turns = Vec::new();
         for scenario in plan.fitting_scenarios() {
             if let Some(count) = self.played.get(&scenario) {
-                let turn = count * 1_000 + 250 + self.decks.stream.below(500);
+                let turn = count * 1_000 + 100 + self.decks.stream.below(200);
                 // A run has room for damage only once, at its end, so every run gets it.
                 let turn = if scenario == Scenario::DamagedLog {
                     0

@@ -40,11 +40,8 @@ pub(super) fn election_ms(history: &History) -> Option<u64> {
         let elected_ns = changes_ns.iter().find(|at_ns| during.contains(at_ns))?;
         Some((elected_ns - during.start) / 1_000_000)
     });
-    let mut failovers_ms: Vec<u64> = failovers.collect();
-    failovers_ms.sort_unstable();
-    let median_ms = failovers_ms.get(failovers_ms.len().checked_sub(1)? / 2)?;
-    // Timeouts are drawn from one to two times the shortest, and the first to expire counts.
-    Some((median_ms * 3 / 4).max(1).next_multiple_of(50))
+    // A failover takes the shortest timeout, a drawn part of another, and the election itself.
+    Some((failovers.min()? * 3 / 4).max(1).next_multiple_of(50))
 }
 
 /// The fault ends as soon as the new leader is seen, which may be recorded a little later.

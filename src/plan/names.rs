@@ -66,7 +66,7 @@ pub(super) fn validate_names(plan: &Plan) -> Result<(), PlanError> {
     validate_transactions(plan)?;
     validate_nodes(plan)?;
     validate_mix(plan)?;
-    scenarios::validate(plan)?;
+    scenarios::validate(plan.faults.scenarios.as_ref().map(|it| it.timing))?;
     let end_ms = match plan.faults.scenarios {
         Some(_) => u64::MAX,
         None => plan.duration_ms,

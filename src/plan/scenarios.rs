@@ -170,8 +170,8 @@ pub(super) fn narrow_explored(plan: &mut Plan) {
 }
 
 /// Refuses times from which no schedule can be drawn.
-pub(super) fn validate(plan: &Plan) -> Result<(), PlanError> {
-    let Some(ScenarioPlan { timing, .. }) = &plan.faults.scenarios else {
+pub(crate) fn validate(timing: Option<Timing>) -> Result<(), PlanError> {
+    let Some(timing) = timing else {
         return Ok(());
     };
     for (what, time_ms, least) in [

@@ -108,3 +108,46 @@ impl Definition {
         Problem::unknown("option", name, self.options.keys().map(String::as_str))
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const ETCD: &str = include_str!("../etcd.toml");
+
+    #[test]
+    fn the_election_timeout_follows_its_option() {
+        let etcd = Definition::parse(ETCD).expect("a definition");
+        let set = BTreeMap::from([("election-timeout".to_owned(), "700".to_owned())]);
+        for (options, typed, expected) in [
+            (&BTreeMap::new(), None, 1_000),
+            (&set, None, 700),
+            (&set, Some(50), 50),
+        ] {
+            let timing = etcd.timing_with(options, typed).expect("numbers");
+            assert_eq!(timing.map(|it| it.election_ms), Some(expected));
+        }
+    }
+
+    #[test]
+    fn mistakes_are_refused_with_their_field() {
+        let (option, nodes) = ("{ option = \"election-timeout\" }", "nodes = [3, 3, 5]");
+        for (right, wrong, expected) in [
+            (option, "{ option = \"election-timout\" }", "did you mean"),
+            (option, "\"1s\"", "expected a whole number"),
+            (nodes, "nodes = [0]", "`vary.nodes`"),
+            (nodes, "options.ticks = [\"1\"]", "`vary.options.ticks`"),
+            (nodes, "options.election-timeout = []", "at least one value"),
+            (
+                nodes,
+                "options.election-timeout = [\"1s\"]",
+                "needs a whole number",
+            ),
+        ] {
+            let error = Definition::parse(&ETCD.replace(right, wrong))
+                .expect_err(wrong)
+                .to_string();
+            assert!(error.contains(expected), "{wrong}: {error}");
+        }
+    }
+}

@@ -3,7 +3,9 @@
 use std::fs;
 use std::path::{Path, PathBuf};
 
-use crate::support::{Output, cluster_lock, read_json, runs, store, text, whitewater};
+use crate::support::{
+    Output, cluster_lock, has_namespaces, read_json, runs, store, text, whitewater,
+};
 
 /// A campaign of 3 nodes with seed 5 in a store. Kills only: the first always has an effect.
 #[track_caller]
@@ -174,4 +176,72 @@ fn runs_that_cannot_be_made_are_errors_and_no_success() {
         .says(&["/nonexistent/node", "unknown"]);
     let junit = fs::read_to_string(folder(store.path()).join("junit.xml")).unwrap();
     assert!(junit.contains("failures=\"0\" errors=\"2\""), "{junit}");
+}
+
+#[test]
+fn the_election_timeout_is_measured_and_a_scenario_finds_its_bug() {
+    if !has_namespaces() {
+        return;
+    }
+    let (_lock, store) = (cluster_lock(), store());
+    let builtin = include_str!("../../systems/raft-kv.toml");
+    let system = store.path().join("untimed.toml");
+    fs::write(&system, builtin.split("[timing]").next().unwrap()).unwrap();
+    // Single faults do not find this bug in minutes.
+    let options = "campaign --json --fail-fast --runs 6 --seed 5 --scenarios paused-leader --rate 300 --keys 2 \
+                   --clients 20 --bug lease-survives-pause --system-option reads=lease";
+    let mut args: Vec<&str> = options.split(' ').collect();
+    args.extend(["--system", text(&system), "--store", text(store.path())]);
+    let summary = whitewater(&args).expect(1).json();
+    assert!(
+        summary["remarks"][0]
+            .as_str()
+            .unwrap()
+            .starts_with("measured: an election timeout"),
+        "{summary}"
+    );
+    let made = summary["runs"].as_array().unwrap();
+    assert_eq!(made[0]["scenarios"][0], "failover");
+    assert_eq!(made.last().unwrap()["scenarios"][0], "paused-leader");
+    assert_eq!(
+        made.iter()
+            .filter(|run| run["verdict"] == "invalid")
+            .count(),
+        1
+    );
+}
+
+#[test]
+fn the_zoo_runs_campaigns_side_by_side() {
+    if !has_namespaces() {
+        return;
+    }
+    let (_lock, store) = (cluster_lock(), store());
+    let mut args: Vec<&str> =
+        "zoo --drawn --budget 90s --jobs 2 --json position-of-key follower-read"
+            .split(' ')
+            .collect();
+    args.extend(["--store", text(store.path())]);
+    let rows = whitewater(&args).expect(0).json();
+    for (row, bug) in [(&rows[0], "position-of-key"), (&rows[1], "follower-read")] {
+        assert_eq!(
+            [&row["bug"], &row["status"], &row["options"]],
+            [bug, "found", "--workload register"]
+        );
+        whitewater(&["check", row["folder"].as_str().unwrap()]).expect(1);
+    }
+}
+
+#[test]
+fn the_manual_says_what_each_scenario_needs() {
+    let page = include_str!("../../docs/scenarios.md");
+    for scenario in faults::Scenario::ALL {
+        let row = page
+            .lines()
+            .find(|line| line.starts_with(&format!("| `{scenario}` |")));
+        assert!(
+            row.is_some_and(|row| row.ends_with(&format!("| {} |", scenario.needs()))),
+            "{scenario}"
+        );
+    }
 }

@@ -16,7 +16,7 @@ use crate::support::{
 
 /// Whether there is a Python that the examples run with; says so where there is none.
 #[track_caller]
-fn has_python() -> bool {
+pub fn has_python() -> bool {
     let tried = Command::new("python3")
         .args(["-c", "import json, threading"])
         .output();
@@ -41,7 +41,7 @@ fn run(store: &Path, program: &Path, options: &str) -> Output {
 }
 
 /// Runs examples, a row each: the program, its options, the exit code, what is said.
-fn check(rows: &[(&str, &str, i32, &[&str])]) {
+pub fn check(rows: &[(&str, &str, i32, &[&str])]) {
     if !has_python() {
         return;
     }
@@ -51,9 +51,13 @@ fn check(rows: &[(&str, &str, i32, &[&str])]) {
         let output = run(store.path(), &example(program), options)
             .expect(*code)
             .says(said);
-        // The folder alone says the same.
+        // The folder alone says the same; of a run that stopped early, that it is undecided.
         let checked = whitewater(&["check", text(&only_run(store.path()))]);
-        assert_eq!(checked.status.code(), Some(*code), "{output}\n{checked}");
+        assert_eq!(
+            checked.status.code(),
+            Some(3.min(*code)),
+            "{output}\n{checked}"
+        );
     }
 }
 

@@ -1,1 +1,244 @@
-//! x
+use std::collections::BTreeSet;
+
+use histories::FaultPhase;
+
+use super::*;
+use crate::fake::Fake;
+use crate::{
+    Agenda, Condition, Draw, Injector, Ledger, Name, Next, Observed, Profile, Rhythm, Schedule,
+    Target,
+};
+
+const TIMING: Timing = Timing {
+    election_ms: 200,
+    start_ms: 400,
+    snapshot_writes: Some(100),
+};
+
+fn all_kinds() -> BTreeMap<Kind, u32> {
+    let mut kinds = Profile::Explore.kinds();
+    kinds.insert(BitFlip, 1);
+    kinds
+}
+
+fn drawn(
+    seed: u64,
+    scenarios: &[Scenario],
+    kinds: &BTreeMap<Kind, u32>,
+    nodes: &[Name],
+    timing: Timing,
+) -> (Schedule, Vec<Scene>) {
+    let draw = Draw {
+        seed,
+        kinds,
+        nodes,
+        duration_ms: 15 * timing.election_ms,
+        rhythm: Rhythm::default(),
+    };
+    let scenarios = &scenarios.iter().copied().collect();
+    let staging = Staging {
+        scenarios,
+        timing,
+        every_kind: seed % 2 == 1 && kinds.len() < 5,
+    };
+    Schedule::draw_scenarios(&draw, &staging).expect("a schedule")
+}
+
+/// Walks a schedule while nothing happens in the cluster; gives each step.
+fn walk<'a>(schedule: &'a Schedule, kinds: &[Kind]) -> Vec<Next<'a>> {
+    let (mut agenda, mut steps) = (Agenda::new(schedule, kinds), Vec::new());
+    for now_ms in (0..3_600_000).step_by(50) {
+        loop {
+            match agenda.next(now_ms, &Observed::default()) {
+                Next::Over => return steps,
+                Next::At(_) | Next::Look => break,
+                Next::Beat(_) => {}
+                step => steps.push(step),
+            }
+        }
+    }
+    panic!("it never ends: {schedule:#?}");
+}
+
+#[test]
+fn every_scenario_is_a_valid_schedule_that_ends_even_on_a_dead_cluster() {
+    #[derive(Debug, PartialEq, Serialize, Deserialize)]
+    struct File {
+        schedule: Schedule,
+    }
+    let kinds = all_kinds();
+    for (&scenario, count) in Scenario::ALL
+        .iter()
+        .flat_map(|it| (3..=7).map(move |count| (it, count)))
+    {
+        let nodes = Fake::new(count).nodes();
+        for seed in (0..4).filter(|_| scenario.fits(&kinds, count)) {
+            let (schedule, scenes) = drawn(
+                seed + 10 * count as u64,
+                &[scenario],
+                &kinds,
+                &nodes,
+                TIMING,
+            );
+            assert_eq!(
+                scenes[0],
+                Scene {
+                    scenario,
+                    first_fault: 1
+                }
+            );
+            assert_eq!(
+                schedule.validate(&nodes, u64::MAX),
+                Ok(()),
+                "{scenario} on {count}"
+            );
+            assert_eq!(walk(&schedule, Kind::ALL).len(), 2 * schedule.faults.len());
+            let file = File { schedule };
+            assert_eq!(
+                toml::from_str(&toml::to_string(&file).expect("TOML")),
+                Ok(file)
+            );
+        }
+    }
+}
+
+#[test]
+fn a_scenario_uses_no_kind_that_the_run_leaves_out() {
+    let nodes = Fake::new(4).nodes();
+    for &scenario in Scenario::ALL {
+        let pattern = scenario.pattern();
+        for with in pattern.with_one_of {
+            let kinds: BTreeMap<Kind, u32> = pattern
+                .needs
+                .iter()
+                .chain([with])
+                .map(|kind| (*kind, 1))
+                .collect();
+            for seed in 0..20 {
+                let (schedule, _) = drawn(seed, &[scenario], &kinds, &nodes, TIMING);
+                let used: BTreeSet<Kind> =
+                    schedule.faults.iter().map(|it| it.action.kind()).collect();
+                assert!(
+                    used.contains(with) && used.iter().all(|it| kinds.contains_key(it)),
+                    "{scenario}: {used:?}"
+                );
+                assert!(
+                    seed % 2 == 0 || used.len() == kinds.len(),
+                    "{scenario} lacks a kind: {used:?}"
+                );
+            }
+        }
+    }
+}
+
+#[test]
+fn the_steps_go_on_in_order_past_a_kind_that_the_machine_lacks() {
+    let (schedule, _) = drawn(
+        2,
+        &[Scenario::PausedLeader],
+        &Profile::Default.kinds(),
+        &Fake::new(5).nodes(),
+        TIMING,
+    );
+    let mut all = walk(&schedule, Kind::ALL);
+    all.retain(
+        |step| matches!(step, Next::Inject(it) | Next::Heal(it) if it.action.kind() == Pause),
+    );
+    assert!(all.len() >= 4);
+    assert_eq!(walk(&schedule, &[Pause]), all);
+}
+
+#[test]
+fn a_seed_gives_one_schedule_and_times_follow_the_election_timeout() {
+    let (kinds, nodes) = (Profile::Default.kinds(), Fake::new(5).nodes());
+    let of = |seed, election_ms| {
+        drawn(
+            seed,
+            &[Scenario::SplitVote],
+            &kinds,
+            &nodes,
+            Timing {
+                election_ms,
+                ..TIMING
+            },
+        )
+        .0
+    };
+    assert_eq!(of(2, 200), of(2, 200));
+    assert_ne!(of(2, 200), of(4, 200));
+    for election_ms in [50, 5_000] {
+        let schedule = of(2, election_ms);
+        let Some(Condition::Time(split_ms)) = schedule.faults[0].until.last() else {
+            panic!("{schedule:#?}")
+        };
+        assert!((3 * election_ms..=4 * election_ms).contains(split_ms));
+    }
+}
+
+#[test]
+fn the_old_leader_is_favoured_whichever_node_that_was() {
+    let fake = Fake::new(5);
+    let kinds = BTreeMap::from([(Partition, 1)]);
+    let (schedule, _) = drawn(2, &[Scenario::LongerLog], &kinds, &fake.nodes(), TIMING);
+    for (old, new) in [("n2", "n4"), ("n5", "n1")] {
+        let mut agenda = Agenda::new(&schedule, Kind::ALL);
+        let (mut injector, mut hit) = (Injector::new(Ledger::new(std::io::sink())), Vec::new());
+        for now_ms in (0..20_000).step_by(50) {
+            let leader = if hit.is_empty() { old } else { new };
+            let observed = Observed {
+                leader: Some(leader.into()),
+                ..Observed::default()
+            };
+            if let Next::Inject(planned) = agenda.next(now_ms, &observed) {
+                let begun = injector.begin(&agenda.cast(planned), Some(leader));
+                assert_eq!(begun.phase, FaultPhase::Begin);
+                hit.push(begun.targets.join(" "));
+            }
+        }
+        assert_eq!(hit[..4], [old, old, new, old]);
+    }
+}
+
+#[test]
+fn files_are_damaged_only_in_the_last_scene() {
+    for seed in 0..30 {
+        let (schedule, scenes) = drawn(
+            seed,
+            Scenario::ALL,
+            &all_kinds(),
+            &Fake::new(5).nodes(),
+            TIMING,
+        );
+        let first = schedule
+            .faults
+            .iter()
+            .find(|it| it.action.kind() == BitFlip)
+            .expect("damage");
+        let last = scenes.last().expect("scenes");
+        assert!(last.scenario == Scenario::DamagedLog && first.id >= last.first_fault);
+    }
+}
+
+#[test]
+fn a_part_must_exist_and_be_given_out() {
+    let nodes = Fake::new(3).nodes();
+    let (schedule, _) = drawn(
+        2,
+        &[Scenario::LongerLog],
+        &Profile::Default.kinds(),
+        &nodes,
+        TIMING,
+    );
+    let (mut too_many, mut never) = (schedule.clone(), schedule);
+    too_many.faults[0].order[0] = "follower3@1".into();
+    never.faults[0]
+        .until
+        .push(Condition::Leads("leader@never".into()));
+    for (wrong, name) in [(too_many, "follower3@1"), (never, "leader@never")] {
+        let error = wrong
+            .validate(&nodes, u64::MAX)
+            .expect_err(name)
+            .to_string();
+        assert!(error.contains(name), "{error}");
+    }
+}

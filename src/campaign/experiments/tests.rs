@@ -1,1 +1,172 @@
-//! x
+use super::*;
+
+fn experiments(options: &str) -> Result<Experiments, PlanError> {
+    let words: Vec<&str> = options.split_whitespace().collect();
+    Experiments::new(&plan::parse_options(&words).expect("options").plan, None, 7)
+}
+
+/// The plans of a campaign in which every scenario is played and every fault takes effect.
+fn plans(options: &str, count: u64) -> Vec<Plan> {
+    let mut experiments = experiments(options).expect(options);
+    let run = |seed| {
+        let plan = experiments.next(seed, u64::MAX).expect(options);
+        for scene in plan.scenes() {
+            experiments
+                .played
+                .entry(scene.scenario)
+                .and_modify(|count| *count += 1);
+        }
+        experiments.exercised.extend(kinds(&plan));
+        plan
+    };
+    (0..count).map(run).collect()
+}
+
+fn kinds(plan: &Plan) -> BTreeSet<Kind> {
+    plan.schedule
+        .faults
+        .iter()
+        .map(|fault| fault.action.kind())
+        .collect()
+}
+
+fn values<T: Ord>(plans: &[Plan], of: impl Fn(&Plan) -> T) -> Vec<T> {
+    Vec::from_iter(plans.iter().map(of).collect::<BTreeSet<T>>())
+}
+
+#[test]
+fn what_is_not_typed_varies_and_every_scenario_gets_its_turn() {
+    let made = plans("--workload kv", 32);
+    assert_eq!(made, plans("--workload kv", 32));
+    assert_eq!(values(&made, |plan| plan.system.nodes.len()), [3, 4, 5]);
+    assert_eq!(
+        values(&made, |plan| plan.system.options["transport"].clone()),
+        ["tcp", "udp"]
+    );
+    assert_eq!(
+        values(&made, |plan| plan.workload.mix.value_bytes),
+        [0, 100, 1_500]
+    );
+    assert_eq!(values(&made, |plan| plan.disk_faults), [false, true]);
+    assert_eq!(values(&made, settings::as_options).len(), 32);
+    let long: Vec<usize> = (0..32)
+        .filter(|at| made[*at].duration_ms > 10_000)
+        .collect();
+    assert_eq!(long, [15, 31]);
+    let played: BTreeSet<Scenario> = made
+        .iter()
+        .flat_map(Plan::scenes)
+        .map(|it| it.scenario)
+        .collect();
+    let unplayed: Vec<_> = Scenario::ALL
+        .iter()
+        .filter(|it| !played.contains(it))
+        .collect();
+    assert_eq!(
+        unplayed,
+        [&Scenario::DamagedLog],
+        "it needs bit-flip, which must be asked for"
+    );
+    for plan in &made {
+        assert_eq!(Plan::parse(&plan.to_toml()).as_ref(), Ok(plan));
+        assert!(!plan.disk_faults || plan.disk == DiskKind::Ordered);
+    }
+}
+
+#[test]
+fn what_is_typed_stays() {
+    let load = "--nodes 7 --clients 3 --rate 77 --keys 9 --ops-per-key 11 --reads 5 --values few:2 --timeout 123ms";
+    for plan in plans(&format!("{load} --system-option election-ms=60"), 12) {
+        assert!(settings::as_options(&plan).starts_with(load));
+        assert!(
+            plan.faults
+                .scenarios
+                .is_none_or(|it| it.timing.election_ms == 60)
+        );
+    }
+}
+
+#[test]
+fn named_kinds_all_come_first_and_are_left_out_later_unless_required() {
+    let made = plans("--faults kill,pause,loss --require loss", 30);
+    assert_eq!(
+        kinds(&made[0]),
+        [Kind::Kill, Kind::Pause, Kind::Loss].into()
+    );
+    assert!(made.iter().any(|plan| !kinds(plan).contains(&Kind::Pause)));
+    assert!(made.iter().all(|plan| kinds(plan).contains(&Kind::Loss)));
+}
+
+#[test]
+fn every_system_workload_and_profile_makes_plans() {
+    let systems = ["etcd", "redis", "zookeeper", "postgresql", "mariadb"]
+        .map(|name| format!("--system {name}"));
+    let profiles = Profile::ALL.iter().map(|name| format!("--profile {name}"));
+    let others = [
+        "--workload bank",
+        "--workload list-append",
+        "--nodes 1",
+        "--nodes 2",
+        "--plain",
+        "--faults none",
+        "--faults kill,upgrade",
+        "--fault-interval 1s",
+        "--disk-faults",
+        "--docker image",
+        "--scenarios rival-changes",
+    ];
+    for options in systems
+        .into_iter()
+        .chain(profiles)
+        .chain(others.map(str::to_owned))
+    {
+        for plan in plans(&options, 20) {
+            assert_eq!(
+                plan.schedule.faults.is_empty(),
+                options == "--faults none",
+                "{options}"
+            );
+        }
+    }
+}
+
+#[test]
+fn a_system_without_timing_is_measured_and_else_gets_single_faults() {
+    let mut experiments = experiments("--system zookeeper").expect("experiments");
+    let mut scenes = || {
+        experiments
+            .next(1, u64::MAX)
+            .expect("a plan")
+            .scenes()
+            .to_vec()
+    };
+    assert_eq!(
+        [scenes()[0].scenario, scenes()[0].scenario],
+        [Scenario::Failover; 2]
+    );
+    assert_eq!(scenes(), []);
+    assert!(experiments.remarks()[0].contains("no failover was seen"));
+}
+
+#[test]
+fn scenarios_that_cannot_be_played_are_refused() {
+    for (options, expected) in [
+        ("--scenarios figure8", "did you mean figure-8"),
+        (
+            "--scenarios figure-8 --faults kill",
+            "needs partition, delay, rate-limit",
+        ),
+        ("--scenarios rival-changes --nodes 5", "4 nodes"),
+        ("--scenarios all --system postgresql", "no [roles]"),
+        ("--scenarios all --fault-interval 1s", "fixed times"),
+        ("--election-timeout 1ms", "expected 10 to"),
+        (
+            "--workload set --reads 10",
+            "--reads is for register and kv",
+        ),
+        ("--value-bytes 10", "--value-bytes is for kv"),
+    ] {
+        let error = experiments(options).expect_err(options).to_string();
+        assert!(error.contains(expected), "{options}: {error}");
+    }
+}

@@ -324,3 +324,29 @@ fn final_reads_reach_every_key_newest_first() {
         assert_eq!(reads[0].key, Some("k0-2999".into()));
     }
 }
+
+#[test]
+fn a_mix_sets_the_share_of_reads_and_the_size_of_values() {
+    for (percent, expected) in [(10, 80..250), (90, 870..950)] {
+        let context = Context {
+            client: 0,
+            clients: 1,
+            keys: KeyRing::new(1, u64::MAX).into(),
+        };
+        let mut generator = Kv.generator(1, &context, &Kv.defaults());
+        generator.set_mix(crate::Mix {
+            read_percent: Some(percent),
+            value_bytes: 64,
+        });
+        let (mut store, mut reads, mut written) = (Store::default(), 0, BTreeSet::new());
+        for _ in 0..1_000 {
+            let invocation = generator.next(&context);
+            generator.observe(&invocation, &store.answer(&invocation));
+            reads += u32::from(Kv.is_read(&invocation));
+            if let Value::Text(text) = invocation.value {
+                assert!(text.len() == 64 && text.ends_with(' ') && written.insert(text));
+            }
+        }
+        assert!(expected.contains(&reads), "{percent} %: {reads}");
+    }
+}

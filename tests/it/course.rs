@@ -1,0 +1,151 @@
+//! Nodes with the habits of published Gossip Glomers solutions get the verdicts of the course.
+
+use std::fs;
+
+use crate::maelstrom::{check, has_python};
+use crate::support::{cluster_lock, only_run, read_json, run_in, store, text, whitewater};
+
+#[test]
+fn correct_solutions_pass_with_their_quirks() {
+    check(&[
+        (
+            "quirks.py",
+            "test -w unique-ids --time-limit 2 --rate 300 --node-count 3 --availability total --nemesis partition silent",
+            0,
+            &["no node sent a message to another, so partition"],
+        ),
+        (
+            "counter.py",
+            "test -w g-counter --node-count 3 --rate 50 --time-limit 2 --nemesis partition --settle 0.1",
+            0,
+            &["no node sent a message to another"],
+        ),
+        (
+            "quirks.py",
+            "test -w broadcast --node-count 40 --time-limit 1 --rate 50 --settle 1 --init-timeout 60 null-ids",
+            0,
+            &["stable latency: ", "messages between servers", "p99 ms"],
+        ),
+        (
+            "quirks.py",
+            "test -w echo --time-limit 1 --rate 50 --topology line busy-init",
+            0,
+            &["--topology does nothing with the workload echo"],
+        ),
+        (
+            "quirks.py",
+            "test -w txn-rw-register --node-count 1 --concurrency 2n --time-limit 1 --rate 300 --availability total \
+             --consistency-models read-uncommitted,cursor-stability --nemesis partition zero-default",
+            0,
+            &[
+                "read 0 from key",
+                "`null`",
+                "cursor-stability holds",
+                "nothing with one node",
+            ],
+        ),
+    ]);
+}
+
+#[test]
+fn mistakes_are_named() {
+    let echo = |rest| format!("-w echo --node-count 1 --time-limit 1 --rate 100 {rest}");
+    check(&[
+        (
+            "quirks.py",
+            &echo("--timeout 200ms --recovery-limit 500ms no-in-reply-to"),
+            1,
+            &["node n0 sent `echo_ok` without `in_reply_to`"],
+        ),
+        (
+            "quirks.py",
+            &echo("--timeout 200ms --recovery-limit 500ms late"),
+            1,
+            &["node n0 answered too late", "clients wait 200 ms"],
+        ),
+        (
+            "quirks.py",
+            &echo("--timeout 500ms --availability total crashes"),
+            4,
+            &["RuntimeError: out of luck", "availability     unknown"],
+        ),
+        (
+            "quirks.py",
+            "-w broadcast --node-count 2 --rate 100 --latency 2000 --timeout 500ms crashes",
+            4,
+            &["RuntimeError: out of luck"],
+        ),
+        (
+            "quirks.py",
+            "-w txn-rw-register --node-count 2 --time-limit 1 --rate 300 --key-count 1 \
+             --consistency-models cursor-stability silent",
+            3,
+            &["cursor-stability can only be shown by way of snapshot-isolation"],
+        ),
+    ]);
+    whitewater(&["maelstrom", "test", "–node-count", "3"])
+        .expect(2)
+        .says(&["an en dash", "type --node-count"]);
+}
+
+#[test]
+fn recovery_is_only_reported_unless_a_limit_is_given() {
+    check(&[(
+        "quirks.py",
+        "-w echo --node-count 1 --time-limit 4 --rate 10 --seed 1 gives-up",
+        0,
+        &["not serving again", "--recovery-limit"],
+    )]);
+}
+
+#[test]
+fn a_demo_leaves_a_lamport_diagram_and_latencies() {
+    if !has_python() {
+        return;
+    }
+    let (_lock, store) = (cluster_lock(), store());
+    whitewater(&[
+        "maelstrom",
+        "demo",
+        "-w",
+        "lin-kv",
+        "--store",
+        text(store.path()),
+    ])
+    .expect(0)
+    .says(&["every demo is valid"]);
+    fs::remove_dir_all(store.path().join("demo-programs")).unwrap();
+    let run = only_run(store.path());
+    let diagram = fs::read_to_string(run.join("messages.svg")).unwrap();
+    assert!(
+        diagram.contains("write_ok") && diagram.contains(">n2<"),
+        "{diagram}"
+    );
+    assert!(
+        fs::read_to_string(run.join("report.html"))
+            .unwrap()
+            .contains(&diagram)
+    );
+    let verdict = read_json(&run.join("verdict.json"));
+    let types = verdict["operation_types"].as_array().unwrap();
+    let counted = types
+        .iter()
+        .flat_map(|it| ["ok", "fail", "info"].map(|end| it[end].as_u64().unwrap()));
+    assert_eq!(verdict["operations"], counted.sum::<u64>());
+    assert_eq!(types[0]["latency"]["count"], types[0]["ok"]);
+}
+
+#[test]
+fn other_clusters_have_the_same_options() {
+    let (_lock, store) = (cluster_lock(), store());
+    let options = "--nodes 1 --faults none --time 500ms --values few:2 --availability 0.5 --settle 100ms --test-count 2 --seed 7";
+    run_in(store.path(), &Vec::from_iter(options.split(' ')))
+        .expect(0)
+        .says(&[
+            "availability     valid",
+            "alone for 100 ms",
+            "p99 ms",
+            "seed 7",
+            "seed 8",
+        ]);
+}

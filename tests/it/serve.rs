@@ -1,0 +1,85 @@
+//! `whitewater serve`: the store, and nothing else.
+
+use std::fs;
+use std::io::{BufRead, BufReader, Read, Write};
+use std::net::TcpStream;
+use std::process::{Child, Stdio};
+
+use crate::support::{command, store, text, whitewater};
+
+struct Server(Child);
+
+impl Drop for Server {
+    fn drop(&mut self) {
+        let _ = self.0.kill();
+        let _ = self.0.wait();
+    }
+}
+
+#[test]
+fn it_serves_the_store_and_no_path_leads_out_of_it() {
+    let outside = store();
+    let (inside, secret) = (
+        outside.path().join("runs"),
+        outside.path().join("secret.txt"),
+    );
+    whitewater(&["serve", "--store", text(&inside)])
+        .expect(2)
+        .says(&["there is no folder"]);
+    let run = inside.join("a run");
+    fs::create_dir_all(&run).unwrap();
+    fs::write(&secret, "secret").unwrap();
+    fs::write(run.join("report.html"), "the report").unwrap();
+    fs::write(
+        run.join("verdict.json"),
+        r#"{"verdict":"invalid","reason":"<b>","operations":7}"#,
+    )
+    .unwrap();
+    std::os::unix::fs::symlink(&secret, run.join("link.txt")).unwrap();
+    let mut command = command(&[
+        "maelstrom",
+        "serve",
+        "--port",
+        "0",
+        "--store",
+        text(&inside),
+    ]);
+    let mut server = Server(command.stderr(Stdio::piped()).spawn().unwrap());
+    let said = BufReader::new(server.0.stderr.take().unwrap())
+        .lines()
+        .next()
+        .unwrap()
+        .unwrap();
+    let address = said
+        .split_once("http://")
+        .unwrap()
+        .1
+        .split('/')
+        .next()
+        .unwrap();
+    assert!(address.starts_with("127.0.0.1:"), "{said}");
+    let absolute = format!("GET /{}", text(&secret));
+    for (request, host, status, part) in [
+        ("GET /", address, 200, "/a%20run/report.html"),
+        ("GET /", "localhost:1", 200, "&lt;b&gt;"),
+        ("GET /a%20run/report.html", address, 200, "the report"),
+        ("GET /../secret.txt", address, 404, "no such"),
+        ("GET /%2e%2e%2fsecret.txt", address, 404, "no such"),
+        (&absolute, address, 404, "no such"),
+        ("GET /a%20run/link.txt", address, 404, "no such"),
+        ("GET /", "other.example", 403, "localhost"),
+        ("DELETE /a%20run", address, 405, "read-only"),
+    ] {
+        let (mut stream, mut answer) = (TcpStream::connect(address).unwrap(), String::new());
+        write!(
+            stream,
+            "{request} HTTP/1.1\r\nhost: {host}\r\nconnection: close\r\n\r\n"
+        )
+        .unwrap();
+        stream.read_to_string(&mut answer).unwrap();
+        assert!(
+            answer.starts_with(&format!("HTTP/1.1 {status}")) && answer.contains(part),
+            "{request}: {answer}"
+        );
+    }
+}
