@@ -190,7 +190,7 @@ impl ClientLoop {
             match drive.signal.phase() {
                 Phase::Drive | Phase::Heal | Phase::Recover => {
                     if let Some(arrivals) = &mut self.arrivals
-                        && !arrivals.wait(&drive.signal).await
+                        && !arrivals.wait(&drive.signal, &mut *self.client).await
                     {
                         continue;
                     }
@@ -348,13 +348,14 @@ impl Arrivals {
 
     /// Waits for the next arrival; an arrival that is overdue is at once. False when the clients
     /// are to do something else by now.
-    async fn wait(&mut self, signal: &Signal) -> bool {
+    async fn wait(&mut self, signal: &Signal, client: &mut dyn Client) -> bool {
         while Instant::now() < self.next {
             match signal.phase() {
                 Phase::Drive | Phase::Heal => {}
                 Phase::Recover => self.next = self.next.min(Instant::now() + RECOVERY_GAP_MAX),
                 _ => return false,
             }
+            client.idle().await;
             let look = Instant::now() + Duration::from_millis(LOOK_MS);
             if self.next <= look {
                 sleep_until(self.next).await

@@ -28,6 +28,11 @@ pub trait Client: Send {
         Box::pin(async {})
     }
 
+    /// Called often while the client waits for its next operation, so that it can keep a session alive.
+    fn idle<'a>(&'a mut self) -> Pin<Box<dyn Future<Output = ()> + Send + 'a>> {
+        Box::pin(async {})
+    }
+
     /// Whether it can do this operation, once it is ready: what it cannot do is left out of the workload,
     /// where that can do without.
     fn has(&self, _f: &str) -> bool {

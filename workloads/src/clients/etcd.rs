@@ -139,6 +139,7 @@ impl Etcd {
         let mut call = Call {
             line: &mut self.line,
             node: &node,
+            nodes: self.route.nodes(),
             until,
             position: Position::default(),
             is_forestalled: false,
@@ -217,6 +218,8 @@ impl Client for Etcd {
 struct Call<'a> {
     line: &'a mut Line,
     node: &'a Node,
+    /// All of the cluster.
+    nodes: &'a [Node],
     until: Instant,
     /// Where the last answer stands that told of the operation's key.
     position: Position,
@@ -265,6 +268,7 @@ impl Call<'_> {
         let mut call = Call {
             line: &mut *self.line,
             node: self.node,
+            nodes: self.nodes,
             until,
             position: Position::default(),
             is_forestalled: false,
@@ -492,7 +496,7 @@ async fn acquire(
         revision,
         _keeper: options
             .keep_leases
-            .then(|| Keeper::start(call.node.address, lease, ttl_s)),
+            .then(|| Keeper::start(call.node, call.nodes, lease, ttl_s)),
     });
     Ok(match options.data {
         Data::FencedLock => Value::Int(revision),

@@ -91,6 +91,10 @@ impl Client for OverKv {
         self.store.get_ready()
     }
 
+    fn idle<'a>(&'a mut self) -> Pin<Box<dyn Future<Output = ()> + Send + 'a>> {
+        self.store.idle()
+    }
+
     fn invoke<'a>(
         &'a mut self,
         invocation: &'a Invocation,

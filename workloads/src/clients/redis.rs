@@ -154,7 +154,8 @@ impl Redis {
             Ok(asked) => asked,
             Err(why) => return self.route.refuse(why).await,
         };
-        if !self.options.keep_connections {
+        // Sentinel closes the connections of a master that it demotes.
+        if !self.options.keep_connections || !self.wire.as_ref().is_some_and(Wire::is_idle) {
             (self.wire, self.master) = (None, None);
         }
         let until = Instant::now() + Duration::from_millis(self.options.timeout_ms);
@@ -225,6 +226,20 @@ impl Redis {
         Err(format!("no Sentinel says which node is the master: {why}"))
     }
 
+    /// Connects. A Sentinel's word may be old, so the node must confirm that it is the master.
+    async fn connect(&self, address: SocketAddr, until: Instant) -> Result<Wire, String> {
+        let mut wire = Wire::open(address, until).await?;
+        if self.options.sentinel_port.is_none() || self.route.is_stale() {
+            return Ok(wire);
+        }
+        match exchange(&mut wire, &["ROLE"], until).await? {
+            Resp::Array(parts) if matches!(parts.first(), Some(Resp::Bulk(role)) if role[..] == *b"master") => {
+                Ok(wire)
+            }
+            _ => Err("a Sentinel calls it the master, and its ROLE does not".to_owned()),
+        }
+    }
+
     /// Asks the node at this place. The connection is kept only after a whole answer, and where no transaction
     /// was left on the way.
     async fn request(&mut self, place: usize, asked: &Asked<'_>, until: Instant) -> Class {
@@ -233,7 +248,7 @@ impl Redis {
         let kept = kept.filter(|wire| wire.address == address && wire.is_idle());
         let mut wire = match kept {
             Some(wire) => wire,
-            None => match Wire::open(address, until).await {
+            None => match self.connect(address, until).await {
                 Ok(wire) => wire,
                 Err(why) => return Class::NotDone(why),
             },

@@ -4,7 +4,7 @@
 //! |---|---|---|
 //! | register, kv | `read`, `get` | `getData`, after a `sync` with [`ZookeeperOptions::sync`] |
 //! | | `write`, `put` | `setData` of any version, or `create` where there is none |
-//! | | `cas` | `sync`, `getData`, then `setData` of that version or `create` |
+//! | | `cas` | a `setData` that must fail, `getData`, then `setData` of that version or `create` |
 //! | kv | `delete` | `delete` of any version |
 //! | kv, list | `append` | as `cas`, with what it makes of the value |
 //! | list | `read` | as `get` |
@@ -145,6 +145,25 @@ impl Client for Zookeeper {
         self.held.clear();
     }
 
+    fn idle<'a>(&'a mut self) -> Pin<Box<dyn Future<Output = ()> + Send + 'a>> {
+        Box::pin(async move {
+            let place = self.route.preferred();
+            if let Some(node) = self
+                .route
+                .nodes()
+                .get(place)
+                .filter(|_| self.session.needs_ping())
+            {
+                let until = Instant::now() + Duration::from_millis(self.options.timeout_ms);
+                let answer = self
+                    .session
+                    .ask(node.address, Kind::Ping, |writer| writer, until)
+                    .await;
+                self.route.learn(place, answer.is_ok());
+            }
+        })
+    }
+
     fn invoke<'a>(
         &'a mut self,
         invocation: &'a Invocation,
@@ -192,6 +211,15 @@ impl Call<'_> {
         let synced = self.ask(Kind::Sync, |writer| writer.text(path)).await;
         // It changes nothing.
         synced.map(drop).map_err(|why| Class::from(why).of_a_read())
+    }
+
+    /// Returns when the server has everything that was committed before. A `sync` does not promise that while two
+    /// servers think they lead. A change that is refused does, because its refusal goes through a quorum.
+    async fn catch_up(&mut self, path: &str) -> Step<()> {
+        match self.set(path, "", i32::MAX).await {
+            Ok(()) | Err(Trouble::Error(NO_NODE | BAD_VERSION)) => Ok(()),
+            Err(trouble) => Err(Class::from(trouble).of_a_read()),
+        }
     }
 
     /// The value and version of a node; nothing where there is none.
@@ -301,8 +329,9 @@ impl Call<'_> {
         change: impl Fn(Option<&str>) -> Option<String>,
     ) -> Step<bool> {
         for _ in 0..CHANGES_MAX {
-            // What decides is not read from an old state.
-            let found = self.get(path, true).await?;
+            self.catch_up(path).await?;
+            let found = self.get(path, false).await?;
+            self.position.stale = false;
             let Some(new) = change(found.as_ref().map(|(value, _)| value.as_str())) else {
                 // It made no change.
                 self.position.change = None;

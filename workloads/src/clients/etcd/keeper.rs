@@ -6,7 +6,8 @@ use std::time::Duration;
 use tokio::task::JoinHandle;
 use tokio::time::{Instant, sleep};
 
-use super::request;
+use super::{answer, request};
+use crate::clients::Node;
 use crate::clients::http::Line;
 
 /// Prolongs a lease until it is dropped.
@@ -14,17 +15,26 @@ use crate::clients::http::Line;
 pub(super) struct Keeper(JoinHandle<()>);
 
 impl Keeper {
-    /// Prolongs this lease of so many seconds, at this node, three times in its time. What the node
-    /// answers changes nothing: whether the lock is still held shows when it is given back.
-    pub fn start(address: SocketAddr, lease: i64, ttl_s: u64) -> Self {
+    /// Prolongs this lease of so many seconds three times in its time: at this node, and at the next whenever one
+    /// does not confirm it. Whether the lock is still held shows when it is given back.
+    pub fn start(first: &Node, nodes: &[Node], lease: i64, ttl_s: u64) -> Self {
         let pause = Duration::from_secs(ttl_s) / 3;
+        let mut addresses: Vec<SocketAddr> = nodes.iter().map(|node| node.address).collect();
+        addresses.sort_by_key(|address| *address != first.address);
         Keeper(tokio::spawn(async move {
             let mut line = Line::default();
             let request = request::post("lease/keepalive", &request::lease(lease));
             loop {
                 sleep(pause).await;
-                line.exchange(address, &request, Instant::now() + pause)
-                    .await;
+                for _ in 0..addresses.len() {
+                    let reply = line
+                        .exchange(addresses[0], &request, Instant::now() + pause / 2)
+                        .await;
+                    if answer::understand(reply).is_ok_and(|json| json.get("result").is_some()) {
+                        break;
+                    }
+                    addresses.rotate_left(1);
+                }
             }
         }))
     }

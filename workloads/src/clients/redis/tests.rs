@@ -280,8 +280,9 @@ async fn a_sentinel_says_which_node_is_the_master() {
         reply(&format!("*2\r\n{}{}", part(&ip), part(&port)))
     };
     let readonly = "-READONLY no\r\n";
-    let first = Server::start([reply("+OK\r\n"), reply(readonly)]).await;
-    let second = Server::start([reply("+OK\r\n")]).await;
+    let master = || reply("*3\r\n$6\r\nmaster\r\n:1\r\n*1\r\n*1\r\n$1\r\nx\r\n");
+    let first = Server::start([master(), reply("+OK\r\n"), reply(readonly)]).await;
+    let second = Server::start([master(), reply("+OK\r\n")]).await;
     let sentinel = Server::start([told(first.address), told(second.address)]).await;
     let addresses = [first.address, second.address];
     let options = |port| RedisOptions {
@@ -311,7 +312,7 @@ async fn a_sentinel_says_which_node_is_the_master() {
     );
 
     // Who keeps no connection asks each time.
-    let server = Server::start([reply("+OK\r\n"), Step::Close]).await;
+    let server = Server::start([master(), reply("+OK\r\n"), master(), Step::Close]).await;
     let sentinel = Server::start([told(server.address)]).await;
     let hasty = RedisOptions {
         keep_connections: false,
@@ -323,6 +324,25 @@ async fn a_sentinel_says_which_node_is_the_master() {
     let found = short(&client.invoke(&invocation("write", 7)).await);
     assert!(found.starts_with("info n1: "), "{found}");
     assert_eq!((sentinel.requests().len(), server.connections()), (2, 2));
+
+    // A demoted master closes its connections, and the Sentinel still names it.
+    let closes = Step::ReplyAndClose(b"+OK\r\n".to_vec());
+    let server = Server::start([master(), closes, reply("*1\r\n$5\r\nslave\r\n")]).await;
+    let sentinel = Server::start([told(server.address)]).await;
+    let mut client = super::tests::client(&[server.address], options(sentinel.address.port()));
+    assert_eq!(
+        short(&client.invoke(&invocation("write", 7)).await),
+        "ok nil"
+    );
+    while client.wire.as_ref().is_some_and(Wire::is_idle) {
+        tokio::task::yield_now().await;
+    }
+    let found = short(&client.invoke(&invocation("read", Value::Nil)).await);
+    assert!(
+        found.starts_with("fail") && found.contains("ROLE"),
+        "{found}"
+    );
+    assert_eq!(sentinel.requests().len(), 2);
 
     // None that is up, one that knows no master, and one that names a stranger.
     let unknown = Server::start([reply("*-1\r\n")]).await;

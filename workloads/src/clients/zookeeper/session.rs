@@ -1,6 +1,7 @@
 //! A session, the connection it is on, and its requests.
 
 use std::net::SocketAddr;
+use std::time::Duration;
 
 use tokio::time::Instant;
 
@@ -21,7 +22,8 @@ const ERRORS: [(i32, &str, bool); 26] = [
     (-2, "runtime inconsistency", false),
     (-3, "data inconsistency", false),
     (-4, "connection loss", false),
-    (-5, "marshalling error", true),
+    // It can follow a transaction that was applied.
+    (-5, "marshalling error", false),
     (-6, "unimplemented", true),
     (-7, "operation timeout", false),
     (-8, "bad arguments", true),
@@ -80,10 +82,13 @@ pub(super) enum Kind {
     SetData = 5,
     GetChildren = 8,
     Sync = 9,
+    Ping = 11,
 }
 
 /// The number of messages that are no answers: what a watch saw.
 const NOTIFICATION: i32 = -1;
+/// The number of every ping, and of its answer.
+const PING: i32 = -2;
 
 /// A session: it outlives a broken connection, and ends when no server hears of it for its time.
 #[derive(Debug)]
@@ -94,6 +99,9 @@ pub(super) struct Session {
     /// The highest transaction seen: no server that is behind it takes the session on.
     last_zxid: i64,
     xid: i32,
+    /// A third of the timeout that the server granted.
+    ping_every: Duration,
+    answered: Instant,
     wire: Option<Wire>,
 }
 
@@ -112,6 +120,8 @@ impl Session {
             timeout_ms,
             last_zxid: 0,
             xid: 0,
+            ping_every: Duration::MAX,
+            answered: Instant::now(),
             wire: None,
         }
     }
@@ -119,6 +129,11 @@ impl Session {
     /// Its number; 0 before it is made.
     pub fn id(&self) -> i64 {
         self.id
+    }
+
+    /// Whether it should give a sign of life.
+    pub fn needs_ping(&self) -> bool {
+        self.answered.elapsed() >= self.ping_every
     }
 
     /// Whether it is on a connection that is still open.
@@ -146,7 +161,8 @@ impl Session {
                 .map_err(Trouble::NotSent)?,
         };
         self.xid = self.xid.checked_add(1).unwrap_or(1);
-        let head = Writer::default().int(self.xid).int(kind as i32);
+        let own = if kind == Kind::Ping { PING } else { self.xid };
+        let head = Writer::default().int(own).int(kind as i32);
         wire.send(&fields(head).frame(), until)
             .await
             .map_err(Trouble::Lost)?;
@@ -157,7 +173,7 @@ impl Session {
             let head = (reader.int(), reader.long(), reader.int());
             match head {
                 (Some(NOTIFICATION), ..) => {}
-                (Some(xid), Some(zxid), Some(error)) if xid == self.xid => {
+                (Some(xid), Some(zxid), Some(error)) if xid == own => {
                     break (zxid, error, reader.0.to_vec());
                 }
                 _ => {
@@ -166,6 +182,7 @@ impl Session {
                 }
             }
         };
+        self.answered = Instant::now();
         self.last_zxid = self.last_zxid.max(zxid);
         self.wire = Some(wire);
         match error {
@@ -200,6 +217,7 @@ impl Session {
             return Err("the session has expired".to_owned());
         }
         self.id = id;
+        self.ping_every = Duration::from_millis(timeout_ms.unsigned_abs().into()) / 3;
         self.password = password.to_vec();
         Ok(wire)
     }
@@ -212,7 +230,7 @@ mod tests {
     #[test]
     fn errors_are_certain_only_where_nothing_was_proposed_or_all_refused_alike() {
         let class = |code| Class::from(Trouble::Error(code));
-        for code in [-4, -7, -1, -9, -999, -13] {
+        for code in [-4, -5, -7, -1, -9, -999, -13] {
             assert!(matches!(class(code), Class::Unknown(_)), "{code}");
         }
         for code in [

@@ -124,23 +124,23 @@ async fn operations_are_the_requests_they_should_be() {
         (
             Register,
             invocation("cas", pair(7, 8)),
-            vec![answer(1, 0), holds(2, "7", 3), answer(3, 0)],
+            vec![answer(1, BAD_VERSION), holds(2, "7", 3), answer(3, 0)],
             "ok true",
-            vec![sync, get, set],
+            vec![set, get, set],
         ),
         (
             Register,
             invocation("cas", pair(7, 8)),
-            vec![answer(1, 0), holds(2, "9", 3)],
+            vec![answer(1, BAD_VERSION), holds(2, "9", 3)],
             "ok false",
-            vec![sync, get],
+            vec![set, get],
         ),
         (
             Register,
             invocation("cas", pair(Value::Nil, 8)),
-            vec![answer(1, 0), answer(2, NO_NODE), answer(3, 0)],
+            vec![answer(1, NO_NODE), answer(2, NO_NODE), answer(3, 0)],
             "ok true",
-            vec![sync, get, create],
+            vec![set, get, create],
         ),
         // The version changed in between, so nothing is known of the value.
         (
@@ -154,7 +154,7 @@ async fn operations_are_the_requests_they_should_be() {
                 holds(5, "9", 4),
             ],
             "ok false",
-            vec![sync, get, set, sync, get],
+            vec![set, get, set, set, get],
         ),
         (
             Kv,
@@ -173,9 +173,9 @@ async fn operations_are_the_requests_they_should_be() {
         (
             Kv,
             invocation("append", "x"),
-            vec![answer(1, 0), holds(2, "7", 3), answer(3, 0)],
+            vec![answer(1, BAD_VERSION), holds(2, "7", 3), answer(3, 0)],
             "ok nil",
-            vec![sync, get, set],
+            vec![set, get, set],
         ),
         (
             Set,
@@ -363,4 +363,26 @@ fn names_in_paths_are_read_as_they_were_written() {
         assert_eq!(unescaped(&name), text);
     }
     assert_eq!(unescaped("%zz"), "%zz");
+}
+
+#[tokio::test]
+async fn an_idle_session_is_pinged_by_the_timeout_that_the_server_granted() {
+    let granted = Writer::default()
+        .int(0)
+        .int(30)
+        .long(5)
+        .buffer(&[7; 16])
+        .bool(false);
+    let server = Server::start([Step::Reply(granted.frame()), answer(1, 0), answer(-2, 0)]).await;
+    let mut client = client(&[server.address], patient(Data::Lock));
+    client.idle().await;
+    assert_eq!(server.connections(), 0, "there is no session yet");
+    assert_eq!(
+        short(&client.invoke(&invocation("acquire", Value::Nil)).await),
+        "ok true"
+    );
+    tokio::time::sleep(Duration::from_millis(30 / 3)).await;
+    client.idle().await;
+    assert_eq!(kinds(&server.requests()), [1, 11]);
+    assert!(client.session.is_connected());
 }
