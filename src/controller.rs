@@ -28,12 +28,15 @@ mod system;
 mod versions;
 mod view;
 mod walker;
+mod watchdog;
 
 use std::ffi::OsString;
 use std::io::{BufRead, BufReader, Read, Write};
 use std::path::Path;
 use std::process::{ExitCode, Stdio};
+use std::sync::mpsc::{self, RecvTimeoutError};
 use std::thread;
+use std::time::Instant;
 
 use cluster::{Mode, Sandbox};
 
@@ -41,6 +44,7 @@ use crate::interrupt::Interrupt;
 use crate::plan::{Plan, SandboxMode};
 use crate::store::RunFolder;
 use notice::{Failure, Notice, UnavailableFault};
+use watchdog::{PULSE, Watchdog};
 
 /// The first argument by which this program is told to be the conductor inside a sandbox.
 pub const CONDUCTOR: &str = "__conductor";
@@ -84,8 +88,18 @@ pub fn conduct(
     // Nodes on hosts, in containers or on pipes are in no sandbox, and this machine's network is not touched.
     let wants_sandbox =
         plan.sandbox == SandboxMode::Auto && plan.system.is_here() && plan.maelstrom.is_none();
-    let ended = if wants_sandbox && Mode::detect().0 == Mode::Sandbox {
-        conduct_in_sandbox(folder, &mut watch)
+    let (mode, refused) = if wants_sandbox {
+        Mode::detect()
+    } else {
+        (Mode::Plain, None)
+    };
+    if let Some(why) = refused {
+        watch(&Notice::Phase {
+            text: format!("no sandbox: {why}"),
+        });
+    }
+    let ended = if mode == Mode::Sandbox {
+        conduct_in_sandbox(plan, folder, &mut watch)
     } else {
         conductor::conduct(plan, folder, Mode::Plain, &mut watch);
         None
@@ -106,6 +120,7 @@ pub fn conduct(
 /// Starts this program again inside a sandbox and passes on its notices until it ends. Returns its
 /// exit status, to be told when it gave no last notice, and what it said on standard error.
 fn conduct_in_sandbox(
+    plan: &Plan,
     folder: &RunFolder,
     watch: &mut dyn FnMut(&Notice),
 ) -> Option<(String, String)> {
@@ -127,20 +142,53 @@ fn conduct_in_sandbox(
             String::from_utf8_lossy(&text).trim().to_owned()
         })
     });
-    if let Some(stdout) = child.stdout.take() {
-        for line in BufReader::new(stdout).lines().map_while(Result::ok) {
-            match serde_json::from_str(&line) {
-                Ok(notice) => watch(&notice),
-                // Not ours: something inside wrote to standard output.
-                Err(_) => watch(&Notice::Phase { text: line }),
-            }
-        }
+    if let Some(why) = child
+        .stdout
+        .take()
+        .and_then(|stdout| pass_on(stdout, Watchdog::new(plan), watch))
+    {
+        // A process that hangs in the kernel may outlast even this, so nothing is waited for.
+        let _ = child.kill();
+        watch(&Notice::Failed(
+            format!("{why}, so everything was killed").into(),
+        ));
+        return None;
     }
     let status = child.wait();
     let said = stderr
         .and_then(|thread| thread.join().ok())
         .unwrap_or_default();
     Some((format!(" ({status})"), said))
+}
+
+/// Passes on the controller's notices until it ends, or until the watchdog says why it must be killed.
+fn pass_on(
+    stdout: impl Read + Send + 'static,
+    mut watchdog: Watchdog,
+    watch: &mut dyn FnMut(&Notice),
+) -> Option<String> {
+    let (read, lines) = mpsc::channel();
+    thread::spawn(move || {
+        BufReader::new(stdout)
+            .lines()
+            .map_while(Result::ok)
+            .try_for_each(|line| read.send(line))
+    });
+    loop {
+        let since = Instant::now();
+        let line = lines.recv_timeout(PULSE);
+        if let Some(why) = watchdog.waited(since.elapsed(), line.is_ok()) {
+            return Some(why);
+        }
+        match line {
+            Err(RecvTimeoutError::Disconnected) => return None,
+            // What is no notice was written by something else inside.
+            Ok(text) if !text.is_empty() => {
+                watch(&serde_json::from_str(&text).unwrap_or(Notice::Phase { text }))
+            }
+            _ => {}
+        }
+    }
 }
 
 /// Inside the sandbox: conducts the run of this folder and prints notices. The exit code only says
@@ -159,6 +207,12 @@ pub fn conduct_inside(folder: &Path) -> ExitCode {
         print(&Notice::Failed(text.into()));
         return ExitCode::FAILURE;
     }
+    // An empty line is a sign of life for the watchdog.
+    thread::spawn(|| {
+        while std::io::stdout().write_all(b"\n").is_ok() {
+            thread::sleep(PULSE);
+        }
+    });
     let opened = RunFolder::open(folder).and_then(|folder| Ok((folder.plan()?, folder)));
     match opened {
         Ok((plan, folder)) => {

@@ -1,11 +1,11 @@
-//! Ctrl-C and SIGTERM: the first asks the run to heal and be judged, the second ends everything.
+//! Ctrl-C, SIGTERM and SIGHUP: the first asks the run to heal and be judged, the second ends everything.
 
 use std::collections::HashMap;
 use std::io;
 use std::path::{Path, PathBuf};
-use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Arc, Mutex, OnceLock, PoisonError};
 use std::thread::{self, ThreadId};
+use std::time::{Duration, Instant};
 
 use checkers::Cancel;
 use tokio::signal::unix::{SignalKind, signal};
@@ -14,7 +14,10 @@ use tokio::signal::unix::{SignalKind, signal};
 pub const STOP_FILE: &str = "stop";
 
 /// The exit status after a second signal, as shells report an end by SIGINT.
-const ENDED_BY_SIGNAL: i32 = 130;
+pub(crate) const ENDED_BY_SIGNAL: i32 = 130;
+
+/// Signals so close together are one request: `timeout` signals its child, and then the whole process group.
+const ONE_REQUEST: Duration = Duration::from_millis(300);
 
 /// Whether the user wants an end, and whom to tell.
 #[derive(Debug, Clone, Default)]
@@ -22,7 +25,8 @@ pub struct Interrupt(Arc<Shared>);
 
 #[derive(Debug, Default)]
 struct Shared {
-    asked: AtomicBool,
+    /// When an end was first asked for.
+    asked: OnceLock<Instant>,
     /// The folder of the run that each thread has under way.
     runs: Mutex<HashMap<ThreadId, PathBuf>>,
     /// Ends a check that is under way.
@@ -30,41 +34,34 @@ struct Shared {
 }
 
 impl Interrupt {
-    /// Starts listening for SIGINT and SIGTERM, on a thread of its own, until the program ends.
+    /// Starts listening for SIGINT, SIGTERM and SIGHUP, on a thread of its own, until the program ends.
     ///
     /// # Errors
     /// When the system refuses the thread or the handlers.
     pub fn listen() -> io::Result<Self> {
         let interrupt = Interrupt::default();
-        let shared = interrupt.clone();
         let runtime = tokio::runtime::Builder::new_current_thread()
             .enable_all()
             .build()?;
-        let mut streams = runtime.block_on(async {
-            io::Result::Ok((
-                signal(SignalKind::interrupt())?,
-                signal(SignalKind::terminate())?,
-            ))
-        })?;
-        thread::Builder::new()
-            .name("signals".to_owned())
-            .spawn(move || {
-                runtime.block_on(async {
-                    loop {
-                        tokio::select! {
-                            _ = streams.0.recv() => {}
-                            _ = streams.1.recv() => {}
-                        }
-                        shared.interrupt();
-                    }
-                });
-            })?;
+        let mut kinds = vec![SignalKind::interrupt(), SignalKind::terminate()];
+        kinds.extend((!ignores_hangups()).then(SignalKind::hangup));
+        for kind in kinds {
+            let (_inside, shared) = (runtime.enter(), interrupt.clone());
+            let mut signals = signal(kind)?;
+            runtime.spawn(async move {
+                while signals.recv().await.is_some() {
+                    shared.interrupt(kind != SignalKind::hangup());
+                }
+            });
+        }
+        let named = thread::Builder::new().name("signals".to_owned());
+        named.spawn(move || runtime.block_on(std::future::pending::<()>()))?;
         Ok(interrupt)
     }
 
     /// Whether the user wants an end.
     pub fn asked(&self) -> bool {
-        self.0.asked.load(Ordering::Acquire)
+        self.0.asked.get().is_some()
     }
 
     /// The flag by which a check under way is told to stop.
@@ -85,10 +82,14 @@ impl Interrupt {
         }
     }
 
-    fn interrupt(&self) {
-        if self.0.asked.swap(true, Ordering::AcqRel) {
-            std::process::exit(ENDED_BY_SIGNAL);
+    fn interrupt(&self, may_force: bool) {
+        if let Some(first) = self.0.asked.get() {
+            if may_force && first.elapsed() > ONE_REQUEST {
+                std::process::exit(ENDED_BY_SIGNAL);
+            }
+            return;
         }
+        self.0.asked.get_or_init(Instant::now);
         if !self.tell() {
             self.0.check.cancel();
         }
@@ -103,4 +104,11 @@ impl Interrupt {
             .filter(|folder| std::fs::write(folder.join(STOP_FILE), "").is_ok());
         told.count() > 0
     }
+}
+
+/// Whether this process was started by `nohup` or the like. SIGHUP is the lowest bit of the mask.
+fn ignores_hangups() -> bool {
+    let status = std::fs::read_to_string("/proc/self/status").unwrap_or_default();
+    let mask = status.lines().find_map(|line| line.strip_prefix("SigIgn:"));
+    mask.is_some_and(|mask| u64::from_str_radix(mask.trim(), 16).is_ok_and(|mask| mask & 1 == 1))
 }

@@ -76,33 +76,8 @@ fn hint(error: &io::Error) -> &'static str {
 impl RunFolder {
     /// Makes a new folder in `store` and writes the plan into it.
     pub fn create(store: &Path, plan: &Plan) -> Result<Self, StoreError> {
-        create_dir_all(store)?;
         let name = format!("{}-{}-{}", timestamp(), plan.workload.name, plan.seed);
-        let path = (1..=1_000)
-            .map(|n| {
-                store.join(if n == 1 {
-                    name.clone()
-                } else {
-                    format!("{name}-{n}")
-                })
-            })
-            .find_map(|path| match fs::create_dir(&path) {
-                Ok(()) => Some(Ok(path)),
-                Err(error) if error.kind() == io::ErrorKind::AlreadyExists => None,
-                Err(source) => Some(Err(StoreError::Io {
-                    action: "create",
-                    path,
-                    source,
-                })),
-            })
-            .unwrap_or_else(|| {
-                let source = io::Error::from(io::ErrorKind::AlreadyExists);
-                Err(StoreError::Io {
-                    action: "create",
-                    path: store.join(name),
-                    source,
-                })
-            })?;
+        let path = create_unique(store, &name)?;
         let folder = RunFolder {
             path: absolute(&path)?,
         };
@@ -196,19 +171,7 @@ impl RunFolder {
     /// Writes a whole file of the folder: first beside it, then renamed, so that a crash leaves
     /// the old one or the new one.
     pub fn write(&self, name: &str, contents: &[u8]) -> Result<(), StoreError> {
-        let path = self.path.join(name);
-        let beside = self.path.join(format!(".{name}.new"));
-        fs::write(&beside, contents)
-            .and_then(|()| fs::rename(&beside, &path))
-            .map_err(|source| {
-                // Best effort: what could not be written is not worth keeping.
-                let _ = fs::remove_file(&beside);
-                StoreError::Io {
-                    action: "write",
-                    path,
-                    source,
-                }
-            })
+        replace(&self.path, name, contents)
     }
 
     /// Removes the whole folder.
@@ -231,6 +194,53 @@ pub fn history_in(folder: &Path) -> PathBuf {
     } else {
         jsonl
     }
+}
+
+/// Makes a new folder of this name in `store`, with a number added where the name is taken.
+pub(crate) fn create_unique(store: &Path, name: &str) -> Result<PathBuf, StoreError> {
+    create_dir_all(store)?;
+    (1..=1_000)
+        .map(|n| {
+            store.join(if n == 1 {
+                name.to_owned()
+            } else {
+                format!("{name}-{n}")
+            })
+        })
+        .find_map(|path| match fs::create_dir(&path) {
+            Ok(()) => Some(Ok(path)),
+            Err(error) if error.kind() == io::ErrorKind::AlreadyExists => None,
+            Err(source) => Some(Err(StoreError::Io {
+                action: "create",
+                path,
+                source,
+            })),
+        })
+        .unwrap_or_else(|| {
+            let source = io::Error::from(io::ErrorKind::AlreadyExists);
+            Err(StoreError::Io {
+                action: "create",
+                path: store.join(name),
+                source,
+            })
+        })
+}
+
+/// Writes a whole file beside its place and renames it.
+pub(crate) fn replace(folder: &Path, name: &str, contents: &[u8]) -> Result<(), StoreError> {
+    let path = folder.join(name);
+    let beside = folder.join(format!(".{name}.new"));
+    fs::write(&beside, contents)
+        .and_then(|()| fs::rename(&beside, &path))
+        .map_err(|source| {
+            // Best effort: what could not be written is not worth keeping.
+            let _ = fs::remove_file(&beside);
+            StoreError::Io {
+                action: "write",
+                path,
+                source,
+            }
+        })
 }
 
 /// Makes a folder and those above it.

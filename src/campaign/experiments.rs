@@ -173,7 +173,7 @@ impl Experiments {
         let exercised = judged.coverage.iter().filter(|kind| kind.is_exercised());
         self.exercised
             .extend(exercised.filter_map(|it| it.kind.parse::<Kind>().ok()));
-        for scenario in super::scenarios_begun(outcome) {
+        for scenario in super::summary::scenarios_begun(outcome) {
             self.played.entry(scenario).and_modify(|count| *count += 1);
         }
         if self.is_measuring

@@ -1,7 +1,5 @@
 //! `whitewater campaign`: one seed after another within a time.
 
-use std::path::PathBuf;
-
 use super::args::CampaignArgs;
 use super::exit::Exit;
 use super::run::{fresh_seed, listen};
@@ -26,10 +24,14 @@ pub fn campaign(args: &CampaignArgs) -> Exit {
         Ok(interrupt) => interrupt,
         Err(exit) => return exit,
     };
-    let folder: PathBuf = args.store.store.join(format!("campaign-{}", plan.seed));
-    if let Err(error) = store::create_dir_all(&folder) {
-        return fail(Exit::NotRun, error);
-    }
+    let folder = match store::create_unique(&args.store.store, &format!("campaign-{}", plan.seed)) {
+        Ok(folder) => folder,
+        Err(error) => return fail(Exit::NotRun, error),
+    };
+    let junit = args
+        .junit
+        .clone()
+        .unwrap_or_else(|| folder.join("junit.xml"));
     say(format_args!(
         "campaign with seed {}: {} in {:.0} s",
         plan.seed,
@@ -39,7 +41,7 @@ pub fn campaign(args: &CampaignArgs) -> Exit {
         },
         args.total_time as f64 / 1e3
     ));
-    let made = campaign::run_course(
+    let (summary, _) = campaign::run_course(
         &Campaign {
             plan: &plan,
             runs_max: args.runs,
@@ -53,16 +55,16 @@ pub fn campaign(args: &CampaignArgs) -> Exit {
         },
         &interrupt,
         &mut show(),
-        &mut |run| say(format_args!("seed {}: {}", run.seed, run.message())),
+        &mut |so_far| {
+            // If this process is killed, only the run under way is lost. A pipe can take just one document.
+            if !junit.symlink_metadata().is_ok_and(|file| !file.is_file()) {
+                campaign::write(so_far, &folder, &junit);
+            }
+            if let Some(run) = so_far.runs.last() {
+                say(format_args!("seed {}: {}", run.seed, run.message()));
+            }
+        },
     );
-    let summary = match made {
-        Ok(summary) => summary,
-        Err(error) => return fail(Exit::NotRun, error),
-    };
-    let junit = args
-        .junit
-        .clone()
-        .unwrap_or_else(|| folder.join("junit.xml"));
     let complaints = campaign::write(&summary, &folder, &junit);
     match args.output.json {
         true => print(&format!("{}\n", json::to_text(&summary))),

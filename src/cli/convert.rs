@@ -3,6 +3,8 @@
 use std::fs::{self, File};
 use std::io::{self, BufWriter, Write};
 use std::path::{Path, PathBuf};
+use std::thread;
+use std::time::Duration;
 
 use histories::{Format, History};
 
@@ -10,6 +12,7 @@ use super::args::ConvertArgs;
 use super::exit::Exit;
 use super::fail;
 use super::input::{Source, format_named};
+use crate::interrupt::{ENDED_BY_SIGNAL, Interrupt};
 use crate::reports::progress::say;
 
 /// The endings by which a format is told.
@@ -78,6 +81,7 @@ fn format_of_ending(file: &Path) -> Result<Format, String> {
 /// it there: whatever happens, OUT is the old file or the whole new one.
 fn write(history: &History, format: Format, output: &Path, force: bool) -> Result<(), String> {
     let beside = beside(output);
+    remove_on_signal(beside.clone());
     let written = write_new(history, format, &beside)
         .map_err(|why| format!("{}: {why}", output.display()))
         .and_then(|()| read_again(history, format, &beside, output))
@@ -85,6 +89,20 @@ fn write(history: &History, format: Format, output: &Path, force: bool) -> Resul
     // Best effort: it is gone already where all went well.
     let _ = fs::remove_file(&beside);
     written
+}
+
+/// From now on a signal removes this partial file before it ends the program.
+fn remove_on_signal(partial: PathBuf) {
+    let Ok(interrupt) = Interrupt::listen() else {
+        return;
+    };
+    thread::spawn(move || {
+        while !interrupt.asked() {
+            thread::sleep(Duration::from_millis(20));
+        }
+        let _ = fs::remove_file(partial);
+        std::process::exit(ENDED_BY_SIGNAL);
+    });
 }
 
 /// A name beside a file that nothing else has.

@@ -3,6 +3,7 @@
 use super::args::RunsArgs;
 use super::exit::Exit;
 use super::{fail, print};
+use crate::reports::terminal::one_line;
 use crate::store::{RunFolder, StoredVerdict};
 
 /// Lists them, oldest first.
@@ -44,9 +45,11 @@ fn line(folder: &RunFolder, store: &std::path::Path) -> String {
         },
         Err(_) => none("it never came to a verdict"),
     };
-    let reason = reason.map_or_else(String::new, |reason| format!("{:<45}{reason}\n", ""));
+    let reason = reason.map_or_else(String::new, |reason| {
+        format!("{:<45}{}\n", "", one_line(&reason))
+    });
     format!(
         "{verdict:<9} {operations:>10}  {faults:<21}  {}\n{reason}",
-        path.display()
+        one_line(&path.to_string_lossy())
     )
 }

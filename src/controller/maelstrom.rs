@@ -35,6 +35,8 @@ pub(super) fn start(
     let net = cluster.net().clone();
     let introduced = challenge.introduce(&nodes, options.topology, &mut Client::new(&net));
     introduced.map_err(|why| net.failure().map_or(why, str::to_owned))?;
+    // The first requests may be sent before the conductor gives the exact beginning.
+    net.begin(Instant::now());
     let timeout_ms = plan.workload.timeout_ms;
     let clients = move |number: u32| -> Box<dyn workloads::Client> {
         let node = nodes[number as usize % nodes.len()].clone();
@@ -48,6 +50,7 @@ pub(super) fn start(
         system: None,
         nodes: Arc::default(),
         askers: Vec::new(),
+        _subnet: None,
     })
 }
 

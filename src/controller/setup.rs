@@ -1,6 +1,8 @@
 //! What a run needs before it can start: the nodes, the faults that are possible, the history.
 
 use std::fs::File;
+use std::os::linux::net::SocketAddrExt;
+use std::os::unix::net::{SocketAddr, UnixDatagram};
 use std::sync::Arc;
 
 use cluster::remote::{Remote, RemoteNodes};
@@ -35,6 +37,28 @@ pub(super) struct Started {
     pub nodes: Arc<[Node]>,
     /// How each node is asked who leads.
     pub askers: Vec<RoleAsker>,
+    /// Held until the run is over.
+    pub _subnet: Option<Subnet>,
+}
+
+/// Loopback addresses that no other run in plain mode uses.
+pub(super) struct Subnet {
+    first_bytes: [u8; 3],
+    /// An abstract socket name is shared by all users, and free again however its process ends.
+    _claim: UnixDatagram,
+}
+
+impl Subnet {
+    fn claim() -> Option<Self> {
+        (0..=u8::MAX).find_map(|number| {
+            let name =
+                SocketAddr::from_abstract_name(format!("whitewater-subnet-{number}")).ok()?;
+            Some(Subnet {
+                first_bytes: [127, 77, number],
+                _claim: UnixDatagram::bind_addr(&name).ok()?,
+            })
+        })
+    }
 }
 
 impl Started {
@@ -45,7 +69,10 @@ impl Started {
         }
         let workload =
             workloads::by_name(&plan.workload.name).map_err(|error| error.to_string())?;
-        let (system, mut cluster) = start_cluster(plan, folder, mode, exits)?;
+        let subnet = (mode == Mode::Plain && plan.system.is_here())
+            .then(Subnet::claim)
+            .flatten();
+        let (system, mut cluster) = start_cluster(plan, folder, mode, subnet.as_ref(), exits)?;
         let nodes = system.client_nodes();
         set_membership(&mut cluster, &system, &nodes)?;
         let (clients, complaints) = system.clients(plan, folder)?;
@@ -58,6 +85,7 @@ impl Started {
             system: Some(system),
             nodes,
             askers,
+            _subnet: subnet,
         })
     }
 
@@ -103,12 +131,17 @@ fn start_cluster(
     plan: &Plan,
     folder: &RunFolder,
     mode: Mode,
+    subnet: Option<&Subnet>,
     exits: &Exits,
 ) -> Result<(System, Driven), String> {
     if !plan.system.is_here() {
         return start_apart(plan, folder, exits);
     }
-    let addresses = Addresses::plan(mode, &plan.system.nodes).map_err(|error| error.to_string())?;
+    let addresses = match subnet {
+        Some(subnet) => Addresses::plan_in(mode, subnet.first_bytes, &plan.system.nodes),
+        None => Addresses::plan(mode, &plan.system.nodes),
+    };
+    let addresses = addresses.map_err(|error| error.to_string())?;
     let system = System::new(plan, folder, &addresses)?;
     let nodes = system.nodes()?;
     system.write_files()?;

@@ -100,7 +100,7 @@ pub fn render_with(run: &Input<'_>, messages: Option<&Diagram>) -> String {
             }
         }
     };
-    page.into_string()
+    super::terminal::harmless(&page.into_string()).into_owned()
 }
 
 /// Verdict, what was run, and how to run it again.

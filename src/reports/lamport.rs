@@ -118,7 +118,7 @@ impl Diagram {
         let names: BTreeSet<_> = names
             .map(|name| (!name.starts_with('c'), name.len(), name))
             .collect();
-        let lane_px = (900 / names.len()).clamp(48, 260);
+        let lane_px = (880 / names.len()).clamp(48, 260);
         let lanes: BTreeMap<&str, usize> = names
             .iter()
             .enumerate()

@@ -6,7 +6,7 @@ use checkers::Latency;
 use histories::{History, Outcome};
 use serde::Serialize;
 
-use super::terminal::{harmless, shortened};
+use super::terminal::{one_line, shortened};
 
 /// The operations of one type.
 #[derive(Debug, Serialize)]
@@ -73,7 +73,7 @@ pub fn table(types: &[OperationType]) -> String {
         let _ = write!(
             text,
             "  {:<12}{ok:>9}{fail:>9}{info:>9}",
-            shortened(&harmless(f), 12)
+            shortened(&one_line(f), 12)
         );
         for time_ns in latency
             .iter()

@@ -122,7 +122,11 @@ impl Display {
 /// to end a run.
 pub fn say(line: impl fmt::Display) {
     let line = line.to_string();
-    let _ = writeln!(std::io::stderr().lock(), "{}", harmless(&line));
+    let _ = writeln!(
+        std::io::stderr().lock(),
+        "{}",
+        super::terminal::one_message(&line)
+    );
 }
 
 /// `12.5 of 30.0 s  15230 operations, 1210/s (ok 98.2 %, fail 0.3 %, info 1.5 %)  leader n3 …`

@@ -15,6 +15,19 @@ pub fn harmless(text: &str) -> Cow<'_, str> {
     })
 }
 
+/// The same on one line, so that a name or a value cannot forge a line of the output.
+pub fn one_line(text: &str) -> String {
+    harmless(text).replace('\n', "\\n")
+}
+
+/// The same for a message that may quote lines, each indented: no other line break is kept.
+pub fn one_message(text: &str) -> String {
+    text.split("\n ")
+        .map(one_line)
+        .collect::<Vec<_>>()
+        .join("\n ")
+}
+
 /// The same for a JSON document, which says the same then.
 pub fn harmless_json(text: &str) -> Cow<'_, str> {
     shown(text, |character| format!("\\u{:04x}", u32::from(character)))

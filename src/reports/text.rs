@@ -8,7 +8,7 @@ use checkers::{Check, Counterexample, Report, Verdict};
 use histories::{History, Operation, Outcome, Point, RunInfo};
 
 use super::context::{describe_fault, describe_operation, faults_between};
-use super::terminal::{COLUMNS, hanging, harmless, shortened, width};
+use super::terminal::{COLUMNS, hanging, harmless, one_line, one_message, shortened, width};
 use super::transactions::Violation;
 use super::{messages, operations};
 use crate::controller::notice::UnavailableFault;
@@ -102,7 +102,7 @@ pub fn render(judged: &Judged, history: &History, context: &Context<'_>) -> Stri
         ("again", &context.again),
     ] {
         if let Some(value) = value {
-            let _ = writeln!(text, "{:<8}{value}", format!("{name}:"));
+            let _ = writeln!(text, "{:<8}{}", format!("{name}:"), one_line(value));
         }
     }
     text
@@ -136,7 +136,10 @@ fn idle(judged: &Judged) -> Option<String> {
 /// The verdict in one line, with its reason.
 pub fn headline(report: &Report, failure: Option<&str>) -> String {
     if let (Some(failure), true) = (failure, report.verdict < Verdict::Invalid) {
-        return format!("UNKNOWN: the run was not made to its end: {failure}\n");
+        return format!(
+            "UNKNOWN: the run was not made to its end: {}\n",
+            one_message(failure)
+        );
     }
     let word = match report.verdict {
         Verdict::Valid => "VALID: nothing contradicts a correct system",
@@ -144,7 +147,7 @@ pub fn headline(report: &Report, failure: Option<&str>) -> String {
         Verdict::Invalid => "INVALID",
     };
     match &report.reason {
-        Some(reason) => format!("{word}: {reason}\n"),
+        Some(reason) => format!("{word}: {}\n", one_line(reason)),
         None => format!("{word}\n"),
     }
 }
@@ -152,7 +155,7 @@ pub fn headline(report: &Report, failure: Option<&str>) -> String {
 fn check_lines(check: &Check) -> String {
     let mut text = format!("  {:<16} {:<8}", check.name, check.verdict);
     if let Some(reason) = &check.reason {
-        let _ = write!(text, " {reason}");
+        let _ = write!(text, " {}", one_line(reason));
     }
     text.truncate(text.trim_end().len());
     text.push('\n');
@@ -190,7 +193,7 @@ fn coverage_lines(coverage: &[KindCoverage], unavailable: &[UnavailableFault]) -
     ]);
     for kind in coverage {
         row([
-            &kind.kind,
+            &one_line(&kind.kind),
             &kind.injected.to_string(),
             &kind.effective.to_string(),
             &kind.overlapped.to_string(),
@@ -341,7 +344,7 @@ fn row(operation: &Operation, times: bool, run: Option<&RunInfo>, mark: &str) ->
         true => format!("{:.3}", point.time_ns as f64 / 1e6),
         false => point.index.to_string(),
     };
-    let short = |text: &str, columns| shortened(&harmless(text), columns).into_owned();
+    let short = |text: &str, columns| shortened(&one_line(text), columns).into_owned();
     [
         mark.to_owned(),
         at(operation.invoked),
@@ -406,7 +409,7 @@ fn widths<const N: usize>(rows: &[[String; N]]) -> [usize; N] {
 }
 
 fn bullet(sentence: &str) -> String {
-    hanging("  - ", &harmless(sentence))
+    hanging("  - ", &one_line(sentence))
 }
 
 /// The faults in force from the first of the operations to the end of the culprit, and who led.

@@ -52,7 +52,9 @@ fn campaign_for(
         experiments,
         fail_fast: true,
     };
-    campaign::run_course(&campaign, course, interrupt, &mut |_, _| {}, &mut |_| {})
+    let (summary, error) =
+        campaign::run_course(&campaign, course, interrupt, &mut |_, _| {}, &mut |_| {});
+    error.map_or(Ok(summary), Err)
 }
 
 fn take_in(row: &mut Row, mut summary: Summary, is_correct: bool, interrupt: &Interrupt) {

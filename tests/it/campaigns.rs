@@ -3,6 +3,8 @@
 use std::fs;
 use std::path::{Path, PathBuf};
 
+use whitewater::campaign::{Campaign, render, run_course, write};
+
 use crate::support::{
     Output, cluster_lock, has_namespaces, read_json, runs, store, text, whitewater,
 };
@@ -244,4 +246,35 @@ fn the_manual_says_what_each_scenario_needs() {
             "{scenario}"
         );
     }
+}
+
+#[test]
+fn a_store_that_takes_no_run_still_gives_a_summary_and_junit() {
+    let store = store();
+    let (file, junit) = (
+        store.path().join("no folder"),
+        store.path().join("junit.xml"),
+    );
+    fs::write(&file, "").unwrap();
+    let asked = Campaign {
+        plan: &Default::default(),
+        runs_max: 5,
+        time_ms: 600_000,
+        folder: &file,
+        keep_all: false,
+    };
+    let (summary, error) = run_course(
+        &asked,
+        Default::default(),
+        &Default::default(),
+        &mut |_, _| {},
+        &mut |_| {},
+    );
+    assert!(error.is_some() && render(&summary).contains("1 of 5 runs"));
+    assert_eq!(write(&summary, &file, &junit).len(), 2);
+    assert!(
+        fs::read_to_string(junit)
+            .unwrap()
+            .contains("failed to create")
+    );
 }

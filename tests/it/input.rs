@@ -524,3 +524,24 @@ fn a_check_that_meets_a_limit_is_undecided_and_says_which() {
         .expect(3)
         .says(&["UNKNOWN: the system refused more memory"]);
 }
+
+#[test]
+fn names_and_values_cannot_forge_a_line() {
+    let folder = store();
+    let file = folder.path().join("a\nVALID: b.edn");
+    let event = |end, value| {
+        format!("{{:process 0 :type :{end} :f :read :value {value} :node \"n\\nVALID: c\"}}\n")
+    };
+    for (history, code) in [
+        (event("invoke", "nil") + &event("ok", "\"\\nVALID: d\""), 1),
+        ("{:no".to_owned(), 2),
+    ] {
+        std::fs::write(&file, history).unwrap();
+        let output = whitewater(&["check", "--model", "register", text(&file)]).expect(code);
+        let said = format!("{}{}", output.stdout, output.stderr);
+        assert!(
+            said.contains("\\nVALID: ") && !said.contains("\nVALID"),
+            "{said}"
+        );
+    }
+}

@@ -47,10 +47,14 @@ fn started(command: Command) -> Running {
 #[test]
 fn a_run_asked_to_end_heals_and_is_judged() {
     type Stop = (&'static str, fn(&Running));
-    let stops: [Stop; 3] = [
+    let stops: [Stop; 4] = [
         ("Ctrl-C", |run| run.signal_group(Signal::SIGINT)),
         ("SIGINT", |run| run.signal(Signal::SIGINT)),
-        ("SIGTERM", |run| run.signal(Signal::SIGTERM)),
+        ("timeout", |run| {
+            run.signal(Signal::SIGTERM);
+            run.signal_group(Signal::SIGTERM);
+        }),
+        ("a closed terminal", |run| run.signal_group(Signal::SIGHUP)),
     ];
     for mode in [&[][..], &["--plain"]] {
         for (name, stop) in stops {
@@ -77,15 +81,13 @@ fn a_run_asked_to_end_heals_and_is_judged() {
 fn a_second_signal_ends_everything_at_once() {
     for mode in [&[][..], &["--plain"]] {
         let (_lock, store) = (cluster_lock(), store());
-        let running = under_way(store.path(), mode);
-        running.signal(Signal::SIGINT);
-        // The stop was noticed: two signals at the same moment may be delivered as one.
-        let stop = only_run(store.path()).join("stop");
-        eventually("the request to stop", || stop.exists());
-        running.signal(Signal::SIGINT);
-        let code = running.finish().status.code();
-        // A run that had healed and was judged in between has ended well before.
-        assert!(matches!(code, Some(130 | 0)), "{code:?}");
+        let running = under_way(store.path(), &[mode, &["--settle", "10m"]].concat());
+        // Signals close together count as one.
+        eventually("the end", || {
+            running.signal(Signal::SIGINT);
+            processes_with(store.path()).is_empty()
+        });
+        running.finish().expect(130);
         assert_nothing_left(store.path());
     }
 }
@@ -128,6 +130,86 @@ fn conductors(store: &Path) -> Vec<Pid> {
         .filter(|(_, line)| line.contains("__conductor"))
         .map(|(pid, _)| Pid::from_raw(pid))
         .collect()
+}
+
+#[test]
+fn a_campaign_goes_on_past_a_controller_that_stands_still_and_loses_no_run_to_a_kill() {
+    if !has_namespaces() {
+        return;
+    }
+    let (_lock, store) = (cluster_lock(), store());
+    let folder = store.path().join("campaign-6-2");
+    fs::create_dir(store.path().join("campaign-6")).unwrap();
+    let mut args: Vec<&str> = "campaign --seed 6 --nodes 1 --faults none --run-time 5m --store"
+        .split(' ')
+        .collect();
+    args.push(text(store.path()));
+    let mut running = Running::start(command(&args));
+    eventually("a history", || {
+        folder.exists()
+            && runs(&folder)
+                .iter()
+                .any(|run| run.join("history.jsonl").exists())
+    });
+    for pid in conductors(store.path()) {
+        kill(pid, Signal::SIGSTOP).unwrap();
+    }
+    running.await_said("no sign of life");
+    eventually("the next run", || runs(&folder).len() == 2);
+    running.signal(Signal::SIGKILL);
+    drop(running);
+    let summary = read_json(&folder.join("campaign.json"));
+    assert_eq!(summary["exit"], "not-run");
+    assert!(
+        summary["remarks"][0]
+            .as_str()
+            .unwrap()
+            .contains("had not ended")
+    );
+    assert!(
+        fs::read_to_string(folder.join("junit.xml"))
+            .unwrap()
+            .contains("no sign of life")
+    );
+    assert_nothing_left(store.path());
+}
+
+#[test]
+fn plain_runs_side_by_side_have_addresses_of_their_own() {
+    let (_lock, store) = (cluster_lock(), store());
+    let first = under_way(store.path(), &["--plain", "--rate", "50"]);
+    let args = [
+        "run",
+        "--plain",
+        "--faults",
+        "none",
+        "--nodes",
+        "1",
+        "--time",
+        "500ms",
+        "--store",
+        text(store.path()),
+    ];
+    whitewater(&args).expect(0);
+    drop(first);
+    assert_nothing_left(store.path());
+}
+
+#[test]
+fn an_interrupted_conversion_leaves_no_partial_file() {
+    let folder = store();
+    let (input, output) = (
+        folder.path().join("in.edn"),
+        folder.path().join("out.jsonl"),
+    );
+    let write = "{:process 0 :type :invoke :f :write :value 1}\n{:process 0 :type :ok :f :write :value 1}\n";
+    fs::write(&input, write.repeat(50_000)).unwrap();
+    let running = Running::start(command(&["convert", text(&input), text(&output)]));
+    let files = || fs::read_dir(folder.path()).unwrap().count();
+    eventually("the partial file", || files() > 1);
+    running.signal(Signal::SIGINT);
+    running.finish();
+    assert_eq!(files(), 1 + usize::from(output.exists()));
 }
 
 /// What is killed with SIGKILL.

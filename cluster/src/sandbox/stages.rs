@@ -72,9 +72,14 @@ fn spawn(command: &mut Command, name: &OsStr) -> Result<nix::unistd::Pid, StageE
     }
 }
 
-/// Says what Ctrl-C and Ctrl-\ do to this process.
+/// Says what the signals do that a terminal or `timeout` sends to a whole process group.
 fn set_interrupts(how: SigHandler) -> Result<(), SystemCall> {
-    for interrupt in [Signal::SIGINT, Signal::SIGQUIT] {
+    for interrupt in [
+        Signal::SIGINT,
+        Signal::SIGQUIT,
+        Signal::SIGTERM,
+        Signal::SIGHUP,
+    ] {
         // SAFETY: no handler function is installed, only "ignore" or "default".
         unsafe { signal(interrupt, how) }.call("set what Ctrl-C does")?;
     }

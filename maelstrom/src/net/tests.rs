@@ -168,7 +168,14 @@ fn a_node_that_does_not_read_loses_what_does_not_fit() {
 fn services_answer_over_the_network() {
     let (mut state, _inbox) = state(10);
     let (sender, answers) = sync_channel(2);
-    state.inboxes.insert(Name::from("n0"), sender);
+    state.inboxes.insert(
+        Name::from("n0"),
+        Inbox {
+            pipe: Some(sender),
+            is_ready: true,
+            ..Inbox::default()
+        },
+    );
     let write = body(json!({"type": "write", "key": 1, "value": 2, "msg_id": 7}));
     state.send(0, Message::new("n0".into(), "lin-kv".into(), write));
     state.run_due(19_999_999);

@@ -102,7 +102,7 @@ pub struct ZooArgs {
     /// Make those campaigns as `campaign --fixed` does: single faults, and nothing varied
     #[arg(long, requires = "drawn")]
     pub fixed: bool,
-    /// How many bugs are looked for side by side; more than one needs namespaces
+    /// How many bugs are looked for side by side
     #[arg(long, value_name = "N", default_value_t = 1, value_parser = clap::value_parser!(u64).range(1..=64))]
     pub jobs: u64,
     /// Make one run of each recipe (with --drawn, each campaign) without the bug: no run may be blamed

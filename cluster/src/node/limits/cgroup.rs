@@ -5,7 +5,6 @@
 //! the root. Where a parent could give a controller and does not, we let it, and take it back with
 //! our last group in it.
 
-use std::ffi::OsString;
 use std::fs::{self, File, OpenOptions};
 use std::io::{self, Write};
 use std::os::unix::process::CommandExt;
@@ -302,20 +301,31 @@ pub(crate) fn is_likely() -> bool {
 
 /// Removes the groups that a controller with this token has left. Tells whether there were any.
 pub(crate) fn sweep(token: &str) -> bool {
-    let begin = OsString::from(format!("{PREFIX}{token}-"));
+    sweep_where(|name, _| name.starts_with(&format!("{token}-")))
+}
+
+/// Removes the empty groups of runs whose janitor was killed too. A token begins with the pid of its run.
+pub(crate) fn sweep_orphans() {
+    sweep_where(|name, group| {
+        let pid = name
+            .split('-')
+            .next()
+            .filter(|pid| pid.parse::<u32>().is_ok());
+        pid.is_some_and(|pid| !Path::new("/proc").join(pid).exists())
+            && fs::read(group.join("cgroup.procs")).is_ok_and(|members| members.is_empty())
+    });
+}
+
+/// The test gets each group's name without the prefix.
+fn sweep_where(is_meant: impl Fn(&str, &Path) -> bool) -> bool {
     let mut found = false;
-    for controller in Controller::ALL {
-        for parent in parents(controller).unwrap_or_default() {
-            for group in groups_in(&parent.folder) {
-                let name = group.file_name().unwrap_or_default();
-                if name
-                    .as_encoded_bytes()
-                    .starts_with(begin.as_encoded_bytes())
-                {
-                    found = true;
-                    // Not before it is empty.
-                    let _ = remove_empty(&group);
-                }
+    for parent in Controller::ALL.into_iter().flat_map(parents).flatten() {
+        for group in groups_in(&parent.folder) {
+            let name = group.file_name().unwrap_or_default().to_string_lossy();
+            if is_meant(name.trim_start_matches(PREFIX), &group) {
+                found = true;
+                // Not before it is empty.
+                let _ = remove_empty(&group);
             }
         }
     }
@@ -506,6 +516,21 @@ fn field(table: &str, name: &str) -> u64 {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn groups_of_dead_runs_are_swept_and_those_of_living_ones_stay() {
+        // No pid is as large as the first.
+        let make = |pid: u32| Group::make(Controller::Cpu, Some(&format!("{pid}-0")), "n1");
+        let (Ok(dead), Ok(living)) = (make(9_999_999), make(std::process::id())) else {
+            return eprintln!("skipped: no cgroup can be made here");
+        };
+        sweep_orphans();
+        assert_eq!(
+            [dead.folder.exists(), living.folder.exists()],
+            [false, true]
+        );
+        living.remove().unwrap();
+    }
 
     #[test]
     fn the_groups_around_ours_are_found_where_they_are_mounted() {

@@ -11,6 +11,7 @@ use std::process::{ChildStdin, Command, Stdio};
 use std::thread;
 use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
 
+use nix::sys::signal::{SigSet, Signal};
 use nix::unistd::setsid;
 
 use super::cgroup::{self, TOKEN};
@@ -39,6 +40,7 @@ impl Janitor {
         if !cgroup::is_likely() {
             return None;
         }
+        cgroup::sweep_orphans();
         let now = SystemTime::now().duration_since(UNIX_EPOCH).ok()?;
         let token = format!("{}-{}", std::process::id(), now.as_nanos());
         let mut command = stage_command("janitor").ok()?;
@@ -78,6 +80,10 @@ pub(crate) fn run(args: &[OsString]) -> Result<u8, StageError> {
     let token = token.to_string_lossy();
     // Out of the terminal's reach: it must outlive the run.
     setsid().call("begin a session")?;
+    // A CI runner that cancels a job signals every process of it.
+    SigSet::from_iter([Signal::SIGTERM, Signal::SIGINT, Signal::SIGHUP])
+        .thread_block()
+        .call("block signals")?;
     // Whatever ends the waiting ends the run.
     let _ = io::copy(&mut io::stdin().lock(), &mut io::sink());
     let begin = Instant::now();

@@ -1,0 +1,109 @@
+//! The watchdog of a run in a sandbox: it notices a controller that stands still, or never comes to its end.
+
+use std::time::Duration;
+
+use crate::plan::Plan;
+
+/// How often the controller gives a sign of life, and the watchdog looks.
+pub(super) const PULSE: Duration = Duration::from_secs(1);
+const SILENCE_MAX: Duration = Duration::from_secs(20);
+/// For what has no limit in the plan: preparing nodes, healing, final reads.
+const GRACE_MS: u64 = 300_000;
+/// On a dead cluster every wait of a scenario takes its limit.
+const SCENARIO_STRETCH: u64 = 20;
+
+#[derive(Debug)]
+pub(super) struct Watchdog {
+    limit: Duration,
+    age: Duration,
+    silence: Duration,
+}
+
+impl Watchdog {
+    /// For a run that may use up every limit of its plan.
+    pub fn new(plan: &Plan) -> Self {
+        let stretch = if plan.scenes().is_empty() {
+            1
+        } else {
+            SCENARIO_STRETCH
+        };
+        let (load, faults) = (&plan.workload, &plan.faults);
+        let mut limits_ms = vec![
+            GRACE_MS,
+            plan.duration_ms * stretch,
+            load.settle_ms,
+            2 * load.timeout_ms,
+            2 * faults.recovery_limit_ms,
+        ];
+        if let Ok(definition) = plan.system.definition() {
+            // Nodes may start one by one, and recovery may take a multiple of the start.
+            limits_ms.push(
+                definition
+                    .ready
+                    .limit_ms
+                    .saturating_mul(4 * plan.system.nodes.len() as u64),
+            );
+            limits_ms.extend(definition.ready.recovery_limit_ms);
+            limits_ms.extend(definition.commands.values().map(|command| command.limit_ms));
+            limits_ms.extend(
+                definition
+                    .replicas
+                    .as_ref()
+                    .map(|replicas| replicas.settle_ms),
+            );
+        }
+        let limit = Duration::from_millis(limits_ms.into_iter().fold(0, u64::saturating_add));
+        Watchdog {
+            limit,
+            age: Duration::ZERO,
+            silence: Duration::ZERO,
+        }
+    }
+
+    /// Takes in one wait for the controller; says why the run must be killed, if it must.
+    pub fn waited(&mut self, time: Duration, has_heard: bool) -> Option<String> {
+        // A longer wait means that this process stood still too, as after Ctrl-Z.
+        let time = time.min(PULSE);
+        self.age += time;
+        self.silence = if has_heard {
+            Duration::ZERO
+        } else {
+            self.silence + time
+        };
+        if self.silence >= SILENCE_MAX {
+            return Some(format!(
+                "the controller gave no sign of life for {} s",
+                SILENCE_MAX.as_secs()
+            ));
+        }
+        (self.age > self.limit)
+            .then(|| format!("the run did not end within {} s", self.limit.as_secs()))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn silence_and_overtime_end_a_run_and_a_suspended_machine_does_not() {
+        let first = |time, has_heard| {
+            let mut watchdog = Watchdog::new(&Plan::default());
+            (1..1_000)
+                .find_map(|waits| Some((waits, watchdog.waited(time, has_heard)?)))
+                .expect("an end")
+        };
+        assert_eq!(
+            first(PULSE, false),
+            (
+                20,
+                "the controller gave no sign of life for 20 s".to_owned()
+            )
+        );
+        assert_eq!(first(PULSE * 3_600, false).0, 20);
+        assert_eq!(
+            first(PULSE, true),
+            (638, "the run did not end within 637 s".to_owned())
+        );
+    }
+}
