@@ -142,7 +142,7 @@ scenarios! {
         with [MemberChange] and [Partition], nodes 3..=ANY, weight 1;
     /// Two leaders in a row each begin another change of members.
     RivalChanges = "rival-changes", members::rival_changes,
-        with [MemberChange] and [Partition], nodes 4..=4, weight 1;
+        with [MemberChange] and [Partition], nodes 4..=5, weight 1;
 }
 
 impl Scenario {
@@ -164,7 +164,7 @@ impl Scenario {
         };
         let nodes = match pattern.nodes.into_inner() {
             (least, ANY) => format!("at least {least} nodes"),
-            (exactly, _) => format!("{exactly} nodes"),
+            (least, most) => format!("{least} to {most} nodes"),
         };
         [vec![&*one_of], names(pattern.needs), vec![&nodes]]
             .concat()

@@ -241,13 +241,7 @@ impl Experiments {
         for scenario in plan.fitting_scenarios() {
             if let Some(count) = self.played.get(&scenario) {
                 let turn = count * 1_000 + 100 + self.decks.stream.below(200);
-                // A run has room for damage only once, at its end, so every run gets it.
-                let turn = if scenario == Scenario::DamagedLog {
-                    0
-                } else {
-                    turn
-                };
-                turns.push((turn / scenario.weight(), scenario));
+                turns.push((turn / weight(scenario, plan), scenario));
             }
         }
         turns.sort_unstable();
@@ -321,6 +315,18 @@ impl Experiments {
             (plan.disk_faults, plan.disk) = (false, DiskKind::default());
             plan.faults.kinds.retain(|kind, _| !kind.needs_disk());
         }
+    }
+}
+
+/// How often a scenario is played, relative to the others.
+fn weight(scenario: Scenario, plan: &Plan) -> u64 {
+    let is_common = scenario.fits(&Profile::Default.kinds(), plan.system.nodes.len());
+    match scenario {
+        // A run has room for damage only once, at its end, so every run gets it.
+        Scenario::DamagedLog => u64::MAX,
+        // Faults of disks, clocks or members that were asked for are what the campaign is about.
+        _ if plan.faults.are_asked_for() && !is_common => 3 * scenario.weight(),
+        _ => scenario.weight(),
     }
 }
 

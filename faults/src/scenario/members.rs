@@ -16,9 +16,18 @@ fn unseat(script: &mut Script<'_>, node: &Name, learner: bool, timeouts: f64) {
     script.begin(Action::MemberChange(change), slice::from_ref(node));
 }
 
-pub(super) fn lost_vote(script: &mut Script<'_>, _: Kind) {
+/// The nodes, the leader first. Of five or seven the last is removed: one wrong vote counts most among an even number.
+fn even_cast(script: &mut Script<'_>) -> Vec<Name> {
     let nodes = script.cast();
-    let (place, learner) = script.pick([(0, false), (1, true), (1, true), (1, false)]);
+    if nodes.len() > 3 && nodes.len() % 2 == 1 {
+        unseat(script, &nodes[nodes.len() - 1], false, 4.0);
+    }
+    nodes
+}
+
+pub(super) fn lost_vote(script: &mut Script<'_>, _: Kind) {
+    let nodes = even_cast(script);
+    let (place, learner) = script.pick([(0, false), (0, false), (1, true), (1, true), (1, false)]);
     unseat(script, &nodes[place], learner, 4.0);
     script.writes(1..=3);
     script.cut(Shape::Halves, &nodes);
@@ -40,7 +49,7 @@ pub(super) fn overlapping_changes(script: &mut Script<'_>, _: Kind) {
 
 /// Ongaro's correction of 2015 to changes of one member at a time.
 pub(super) fn rival_changes(script: &mut Script<'_>, _: Kind) {
-    let nodes = script.cast();
+    let nodes = even_cast(script);
     let (first, voter, second, fourth) = (&nodes[0], &nodes[1], &nodes[2], &nodes[3]);
     let star = script.favour(second);
     let first_apart = script.isolate(first);

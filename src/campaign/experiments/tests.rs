@@ -156,7 +156,7 @@ fn scenarios_that_cannot_be_played_are_refused() {
             "--scenarios figure-8 --faults kill",
             "needs partition, delay, rate-limit",
         ),
-        ("--scenarios rival-changes --nodes 5", "4 nodes"),
+        ("--scenarios rival-changes --nodes 3", "4 to 5 nodes"),
         ("--scenarios all --system postgresql", "no [roles]"),
         ("--scenarios all --fault-interval 1s", "fixed times"),
         ("--election-timeout 1ms", "expected 10 to"),
