@@ -3,7 +3,7 @@
 use std::env;
 use std::ffi::OsString;
 use std::fs;
-use std::io;
+use std::io::{self, Read, Write};
 use std::net::UdpSocket;
 use std::os::fd::AsRawFd;
 use std::path::Path;
@@ -205,8 +205,13 @@ fn try_clock() -> Result<u8, StageError> {
         .map_err(start)?
         .arg(CLOCK_TARGET)
         .stdin(Stdio::piped())
+        .stdout(Stdio::piped())
         .spawn()
         .map_err(start)?;
+    // `spawn` can return while the kernel is still loading the program, before it has a vDSO.
+    if let Some(output) = &mut target.stdout {
+        output.read_exact(&mut [0]).map_err(start)?;
+    }
     let outcome = clock::attempt(pid_of(&target));
     // It ends when its input ends; killed, it ends for certain.
     let _ = target.kill();
@@ -215,6 +220,7 @@ fn try_clock() -> Result<u8, StageError> {
 }
 
 fn wait_for_end_of_input() -> Result<(), ClusterError> {
+    io::stdout().write_all(b"\n").call("say that it runs")?;
     io::copy(&mut io::stdin(), &mut io::sink()).call("wait to be traced")?;
     Ok(())
 }
