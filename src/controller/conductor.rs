@@ -396,13 +396,16 @@ impl Run<'_> {
             all_follow: &|| self.view.all_follow(),
             record: &|fault| self.record(&fault),
         };
-        walker::walk(&walk, injector);
+        let never_begun = walker::walk(&walk, injector);
+        // Scenarios always go on. Only an early end keeps their faults from beginning, as it does timed ones.
         if let Some(time_ms) = self.election_ms() {
             // Clients get some time to see what the last scenario did.
             self.signal.wait_until(
                 Instant::now() + Duration::from_millis(time_ms),
                 Phase::Drive,
             );
+        } else {
+            never_begun.iter().for_each(|fault| self.record(fault));
         }
     }
 

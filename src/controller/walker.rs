@@ -2,7 +2,7 @@
 
 use std::time::{Duration, Instant};
 
-use faults::{Agenda, Condition, Injector, Kind, Next, Observed, Planned, Schedule, Target};
+use faults::{Agenda, Injector, Kind, Next, Observed, Planned, Schedule, Target};
 use histories::{Fault, FaultPhase, Value};
 
 use super::signal::{Phase, Signal};
@@ -36,9 +36,8 @@ pub struct Walk<'a> {
 }
 
 /// Walks the schedule until it ends or the run leaves its first phase. What is in force then stays
-/// in force, for [`heal`]. A fault for which what it waits for never came is recorded as one that
-/// failed.
-pub fn walk(walk: &Walk<'_>, injector: &mut Injector) {
+/// in force, for [`heal`]. Returns an error event for each fault whose conditions never came.
+pub fn walk(walk: &Walk<'_>, injector: &mut Injector) -> Vec<Fault> {
     let mut agenda = Agenda::new(walk.schedule, walk.available);
     let mut faults_seen = Observed::default();
     loop {
@@ -87,14 +86,10 @@ pub fn walk(walk: &Walk<'_>, injector: &mut Injector) {
             }
         }
     }
-    // Of a sequence that was cut short, the first fault tells it all.
-    let mut never: Vec<_> = agenda.never_begun().collect();
-    never.dedup_by(|(_, waits_for), _| {
-        matches!(waits_for, Condition::Began(_) | Condition::Ended(_))
-    });
-    for (planned, condition) in never {
-        (walk.record)(never_begun(planned, &condition.to_string()));
-    }
+    let never = agenda.never_begun();
+    never
+        .map(|(planned, condition)| never_begun(planned, &condition.to_string()))
+        .collect()
 }
 
 /// Takes a fault through its beginning; tells whether it was injected.

@@ -144,9 +144,10 @@ mod tests {
                 "needs a whole number",
             ),
         ] {
-            let error = Definition::parse(&ETCD.replace(right, wrong))
-                .expect_err(wrong)
-                .to_string();
+            let text = ETCD
+                .replace(right, wrong)
+                .replace("pass_option", "# pass_option");
+            let error = Definition::parse(&text).expect_err(wrong).to_string();
             assert!(error.contains(expected), "{wrong}: {error}");
         }
     }

@@ -1,7 +1,9 @@
 //! Scenarios about what disks keep.
 
 use super::script::Script;
-use crate::{Action, BitFlip, DiskOperation, IoError, Kind, Role, Shape, SlowFsync, TornWrite};
+use crate::{
+    Action, BitFlip, Direction, DiskOperation, IoError, Kind, Role, Shape, SlowFsync, TornWrite,
+};
 
 pub(super) fn slow_disks(script: &mut Script<'_>, _: Kind) {
     let nodes = script.cast();
@@ -21,22 +23,30 @@ pub(super) fn slow_disks(script: &mut Script<'_>, _: Kind) {
 }
 
 pub(super) fn failed_sync(script: &mut Script<'_>, by: Kind) {
-    let error = IoError {
-        target: script.pick([Role::Followers, Role::All]),
-        operation: DiskOperation::Fsync,
-        once: !script.one_in(3),
-        ..IoError::default()
+    let error = |target, once| {
+        Action::IoError(IoError {
+            target,
+            operation: DiskOperation::Fsync,
+            once,
+            ..IoError::default()
+        })
     };
-    let failing = script.begin(Action::IoError(error), &[]);
-    script.sleep(0.5..=1.5);
-    if script.one_in(2) {
-        script.end(failing);
-        script.serve();
+    if script.has(Kind::Delay) {
+        // More entries follow the one that failed before the leader hears of it.
+        let late_ms = script.time_ms(0.05..=0.15);
+        script.delay(Role::Leader, Direction::In, late_ms, &[]);
     }
-    let down = script.stop(by, Role::All, &[]);
-    script.end(failing);
-    script.end(down);
-    script.serve();
+    for _ in 0..script.number(2..=4) {
+        let failing = script.begin(error(Role::Followers, true), &[]);
+        script.sleep(0.2..=0.5);
+        script.end(failing);
+        script.writes(3..=8);
+    }
+    if script.one_in(2) {
+        script.begin(error(Role::All, false), &[]);
+        script.sleep(0.5..=1.0);
+    }
+    script.stop(by, Role::All, &[]);
 }
 
 pub(super) fn torn_log(script: &mut Script<'_>, _: Kind) {

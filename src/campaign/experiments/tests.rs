@@ -76,12 +76,12 @@ fn what_is_not_typed_varies_and_every_scenario_gets_its_turn() {
 #[test]
 fn what_is_typed_stays() {
     let load = "--nodes 7 --clients 3 --rate 77 --keys 9 --ops-per-key 11 --reads 5 --values few:2 --timeout 123ms";
-    for plan in plans(&format!("{load} --system-option election-ms=60"), 12) {
+    for plan in plans(&format!("{load} --system-option heartbeat-ms=100"), 12) {
         assert!(settings::as_options(&plan).starts_with(load));
         assert!(
             plan.faults
                 .scenarios
-                .is_none_or(|it| it.timing.election_ms == 60)
+                .is_none_or(|it| it.timing.election_ms == 300)
         );
     }
 }
