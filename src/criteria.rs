@@ -35,6 +35,33 @@ impl Criteria {
         self.analyses.iter().any(|one| one.is_of_transactions())
     }
 
+    /// Whether keys can be judged apart from each other.
+    pub(crate) fn is_by_key(&self) -> bool {
+        use Analysis::{
+            Bank, Counter, FinalCounter, LeaderElection, Lock, Log, Queue, Set, UnorderedQueue,
+            Watch,
+        };
+        let is_local = |it: &Analysis| {
+            matches!(
+                it,
+                Bank | Counter
+                    | FinalCounter
+                    | LeaderElection
+                    | Lock
+                    | Log
+                    | Queue
+                    | Set
+                    | UnorderedQueue
+                    | Watch
+            )
+        };
+        self.analyses.iter().all(is_local)
+            && self
+                .model
+                .as_ref()
+                .is_none_or(|it| it.kind != ModelKind::MultiRegister)
+    }
+
     /// Whether it is a bank that is judged.
     pub fn is_of_bank(&self) -> bool {
         let model = self.model.as_ref().map(|model| model.kind);

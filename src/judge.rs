@@ -1,13 +1,14 @@
 //! From a history to a report: every check there is, the worst verdict wins.
 
 use std::collections::HashSet;
+use std::path::Path;
 use std::time::Instant;
 
 use checkers::{
     Analysis, AnalysisContext, Cancel, Check, Consistency, Contention, JudgeError, Limits,
     ModelKind, Report, Verdict,
 };
-use histories::{Event, FaultSpan, History, Operations, Position, RunInfo, Value};
+use histories::{Encoding, Event, FaultSpan, History, Operations, Parts, Position, RunInfo, Value};
 
 use crate::coverage::{KindCoverage, coverage};
 use crate::criteria::Criteria;
@@ -22,6 +23,7 @@ mod losses;
 pub(crate) mod named_models;
 mod nodes;
 pub mod of_maelstrom;
+pub(crate) mod parts;
 mod protocol;
 mod terms;
 
@@ -235,12 +237,30 @@ fn checks_of_run(
 /// In words: the plan's model is none, or the history is none of its operations.
 pub fn judge_by_plan(history: &History, plan: &Plan) -> Result<Judged, String> {
     let criteria = Criteria::of_plan(plan)?;
-    let limits = Limits {
+    judge(history, &criteria, &limits(plan), &Cancel::new()).map_err(|error| error.to_string())
+}
+
+/// Reads and judges a run's history file. Of a long history, one part is returned.
+pub(crate) fn judge_file(path: &Path, plan: &Plan) -> Result<(History, Judged), String> {
+    let (criteria, limits) = (Criteria::of_plan(plan)?, limits(plan));
+    if criteria.is_by_key()
+        && let Some(parts) =
+            Parts::open(path, parts::memory_bytes(&limits)).map_err(|error| error.to_string())?
+    {
+        return parts::judge_parts(parts, &criteria, &limits);
+    }
+    let format = Encoding::from(plan.history_format).format();
+    let history = histories::read_file(path, Some(format)).map_err(|error| error.to_string())?;
+    let judged = judge_by_plan(&history, plan)?;
+    Ok((history, judged))
+}
+
+fn limits(plan: &Plan) -> Limits {
+    Limits {
         time_ms: plan.check.time_limit_ms,
         memory_bytes: plan.check.memory_limit_mib.saturating_mul(1 << 20),
         ..Limits::default()
-    };
-    judge(history, &criteria, &limits, &Cancel::new()).map_err(|error| error.to_string())
+    }
 }
 
 /// How many keys the operations are on.

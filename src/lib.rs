@@ -44,7 +44,8 @@ pub struct Outcome {
     pub folder: RunFolder,
     /// The plan it was made by.
     pub plan: Plan,
-    /// What was recorded, and what the checks say of it; `None` when nothing could be.
+    /// What was recorded, and what the checks say of it; `None` when nothing could be. Of a
+    /// history that is larger than memory, this is one part.
     pub judged: Option<(History, Judged)>,
     /// Why the run could not be made, or not to its end.
     pub failure: Option<Failure>,
@@ -74,52 +75,52 @@ pub fn run(
     let conducted = controller::conduct(plan, &folder, interrupt, &mut |notice| {
         beside.pass_on(notice, watch);
     });
-    let online = beside.finish();
-    let (judged, unreadable) = judge_run(&folder, plan, &online);
-    let complaints = match (&judged, &online.violation) {
-        (None, Some(violation)) => vec![format!(
-            "while the run went on a violation was found ({}), but its history cannot be \
-             judged",
-            violation.text
-        )],
-        _ => Vec::new(),
-    };
     let mut outcome = Outcome {
         folder,
         plan: plan.clone(),
-        judged,
-        failure: conducted.failure.or(unreadable.map(Failure::from)),
+        judged: None,
+        failure: Some(UNJUDGED.to_owned().into()),
         unavailable: conducted.unavailable,
         stopped: conducted.stopped,
-        online,
-        complaints,
+        online: beside.finish(),
+        complaints: Vec::new(),
     };
+    // The live check's result must survive a kill during the final check. A failure to write it is
+    // reported by the second write.
+    let _ = reports::write_verdict(&outcome);
+    outcome.failure = conducted.failure;
+    match judge_run(&outcome) {
+        Ok(judged) => outcome.judged = Some(judged),
+        Err(why) => {
+            outcome.failure.get_or_insert(why.into());
+            outcome
+                .complaints
+                .extend(outcome.online.violation.iter().map(|violation| {
+                    format!(
+                        "the live check found a violation ({}), but the history cannot be judged",
+                        violation.text
+                    )
+                }));
+        }
+    }
     let unwritten = reports::write(&outcome);
     outcome.complaints.extend(unwritten);
     Ok(outcome)
 }
 
-/// Reads and judges what a run recorded; the second is why that cannot be done.
-fn judge_run(
-    folder: &RunFolder,
-    plan: &Plan,
-    online: &online::Findings,
-) -> (Option<(History, Judged)>, Option<String>) {
-    let encoding = Encoding::from(plan.history_format);
-    let path = folder.history_path(encoding);
+/// The failure that `verdict.json` states until the final check has ended.
+const UNJUDGED: &str = "the final check did not end (hint: whitewater check RUN-FOLDER)";
+
+/// Reads and judges the history of a run.
+fn judge_run(run: &Outcome) -> Result<(History, Judged), String> {
+    let path = run
+        .folder
+        .history_path(Encoding::from(run.plan.history_format));
     if !path.exists() {
-        return (None, Some("nothing was recorded".to_owned()));
+        return Err("nothing was recorded".to_owned());
     }
-    let judged = histories::read_file(&path, Some(encoding.format()))
-        .map_err(|error| error.to_string())
-        .and_then(|history| {
-            let judged = judge::judge_by_plan(&history, plan)?;
-            Ok((history, online::confirm(judged, online)))
-        });
-    match judged {
-        Ok(judged) => (Some(judged), None),
-        Err(error) => (None, Some(error)),
-    }
+    let (history, judged) = judge::judge_file(&path, &run.plan)?;
+    Ok((history, online::confirm(judged, &run.online)))
 }
 
 impl Outcome {
@@ -132,6 +133,7 @@ impl Outcome {
         match (judged, &self.failure) {
             (Some(verdict), None) => verdict,
             (Some(verdict), Some(_)) => verdict.max(Verdict::Unknown),
+            (None, _) if self.online.violation.is_some() => Verdict::Invalid,
             (None, _) => Verdict::Unknown,
         }
     }

@@ -20,16 +20,12 @@ use crate::Outcome;
 
 /// Writes `verdict.json`, `report.html` and `messages.svg` into the run folder; returns what could not be written.
 pub fn write(outcome: &Outcome) -> Vec<String> {
-    let mut complaints = Vec::new();
+    let mut complaints = Vec::from_iter(write_verdict(outcome).err());
     let mut write = |name: &str, text: String| {
         if let Err(error) = outcome.folder.write(name, text.as_bytes()) {
             complaints.push(error.to_string());
         }
     };
-    write(
-        "verdict.json",
-        json::to_text(&json::Document::of_run(outcome)),
-    );
     let report = outcome.judged.as_ref().map(|(_, judged)| &judged.report);
     let log = File::open(outcome.folder.messages_path()).ok();
     let diagram = log.and_then(|log| lamport::Diagram::read(BufReader::new(log), report));
@@ -49,6 +45,16 @@ pub fn write(outcome: &Outcome) -> Vec<String> {
         write("report.html", html::render_with(&input, diagram.as_ref()));
     }
     complaints
+}
+
+/// Writes `verdict.json`.
+pub(crate) fn write_verdict(outcome: &Outcome) -> Result<(), String> {
+    let text = json::to_text(&json::Document::of_run(outcome));
+    outcome
+        .folder
+        .write("verdict.json", text.as_bytes())
+        .map(drop)
+        .map_err(|error| error.to_string())
 }
 
 impl Outcome {

@@ -1,6 +1,7 @@
 //! The events of a history as columns: about 28 bytes an event, 8 more where there are keys, names
 //! and values by number.
 
+mod copy;
 mod halves;
 mod intern;
 mod list;

@@ -9,18 +9,18 @@ use checkers::{
     Analysis, Cancel, Check, Consistency, Limits, ModelKind, ModelOptions, NilReads, Report,
     Verdict,
 };
-use histories::{Format, History, Value};
+use histories::{Format, History, Parts, Value};
 use serde::Serialize;
 use workloads::Workload;
 
-use super::args::{CheckArgs, LimitArgs, NilReadsArg};
+use super::args::{CheckArgs, KeysArg, LimitArgs, NilReadsArg};
 use super::bounds::Bounds;
 use super::exit::Exit;
 use super::input::{Source, history_file, suggest};
 use super::{fail, jepsen, print};
 use crate::certificates::{self, WriteError};
 use crate::criteria::Criteria;
-use crate::judge::judge;
+use crate::judge::{Judged, judge, parts};
 use crate::reports::json::{self, Document};
 use crate::reports::progress::say;
 use crate::reports::text;
@@ -32,6 +32,13 @@ const DEFECT: &str = "(hint: this is a defect of the checker: please report it)"
 /// Judges the history that was named.
 pub fn check(args: &CheckArgs) -> Exit {
     let bounds = Bounds::new(args);
+    if let Some(judged) = in_parts(args, &bounds).transpose() {
+        bounds.end();
+        return match judged {
+            Ok((part, judged)) => show(args, &part, &judged),
+            Err(problem) => fail(Exit::Usage, problem),
+        };
+    }
     let (history, criteria) = match prepare(args) {
         // The program ends after this check: giving back millions of values takes a tenth of its time.
         Ok((history, criteria)) => (ManuallyDrop::new(history), criteria),
@@ -40,11 +47,7 @@ pub fn check(args: &CheckArgs) -> Exit {
             return fail(Exit::Usage, problem);
         }
     };
-    if history.torn {
-        say(format_args!(
-            "whitewater: the last line is torn and left out, as after a sudden end of the run"
-        ));
-    }
+    warn_if_torn(&history);
     if let Some(certificate) = &args.verify {
         bounds.end();
         return match model_of(&criteria) {
@@ -63,12 +66,7 @@ pub fn check(args: &CheckArgs) -> Exit {
             if !args.numbers_by_value {
                 name_other_form(&history, &criteria, &mut judged.report);
             }
-            if args.output.json {
-                print_json(&Document::of_check(&judged).with_history(&history));
-            } else {
-                print(&text::render(&judged, &history, &text::Context::default()));
-            }
-            let exit = judged.report.verdict.into();
+            let exit = show(args, &history, &judged);
             match &args.certificate {
                 Some(file) => match model_of(&criteria) {
                     Ok(model) => certify(args, file, &history, model, exit),
@@ -86,6 +84,52 @@ pub fn check(args: &CheckArgs) -> Exit {
             )
         }
     }
+}
+
+/// Judges a long history in parts. Returns `None` if it is short or must be read whole.
+fn in_parts(args: &CheckArgs, bounds: &Bounds) -> Result<Option<(History, Judged)>, String> {
+    let is_changed =
+        args.numbers_by_value || args.failed_cas.is_some() || matches!(args.keys, KeysArg::Tuple);
+    let is_own = ["auto", "jsonl", "binary"].contains(&args.format.as_str());
+    if is_changed || !is_own || args.all || args.verify.is_some() || args.certificate.is_some() {
+        return Ok(None);
+    }
+    let limits = limits(&args.limits);
+    let parts = Parts::open(&history_file(&args.file)?, parts::memory_bytes(&limits));
+    let Some(parts) = parts.map_err(|error| error.to_string())? else {
+        return Ok(None);
+    };
+    let asked = criteria(args, parts.outline())?;
+    // Foreign banks and queues are adapted as a whole: starting balances, drains.
+    let is_adapted = asked.is_of_bank()
+        || asked
+            .model
+            .as_ref()
+            .is_some_and(|it| it.kind == ModelKind::FifoQueue);
+    if !asked.is_by_key() || (is_adapted && parts.outline().header.run.is_none()) {
+        return Ok(None);
+    }
+    warn_if_torn(parts.outline());
+    let criteria = settle_criteria(args, &mut parts.outline().clone(), Format::Jsonl)?;
+    parts::judge_parts(parts, &criteria, &bounds.left(limits)).map(Some)
+}
+
+fn warn_if_torn(history: &History) {
+    if history.torn {
+        say(format_args!(
+            "whitewater: the last line is torn and left out, as after a sudden end of the run"
+        ));
+    }
+}
+
+/// Prints the verdict and returns its exit code.
+fn show(args: &CheckArgs, history: &History, judged: &Judged) -> Exit {
+    if args.output.json {
+        print_json(&Document::of_check(judged).with_history(history));
+    } else {
+        print(&text::render(judged, history, &text::Context::default()));
+    }
+    judged.report.verdict.into()
 }
 
 /// Says so where a verdict may depend on the form of a number: a value was found that was written in
@@ -259,7 +303,17 @@ fn prepare(args: &CheckArgs) -> Result<(History, Criteria), String> {
     if args.numbers_by_value {
         history.unify_numbers();
     }
-    let mut criteria = criteria(args, &history)?;
+    let criteria = settle_criteria(args, &mut history, format)?;
+    Ok((history, criteria))
+}
+
+/// Completes the criteria by the options, and adapts the history to them.
+fn settle_criteria(
+    args: &CheckArgs,
+    history: &mut History,
+    format: Format,
+) -> Result<Criteria, String> {
+    let mut criteria = criteria(args, history)?;
     let models = args.consistency_models.iter().map(|name| {
         let model = Consistency::from_str(name);
         model.map_err(|error| suggest(&error, name, Consistency::ALL.map(Consistency::as_str)))
@@ -279,7 +333,7 @@ fn prepare(args: &CheckArgs) -> Result<(History, Criteria), String> {
     }
     // Only banks of ours begin as the workload's do.
     if args.initial.is_none() && history.header.run.is_none() && criteria.is_of_bank() {
-        open_accounts(args, &history, &mut criteria);
+        open_accounts(args, history, &mut criteria);
     }
     let is_queue = |model: &ModelOptions| model.kind == ModelKind::FifoQueue;
     if criteria.model.as_ref().is_some_and(is_queue) && history.expand_drains() {
@@ -295,7 +349,7 @@ fn prepare(args: &CheckArgs) -> Result<(History, Criteria), String> {
             NilReadsArg::Any => NilReads::Any,
         };
     }
-    Ok((history, criteria))
+    Ok(criteria)
 }
 
 /// What was asked for; where nothing was, what the history's header says.

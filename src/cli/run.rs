@@ -110,7 +110,7 @@ fn tell(outcome: &Outcome, output: &OutputArgs) -> Exit {
     match outcome.why_not_made() {
         Some(failure) => {
             let what = match outcome.judged {
-                Some(_) => "was not made to its end",
+                Some(_) => "stopped early",
                 None => "could not be made",
             };
             say(format_args!("whitewater: the run {what}: {failure}"));

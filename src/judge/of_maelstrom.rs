@@ -19,15 +19,20 @@ pub const SETTLED: &str = "settled";
 
 /// Whether as many operations were acknowledged as should be, where that was asked for.
 pub fn availability(nemesis: &[Event], operations: &Operations<'_>) -> Option<Check> {
-    const NAME: &str = "availability";
+    last(nemesis, AVAILABILITY)?;
+    let is_ok = |number: &usize| operations.outcome(*number).0 == Outcome::Ok;
+    let ok = (0..operations.len()).filter(is_ok).count();
+    availability_of(nemesis, ok as u64, operations.len() as u64)
+}
+
+/// The same check, given that `ok` of `count` operations were acknowledged.
+pub(super) fn availability_of(nemesis: &[Event], ok: u64, count: u64) -> Option<Check> {
+    const NAME: &str = AVAILABILITY;
     let wanted = last(nemesis, AVAILABILITY)?.get("wanted")?.as_text()?;
     let Ok(availability) = wanted.parse::<Availability>() else {
         let reason = format!("{wanted:?} is asked for, which is no availability");
         return Some(Check::unknown(NAME, reason));
     };
-    let count = operations.len() as u64;
-    let is_ok = |number: &usize| operations.outcome(*number).0 == Outcome::Ok;
-    let ok = (0..operations.len()).filter(is_ok).count() as u64;
     let found = format!("{ok} of {count} operations were acknowledged");
     let is_enough = ok * 1_000_000 >= count * u64::from(availability.ppm);
     Some(match (count, is_enough) {

@@ -131,7 +131,7 @@ impl<'a> Document<'a> {
         };
         let reason = match outcome.verdict() {
             Verdict::Unknown => outcome.why_not_made().or(judged.reason),
-            _ => judged.reason,
+            _ => judged.reason.or(run.online_violation),
         };
         Document {
             verdict: outcome.verdict(),

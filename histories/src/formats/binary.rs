@@ -31,6 +31,7 @@ use chunks::{Chunks, Raw};
 use super::HISTORY_BYTES_MAX;
 use super::error::{ReadError, ReadErrorKind};
 use super::jsonl;
+use super::parts::Start;
 use crate::{Events, FailedCas, Fault, Header, History, json};
 
 /// How a binary history begins. The first byte is no text, the last ones change when a tool takes
@@ -158,7 +159,7 @@ pub(crate) fn read(source: impl Read, length: u64) -> Result<History, ReadError>
 
 /// Reads a binary history, on two threads or on this one; the result is the same.
 fn read_with(source: impl Read, length: u64, two: bool) -> Result<History, ReadError> {
-    let mut source = source.take(HISTORY_BYTES_MAX + 1);
+    let mut source = source.take(HISTORY_BYTES_MAX.max(length).saturating_add(1));
     let mut payload = Vec::new();
     let mut history = History::default();
     if !read_beginning(&mut source, &mut payload, &mut history)? {
@@ -174,6 +175,54 @@ fn read_with(source: impl Read, length: u64, two: bool) -> Result<History, ReadE
     check_faults(&history.events)?;
     history.validate()?;
     Ok(history)
+}
+
+/// Reads the chunks from `start` on, until they have `bytes` together, and counts them in `start`.
+pub(crate) fn read_section(
+    source: &mut impl Read,
+    start: &mut Start,
+    bytes: u64,
+) -> Result<History, ReadError> {
+    let (mut history, mut payload, mut read) = (History::default(), Vec::new(), 0);
+    history.torn = start.offset == 0 && !read_beginning(source, &mut payload, &mut history)?;
+    while read < bytes && !history.torn {
+        let first = start.events + history.events.len();
+        match read_frame(source, &mut payload, start.records, first)? {
+            Next::Frame(frame) => {
+                history
+                    .events
+                    .append(decode_chunk(&frame, &payload, start.records, first)?, 0);
+                start.records += 1;
+                read += u64::from(frame.length);
+            }
+            Next::Torn => history.torn = true,
+            Next::End => break,
+        }
+    }
+    check_faults(&history.events)?;
+    Ok(history)
+}
+
+/// Decodes chunk `number`, which follows `first` events.
+fn decode_chunk(
+    frame: &Frame,
+    payload: &[u8],
+    number: usize,
+    first: usize,
+) -> Result<Events, ReadError> {
+    check_frame(frame, number)?;
+    let raw = Raw {
+        number,
+        first: 0,
+        events: frame.events,
+        has_positions: frame.has_positions(),
+        room: None,
+        payload: payload.to_vec(),
+    };
+    let mut chunk = Events::new();
+    let (mut stamps, mut contents) = chunk.halves();
+    decode::both(&mut stamps, &mut contents, &raw).map_err(|bad| bad.error(first))?;
+    Ok(chunk)
 }
 
 /// Whether reading on two threads gives what reading on one does.
@@ -232,20 +281,8 @@ impl Growing {
             self.began = true;
         }
         while let Some((frame, payload)) = self.frame(at)? {
-            let raw = Raw {
-                number: self.chunks,
-                first: 0,
-                events: frame.events,
-                has_positions: frame.has_positions(),
-                room: None,
-                payload: payload.to_vec(),
-            };
-            check_frame(&frame, self.chunks)?;
-            let mut chunk = Events::new();
-            let (mut stamps, mut contents) = chunk.halves();
-            decode::both(&mut stamps, &mut contents, &raw).map_err(|bad| bad.error(self.events))?;
-            at += FRAME_BYTES + raw.payload.len();
-            events.append(chunk, 0);
+            events.append(decode_chunk(&frame, payload, self.chunks, self.events)?, 0);
+            at += FRAME_BYTES + payload.len();
             self.chunks += 1;
             self.events += frame.events;
         }

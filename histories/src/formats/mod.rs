@@ -9,6 +9,7 @@ mod fields;
 mod jepsen_log;
 pub(crate) mod jsonl;
 mod maps;
+mod parts;
 mod pasted;
 mod plain;
 mod tail;
@@ -28,12 +29,14 @@ use window::Window;
 pub use binary::{CHUNK_EVENTS_MAX, write_binary};
 pub use error::{ReadError, ReadErrorKind};
 pub use jsonl::{VERSION, write_jsonl};
+pub use parts::Parts;
 pub use tail::Tail;
 pub use write::{CannotExpress, WriteError, compare, left_out, write};
 
 use crate::History;
 
-/// How long a history may be, in bytes: lines are counted in 32 bits, and all of it is in memory.
+/// The longest history that is read from a pipe or in a foreign format, in bytes. Files that
+/// Whitewater wrote have no limit; see [`Parts`].
 pub const HISTORY_BYTES_MAX: u64 = 4 << 30;
 
 /// How many lines of a log may come before the first operation, for it to be recognised.
@@ -161,12 +164,12 @@ fn read_open(path: &Path, format: Option<Format>) -> Result<(History, Format), R
     let unreadable = |error| ReadErrorKind::Unreadable(error).nowhere();
     let mut file = File::open(path).map_err(unreadable)?;
     let metadata = file.metadata().map_err(unreadable)?;
-    if metadata.is_file() && metadata.len() > HISTORY_BYTES_MAX {
-        return Err(ReadErrorKind::TooLong.nowhere());
-    }
     let mut bytes = Vec::new();
     let mut beginning = (&mut file).take(BEGINNING_BYTES);
     beginning.read_to_end(&mut bytes).map_err(unreadable)?;
+    if metadata.len() > HISTORY_BYTES_MAX && parts::own_encoding(&bytes).is_none() {
+        return Err(ReadErrorKind::TooLong.nowhere());
+    }
     if (bytes.len() as u64) < BEGINNING_BYTES {
         return read_bytes(&bytes, format);
     }

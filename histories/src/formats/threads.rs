@@ -42,7 +42,7 @@ pub(super) fn read<L: Lines>(
     source: impl Read + Send,
     length: u64,
 ) -> Result<Option<L>, ReadError> {
-    let mut blocks = Blocks::new(source, HISTORY_BYTES_MAX);
+    let mut blocks = Blocks::new(source, HISTORY_BYTES_MAX.max(length));
     let mut block = Vec::new();
     if !blocks.next_into(&mut block)? {
         return Ok(Some(L::new(true)));

@@ -8,6 +8,7 @@ mod foreign;
 mod formats;
 mod jepsen_log;
 mod jsonl;
+mod parts;
 mod positions;
 mod properties;
 mod recorder;
