@@ -1,19 +1,20 @@
 //! Isolation of transactions that read and write several keys.
 //!
-//! The values that were read determine dependencies between transactions (Adya, "Weak Consistency",
-//! 1999): `ww`, the other one overwrote a value; `wr`, it read the value; `rw`, it overwrote a value that was
-//! read. Process order and real time are dependencies, too. Each consistency model forbids cycles of
-//! some of these dependencies ([`graph::View`]) and some reads ([`models::Demand::against`]).
+//! The values read determine dependencies between transactions (Adya, "Weak Consistency", 1999).
+//! The later transaction overwrote the earlier one's value (`ww`), read it (`wr`), or overwrote a
+//! value that the earlier one read (`rw`). Process order and real time are dependencies too. Each
+//! consistency model forbids cycles of some dependencies ([`graph::View`]) and some kinds of reads
+//! ([`models::Demand::against`]).
 //!
 //! 1. [`parse`] reads the transactions into columns.
-//! 2. [`lists`] and [`registers`] find the writer of each value that was read, report forbidden reads, and
-//!    give the [`graph`] its edges.
-//! 3. A model holds if its view of the graph has no cycle. The strongly connected [`components`] show that
-//!    in linear time. Where the order of writes is not known, [`commit_order`] searches for one.
-//! 4. [`cycles`] explains a broken model by a short cycle.
+//! 2. [`lists`] and [`registers`] find the writer of each value read, report forbidden reads, and
+//!    supply the edges of the [`graph`].
+//! 3. A model holds if its view of the graph is acyclic. The strongly connected [`components`] show
+//!    this in linear time. If the order of writes is unknown, [`commit_order`] searches for one.
+//! 4. [`cycles`] explains a violated model with a short cycle.
 //!
-//! A transaction with an unknown outcome took effect if any of its writes was read. A limit never changes
-//! a verdict: the model is then undecided.
+//! A transaction with an unknown outcome took effect if any of its writes was read. Reaching a
+//! limit never causes a wrong verdict: it leaves the model undecided.
 
 mod commit_order;
 mod components;
@@ -44,7 +45,7 @@ pub use models::{Consistency, UnknownConsistency};
 use registers::Registers;
 use report::Report;
 
-/// What is written.
+/// The data type that transactions operate on.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Objects {
     /// Lists that are appended to.
@@ -53,7 +54,7 @@ pub(super) enum Objects {
     Registers,
 }
 
-/// Judges `txn`, by what must not be under this model.
+/// Checks `txn` operations against the requested consistency models.
 pub(super) fn check(
     operations: &Operations<'_>,
     objects: Objects,

@@ -1,17 +1,17 @@
 //! Searches for an order of the transactions in which every read finds the last write.
 //!
-//! The reads of a register do not determine the order of its writes. If *r* read the value of *w*, and *u*
-//! wrote the key too, then *u* came before *w* or after *r*. Deciding whether some order satisfies all such
-//! choices takes a search in general (Papadimitriou, 1979).
+//! The reads of a register do not determine the order of its writes. If *r* read the value of *w*,
+//! and *u* also wrote the key, then *u* came before *w* or after *r*. In general, deciding whether
+//! some order satisfies all such choices takes a search (Papadimitriou, 1979).
 //!
-//! The search starts with an order that agrees with all known dependencies, and looks for writes *u*
-//! between *w* and *r*. If *u* must follow *w*, it must also follow *r*; if it must precede *r*, it must also
-//! precede *w*. These dependencies are added until nothing changes. Only then is one of two possible
-//! dependencies assumed. A contradiction refutes the last assumption that it depends on; one that depends
-//! on no assumption proves that there is no order. [`TopologicalOrder`] keeps the order while dependencies
-//! are added.
+//! The search starts with an order that respects all known dependencies, and looks for writes *u*
+//! between *w* and *r*. If *u* must follow *w*, it must also follow *r*. If it must precede *r*, it
+//! must also precede *w*. The search adds these dependencies until it reaches a fixed point, and
+//! only then assumes one side of a choice. A contradiction refutes the last assumption it depends
+//! on. If it depends on none, no order exists. [`TopologicalOrder`] maintains the order as
+//! dependencies are added.
 //!
-//! Under snapshot isolation a transaction has two places in the order, its beginning and its commit.
+//! Under snapshot isolation a transaction has two places in the order: its start and its commit.
 //! Transactions that write the same key must not overlap.
 
 use rustc_hash::FxHashMap;
@@ -37,11 +37,11 @@ pub(super) struct Open {
 pub(super) struct Read {
     pub key: u32,
     pub txn: u32,
-    /// Who wrote it, else [`START`].
+    /// The writing transaction, or [`START`].
     pub source: u32,
 }
 
-/// Dependencies that were derived, by the transaction that comes first.
+/// Derived dependencies, keyed by source transaction.
 pub(super) type Derived = FxHashMap<u32, Vec<Edge>>;
 
 /// The result of the search.
@@ -60,7 +60,7 @@ struct Choice {
     other: Dependency,
 }
 
-/// One transaction is before another.
+/// Transaction `from` precedes transaction `to`.
 #[derive(Debug, Clone, Copy)]
 struct Dependency {
     from: u32,
@@ -118,20 +118,20 @@ struct Search<'s, 'a> {
     /// The added dependencies, each with its key.
     added: Vec<(u32, Dependency)>,
     assumed: Vec<Assumed>,
-    /// Keys to look at again, because one of their transactions moved.
+    /// Keys to recheck because one of their transactions moved.
     unsettled: Vec<u32>,
     is_unsettled: Vec<bool>,
-    /// The place of each transaction, from 1, among the writers of the current key.
+    /// Each transaction's 1-based rank among the writers of the current key.
     seats: Vec<u32>,
 }
 
 impl Search<'_, '_> {
-    /// Whether there is an order.
+    /// Returns whether an order exists.
     fn run(&mut self, budget: &Budget) -> Result<bool, Exhausted> {
         while !self.unsettled.is_empty() {
             let added = self.added.len();
             let mut free = Vec::new();
-            // First what follows; only when nothing more does, something is assumed.
+            // Propagate forced dependencies first. Make assumptions only at a fixed point.
             let mut contradiction = None;
             for key in std::mem::take(&mut self.unsettled) {
                 self.is_unsettled[key as usize] = false;
@@ -173,8 +173,8 @@ impl Search<'_, '_> {
         }
     }
 
-    /// Reads with another write between them and their writer, and overlapping writers under snapshot
-    /// isolation.
+    /// Returns the choices that the current order violates on `key`: writes between a read and its
+    /// source, and overlapping writers under snapshot isolation.
     fn conflicts(&mut self, key: u32) -> Vec<Choice> {
         let (view, order, seats) = (self.view, &self.order, &mut self.seats);
         let writers = of_key(&self.open.writers, key, |(key, _)| *key);
@@ -232,7 +232,7 @@ impl Search<'_, '_> {
         choices
     }
 
-    /// The two nodes that a dependency orders.
+    /// Returns the two nodes that a dependency orders.
     fn nodes(&self, dependency: &Dependency) -> (u32, u32) {
         let Dependency { from, to, kind } = *dependency;
         match kind {
@@ -249,7 +249,7 @@ impl Search<'_, '_> {
     ) -> Result<Chosen, Exhausted> {
         let other = self.nodes(&choice.other);
         let one = choice.one.map(|one| (one, self.nodes(&one)));
-        // How far it is against the order.
+        // How far an edge points backwards in the current order, or `None` if it points forwards.
         let distance = |(from, to): (u32, u32)| {
             let (from, to) = (self.order.rank(from), self.order.rank(to));
             from.checked_sub(to)
@@ -301,8 +301,8 @@ impl Search<'_, '_> {
         }
     }
 
-    /// Replaces the last assumption that a contradiction depends on by its alternative. False if it depends
-    /// on none. `dependency` must hold and cannot.
+    /// Backjumps after a contradiction, in which `dependency` must hold but cannot. Replaces the
+    /// last assumption in `deps` with its alternative. Returns false if no assumption is left.
     fn retreat(
         &mut self,
         mut key: u32,
@@ -332,7 +332,7 @@ impl Search<'_, '_> {
         }
     }
 
-    /// The added dependencies that depend on no assumption.
+    /// Returns the added dependencies that rest on no assumption.
     fn derived(self) -> Derived {
         let mut derived = Derived::default();
         for (number, (key, dependency)) in self.added.iter().enumerate() {
@@ -345,7 +345,7 @@ impl Search<'_, '_> {
     }
 }
 
-/// The rows of one key, out of rows sorted by key.
+/// Returns the rows with this key. `rows` must be sorted by key.
 pub(super) fn of_key<T>(rows: &[T], key: u32, of: impl Fn(&T) -> u32) -> &[T] {
     let from = rows.partition_point(|row| of(row) < key);
     let count = rows[from..].partition_point(|row| of(row) == key);

@@ -3,21 +3,24 @@
 use super::graph::View;
 use crate::limits::{Budget, Exhausted};
 
-/// Nodes between two looks at the clock.
+/// The number of nodes visited between budget checks.
 const NODES_PER_LOOK: u32 = 1 << 16;
 
-/// The components with more than one node: each has a cycle. Linear time (Pearce, "A space-efficient algorithm for finding strongly connected components", 2016).
+/// Returns the components with more than one node. Each contains a cycle.
+///
+/// Takes linear time (Pearce, "A space-efficient algorithm for finding strongly connected
+/// components", 2016).
 pub(super) fn cyclic_components(
     view: &View<'_>,
     budget: &Budget,
 ) -> Result<Vec<Vec<u32>>, Exhausted> {
     let count = view.len();
-    // From 1 on in the order of discovery, and lowered to the least that can be come to; those whose
-    // component is known have `DONE`.
+    // A node's rank starts as its 1-based discovery index and drops to the lowest reachable rank.
+    // It becomes `DONE` once the node's component is known.
     const DONE: u32 = u32::MAX;
     let mut ranks = vec![0_u32; count as usize];
     let mut next_rank = 1;
-    // Nodes on the path, each with the place of its next successor and its own rank.
+    // The depth-first stack: node, successor cursor and discovery index.
     let mut path: Vec<(u32, u32, u32)> = Vec::new();
     let mut waiting: Vec<u32> = Vec::new();
     let mut components = Vec::new();
@@ -52,7 +55,7 @@ pub(super) fn cyclic_components(
             let least = ranks[node as usize];
             if least < own {
                 waiting.push(node);
-                // There is one before it, for it can be come to from there.
+                // A node that reaches a lower rank is not the root, so it has a parent.
                 if let Some((before, ..)) = path.last() {
                     let before = &mut ranks[*before as usize];
                     *before = (*before).min(least);

@@ -13,14 +13,14 @@ use super::report::Report;
 use crate::analyses::name_of;
 use crate::words::amount;
 
-/// Cycles that are reported for one model, at most.
+/// Maximum number of cycles reported per model.
 const CYCLES_MAX: usize = 50;
-/// Steps of a cycle that are told, at most.
+/// Maximum number of steps described per cycle.
 const STEPS_MAX: usize = 10;
-/// Nodes visited to find a shorter cycle in one component, at most.
+/// Maximum number of nodes visited per component in search of a shorter cycle.
 const VISITS_MAX: usize = 200_000;
 
-/// One transaction is before the next.
+/// One step of a cycle: transaction `from` precedes transaction `to`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) struct Link {
     pub from: u32,
@@ -32,16 +32,17 @@ pub(super) struct Link {
 /// A broken model, and the components that have its cycles.
 pub(super) struct Broken {
     pub demand: Demand,
-    /// Dependencies that were derived besides those of the graph.
+    /// Derived dependencies that extend the graph.
     pub derived: Derived,
     pub components: Vec<Vec<u32>>,
     /// Cycles that are known already.
     pub cycles: Vec<Vec<Link>>,
 }
 
-/// Reports one cycle of each component, for the weakest broken models first. A component with a transaction
-/// of a reported cycle is left out, as it may show the same fault. Cycles that need process order or real
-/// time are reported only if there are no others.
+/// Reports one cycle per component, starting with the weakest violated models.
+///
+/// Skips components that share a transaction with a reported cycle, as they may show the same bug.
+/// Reports cycles that need process order or real time only if there are no others.
 pub(super) fn explain(txns: &Txns<'_>, graph: &Graph, broken: &[Broken], report: &mut Report) {
     let mut told: Vec<(Demand, Vec<u32>)> = Vec::new();
     for components in broken {
@@ -64,7 +65,7 @@ pub(super) fn explain(txns: &Txns<'_>, graph: &Graph, broken: &[Broken], report:
             .iter()
             .filter(|component| !component.iter().any(is_known));
         let mut news: Vec<&Vec<u32>> = news.collect();
-        // Small ones say most.
+        // Small components give the clearest examples.
         news.sort_by_key(|component| component.len());
         let mut search = Search::new(&view);
         for component in news.into_iter().take(CYCLES_MAX) {
@@ -112,10 +113,10 @@ fn explain_cycle(txns: &Txns<'_>, demand: Demand, cycle: &[Link], report: &mut R
 
 pub(super) struct Search<'g> {
     view: &'g View<'g>,
-    /// The number of components so far, and for each node the number of its component, from 1.
+    /// The number of components so far, and each node's 1-based component number.
     components: u32,
     component: Vec<u32>,
-    /// For each node the last search that reached it, and the node before it.
+    /// For each node, the last search that reached it and its predecessor in that search.
     seen: Vec<(u32, u32)>,
     number: u32,
     visits: usize,
@@ -133,7 +134,7 @@ impl<'g> Search<'g> {
         }
     }
 
-    /// A short cycle in a component, with as few `rw` as possible.
+    /// Finds a short cycle in a component, preferring few `rw` edges.
     pub fn cycle(&mut self, component: &[u32]) -> Vec<Link> {
         self.visits = 0;
         self.components += 1;
@@ -162,7 +163,7 @@ impl<'g> Search<'g> {
         best.unwrap_or_default()
     }
 
-    /// The path with the fewest transactions between two nodes of a component, both included.
+    /// Finds the path with the fewest transactions within a component. Includes both endpoints.
     fn path(&mut self, from: u32, to: u32) -> Option<Vec<u32>> {
         self.number += 1;
         let mut left = VecDeque::from([from]);
@@ -195,10 +196,10 @@ impl<'g> Search<'g> {
         None
     }
 
-    /// The transactions on a path, with the dependency between each two.
+    /// Converts a path of nodes into dependencies between transactions.
     fn links(&self, path: &[u32]) -> Vec<Link> {
         let mut links = Vec::new();
-        // The last transaction and its dependency, while the path passes nodes that are no transactions.
+        // The last transaction and its outgoing dependency, carried across hub and time nodes.
         let mut left: Option<(u32, Kind, u32)> = None;
         for pair in path.windows(2) {
             let to = self.view.node(pair[1]);
@@ -217,7 +218,7 @@ impl<'g> Search<'g> {
                 && from != to_txn
             {
                 match links.last_mut() {
-                    // Of several steps in one process only the ends matter.
+                    // Merge consecutive process-order steps.
                     Some(Link {
                         to, kind: before, ..
                     }) if (*before, kind) == (Kind::Process, Kind::Process) => *to = to_txn,
@@ -234,7 +235,7 @@ impl<'g> Search<'g> {
     }
 }
 
-/// The name of a cycle that breaks this model and no weaker one.
+/// Returns the anomaly name for a cycle that violates this model but no weaker one.
 fn kind(demand: Demand, cycle: &[Link]) -> &'static str {
     let has = |kind: Kind| cycle.iter().any(|link| link.kind == kind);
     let reads = cycle.iter().filter(|link| link.kind == Kind::Rw).count();
@@ -244,7 +245,7 @@ fn kind(demand: Demand, cycle: &[Link]) -> &'static str {
     let names = match (demand.level, reads) {
         (Level::Uncommitted, _) => ["G0", "G0-process", "G0-realtime"],
         (Level::Committed, _) => ["G1c", "G1c-process", "G1c-realtime"],
-        // These models have no weaker ones that take the order of processes or time.
+        // No weaker level is checked with process or real-time order, so G0 and G1c show up here.
         (Level::Snapshot, 0) if demand.order != Order::Any => match has(Kind::Wr) {
             true => ["G1c", "G1c-process", "G1c-realtime"],
             false => ["G0", "G0-process", "G0-realtime"],
@@ -266,7 +267,7 @@ fn sentence(txns: &Txns<'_>, link: &Link, from: &str, to: &str) -> String {
         let steps = txns.steps(txn).iter();
         steps.filter(|step| step.what == What::Write && step.key == link.key)
     };
-    // Of several it is not said which came after.
+    // With several writes to the key, the edge does not identify the one that came later.
     let wrote = || match (writes(link.to).next(), writes(link.to).count()) {
         (Some(step), 1) => format!("{to} wrote {} there", txns.value(step.value)),
         _ => format!("{to} wrote there"),

@@ -13,13 +13,13 @@ use super::parse::Txns;
 use super::report::Report;
 use crate::limits::{Budget, Exhausted};
 
-/// Time for the models that were not asked for, in milliseconds.
+/// Time limit for the models that were not requested, in milliseconds.
 const OTHERS_MS: u64 = 2_000;
 
-/// What transactions saw of each other, found out when it is needed.
+/// The reads-from relation, computed on first use.
 pub(super) type LazySights = LazyCell<Sights, Box<dyn FnOnce() -> Sights>>;
 
-/// What was decided about each model.
+/// The result for each model.
 pub(super) struct Decisions<'d, 'a> {
     txns: &'d Txns<'a>,
     graph: &'d Graph,
@@ -58,7 +58,7 @@ impl<'d, 'a> Decisions<'d, 'a> {
             limit: Exhausted::Time,
         };
         let mut demands = Consistency::ALL.map(Consistency::demand).to_vec();
-        // If a strong model holds, the weaker ones need no look.
+        // Strongest first: if a model holds, the weaker ones need no check.
         demands.sort_by_key(|demand| {
             std::cmp::Reverse((demand.level, demand.order, demand.guarantee))
         });
@@ -77,7 +77,7 @@ impl<'d, 'a> Decisions<'d, 'a> {
         decisions
     }
 
-    /// Whether a model holds, by what is known of it and of related ones.
+    /// Returns the status of a model, using the results of stronger and weaker models too.
     pub fn standing(&self, demand: Demand) -> Standing {
         if self
             .broken
@@ -92,8 +92,8 @@ impl<'d, 'a> Decisions<'d, 'a> {
         }
     }
 
-    /// First looks for cycles, which takes linear time, then for an order where the model needs one. What
-    /// only guarantees forbid comes last, for other models have better names for it.
+    /// Looks for cycles in linear time, then searches for an order if the model needs one.
+    /// Guarantees come last, because the other models have better names for the same anomalies.
     fn decide(&mut self, demands: &[Demand], budget: &Budget) {
         let (guarantees, models): (Vec<Demand>, Vec<Demand>) = demands
             .iter()
@@ -107,7 +107,7 @@ impl<'d, 'a> Decisions<'d, 'a> {
         }
     }
 
-    /// Takes a step for each that is not decided yet.
+    /// Runs `step` on each undecided demand.
     fn each(
         &mut self,
         demands: &[Demand],
@@ -129,8 +129,8 @@ impl<'d, 'a> Decisions<'d, 'a> {
             return Ok(());
         }
         self.without_cycle.push(demand);
-        // Reads determine the order of a list, except for appends that were never read. Their order matters
-        // only under snapshot isolation, where writers of one key must not overlap.
+        // Reads determine the order of a list, except for unread appends. Their order matters only
+        // under snapshot isolation, where writers of one key must not overlap.
         let is_open = match self.objects {
             Objects::Lists => demand.level == Level::Snapshot,
             Objects::Registers => demand.level >= Level::Snapshot,
@@ -141,7 +141,7 @@ impl<'d, 'a> Decisions<'d, 'a> {
         Ok(())
     }
 
-    /// A guarantee comes on top of read committed.
+    /// Checks a guarantee. Every guarantee also requires read committed.
     fn look_at_sights(&mut self, demand: Demand, budget: &Budget) -> Result<(), Exhausted> {
         let Some(guarantee) = demand.guarantee else {
             return Ok(());
@@ -168,8 +168,8 @@ impl<'d, 'a> Decisions<'d, 'a> {
         Ok(())
     }
 
-    /// Other models have names of their own for the same: so a guarantee is only explained if it is asked
-    /// for, or if nothing else says why a wanted model is broken.
+    /// Explains a violated guarantee only if it was requested, or if nothing else explains why a
+    /// requested model fails. Other models report the same anomalies under their own names.
     fn explain_guarantees(&mut self, wanted: &[Consistency]) {
         for (guarantee, evidence) in &self.evidence {
             let wanted = wanted.iter().map(|model| model.demand());
@@ -201,7 +201,7 @@ impl<'d, 'a> Decisions<'d, 'a> {
         Ok(())
     }
 
-    /// Whether the model's view has a cycle.
+    /// Returns whether the model's view has a cycle, and if so records the model as violated.
     fn find_components(
         &mut self,
         demand: Demand,

@@ -8,22 +8,22 @@ use super::parse::{NEVER, Txns};
 /// Why one transaction precedes another.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, PartialOrd, Ord)]
 pub(super) enum Kind {
-    /// The other one overwrote its value.
+    /// The second overwrote the first's value.
     Ww,
-    /// The other one read its value.
+    /// The second read the first's value.
     Wr,
-    /// The other one overwrote a value that it had read.
+    /// The second overwrote a value that the first read.
     Rw,
-    /// The other came later in the same process.
+    /// The second came later in the same process.
     Process,
-    /// It ended before the other began.
+    /// The first completed before the second began.
     Realtime,
-    /// It found the value of the other one, which was therefore written later than what it must have
-    /// seen.
+    /// The first read the second's value, so that value is newer than the writes that the first
+    /// must have seen.
     Found,
 }
 
-/// One transaction precedes another, because of a key.
+/// An outgoing dependency, with its kind and key.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub(super) struct Edge {
     pub to: u32,
@@ -53,23 +53,23 @@ impl Edge {
 
 /// The dependencies of all transactions.
 ///
-/// If many transactions read one version and many overwrote it, a *hub* node between them keeps the number
-/// of edges linear. Hubs are numbered after the transactions.
+/// If many transactions read one version and many overwrote it, a *hub* node between them keeps the
+/// number of edges linear. Hubs are numbered after the transactions.
 ///
-/// Real time needs no edges: transactions are sorted by invocation, so each precedes all from a certain
-/// number on.
+/// Real time needs no edges: transactions are sorted by invocation, so each precedes a suffix of
+/// them.
 #[derive(Debug)]
 pub(super) struct Graph {
     txns: u32,
     hubs: u32,
     starts: Vec<usize>,
     edges: Vec<Edge>,
-    /// The first transaction that began after this one had ended; the number of all where there is none.
+    /// For each transaction, the first one that began after it completed, or `txns` if none did.
     later: Vec<u32>,
 }
 
 impl Graph {
-    /// The graph of the edges that `each` hands over. It is called twice.
+    /// Builds a graph from the edges that `each` emits. Calls `each` twice.
     pub fn new(txns: &Txns<'_>, hubs: u32, each: impl Fn(&mut dyn FnMut(u32, Edge))) -> Self {
         let nodes = txns.len() + hubs as usize;
         let previous = previous(txns);
@@ -112,14 +112,14 @@ impl Graph {
     }
 }
 
-/// For each transaction the first that began after it had ended.
+/// Returns, for each transaction, the first one that began after it completed.
 fn later(txns: &Txns<'_>) -> Vec<u32> {
     let all = txns.all();
     let of = |(number, txn): (usize, &super::parse::Txn)| {
         if txn.ended == NEVER || txn.is_aborted() {
             return all.len() as u32;
         }
-        // It is not far: steps that double, then halves.
+        // The answer is nearby, so use exponential search.
         let (mut low, mut step) = (number + 1, 1);
         while low + step <= all.len() && all[low + step - 1].began <= txn.ended {
             low += step;
@@ -132,8 +132,8 @@ fn later(txns: &Txns<'_>) -> Vec<u32> {
     all.iter().enumerate().map(of).collect()
 }
 
-/// For each transaction the last of its process that had ended before it, [`NEVER`] where there is
-/// none. One of unknown outcome may take effect after any other.
+/// Returns each transaction's last completed predecessor in its process, or [`NEVER`]. A
+/// transaction with an unknown outcome precedes nothing, since it may take effect arbitrarily late.
 pub(super) fn previous(txns: &Txns<'_>) -> Vec<u32> {
     let mut last: FxHashMap<u64, u32> = FxHashMap::default();
     let of = |(number, txn): (u32, &super::parse::Txn)| {
@@ -151,12 +151,12 @@ pub(super) fn previous(txns: &Txns<'_>) -> Vec<u32> {
     (0..).zip(txns.all()).map(of).collect()
 }
 
-/// The dependencies that count for a consistency model, which is broken if they have a cycle.
+/// The dependencies that count for a consistency model. A cycle among them violates the model.
 ///
-/// Under snapshot isolation a transaction has two nodes: it reads at its beginning and writes at its
-/// commit. `ww` and `wr` lead from a commit to a beginning, `rw` from a beginning to a commit. So no cycle
-/// can be found that needs two adjacent `rw`, which snapshot isolation allows. For other models both nodes
-/// are one.
+/// Under snapshot isolation a transaction has two nodes: it reads at its start and writes at its
+/// commit. `ww` and `wr` lead from a commit to a start, and `rw` from a start to a commit. This
+/// excludes cycles with two adjacent `rw` edges, which snapshot isolation allows. Other models use
+/// one node per transaction.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct View<'g> {
     graph: &'g Graph,
@@ -165,14 +165,14 @@ pub(super) struct View<'g> {
     demand: Demand,
 }
 
-/// What a node stands for.
+/// The meaning of a node number.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Node {
     /// The transaction, or its beginning.
     Begin(u32),
     Commit(u32),
     Hub(u32),
-    /// Just before the transaction of this number began.
+    /// The instant just before this transaction began.
     Time(u32),
 }
 
@@ -185,12 +185,12 @@ impl<'g> View<'g> {
         }
     }
 
-    /// Whether a transaction has two moments.
+    /// Returns whether transactions have separate start and commit nodes.
     pub fn is_split(&self) -> bool {
         self.demand.level == Level::Snapshot
     }
 
-    /// How many nodes there are; they are numbered from 0.
+    /// Returns the number of nodes. They are numbered from 0.
     pub fn len(&self) -> u32 {
         match self.is_split() {
             true => self.commits() + self.graph.txns,
@@ -230,7 +230,7 @@ impl<'g> View<'g> {
         }
     }
 
-    /// Whether a dependency counts, from the beginning of a transaction or from its commit.
+    /// Returns whether the view includes `edge` when leaving a start node, a commit node, or both.
     fn counts(&self, edge: Edge, begins: bool, commits: bool) -> bool {
         let Demand { level, order, .. } = self.demand;
         match edge.kind() {
@@ -248,7 +248,7 @@ impl<'g> View<'g> {
         }
     }
 
-    /// The dependencies of a transaction.
+    /// Returns the outgoing dependencies of a transaction.
     pub fn dependencies(&self, from: u32) -> impl Iterator<Item = Edge> + use<'g> {
         let edges = self.graph.edges(from).iter().chain(self.derived(from));
         let view = *self;
@@ -257,7 +257,7 @@ impl<'g> View<'g> {
             .filter(move |edge| view.counts(*edge, true, true))
     }
 
-    /// Where a dependency leads.
+    /// Returns the node that an edge leads to.
     pub fn target(&self, edge: Edge) -> u32 {
         match edge.kind() {
             Kind::Rw if edge.to < self.graph.txns => self.commit(edge.to),
@@ -265,7 +265,7 @@ impl<'g> View<'g> {
         }
     }
 
-    /// The node after this one that has the place `cursor` among those after it, which is moved on.
+    /// Returns the next successor of `node` and advances `cursor`, which starts at 0.
     #[inline]
     pub fn next(&self, node: u32, cursor: &mut u32) -> Option<u32> {
         let graph = self.graph;

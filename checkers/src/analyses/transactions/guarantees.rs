@@ -1,10 +1,10 @@
-//! Decides the models that only say which writes a transaction must have seen: read-atomic, causal, PRAM
-//! and the guarantees of sessions (Terry et al., 1994).
+//! Decides the models that only constrain which writes a transaction must see: read-atomic, causal,
+//! PRAM and the session guarantees (Terry et al., 1994).
 //!
-//! If *t* must have seen what *v* wrote to a key, and found the value of *w* there, then *w* wrote it after
-//! *v*. A list shows whether that is so. The order of a register's writes is not known. There the guarantee
-//! holds if some order satisfies all such pairs, which is so if they have no cycle. Each process may see the
-//! writes in an order of its own; only read-atomic has one order for all.
+//! If *t* must see *v*'s write to a key but read *w*'s value, then *w* wrote after *v*. A list
+//! shows whether that is true. For a register the order of writes is unknown, so the guarantee
+//! holds if some order satisfies all such pairs, that is, if they are acyclic. Each process may see
+//! the writes in its own order. Only read-atomic requires one order for all.
 
 use std::collections::VecDeque;
 
@@ -19,30 +19,30 @@ use super::models::{Demand, Guarantee, Level, Order};
 use super::parse::{NEVER, Txns};
 use crate::limits::{Account, Budget, Exhausted};
 
-/// Violations that are explained, at most.
+/// Maximum number of violations explained.
 const SHOWN_MAX: usize = 10;
-/// Transactions between two looks at the clock.
+/// The number of transactions between budget checks.
 const TXNS_PER_LOOK: usize = 256;
 
-/// What transactions read and wrote, as far as that is clear.
+/// The unambiguous reads and writes of all transactions.
 pub(super) struct Sights {
-    /// By transaction.
+    /// The reads, sorted by transaction.
     pub reads: Vec<Sight>,
-    /// The writers of what reads found, [`NEVER`] where that is not known.
+    /// The writers of the values read, or [`NEVER`] for an unknown writer.
     pub found: Vec<u32>,
     pub writes: Vec<Written>,
 }
 
-/// A read of what other transactions wrote.
+/// A read of other transactions' writes.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Sight {
     pub txn: u32,
     pub key: u32,
-    /// Where the writers of what it found begin and end in [`Sights::found`].
+    /// The range of [`Sights::found`] that holds the writers of the values read.
     pub found: (usize, usize),
-    /// Who wrote last what it found, [`NEVER`] if that was there at the start.
+    /// The last writer that the read observed, or [`NEVER`] for the initial value.
     pub source: u32,
-    /// It does not show writes from this rank on.
+    /// The read excludes writes of this rank or higher.
     pub shown: u32,
 }
 
@@ -66,7 +66,7 @@ struct Row {
 }
 
 impl Sights {
-    /// Those whose writes a read found.
+    /// Returns the other transactions whose writes a read observed.
     fn found(&self, read: &Sight) -> impl Iterator<Item = u32> + use<'_> {
         let (begin, end) = read.found;
         let reader = read.txn;
@@ -78,8 +78,7 @@ impl Sights {
         of_key(&self.reads, txn, |read| read.txn)
     }
 
-    /// The fewest steps by which one transaction must have seen another: it read from it, or came later in
-    /// its process.
+    /// Returns the shortest chain of reads-from and process-order edges from `from` to `to`.
     fn path(&self, previous: &[u32], from: u32, to: u32) -> Vec<Link> {
         let mut next: FxHashMap<u32, Link> = FxHashMap::default();
         let mut left = VecDeque::from([to]);
@@ -124,27 +123,26 @@ impl Sights {
     }
 }
 
-/// How many turns of each session must be seen.
+/// A vector clock: the number of transactions of each session that must be visible.
 type Clock = FxHashMap<u32, u32>;
 
-/// How far each session has seen each key, as a place in [`Sights::found`].
+/// How far each session has read each key, as an index into [`Sights::found`].
 type Seen = FxHashMap<(u32, u32), usize>;
 
-/// Pairs of writers: the second wrote later than the first. With each the key, and the reader that shows
-/// this order.
+/// Maps pairs of writers (earlier, later) to the key and the reader that force this order.
 type Pairs = FxHashMap<(u32, u32), (u32, u32)>;
 
-/// What shows that a guarantee is broken.
+/// Evidence that a guarantee is violated.
 pub(super) struct Evidence {
-    /// Reader, writer and key where a write is missing that must have been seen.
+    /// The reader, writer and key of each read that missed a required write.
     missed: Vec<(u32, u32, u32)>,
-    /// Where none is missing: pairs that contradict each other, given this order of writes.
+    /// If `missed` is empty, the pairs that form a cycle together with the edges of `order`.
     pairs: Pairs,
     order: Demand,
     components: Vec<Vec<u32>>,
 }
 
-/// Whether a guarantee is broken, and by what.
+/// Checks a guarantee and returns the evidence if it is violated.
 pub(super) fn find(
     txns: &Txns<'_>,
     graph: &Graph,
@@ -173,7 +171,7 @@ pub(super) fn find(
         let derived = derived(pairs);
         cyclic_components(&View::new(graph, &derived, order), budget)
     };
-    // Mostly one order satisfies all processes.
+    // Usually one order satisfies all processes.
     let components = cyclic(&all)?;
     if components.is_empty() {
         return Ok(None);
@@ -210,7 +208,7 @@ fn derived(pairs: &Pairs) -> Derived {
 }
 
 impl Evidence {
-    /// Cycles that a person can follow.
+    /// Converts the evidence into cycles for the report.
     pub fn cycles(&self, txns: &Txns<'_>, graph: &Graph, sights: &Sights) -> Vec<Vec<Link>> {
         let previous = previous(txns);
         let why = |from, to| sights.path(&previous, from, to);
@@ -250,8 +248,8 @@ impl Evidence {
     }
 }
 
-/// The order of writes that those who see them must agree on. A list shows its order; of a register the
-/// order of each process is taken to be kept.
+/// Returns the dependencies that every reader's order of writes must respect. A list shows its own
+/// order. A register is assumed to apply each process's writes in process order.
 fn order(guarantee: Guarantee, objects: Objects) -> Demand {
     use Guarantee::{Atomic, Causal, MonotonicWrites, Pram, WritesFollowReads};
     let level = match guarantee {
@@ -266,21 +264,22 @@ fn order(guarantee: Guarantee, objects: Objects) -> Demand {
     Demand::new(level, order)
 }
 
-/// The transactions of each process in their order, and what they must see.
+/// The transactions of each process in order, with the writes they must see.
 struct Sessions<'s, 'a> {
     txns: &'s Txns<'a>,
     sights: &'s Sights,
     objects: Objects,
     guarantee: Guarantee,
-    /// For each transaction the one before it in its process.
+    /// Each transaction's predecessor in its process.
     previous: Vec<u32>,
-    /// The session of each transaction and its turn there. After one of unknown outcome no other follows.
+    /// Each transaction's session and its turn (index) in it. A transaction with an unknown outcome
+    /// has no successor.
     places: Vec<(u32, u32)>,
-    /// Sorted.
+    /// Sorted by key, session and turn.
     rows: Vec<Row>,
-    /// Reader, writer and key where a write is missing that must have been seen.
+    /// The reader, writer and key of each read that missed a required write.
     missed: Vec<(u32, u32, u32)>,
-    /// By process.
+    /// The forced write orders, by process.
     pairs: FxHashMap<u64, Pairs>,
 }
 
@@ -292,7 +291,7 @@ impl<'s, 'a> Sessions<'s, 'a> {
         guarantee: Guarantee,
         budget: &Budget,
     ) -> Result<Self, Exhausted> {
-        // For read-atomic each transaction stands alone.
+        // For read-atomic, each transaction is its own session.
         let previous = match guarantee {
             Guarantee::Atomic => vec![NEVER; txns.len()],
             _ => previous(txns),
@@ -322,7 +321,8 @@ impl<'s, 'a> Sessions<'s, 'a> {
         Ok(sessions)
     }
 
-    /// What is to be seen of a session: what it wrote, or the writes of those that it read from.
+    /// Returns the writes that seeing a session makes visible. Depending on the guarantee, these
+    /// are its own writes or those of the transactions it read from.
     fn rows(&self, budget: &Budget) -> Result<Vec<Row>, Exhausted> {
         let writes = &self.sights.writes;
         let row = |written: &Written, by: u32| {
@@ -355,13 +355,13 @@ impl<'s, 'a> Sessions<'s, 'a> {
             _ => rows.extend(writes.iter().map(|written| row(written, written.txn))),
         }
         rows.sort_unstable();
-        // What a session has shown once it need not show again.
+        // One row per key, turn and writer is enough for a session.
         rows.dedup_by_key(|row| (row.key, row.session, row.turn, row.txn));
         Ok(rows)
     }
 
-    /// Those whose writes a read found, but for what reads of the same session found before: a list only
-    /// grows.
+    /// Returns the writers that a read observed. A list only grows, so this skips the prefix that
+    /// the session has already read.
     fn found_anew(
         &self,
         read: &Sight,
@@ -378,7 +378,7 @@ impl<'s, 'a> Sessions<'s, 'a> {
         self.sights.found(&Sight { found, ..*read })
     }
 
-    /// Looks for what transactions must have seen and did not find.
+    /// Finds the required writes that transactions did not observe.
     fn look(&mut self, budget: &Budget) -> Result<(), Exhausted> {
         let mut account = Account::new(budget);
         let mut order: Vec<u32> = (0..self.txns.len() as u32).collect();
@@ -405,7 +405,7 @@ impl<'s, 'a> Sessions<'s, 'a> {
         Ok(())
     }
 
-    /// What a transaction must see, given what the one before it in its session had to.
+    /// Advances `clock` from the previous transaction of the session to `txn`.
     fn advance(&self, txn: u32, clock: &mut Clock, seen: &mut Seen) {
         let found = || {
             self.sights
@@ -451,13 +451,13 @@ impl<'s, 'a> Sessions<'s, 'a> {
                     left.extend(self.found_anew(read, seen, 0));
                 }
                 while let Some(mut other) = left.pop() {
-                    // What these transactions must have seen themselves, back to the first that is new.
+                    // Follow the reads of each transaction that just became visible.
                     for _ in 0..self.see(other, clock) {
                         for read in self.sights.reads(other) {
                             left.extend(self.found_anew(read, seen, 0));
                         }
                         other = self.previous[other as usize];
-                        // That of another session: this one is of unknown outcome.
+                        // With an unknown outcome, the predecessor is in another session.
                         left.extend((other != NEVER).then_some(other));
                     }
                 }
@@ -465,7 +465,7 @@ impl<'s, 'a> Sessions<'s, 'a> {
         }
     }
 
-    /// Adds a transaction and those before it in its session. How many of them are new.
+    /// Adds a transaction and its session predecessors to `clock`. Returns how many are new.
     fn see(&self, txn: u32, clock: &mut Clock) -> u32 {
         if txn == NEVER {
             return 0;
@@ -488,7 +488,7 @@ impl<'s, 'a> Sessions<'s, 'a> {
             let pair = (read.source, read.txn);
             pairs.entry(pair).or_insert((read.key, read.txn));
         }
-        // The order in which a process wrote a register is kept: the last write is enough.
+        // A process's writes to a register stay in order, so checking the last one is enough.
         let rows_max = match (self.objects, self.guarantee) {
             (Objects::Lists, _) => usize::MAX,
             (_, Guarantee::MonotonicReads | Guarantee::WritesFollowReads) => usize::MAX,

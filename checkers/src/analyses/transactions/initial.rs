@@ -1,4 +1,4 @@
-//! What was there before the first transaction.
+//! The state before the first transaction.
 
 use histories::{Events, List, Packed, Value};
 use rustc_hash::FxHashMap;
@@ -7,17 +7,17 @@ use super::Objects;
 
 static NIL: Value = Value::Nil;
 
-/// The value of each key at the start: one for all, or those of a map. Else nil.
+/// The initial value of each key: one shared value, or a map by key. The default is nil.
 pub(super) struct Initial<'a> {
     objects: Objects,
     all: Start<'a>,
-    /// Of the keys that occur in the history.
+    /// The initial values of the keys that occur in the history.
     by_key: FxHashMap<Packed, Start<'a>>,
-    /// Whether each key has its own.
+    /// Whether initial values were given per key.
     is_by_key: bool,
 }
 
-/// A value at the start, and what it is in the history: nothing where it does not occur there.
+/// An initial value with its packed form, which is `None` if the history never mentions it.
 struct Start<'a> {
     value: &'a Value,
     packed: Option<Packed>,
@@ -37,7 +37,7 @@ impl<'a> Start<'a> {
 
 impl<'a> Initial<'a> {
     /// # Errors
-    /// In words, when lists are to begin with what is none.
+    /// Returns a message if the initial value of a list is neither a list nor nil.
     pub fn new(
         initial: Option<&'a Value>,
         objects: Objects,
@@ -77,17 +77,17 @@ impl<'a> Initial<'a> {
         }
     }
 
-    /// The value of a key.
+    /// Returns the initial value of a key.
     pub fn value(&self, key: Packed) -> &'a Value {
         self.start(key).value
     }
 
-    /// The elements of a list that are in the history.
+    /// Returns the initial elements of a list, with `None` for those absent from the history.
     pub fn list(&self, key: Packed) -> &[Option<Packed>] {
         &self.start(key).elements
     }
 
-    /// Whether a register was this, or a list had this in it.
+    /// Returns whether `value` is a register's initial value or one of a list's initial elements.
     pub fn has(&self, key: Packed, value: Packed) -> bool {
         match self.objects {
             Objects::Registers => self.start(key).packed == Some(value),
@@ -95,7 +95,7 @@ impl<'a> Initial<'a> {
         }
     }
 
-    /// Whether a list begins with what was there at the start.
+    /// Returns whether `found` starts with the key's initial list.
     pub fn is_in(&self, key: Packed, found: List<'_>) -> bool {
         let initial = self.list(key);
         let mut both = initial.iter().zip(found.iter());

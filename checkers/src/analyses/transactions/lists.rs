@@ -14,43 +14,42 @@ use super::writes::{Write, Writer, Writes};
 /// Stands for no transaction.
 const NONE: u32 = u32::MAX;
 
-/// What reads say of the order of appends.
+/// The order of appends, inferred from reads.
 ///
-/// A key that was read has *places*: one before each element of its longest read, and one after the last.
+/// A key has one *place* before each element of its longest read, and one after the last.
 pub(super) struct Lists {
     keys: Vec<Places>,
-    /// For each place who appended the element after it, where that is known.
+    /// For each place, the writer of the next element, if known.
     writers: Vec<u32>,
-    /// For each place who appended the last known element before it.
+    /// For each place, the nearest known writer before it.
     before: Vec<u32>,
-    /// For each place who appended the first known element after it.
+    /// For each place, the nearest known writer after it.
     after: Vec<u32>,
     reads: Vec<Read>,
-    /// What took effect after all reads: key and transaction, each pair once, in order.
+    /// The key and transaction of each committed but unread append, sorted and deduplicated.
     unread: Vec<(u32, u32)>,
-    /// The keys in `unread`, each with where it begins there and how many pairs it has.
+    /// Each key in `unread`, with the start and length of its range there.
     groups: Vec<(u32, usize, usize)>,
     txns: u32,
 }
 
-/// Where the places of a key are.
+/// The range of places that belongs to a key.
 #[derive(Debug, Clone, Copy, Default)]
 struct Places {
     start: usize,
-    /// How many; none where it was not read, or no one order explains all reads.
+    /// The number of places, or 0 if the key was never read.
     count: usize,
-    /// Whether no one order explains all reads.
+    /// Whether no single order explains all reads.
     is_contradicted: bool,
-    /// Its number among the groups of unread elements, from 1.
+    /// The key's 1-based index in `groups`, or 0 if it has no unread appends.
     group: u32,
 }
 
-/// What a transaction read of a list, its own appends at the end left out.
+/// A read of a list, without the reader's own trailing appends.
 #[derive(Debug, Clone, Copy)]
 struct Read {
     txn: u32,
     key: u32,
-    /// How many elements.
     len: u32,
     /// Whether the transaction had not read the key before.
     is_first: bool,
@@ -58,7 +57,7 @@ struct Read {
     updates: bool,
 }
 
-/// What a transaction did with one key so far.
+/// A transaction's reads of and appends to one key so far.
 #[derive(Debug, Default, Clone)]
 struct Own<'a> {
     appended: Vec<Packed>,
@@ -73,11 +72,11 @@ struct Found<'a, 'o> {
     /// The list without the transaction's own appends at its end.
     others: List<'a>,
     own: &'o Own<'a>,
-    /// Whether it is what the transaction must find after what it read and appended before.
+    /// Whether the read is consistent with the transaction's earlier reads and appends.
     fits: bool,
 }
 
-/// A list without the appends of its reader at its end, and whether they are all there and in order.
+/// Strips the reader's trailing appends. Also returns whether all were present and in order.
 fn without_own<'a>(list: List<'a>, appended: &[Packed]) -> (List<'a>, bool) {
     let last = list.iter().rev().take(appended.len());
     if let Some(len) = list.len().checked_sub(appended.len())
@@ -95,7 +94,7 @@ fn without_own<'a>(list: List<'a>, appended: &[Packed]) -> (List<'a>, bool) {
     (others, false)
 }
 
-/// Hands over what a transaction read.
+/// Calls `each` for every read of a transaction.
 fn each_found<'a>(
     txns: &Txns<'a>,
     txn: u32,
@@ -137,7 +136,7 @@ impl Lists {
         let keys = txns.keys().len();
         let acknowledged = || (0..txns.len() as u32).filter(|txn| txns.get(*txn).is_ok());
         let mut own = vec![Own::default(); keys];
-        // The longest read of each key, of several as long the first.
+        // The longest read of each key. The first wins a tie.
         let mut longest: Vec<Option<(List<'_>, u32)>> = vec![None; keys];
         for txn in acknowledged() {
             each_found(txns, txn, &mut own, |found| {
@@ -238,8 +237,7 @@ impl Lists {
         }
     }
 
-    /// Where several read one list and appended to it, all but one of them overwrote what they had not
-    /// seen.
+    /// Reports transactions that read the same version of a list and all appended to it.
     fn report_lost_updates(
         &self,
         txns: &Txns<'_>,
@@ -278,12 +276,12 @@ impl Lists {
         self.keys[read.key as usize].start + read.len as usize
     }
 
-    /// Hubs that [`Lists::each_edge`] needs: two for each key with unread elements.
+    /// Returns the number of hubs for [`Lists::each_edge`]: two per key with unread elements.
     pub fn hubs(&self) -> u32 {
         2 * self.groups.len() as u32
     }
 
-    /// What transactions saw of each other.
+    /// Returns the reads-from relation.
     pub fn sights(&self) -> Sights {
         let sight = |read: &Read| {
             let start = self.keys[read.key as usize].start;
@@ -320,7 +318,7 @@ impl Lists {
         writes.sort_unstable_by_key(|written| {
             (written.key, written.txn, std::cmp::Reverse(written.rank))
         });
-        // A transaction is seen if all that it appended is.
+        // A transaction is visible only if all its appends are, so keep its highest rank.
         writes.dedup_by_key(|written| (written.key, written.txn));
         Sights {
             reads: self.reads.iter().map(sight).collect(),
@@ -329,7 +327,7 @@ impl Lists {
         }
     }
 
-    /// Those that appended to one key what no read has found, so that their order is not known.
+    /// Returns the writers of unread appends, whose order is unknown.
     pub fn open(&self) -> Open {
         Open {
             writers: self.unread.clone(),
@@ -337,7 +335,7 @@ impl Lists {
         }
     }
 
-    /// Hands over what follows for the order of transactions.
+    /// Calls `add` for every inferred dependency.
     pub fn each_edge(&self, add: &mut dyn FnMut(u32, Edge)) {
         for (key, places) in (0..).zip(&self.keys) {
             if places.is_contradicted {
@@ -352,12 +350,12 @@ impl Lists {
                 last = pair;
             }
         }
-        // Who read a whole list and appended to it what no read has found: by key.
+        // The key and transaction of each unread append whose writer had read the whole list.
         let mut updates: Vec<(u32, u32)> = Vec::new();
         for read in &self.reads {
             let (txn, key) = (read.txn, read.key);
             let mut place = self.place(read);
-            // Its own appends say nothing of others.
+            // Skip the reader's own appends.
             while self.before[place] == txn {
                 place -= 1;
             }
@@ -381,8 +379,8 @@ impl Lists {
         self.unread.binary_search(&(key, txn)).is_ok()
     }
 
-    /// The first of two hubs of a group. It is before all that appended unread; the second is before
-    /// those of them that had not read the whole list.
+    /// Returns the first of a group's two hubs. It precedes all writers of unread appends. The
+    /// second hub precedes only the writers that had not read the whole list.
     fn hub(&self, group: u32) -> u32 {
         self.txns + 2 * (group - 1)
     }
@@ -409,7 +407,7 @@ impl Lists {
             let updates = &updates[from..to];
             for (number, (_, txn)) in updates.iter().enumerate() {
                 add(*txn, rw(hub + 1));
-                // Each overwrote what the others had read: a cycle of two is enough.
+                // Each overwrote the version that the others read. A cycle of two is enough.
                 if let Some((_, other)) = updates.get(usize::from(number == 0)) {
                     add(*txn, rw(*other));
                 }
@@ -418,32 +416,32 @@ impl Lists {
     }
 }
 
-/// In a row of who appended which element: that the transaction appended more to the key later.
+/// Flag in `Judge::written`: the transaction appended to the key again later.
 const MORE: u32 = 1 << 31;
-/// In such a row: not known.
+/// Value in `Judge::written`: the writer is unknown.
 const UNKNOWN: u32 = NONE & !MORE;
 
-/// Looks for reads of what was never to be seen.
+/// Detects forbidden reads.
 struct Judge<'j, 'a> {
     txns: &'j Txns<'a>,
     initial: &'j Initial<'a>,
     writes: Writes,
-    /// Of unknown outcome or not: of whom anything was read took effect, and wholly.
+    /// Whether each transaction committed: it was acknowledged, or any of its writes was read.
     took_effect: Vec<bool>,
-    /// For each place who appended the element after it.
+    /// For each place, the writer of the next element.
     written: Vec<u32>,
     report: &'j mut Report,
 }
 
 impl Judge<'_, '_> {
-    /// Judges the longest read of a key, and adds its places. Whether it says which order there was.
+    /// Checks the longest read of a key and adds its places. Returns whether it defines an order.
     fn order(&mut self, key: u32, order: List<'_>, by: u32) -> bool {
         let initial = self.initial.list(self.txns.keys()[key as usize]);
         let mut in_order = true;
         let mut aborted = None;
-        // How many elements there were of those that appended several.
+        // The elements seen so far from each transaction that appended several.
         let mut counts: FxHashMap<u32, u32> = FxHashMap::default();
-        // And of those that several transactions appended: any of these may have.
+        // The elements seen so far that have several possible writers. They may count for any.
         let mut shared = 0;
         for (place, element) in order.iter().enumerate() {
             let writer = self.writes.find(key, element);
@@ -507,7 +505,7 @@ impl Judge<'_, '_> {
         in_order
     }
 
-    /// Judges a read of a key whose longest is known, and where its places begin. Whether both agree.
+    /// Checks a read against the longest, whose places begin at `start`. Returns true for a prefix.
     fn read(
         &mut self,
         txn: u32,
@@ -586,8 +584,8 @@ impl Judge<'_, '_> {
         true
     }
 
-    /// What took effect and no read has found came after everything that was read: it would have been
-    /// found. So it is where nothing was read.
+    /// Returns the committed appends that no read observed, including those to unread keys. They
+    /// follow all observed elements, or a read would have contained them.
     fn unread(&self, keys: &[Places]) -> Vec<(u32, u32)> {
         let is_unread = |(key, write): &(u32, Write)| {
             let is_clear = !keys[*key as usize].is_contradicted;

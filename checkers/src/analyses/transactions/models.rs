@@ -1,37 +1,37 @@
-//! The consistency models of transactions, and which of them asks for which.
+//! The transactional consistency models and the implications between them.
 
 use std::fmt;
 use std::str::FromStr;
 
 use crate::limits::Exhausted;
 
-/// What transactions must be, at least.
+/// A consistency model for transactions.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Consistency {
     /// Writes of transactions do not interleave.
     ReadUncommitted,
-    /// And nothing is read but what was committed.
+    /// Read uncommitted, and transactions read only committed values.
     ReadCommitted,
-    /// And each reads from one state of everything, and none overwrites what it has not seen.
+    /// Read committed, and each transaction reads one snapshot and overwrites no unseen write.
     SnapshotIsolation,
-    /// And what was read stays so; here the same as serializable, as whole keys are read.
+    /// Values stay unchanged once read. Equals serializable here, because reads are of whole keys.
     RepeatableRead,
-    /// As if one ran after the other.
+    /// Transactions appear to run one at a time.
     Serializable,
-    /// And that order agrees with real time.
+    /// Serializable in an order that respects real time.
     #[default]
     StrictSerializable,
-    /// As if one ran after the other, those of each process in its order.
+    /// Serializable in an order that respects process order.
     StrongSessionSerializable,
-    /// Snapshot isolation in which each sees what its process saw and did before.
+    /// Snapshot isolation in which a snapshot includes its process's earlier reads and writes.
     StrongSessionSnapshotIsolation,
-    /// Snapshot isolation in which each sees all that had ended before it began.
+    /// Snapshot isolation in which a snapshot includes all previously completed transactions.
     StrongSnapshotIsolation,
-    /// Read committed, and of another transaction everything is seen or nothing.
+    /// Read committed, and a transaction sees all of another's writes or none.
     ReadAtomic,
     /// Read committed, and each transaction sees everything that may have influenced it.
     Causal,
-    /// Read committed, and the writes of each process are seen in its order, its own at once.
+    /// Read committed, and a process sees each process's writes in order and its own immediately.
     Pram,
     /// Read committed, and no process reads older values than it read before.
     MonotonicReads,
@@ -39,7 +39,7 @@ pub enum Consistency {
     MonotonicWrites,
     /// Read committed, and each process sees its own writes.
     ReadYourWrites,
-    /// Read committed, and a write is seen together with what its process had read before.
+    /// Read committed, and seeing a write implies seeing the writes its process had read before.
     WritesFollowReads,
 }
 
@@ -57,40 +57,41 @@ pub(super) enum Level {
     Uncommitted,
     /// `ww` and `wr`.
     Committed,
-    /// All, but for cycles in which one `rw` follows another.
+    /// All dependencies, but cycles with two adjacent `rw` edges are allowed.
     Snapshot,
-    /// All.
+    /// All dependencies.
     Serial,
 }
 
-/// Which order of transactions counts besides.
+/// The order that transactions must respect in addition to data dependencies.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub(super) enum Order {
     Any,
-    /// That of each process.
+    /// Process order.
     Process,
-    /// That of time, and so that of each process.
+    /// Real-time order, which includes process order.
     Realtime,
 }
 
-/// Which writes a transaction must see, where that does not follow from the order of transactions.
+/// The writes that a transaction must see, for models where the commit order does not decide that.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub(super) enum Guarantee {
-    /// What it read or wrote itself before.
+    /// Its own earlier writes and the values it already read.
     OwnReads,
-    /// All writes of those that it read from.
+    /// All writes of the transactions it read from.
     Atomic,
     /// The earlier writes of its process.
     OwnWrites,
-    /// The writes of those that its process read from before.
+    /// The writes of the transactions that its process read from earlier.
     MonotonicReads,
-    /// What those that it read from had written in their processes before.
+    /// For each transaction it read from, the earlier writes of that transaction's process.
     MonotonicWrites,
-    /// The writes of those that these processes had read from by then.
+    /// For each transaction it read from, the writes of all transactions that the writer's process
+    /// had read from by then.
     WritesFollowReads,
-    /// All of these but the last.
+    /// All of the above except `WritesFollowReads`.
     Pram,
-    /// All of these, and what follows from them in turn.
+    /// The transitive closure of all of the above.
     Causal,
 }
 
@@ -106,7 +107,7 @@ impl Guarantee {
         }
     }
 
-    /// What its violation is called.
+    /// Returns the name of the anomaly that violates this guarantee.
     pub fn anomaly(self) -> &'static str {
         match self {
             Guarantee::OwnReads => "internal",
@@ -132,7 +133,7 @@ const GUARANTEES: [Guarantee; 8] = [
     Guarantee::Causal,
 ];
 
-/// What a consistency model asks for: no cycle of these dependencies, and this guarantee.
+/// The requirements of a model: dependencies that must be acyclic, and an optional guarantee.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub(super) struct Demand {
     pub level: Level,
@@ -156,11 +157,11 @@ impl Demand {
         }
     }
 
-    /// Whether what meets this demand meets the other too; each does so itself.
+    /// Returns whether this demand is at least as strong as `other`.
     pub fn implies(self, other: Demand) -> bool {
         let guarantees = |wanted: Guarantee| match self.guarantee {
             Some(own) => own.includes(wanted),
-            // A snapshot has all of a transaction or nothing.
+            // A snapshot includes all of a transaction's writes or none.
             None if self.level < Level::Snapshot => false,
             None => self.order >= Order::Process || Guarantee::Atomic.includes(wanted),
         };
@@ -169,7 +170,7 @@ impl Demand {
             && other.guarantee.is_none_or(guarantees)
     }
 
-    /// The weakest demand that forbids an anomaly of this kind.
+    /// Returns the weakest demand that forbids this anomaly.
     pub fn against(anomaly: &str) -> Demand {
         let (name, order) = match anomaly.rsplit_once('-') {
             Some((name, "process")) => (name, Order::Process),
@@ -199,7 +200,7 @@ pub(super) enum Standing {
     Undecided(Exhausted),
 }
 
-/// A name that no consistency model of transactions has.
+/// The error for an unknown consistency model name.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error(
     "no consistency model of transactions is named {name:?} (known: {})",
@@ -211,7 +212,7 @@ pub struct UnknownConsistency {
 }
 
 impl Consistency {
-    /// All of them.
+    /// All consistency models.
     pub const ALL: [Consistency; 16] = [
         ReadUncommitted,
         ReadCommitted,
@@ -231,7 +232,7 @@ impl Consistency {
         WritesFollowReads,
     ];
 
-    /// Its name.
+    /// Returns the model's name.
     pub fn as_str(self) -> &'static str {
         match self {
             ReadUncommitted => "read-uncommitted",
@@ -253,7 +254,7 @@ impl Consistency {
         }
     }
 
-    /// What it asks for.
+    /// Returns the model's requirements.
     pub(super) fn demand(self) -> Demand {
         let (level, order) = match self {
             ReadUncommitted => (Level::Uncommitted, Order::Any),
@@ -275,7 +276,7 @@ impl Consistency {
         Demand::new(level, order)
     }
 
-    /// Whether an anomaly of this kind must not be.
+    /// Returns whether the model forbids this anomaly.
     pub(super) fn forbids(self, anomaly: &str) -> bool {
         self.demand().implies(Demand::against(anomaly))
     }

@@ -7,10 +7,10 @@ use super::Objects;
 use crate::analyses::tally::Tally;
 use crate::words::amount;
 
-/// Stands for an event that there is not.
+/// Marks a missing event or transaction.
 pub(super) const NEVER: u32 = u32::MAX;
 
-/// The transactions of a history, by invocation.
+/// The transactions of a history, in invocation order.
 pub(super) struct Txns<'a> {
     operations: &'a Operations<'a>,
     all: Vec<Txn>,
@@ -23,37 +23,37 @@ pub(super) struct Txns<'a> {
 pub(super) struct Txn {
     /// Its number among the operations.
     operation: u32,
-    /// Where its steps end; those of the one before end where they begin.
+    /// The end of its range in `steps`. The range starts at the previous transaction's end.
     steps_end: u32,
     /// The position of its invocation among the events.
     pub began: u32,
-    /// The position from which on it had certainly taken effect, else [`NEVER`].
+    /// The event position by which it had certainly taken effect, or [`NEVER`].
     pub ended: u32,
     pub outcome: Outcome,
 }
 
-/// One thing that a transaction does.
+/// A read or write within a transaction.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Step {
     pub key: u32,
     pub what: What,
-    /// What was written or read.
+    /// The value written or read.
     pub value: Packed,
 }
 
-/// What a step is.
+/// The kind of a step.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum What {
-    /// It read the value.
+    /// A read that returned the value.
     Read,
-    /// It read something that is not known.
+    /// A read with an unknown result.
     Asked,
-    /// It wrote or appended the value.
+    /// A write or append of the value.
     Write,
 }
 
 impl<'a> Txns<'a> {
-    /// How many there are.
+    /// Returns the number of transactions.
     pub fn len(&self) -> usize {
         self.all.len()
     }
@@ -66,39 +66,39 @@ impl<'a> Txns<'a> {
         self.all[number as usize]
     }
 
-    /// What one does, in order.
+    /// Returns the steps of a transaction, in order.
     pub fn steps(&self, number: u32) -> &[Step] {
         let at = number as usize;
         let begin = at.checked_sub(1).map_or(0, |at| self.all[at].steps_end);
         &self.steps[begin as usize..self.all[at].steps_end as usize]
     }
 
-    /// What all do.
+    /// Returns the steps of all transactions.
     pub fn all_steps(&self) -> &[Step] {
         &self.steps
     }
 
-    /// The keys by number.
+    /// Returns the keys, indexed by key number.
     pub fn keys(&self) -> &[Packed] {
         &self.keys
     }
 
-    /// A key, for words.
+    /// Unpacks a key for a message.
     pub fn key(&self, number: u32) -> Value {
         self.value(self.keys[number as usize])
     }
 
-    /// A value, for words.
+    /// Unpacks a value for a message.
     pub fn value(&self, packed: Packed) -> Value {
         self.operations.value_of(packed)
     }
 
-    /// The elements of a list; none of what is no list.
+    /// Returns the elements of a list, or an empty list for any other value.
     pub fn list(&self, packed: Packed) -> List<'a> {
         self.operations.events().list(packed).unwrap_or_default()
     }
 
-    /// A list of these elements, for words.
+    /// Unpacks a list for a message.
     pub fn list_of(&self, elements: List<'_>) -> Value {
         Value::List(elements.iter().map(|element| self.value(element)).collect())
     }
@@ -108,7 +108,7 @@ impl<'a> Txns<'a> {
         self.operations.packed(operation as usize).process
     }
 
-    /// The operation that a transaction is, for words and witnesses.
+    /// Returns a transaction's operation, for messages and witnesses.
     pub fn operation(&self, number: u32) -> Operation {
         self.operations.get(self.get(number).operation as usize)
     }
@@ -124,7 +124,7 @@ impl Txn {
     }
 }
 
-/// The transactions of a history. Operations that are none are counted as strange.
+/// Parses the transactions of a history. Other operations are counted as `strange`.
 pub(super) fn txns<'a>(
     operations: &'a Operations<'a>,
     objects: Objects,
@@ -176,7 +176,7 @@ pub(super) fn txns<'a>(
             operation: number as u32,
             steps_end: txns.steps.len() as u32,
             began: operation.invoked.position,
-            // One that ended before it began says nothing about time.
+            // A completion before the invocation gives no real-time order.
             ended: ended
                 .filter(|ended| *ended >= operation.invoked.position)
                 .unwrap_or(NEVER),
@@ -213,14 +213,14 @@ fn step(
     let key = step.get(1)?;
     let value = match step.len() {
         3 => step.get(2)?,
-        // What is still to be read may be left out.
+        // A read without a result may omit its value.
         2 if !is_known && matches!(f, "r" | "read") => Packed::NIL,
         _ => return None,
     };
     let is_list = || value.is_nil() || events.list(value).is_some();
     match (f, objects) {
         ("r" | "read", _) if !is_known => Some((key, What::Asked, value)),
-        // What was never written reads as nothing, or as a list of nothing.
+        // An unwritten list reads as nil or as an empty list.
         ("r" | "read", Objects::Lists) if !is_list() => None,
         ("r" | "read", _) => Some((key, What::Read, value)),
         ("append", Objects::Lists) | ("w" | "write", Objects::Registers) => {

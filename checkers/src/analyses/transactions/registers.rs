@@ -1,5 +1,5 @@
-//! Registers that transactions overwrite. A read shows the writer of its value, but not the order of other
-//! writes.
+//! Registers that transactions overwrite. A read identifies the writer of its value, but not the
+//! order of other writes.
 
 use histories::Packed;
 
@@ -11,22 +11,23 @@ use super::parse::{Txns, What};
 use super::report::Report;
 use super::writes::{Writer, Writes};
 
-/// What reads say of the order of writes.
+/// The constraints that reads put on the order of writes.
 pub(super) struct Registers {
-    /// Who read what of whom, by key and writer.
+    /// The reads, sorted by key and writer.
     reads: Vec<Found>,
-    /// Who wrote a key at last, by key and transaction.
+    /// The key and transaction of each committed transaction's final write to a key, sorted.
     writers: Vec<(u32, u32)>,
-    /// Keys that were only read as they were at the start: each has a hub before all that wrote it.
+    /// Keys whose initial value was read only by transactions that did not write them. Each has a
+    /// hub that precedes all its writers.
     hubs: Vec<u32>,
     txns: u32,
 }
 
-/// A read of a value that another transaction wrote, or that was there at the start.
+/// A read of another transaction's value or of the initial value.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 struct Found {
     key: u32,
-    /// Who wrote it, else [`START`].
+    /// The writing transaction, or [`START`].
     source: u32,
     txn: u32,
     /// Whether the transaction had neither read nor written the key before.
@@ -35,7 +36,7 @@ struct Found {
     updates: bool,
 }
 
-/// What a transaction did with one key so far.
+/// A transaction's reads and writes of one key so far.
 #[derive(Debug, Default, Clone, Copy)]
 struct Own {
     written: Option<Packed>,
@@ -123,8 +124,8 @@ impl Registers {
         registers
     }
 
-    /// The reads of one version each that came first in their transactions: the key, who wrote it, and
-    /// who read it.
+    /// Yields the key, writer and reads of each version. Includes only reads that were their
+    /// transaction's first access to the key.
     fn versions(&self) -> impl Iterator<Item = (u32, u32, impl Iterator<Item = &Found> + Clone)> {
         let versions = self
             .reads
@@ -135,8 +136,8 @@ impl Registers {
         })
     }
 
-    /// Where several read one value and wrote another, all but one of them overwrote what they had not
-    /// seen.
+    /// Reports lost updates, where several transactions read one version and all overwrote it. Also
+    /// finds the keys that need a hub.
     fn judge_updates(&mut self, txns: &Txns<'_>, initial: &Initial<'_>, report: &mut Report) {
         let mut hubs = Vec::new();
         for (key, source, reads) in self.versions() {
@@ -169,7 +170,7 @@ impl Registers {
         self.hubs = hubs;
     }
 
-    /// Hubs that [`Registers::each_edge`] needs.
+    /// Returns the number of hubs that [`Registers::each_edge`] needs.
     pub fn hubs(&self) -> u32 {
         self.hubs.len() as u32
     }
@@ -180,7 +181,7 @@ impl Registers {
         &self.writers[from..from + count]
     }
 
-    /// Hands over what follows at once for the order of transactions.
+    /// Calls `add` for every dependency that follows without a search.
     pub fn each_edge(&self, add: &mut dyn FnMut(u32, Edge)) {
         for read in self.reads.iter().filter(|read| read.source != START) {
             add(read.source, Edge::new(read.txn, Kind::Wr, read.key));
@@ -199,7 +200,7 @@ impl Registers {
             if source != START {
                 continue;
             }
-            // All others came after the value at the start.
+            // Every write follows the initial value.
             let from = match (first, self.hubs.binary_search(&key)) {
                 (Some(first), _) => first.txn,
                 (None, Ok(hub)) => self.txns + hub as u32,
@@ -226,7 +227,7 @@ impl Registers {
         reads.filter(|read| read.is_first)
     }
 
-    /// What transactions saw of each other.
+    /// Returns the reads-from relation.
     pub fn sights(&self) -> Sights {
         let mut reads = self.reads.clone();
         reads.sort_unstable_by_key(|read| read.txn);
@@ -249,7 +250,7 @@ impl Registers {
         }
     }
 
-    /// What is to be put in order.
+    /// Returns the reads and writes for the commit order search.
     pub fn open(&self) -> Open {
         let reads = self.reads.iter().filter(|read| read.is_first);
         Open {
@@ -265,8 +266,8 @@ impl Registers {
     }
 }
 
-/// Who wrote the value that a transaction read, having written the key so many times before; none where
-/// that says nothing.
+/// Returns the writer of a value that `reader` read after `written` writes of its own to the key.
+/// Returns `None` if the read implies no dependency. Reports forbidden reads.
 fn source(
     txns: &Txns<'_>,
     reader: u32,

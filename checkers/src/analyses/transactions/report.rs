@@ -18,9 +18,9 @@ const COUNTS: [&str; 6] = [
     "strange",
 ];
 
-/// Anomalies of one kind that are described, at most. All are counted.
+/// Maximum number of anomalies described per kind. All are counted.
 const KEPT_MAX: u64 = 20;
-/// Operations that one anomaly names, at most.
+/// Maximum number of operations named per anomaly.
 const NAMED_MAX: usize = 10;
 
 /// The anomalies found, and the models that are wanted.
@@ -75,7 +75,7 @@ impl Report {
         }
     }
 
-    /// A read of a value that no transaction wrote.
+    /// Reports a read of a value that no transaction wrote.
     pub fn unwritten(&mut self, txns: &Txns<'_>, (key, value): (u32, Packed), reader: u32) {
         self.anomaly("unwritten", txns, Some(key), &[reader], |names| {
             format!(
@@ -86,14 +86,14 @@ impl Report {
         });
     }
 
-    /// A read of a value that its own transaction writes later.
+    /// Reports a read of a value that the same transaction writes later.
     pub fn future(&mut self, txns: &Txns<'_>, (key, value): (u32, Packed), reader: u32) {
         self.anomaly("future-read", txns, Some(key), &[reader], |names| {
             format!("{} read {} before it wrote it", names[0], txns.value(value))
         });
     }
 
-    /// A read of a value that an aborted transaction wrote; `by` is the reader and the writer.
+    /// Reports a read of an aborted write. `by` holds the reader and the writer.
     pub fn aborted(&mut self, txns: &Txns<'_>, (key, value): (u32, Packed), by: [u32; 2]) {
         self.anomaly("G1a", txns, Some(key), &by, |names| {
             let (reader, writer, value) = (&names[0], &names[1], txns.value(value));
@@ -101,7 +101,8 @@ impl Report {
         });
     }
 
-    /// A read of a value that its writer replaced or extended itself; `by` is the reader and the writer.
+    /// Reports a read of a value that its writer later replaced or extended. `by` holds the reader
+    /// and the writer.
     pub fn intermediate(&mut self, txns: &Txns<'_>, (key, value): (u32, Packed), by: [u32; 2]) {
         self.anomaly("G1b", txns, Some(key), &by, |names| {
             let (reader, writer, value) = (&names[0], &names[1], txns.value(value));
@@ -109,7 +110,7 @@ impl Report {
         });
     }
 
-    /// The result of the check, given which models hold by their dependencies.
+    /// Returns the result. `standing` gives each model's status according to the dependencies.
     pub fn finish(mut self, standing: impl Fn(Demand) -> Standing) -> Check {
         let standing = |model: Consistency| match self.shown.iter().any(|kind| model.forbids(kind))
         {
@@ -138,7 +139,7 @@ impl Report {
     }
 }
 
-/// The strongest models that hold, and the weakest that do not.
+/// Describes the strongest models that hold and the weakest that do not.
 fn in_words(standings: &[(Consistency, Standing)]) -> String {
     let models = |is_so: fn(Standing) -> bool| -> Vec<Consistency> {
         let found = standings.iter().filter(|(_, standing)| is_so(*standing));
@@ -150,7 +151,7 @@ fn in_words(standings: &[(Consistency, Standing)]) -> String {
     if holding.len() == standings.len() {
         return "nothing contradicts any model".to_owned();
     }
-    // Of models that ask for the same, each is told.
+    // Equivalent models are all listed.
     let is_stronger = |one: Consistency, other: Consistency| {
         let (one, other) = (one.demand(), other.demand());
         one != other && one.implies(other)

@@ -8,9 +8,9 @@ use crate::{Cancel, Limits, Verdict};
 mod guarantees;
 mod oracle;
 
-/// A row is transactions separated by `;`: `0-3 ok a1=2 r1=[2 3]`, from which event to which, how it
-/// ended, and what it did: `a` appends, `w` writes, `r` reads, key before and value after the `=`.
-/// Each transaction is of a process of its own, unless the events are followed by one, as in `0-3@7`.
+/// Parses transactions separated by `;`, such as `0-3 ok a1=2, r1=[2 3]`: the event interval, the
+/// outcome and the steps. A step is `a` (append), `w` (write) or `r` (read), then `KEY=VALUE`.
+/// Each transaction has its own process unless the interval names one, as in `0-3@7`.
 fn operations(row: &str) -> Vec<Operation> {
     let txns = row.split(';').map(str::trim).filter(|txn| !txn.is_empty());
     txns.zip(0..)
@@ -107,10 +107,9 @@ fn judge_within(
     check(&history.operations(), objects, &context)
 }
 
-/// Requires the anomalies of a row, by kind, and that exactly the models that forbid them are held
-/// to be violated.
+/// Asserts that a row has these anomalies and violates exactly the models that forbid them.
 fn shows(row: &str, objects: Objects, kinds: &[&str]) {
-    // Guarantees have names of their own for the same.
+    // Guarantees report the same anomalies under other names.
     let mut all = Consistency::ALL.to_vec();
     all.retain(|model| model.demand().guarantee.is_none());
     for wanted in all {
@@ -134,12 +133,12 @@ fn anomalies_of_lists() {
         ("0-1 ok a1=1; 2-3 ok r1=[1]", &[]),
         ("0-1 ok a1=1, r1=[1], a1=2, r1=[1 2]; 2-3 ok r1=[1 2]", &[]),
         ("0-3 ok a1=1; 1-4 ok a1=2; 5-6 ok r1=[2 1]", &[]),
-        // Of unknown outcome: it may have happened, or not.
+        // A transaction with an unknown outcome may or may not commit.
         ("0-9 info a1=1; 2-3 ok r1=[]; 4-5 ok r1=[1]", &[]),
         ("0-9 info a1=1, a2=1; 2-3 ok r1=[], r2=[]", &[]),
-        // What was seen in part is there as a whole.
+        // If one of its writes is visible, all must be.
         ("0-9 info a1=1, a2=1; 2-3 ok r1=[1], r2=[]", &["G-single"]),
-        // Two interleave.
+        // Two transactions interleave.
         (
             "0-2 ok a1=1, a2=1; 1-3 ok a1=2, a2=2; 4-5 ok r1=[1 2], r2=[2 1]",
             &["G0"],
@@ -156,7 +155,7 @@ fn anomalies_of_lists() {
             "0-9 ok a1=1; 1-8 ok a1=2; 2-3 ok r1=[1 2]; 4-5 ok r1=[2]",
             &["incompatible-order"],
         ),
-        // Half of what one transaction appended, or in another order.
+        // A read sees only part of a transaction's appends, or sees them out of order.
         (
             "0-9 ok a1=1, a1=2; 2-3 ok r1=[2]",
             &["G-single", "incompatible-order"],
@@ -171,7 +170,7 @@ fn anomalies_of_lists() {
         ("0-1 ok a1=1; 2-3 ok a1=2, r1=[1]", &["internal"]),
         ("0-1 ok r1=[1], a1=1", &["future-read"]),
         ("0-1 ok a1=1, r1=[2 1], a1=2", &["future-read"]),
-        // What is still to be read may be left out.
+        // A read without a result may omit its value.
         ("0-9 info a1=1, r1; 2-3 ok r1=[1]", &[]),
         (
             "0-9 ok a1=1; 2-3 ok r1=[], r1=[1]",
@@ -182,17 +181,18 @@ fn anomalies_of_lists() {
             "0-2 ok r1=[], a1=1; 1-3 ok r1=[], a1=2; 4-5 ok r1=[1 2]",
             &["G-single", "lost-update"],
         ),
-        // And an append that was never read.
+        // The same with unread appends.
         (
             "0-2 ok r1=[], a1=1; 1-3 ok r1=[], a1=2",
             &["G-single", "lost-update"],
         ),
-        // The second appended to key 1 what the third had not seen, and had seen key 2 before it.
+        // The second and third both append to key 1, and neither sees the other. The third reads an
+        // older version of key 2.
         (
             "0-9 ok a2=5; 1-8 ok r2=[5], r1=[], a1=1; 2-7 ok r2=[], a1=2",
             &["G-single"],
         ),
-        // Each overwrote what the other had read of a key, and wrote there too.
+        // Both append to both keys, and each overwrites a version that the other read.
         (
             "0-2 ok r1=[], a1=1, a2=1; 1-3 ok r2=[], a2=2, a1=2",
             &["G-single"],
@@ -240,7 +240,7 @@ fn anomalies_of_registers() {
         ("0-9 ok w1=1; 2-3 ok r1=7", &["unwritten"]),
         ("0-1 ok w1=1; 2-3 ok w1=2, r1=1", &["internal"]),
         ("0-1 ok r1=1, w1=1", &["future-read"]),
-        // Overwritten before the read began, and by whom is said by nothing but time.
+        // Only real time shows that the value was overwritten before the read began.
         (
             "0-1 ok w1=1; 2-3 ok w1=2; 4-5 ok r1=1",
             &["G-single-realtime"],
@@ -266,7 +266,7 @@ fn anomalies_of_registers() {
     for (row, kinds) in rows {
         shows(row, Objects::Registers, kinds);
     }
-    // Each read what the other wrote, and wrote after it.
+    // Each transaction read the other's write and then overwrote it.
     let check = judge(
         "0-2 ok r1=1, w1=2; 1-3 ok r1=2, w1=1",
         Objects::Registers,
@@ -291,29 +291,28 @@ fn what_says_nothing_is_unknown() {
         let check = judge(row, Objects::Lists, &[]);
         assert_eq!(check.verdict, Verdict::Unknown, "{row}: {check:?}");
     }
-    // Registers are no lists.
+    // The list check does not recognize register operations.
     let check = judge("0-1 ok w1=1; 2-3 ok r1=1", Objects::Lists, &[]);
     assert_eq!(check.verdict, Verdict::Unknown, "{check:?}");
 }
 
-/// Rows under models that keep the order of each process: what is forbidden there, and at last nowhere
-/// else.
+/// These anomalies are forbidden only by models that respect process order.
 #[test]
 fn anomalies_of_processes() {
     let rows: [(&str, &[&str]); 5] = [
-        // It does not see what its own process did; or sees less than before.
+        // A process misses its own write, or sees less than it saw before.
         ("0-1@7 ok a1=1; 2-3@7 ok r1=[]", &["G-single-process"]),
         (
             "0-9 ok a1=1; 1-2@7 ok r1=[1]; 3-4@7 ok r1=[]",
             &["G-single-process"],
         ),
-        // Only its own two appends are in the wrong order.
+        // Two appends of one process are reordered.
         (
             "0-1@7 ok a1=1; 2-3@7 ok a1=2; 4-5 ok r1=[2 1]",
             &["G0-process"],
         ),
         ("0-1@7 ok r1=[1]; 2-3@7 ok a1=1", &["G1c-process"]),
-        // One of unknown outcome may come after what its process did next.
+        // A transaction with an unknown outcome may commit after the next one of its process.
         ("0-9@7 info a1=1; 2-3@7 ok r1=[]; 4-5 ok r1=[1]", &[]),
     ];
     for (row, kinds) in rows {
@@ -321,7 +320,7 @@ fn anomalies_of_processes() {
     }
 }
 
-/// What a model allows does not hide what it forbids, however often it is there.
+/// No number of permitted cycles hides a forbidden one.
 #[test]
 fn many_permitted_cycles_hide_no_other() {
     let skew = |number: u64| {
@@ -434,8 +433,7 @@ fn a_cycle_is_told_step_by_step() {
     );
 }
 
-/// What a serial execution made is never blamed, whatever is lost of its answers, and where values come
-/// again.
+/// A serial execution is never `invalid`, even with lost responses and repeated values.
 #[test]
 fn serial_executions_are_never_blamed() {
     for seed in 0..400 {
@@ -482,7 +480,7 @@ fn serial(stream: &mut seeds::Stream, objects: Objects) -> String {
                 }
             })
             .collect();
-        // Each takes effect in the middle of its time, and overlaps the one before and after.
+        // Each transaction takes effect mid-interval and overlaps its neighbours.
         let (from, to) = (4 * number, 4 * number + 7);
         rows.push(format!("{from}-{to} {outcome} {}", steps.join(", ")));
         if happens {

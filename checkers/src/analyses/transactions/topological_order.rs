@@ -1,5 +1,5 @@
-//! A topological order that is kept up while edges are added and removed (Pearce and Kelly, "A dynamic
-//! topological sort algorithm", 2007). A new edge moves only nodes between its two ends.
+//! Maintains a topological order as edges are added and removed (Pearce and Kelly, "A dynamic
+//! topological sort algorithm", 2007). A new edge moves only nodes between its endpoints.
 
 use super::graph::View;
 use super::parse::Txns;
@@ -7,13 +7,13 @@ use crate::limits::{Budget, Exhausted};
 
 /// Stands for no edge.
 const NONE: u32 = u32::MAX;
-/// Nodes between two looks at the clock.
+/// The number of nodes visited between budget checks.
 const NODES_PER_LOOK: u32 = 1 << 14;
 
-/// The assumptions that something follows from, by number, in order.
+/// The sorted indexes of the assumptions that an edge or path depends on.
 pub(super) type Deps = Vec<u32>;
 
-/// All that are in one or the other.
+/// Returns the union of two sets of assumptions.
 pub(super) fn union(mut deps: Deps, others: &[u32]) -> Deps {
     if !others.is_empty() {
         deps.extend(others);
@@ -27,23 +27,23 @@ pub(super) fn union(mut deps: Deps, others: &[u32]) -> Deps {
 struct Link {
     from: u32,
     to: u32,
-    /// The next that leaves the same node, and the next that comes to the same.
+    /// The next link with the same source, and the next link with the same target.
     next_out: u32,
     next_in: u32,
 }
 
-/// A graph without cycles, and an order of its nodes that agrees with it.
+/// An acyclic graph with a topological order of its nodes.
 pub(super) struct TopologicalOrder {
     links: Vec<Link>,
     outs: Vec<u32>,
     ins: Vec<u32>,
-    /// Where each node is in the order.
+    /// Each node's position in the order.
     ranks: Vec<u32>,
-    /// How many links there were at first.
+    /// The number of initial links.
     fixed: usize,
-    /// What each later link follows from.
+    /// The assumptions behind each added link.
     deps: Vec<Deps>,
-    /// The search that came to a node last, and by which link.
+    /// For each node, the last search that reached it and the link it used.
     seen: Vec<(u32, u32)>,
     search: u32,
     visits: u32,
@@ -51,8 +51,8 @@ pub(super) struct TopologicalOrder {
 }
 
 impl TopologicalOrder {
-    /// The links of a view, in an order as near to that of time as they allow: each transaction where it
-    /// ended, and before it what it needs.
+    /// Orders a view as close to real time as its edges allow. Transactions are placed in
+    /// completion order, each after its ancestors.
     pub fn new(txns: &Txns<'_>, view: &View<'_>) -> Self {
         let count = view.len() as usize;
         let mut order = TopologicalOrder {
@@ -87,7 +87,7 @@ impl TopologicalOrder {
         order
     }
 
-    /// Gives a node the next place, and before it all that must be before it.
+    /// Ranks the unranked ancestors of `root`, then `root` itself.
     fn place(&mut self, root: u32, next_rank: &mut u32) {
         if self.ranks[root as usize] != NONE {
             return;
@@ -120,12 +120,12 @@ impl TopologicalOrder {
         });
     }
 
-    /// Whether an edge that was added follows without any assumption; so does one more than there are.
+    /// Returns whether an added edge needs no assumption. True for an index past the last edge.
     pub fn is_certain(&self, number: usize) -> bool {
         self.deps.get(number).is_none_or(Vec::is_empty)
     }
 
-    /// Takes back all edges but so many that were added first. The order stays.
+    /// Removes all added edges except the first `len`. The order is unchanged.
     pub fn truncate(&mut self, len: usize) {
         self.deps.truncate(len);
         while self.links.len() > self.fixed + len {
@@ -140,12 +140,12 @@ impl TopologicalOrder {
         self.ranks[node as usize]
     }
 
-    /// The nodes that changed their place since this was asked last.
+    /// Returns the nodes that moved since the last call.
     pub fn take_moved(&mut self) -> Vec<u32> {
         std::mem::take(&mut self.moved)
     }
 
-    /// Whether a path leads from one node to another, and what that follows from.
+    /// Searches for a path and returns the assumptions it depends on, or `None` if there is none.
     pub fn path(&mut self, from: u32, to: u32, budget: &Budget) -> Result<Option<Deps>, Exhausted> {
         let last = self.rank(to);
         if self.rank(from) > last {
@@ -180,7 +180,7 @@ impl TopologicalOrder {
         }
     }
 
-    /// What the path that was just found follows from.
+    /// Returns the assumptions behind the path just found.
     fn follows_from(&self, from: u32, to: u32) -> Deps {
         let (mut deps, mut node) = (Deps::new(), to);
         while node != from {
@@ -193,7 +193,7 @@ impl TopologicalOrder {
         deps
     }
 
-    /// Adds an edge against which no path leads, and what it follows from.
+    /// Adds an edge that depends on `deps`. The edge must not close a cycle.
     pub fn add(&mut self, from: u32, to: u32, deps: Deps) {
         self.link(from, to);
         self.deps.push(deps);
@@ -201,8 +201,8 @@ impl TopologicalOrder {
         if last < first {
             return;
         }
-        // What must be before `from` comes first, then what must be after `to`, each in its order, in
-        // the places that both have now.
+        // Reuse the ranks of the affected nodes: ancestors of `from` first, then descendants of
+        // `to`. Each group keeps its relative order.
         let mut before = self.around(
             from,
             |links, link| (links[link].from, links[link].next_in),
@@ -228,7 +228,7 @@ impl TopologicalOrder {
         self.moved.append(&mut before);
     }
 
-    /// All that lead to a node, or are led to, as far as this place in the order.
+    /// Returns `node` and its descendants (ancestors if `backwards`) as far as rank `limit`.
     fn around(
         &mut self,
         node: u32,

@@ -8,7 +8,7 @@ use super::parse::{Txns, What};
 use super::report::Report;
 use crate::words::amount;
 
-/// A write by one transaction, which no other wrote.
+/// The only write of a value to a key.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) struct Write {
     pub txn: u32,
@@ -23,30 +23,30 @@ pub(super) struct Write {
 /// Stands for more than one writer.
 const SEVERAL: u32 = u32::MAX;
 
-/// All that transactions write, by key and value.
+/// All writes, by key and value.
 pub(super) struct Writes {
     of: FxHashMap<(u32, Packed), Write>,
 }
 
-/// Who wrote a value to a key.
+/// The writer of a value to a key.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Writer {
     One(Write),
-    /// More than one, so that nothing follows from it.
+    /// The value has several sources, so reading it implies no dependency.
     Several,
-    /// None.
+    /// No transaction wrote the value.
     Missing,
 }
 
 impl Writes {
-    /// What was there at the start counts as written by another than the transactions.
+    /// Indexes all writes. An initial value counts as one more write of that value.
     pub fn of(txns: &Txns<'_>, initial: &Initial<'_>, report: &mut Report) -> Self {
         let steps = txns.all_steps().iter();
         let count = steps.filter(|step| step.what == What::Write).count();
         let mut of: FxHashMap<(u32, Packed), Write> = FxHashMap::default();
         of.reserve(count);
         let mut several = 0;
-        // How many values a transaction writes to each key, and how many of them were looked at.
+        // Per key, the current transaction's total writes and the number processed so far.
         let mut counts = vec![(0_u32, 0_u32); txns.keys().len()];
         for number in 0..txns.len() as u32 {
             let steps = txns.steps(number).iter();
@@ -99,7 +99,7 @@ impl Writes {
         }
     }
 
-    /// The same, and notes that a read has found the value.
+    /// Like `writer`, but also marks the value as read.
     pub fn find(&mut self, key: u32, value: Packed) -> Writer {
         let writer = self.writer(key, value);
         if let Some(write) = self.of.get_mut(&(key, value)) {
@@ -108,7 +108,7 @@ impl Writes {
         writer
     }
 
-    /// Every write of a value that one transaction alone wrote, with its key; in no order.
+    /// Yields every unique write with its key, in arbitrary order.
     pub fn each(&self) -> impl Iterator<Item = (u32, Write)> {
         let all = self.of.iter().map(|((key, _), write)| (*key, *write));
         all.filter(|(_, write)| write.txn != SEVERAL)

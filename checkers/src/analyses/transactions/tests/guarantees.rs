@@ -1,4 +1,4 @@
-//! The guarantees that are weaker than snapshots, by the examples that define them.
+//! Tests the guarantees weaker than snapshot isolation on their defining examples.
 
 use super::*;
 
@@ -16,7 +16,7 @@ const MODELS: [Consistency; 7] = [
     WritesFollowReads,
 ];
 
-/// Requires that exactly these models are violated.
+/// Asserts that exactly these models are violated.
 fn breaks(row: &str, objects: Objects, broken: &[Consistency]) {
     for wanted in MODELS {
         let check = judge(row, objects, &[wanted]);
@@ -35,7 +35,7 @@ fn each_guarantee_of_registers_is_broken_by_its_example() {
             "0-1@1 ok w1=1; 2-3@1 ok r1=nil",
             &[ReadYourWrites, Pram, Causal],
         ),
-        // It overwrote what it read again.
+        // A process reads a value that it has already overwritten.
         (
             "0-1@1 ok w1=1; 2-3@2 ok r1=1, w1=2; 4-5@2 ok r1=1",
             &[ReadYourWrites, Pram, Causal],
@@ -68,12 +68,12 @@ fn each_guarantee_of_registers_is_broken_by_its_example() {
             "0-9@1 ok w1=1, w2=1; 2-3@2 ok r1=1, r2=nil",
             &[ReadAtomic, Pram, Causal],
         ),
-        // The writes of different processes are seen in another order than they followed from each other.
+        // Writes of different processes are seen against their causal order.
         (
             "0-1@1 ok w1=1; 2-3@2 ok r1=1; 4-5@2 ok w1=2; 6-7@3 ok r1=2; 8-9@3 ok r1=1",
             &[Causal],
         ),
-        // Writes that do not follow from each other may be seen in any order.
+        // Causally unrelated writes may be seen in any order.
         (
             "0-9@1 ok w1=1; 0-9@2 ok w1=2; 1-2@3 ok r1=1; 3-4@3 ok r1=2; 1-2@4 ok r1=2; 3-4@4 ok r1=1",
             &[],
@@ -84,7 +84,7 @@ fn each_guarantee_of_registers_is_broken_by_its_example() {
             &[],
         ),
         ("0-3@1 ok r1=nil, w2=1; 1-4@2 ok r2=nil, w1=1", &[]),
-        // Over three transactions.
+        // The causal chain passes through three transactions.
         (
             "0-1@1 ok w1=1; 2-3@2 ok r1=1; 4-5@2 ok w2=1; 6-7@3 ok r2=1, w3=1; 8-9@4 ok r3=1, r1=nil",
             &[Causal],
@@ -102,7 +102,7 @@ fn each_guarantee_of_lists_is_broken_by_its_example() {
             "0-1@1 ok a1=1; 2-3@1 ok r1=[]",
             &[ReadYourWrites, Pram, Causal],
         ),
-        // The other list shows that there was more.
+        // The later read contains the append that the first read missed.
         (
             "0-1@1 ok a1=1; 2-3@1 ok a1=2; 4-5@1 ok r1=[1]; 6-7@2 ok r1=[1 2]",
             &[ReadYourWrites, Pram, Causal],

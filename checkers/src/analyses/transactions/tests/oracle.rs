@@ -1,16 +1,16 @@
-//! Compares the check of transactions with the definitions of the consistency models, on small histories.
+//! Compares the transaction checker with the definitions of the models, on small histories.
 //!
-//! The oracle uses no dependencies and no cycles. It tries every set of transactions that may have
-//! committed, in every order. A model holds if one of these orders allows what was read:
+//! The oracle uses no dependency graph. It tries every set of transactions that may have committed,
+//! in every order. A model holds if one of these orders explains the reads:
 //!
 //! - read-uncommitted: the writes of a transaction are adjacent;
 //! - read-committed: each read sees the state after some earlier transactions;
-//! - snapshot isolation: all reads of a transaction see one such state, and no other transaction writes the
-//!   same keys between that state and the commit;
+//! - snapshot isolation: all reads of a transaction see one such state, and no other transaction
+//!   writes the same keys between that state and the commit;
 //! - serializable: all reads see the state just before the commit.
 //!
-//! The strong models also keep the order of real time, or that of each process. [`guarantees`] has the weaker
-//! models that only say which writes a transaction must have seen.
+//! The strong models also respect real-time or process order. [`guarantees`] has the weaker models,
+//! which only constrain the writes that a transaction must see.
 
 use rayon::prelude::*;
 use seeds::{Purpose, Stream};
@@ -22,7 +22,7 @@ mod guarantees;
 #[derive(Debug, Clone)]
 enum Act {
     Write(u64, u64),
-    /// What was read: a list, or of a register its value as the only element.
+    /// A read and its result. A register's value is stored as a one-element list.
     Read(u64, Vec<u64>),
 }
 
@@ -54,7 +54,7 @@ fn read(state: &State, key: u64) -> Vec<u64> {
     state.get(&key).cloned().unwrap_or_default()
 }
 
-/// Whether a transaction that begins in this state reads what it read.
+/// Returns whether running the transaction from this state reproduces its reads.
 fn reads_fit(txn: &Txn, before: &State, objects: Objects) -> bool {
     let mut state = before.clone();
     txn.acts.iter().all(|act| {
@@ -66,7 +66,7 @@ fn reads_fit(txn: &Txn, before: &State, objects: Objects) -> bool {
     })
 }
 
-/// What was read, without what the transaction had written itself at the end.
+/// Strips the transaction's own trailing writes from a read.
 fn without_own(found: &[u64], mut own: Vec<u64>) -> &[u64] {
     let mut others = found;
     while let Some((last, before)) = others.split_last()
@@ -78,7 +78,7 @@ fn without_own(found: &[u64], mut own: Vec<u64>) -> &[u64] {
     others
 }
 
-/// Each read with its key, without the own writes before it; and whether it found such a write last.
+/// Returns each read's key, its result without own trailing writes, and whether it had any.
 fn reads(txn: &Txn) -> Vec<(u64, &[u64], bool)> {
     let mut own = State::new();
     let mut reads = Vec::new();
@@ -92,8 +92,8 @@ fn reads(txn: &Txn) -> Vec<(u64, &[u64], bool)> {
     reads
 }
 
-/// Whether each read, taken by itself, is of one of these states. What the transaction had written
-/// itself may be there or not: at the end of a list, or as the value of a register.
+/// Returns whether each read matches one of these states. The transaction's own writes may or may
+/// not be visible, at the end of a list or as the value of a register.
 fn reads_are_committed(txn: &Txn, states: &[State], objects: Objects) -> bool {
     reads(txn).into_iter().all(|(key, others, has_own)| {
         let is_own = objects == Objects::Registers && has_own;
@@ -106,7 +106,7 @@ fn writes(txn: &Txn, key: u64) -> bool {
     writes.any(|act| matches!(act, Act::Write(of, _) if *of == key))
 }
 
-/// Whether the elements that a transaction appended to a list are adjacent, as far as all reads agree.
+/// Returns whether each transaction's appends to a list are adjacent, or true if reads disagree.
 fn writes_are_whole(all: &[Txn], order: &[&Txn], key: u64) -> bool {
     let acknowledged = all.iter().filter(|txn| txn.outcome == "ok");
     let found = acknowledged.flat_map(|txn| reads(txn));
@@ -130,7 +130,7 @@ fn writes_are_whole(all: &[Txn], order: &[&Txn], key: u64) -> bool {
     let committed = longest.iter().filter(|element| !is_aborted(**element));
     let turns = committed.map(|element| order.iter().position(|txn| wrote(txn, *element)));
     let turns: Vec<Option<usize>> = turns.collect();
-    // What was not found was written after all that was.
+    // Unread elements were written after all observed ones.
     let is_unread =
         |act: &Act| matches!(act, Act::Write(of, value) if *of == key && !longest.contains(value));
     let unread = order.iter().position(|txn| txn.acts.iter().any(is_unread));
@@ -139,7 +139,7 @@ fn writes_are_whole(all: &[Txn], order: &[&Txn], key: u64) -> bool {
     !agree || is_whole && (unread.is_none() || turns.last().is_none_or(|last| *last <= unread))
 }
 
-/// Whether a model asks for one transaction to be before another for the time of both.
+/// Returns whether the model orders `one` before `other` because of their intervals.
 fn precedes(model: Consistency, one: &Txn, other: &Txn) -> bool {
     let is_earlier = one.outcome == "ok" && one.ends < other.begins;
     match model {
@@ -151,7 +151,7 @@ fn precedes(model: Consistency, one: &Txn, other: &Txn) -> bool {
     }
 }
 
-/// Whether these transactions can have committed in this order under a model.
+/// Returns whether the model allows this commit order.
 fn is_legal(all: &[Txn], order: &[&Txn], objects: Objects, model: Consistency) -> bool {
     if model == Consistency::ReadUncommitted {
         let mut keys = KEYS;
@@ -192,7 +192,7 @@ fn is_legal(all: &[Txn], order: &[&Txn], objects: Objects, model: Consistency) -
     })
 }
 
-/// Whether there is any such order.
+/// Returns whether the history satisfies the model.
 fn holds(txns: &[Txn], objects: Objects, model: Consistency) -> bool {
     if model.demand().guarantee.is_some() {
         return holds(txns, objects, Consistency::ReadCommitted)
@@ -201,14 +201,14 @@ fn holds(txns: &[Txn], objects: Objects, model: Consistency) -> bool {
     any_order(txns, &|order| is_legal(txns, order, objects, model))
 }
 
-/// Whether any order of transactions that may have committed is legal.
+/// Returns whether some order of possibly committed transactions is legal.
 fn any_order<'a>(txns: &'a [Txn], is_legal: &dyn Fn(&[&'a Txn]) -> bool) -> bool {
     fn place<'a>(
         order: &mut Vec<&'a Txn>,
         left: &[&'a Txn],
         is_legal: &dyn Fn(&[&'a Txn]) -> bool,
     ) -> bool {
-        // Of unknown outcome: it committed after these, or never did.
+        // The remaining transactions with unknown outcomes may commit later or never.
         if left.iter().all(|txn| txn.outcome != "ok") && is_legal(order) {
             return true;
         }
@@ -224,7 +224,7 @@ fn any_order<'a>(txns: &'a [Txn], is_legal: &dyn Fn(&[&'a Txn]) -> bool) -> bool
     place(&mut Vec::new(), &may_commit, is_legal)
 }
 
-/// Gives each transaction the first process that has none under way.
+/// Assigns each transaction to the first idle process.
 fn share_processes(txns: &mut [Txn]) {
     for number in 0..txns.len() {
         let (before, rest) = txns.split_at_mut(number);
@@ -236,7 +236,7 @@ fn share_processes(txns: &mut [Txn]) {
     }
 }
 
-/// A history of few transactions, from a store that is wrong in one way or in none.
+/// Generates a short history from a store with at most one bug.
 fn history(stream: &mut Stream, objects: Objects, is_read_in_the_end: bool) -> Vec<Txn> {
     let mut next = 0;
     let count = 2 + stream.below(3);
@@ -266,7 +266,7 @@ fn history(stream: &mut Stream, objects: Objects, is_read_in_the_end: bool) -> V
     if stream.chance(1, 2) {
         share_processes(&mut txns);
     }
-    // The order in which they take effect: that of time, or any.
+    // Transactions commit in invocation order or in random order.
     let mut order: Vec<usize> = (0..txns.len()).collect();
     if stream.chance(1, 2) {
         for place in (1..order.len()).rev() {
@@ -299,7 +299,7 @@ fn history(stream: &mut Stream, objects: Objects, is_read_in_the_end: bool) -> V
             apply(&mut own, act, objects);
         }
         let is_lost = outcome == "fail" && wrong != 5 || outcome == "info" && stream.chance(1, 2);
-        // Half of a transaction is kept by a store that tears them.
+        // A store that tears transactions keeps only the first step.
         let kept = match wrong == 5 && outcome == "info" {
             true => 1,
             false => txns[number].acts.len(),
@@ -359,7 +359,7 @@ fn row(txns: &[Txn], objects: Objects) -> String {
     rows.join("; ")
 }
 
-/// How many histories were blamed, by model.
+/// The number of invalid histories per model.
 type Blamed = BTreeMap<Consistency, u64>;
 
 fn add(mut one: Blamed, other: Blamed) -> Blamed {
@@ -369,7 +369,7 @@ fn add(mut one: Blamed, other: Blamed) -> Blamed {
     one
 }
 
-/// Requires the oracle's verdict under every model.
+/// Asserts that the checker agrees with the oracle under every model.
 fn compare(txns: &[Txn], objects: Objects) -> Blamed {
     let row = row(txns, objects);
     let history = History::from_operations(&operations(&row));
@@ -384,8 +384,8 @@ fn compare(txns: &[Txn], objects: Objects) -> Blamed {
     blamed.map(|model| (model, 1)).collect()
 }
 
-/// `TRANSACTIONS_HISTORIES=1000000 cargo test --release -p checkers transactions` compares so many
-/// random histories of each kind, and larger ones of which all are tried.
+/// `TRANSACTIONS_HISTORIES=1000000 cargo test --release -p checkers transactions` sets the number
+/// of random histories of each kind. It also enables larger sizes in the exhaustive test.
 fn wanted() -> Option<u64> {
     std::env::var("TRANSACTIONS_HISTORIES").ok()?.parse().ok()
 }
@@ -406,7 +406,7 @@ fn random_histories_are_judged_as_trying_every_order_does() {
                 let is_tried = blamed
                     .get(&model)
                     .is_some_and(|count| *count > histories / 1_000);
-                // What no transaction shows of registers.
+                // Register reads cannot reveal interleaved writes.
                 let is_open =
                     (objects, model) == (Objects::Registers, Consistency::ReadUncommitted);
                 assert!(
@@ -418,7 +418,8 @@ fn random_histories_are_judged_as_trying_every_order_does() {
     }
 }
 
-/// Hands over a way to choose one of so many, until all choices were made in all ways.
+/// Calls `each` once for every sequence of choices. `each` makes a choice among `n` options by
+/// calling its argument with `n`.
 fn in_all_ways(mut each: impl FnMut(&mut dyn FnMut(usize) -> usize)) {
     let mut choices: Vec<(usize, usize)> = Vec::new();
     loop {
@@ -442,7 +443,7 @@ fn in_all_ways(mut each: impl FnMut(&mut dyn FnMut(usize) -> usize)) {
     }
 }
 
-/// A history of transactions that do so many things each. All but one are acknowledged.
+/// Builds a history whose transactions have `sizes` steps. At most one is unacknowledged.
 fn chosen(sizes: &[u64], objects: Objects, choose: &mut dyn FnMut(usize) -> usize) -> Vec<Txn> {
     let count = sizes.len();
     let other = choose(2 * count + 1);
@@ -452,7 +453,7 @@ fn chosen(sizes: &[u64], objects: Objects, choose: &mut dyn FnMut(usize) -> usiz
     for (number, size) in sizes.iter().enumerate() {
         let acts = (0..*size).map(|_| {
             next += 1;
-            // The keys are alike: the first is that which is used first.
+            // The keys are symmetric, so the first step always uses key 1.
             let (key, writes) = match choose(if next == 1 { 2 } else { 4 }) {
                 choice @ (0 | 1) => (1, choice == 0),
                 choice => (2, choice == 2),
@@ -468,7 +469,7 @@ fn chosen(sizes: &[u64], objects: Objects, choose: &mut dyn FnMut(usize) -> usiz
         txns.push(Txn {
             process: number as u64,
             begins,
-            // It overlaps so many of the next.
+            // Choose how many of the following transactions it overlaps.
             ends: begins + 10 * choose(count - number) as u64 + 1 + number as u64,
             outcome: match other {
                 _ if other / 2 != number || other == 2 * count => "ok",

@@ -1,21 +1,21 @@
-//! The guarantees by their definitions. Each process has an order of all transactions in which its reads find
-//! the last write of those that it must have seen.
+//! Checks the guarantees by their definitions. Each process needs an order of all transactions in
+//! which its reads return the latest of the writes it must see.
 
 use super::*;
 
-/// Whether the first transaction is before the second in its process.
+/// Returns whether `one` precedes `other` in the same process.
 fn precedes(one: &Txn, other: &Txn) -> bool {
     one.process == other.process && one.outcome == "ok" && one.ends < other.begins
 }
 
-/// What a transaction read that others wrote.
+/// Returns a transaction's reads of other transactions' writes.
 fn reads_of_others(txn: &Txn, objects: Objects) -> Vec<(u64, &[u64])> {
     let reads = reads(txn).into_iter();
     let others = reads.filter(|(_, _, has_own)| objects == Objects::Lists || !has_own);
     others.map(|(key, found, _)| (key, found)).collect()
 }
 
-/// Whether a transaction found what it had read or written itself before.
+/// Returns whether a transaction's reads agree with its own earlier reads and writes.
 fn agrees_with_itself(txn: &Txn, objects: Objects) -> bool {
     let mut own = State::new();
     let mut known = State::new();
@@ -42,7 +42,7 @@ fn wrote(txn: &Txn, key: u64, value: u64) -> bool {
     acts.any(|act| matches!(act, Act::Write(of, it) if (*of, *it) == (key, value)))
 }
 
-/// Whether the second read what the first wrote.
+/// Returns whether `other` read a write of `one`.
 fn was_read_by(one: &Txn, other: &Txn, objects: Objects) -> bool {
     let reads = reads_of_others(other, objects);
     let mut found = reads
@@ -53,7 +53,7 @@ fn was_read_by(one: &Txn, other: &Txn, objects: Objects) -> bool {
         && found.any(|(key, value)| wrote(one, key, value))
 }
 
-/// For each transaction which of the others it must have seen.
+/// Returns, for each transaction, which others it must see.
 fn seen(txns: &[Txn], objects: Objects, model: Consistency) -> Vec<Vec<bool>> {
     let all = || 0..txns.len();
     let before = |one: usize, other: usize| precedes(&txns[one], &txns[other]);
@@ -90,7 +90,7 @@ fn seen(txns: &[Txn], objects: Objects, model: Consistency) -> Vec<Vec<bool>> {
     seen
 }
 
-/// Whether an order of transactions explains what these read.
+/// Returns whether `order` explains the reads of `readers`.
 fn is_legal(
     txns: &[Txn],
     order: &[&Txn],
@@ -132,7 +132,7 @@ fn is_legal(
     {
         return false;
     }
-    // Of unknown outcome or not: what anyone read was committed.
+    // A transaction whose write was read must have committed, even if its outcome is unknown.
     let was_read = |one: &Txn| txns.iter().any(|other| was_read_by(one, other, objects));
     if txns.iter().any(|one| was_read(one) && turn(one).is_none()) {
         return false;
@@ -164,7 +164,7 @@ fn is_legal(
     })
 }
 
-/// Whether a guarantee holds, given that all that was read was committed.
+/// Returns whether a guarantee holds, assuming that read committed holds.
 pub fn hold(txns: &[Txn], objects: Objects, model: Consistency) -> bool {
     let acknowledged: Vec<&Txn> = txns.iter().filter(|txn| txn.outcome == "ok").collect();
     let is_whole = !matches!(
