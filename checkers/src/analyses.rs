@@ -1,11 +1,14 @@
-//! Checks that ask for something else than an order of all operations: is everything that was
-//! acknowledged still there, is there one holder at a time, one leader in a term?
+//! Checks of workload-specific invariants, such as no lost writes, one lock holder at a time, or
+//! one leader per term.
 //!
-//! Each is a function from a history to a [`Check`] with [`Findings`](crate::Findings). They share
-//! three rules. `invalid` comes only from what is certain: an operation of unknown outcome may have
-//! taken effect at any time after its invocation, or never, and one operation is before another
-//! only when it ended before the other began. What could not be looked at is `unknown`. And no
-//! input makes them fail: what they do not understand they count, and say so.
+//! Each analysis is a function from a history to a [`Check`] with [`Findings`](crate::Findings).
+//! All follow three rules:
+//!
+//! - `invalid` requires certainty. An operation with an unknown outcome may have taken effect at
+//!   any time after its invocation, or never. One operation precedes another only if it completed
+//!   before the other was invoked.
+//! - A property that could not be checked is `unknown`.
+//! - No input causes an error. Unrecognized operations are counted and reported.
 
 mod bank;
 mod counter;
@@ -37,7 +40,7 @@ pub use positions::OnlinePositions;
 use transactions::Objects;
 pub use transactions::{Consistency, UnknownConsistency};
 
-/// A check of its own.
+/// A check of workload-specific invariants.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Analysis {
     /// Every acknowledged add is in every later read.
@@ -46,56 +49,55 @@ pub enum Analysis {
     Queue,
     /// Every acknowledged enqueue is delivered once, in any order.
     UnorderedQueue,
-    /// One holder at a time; fencing tokens grow.
+    /// A lock has one holder at a time, and fencing tokens increase.
     Lock,
-    /// One leader in a term.
+    /// Each term has at most one leader.
     LeaderElection,
-    /// Every read lies between what must and what may have been added.
+    /// Every read lies within the bounds set by the certain and the possible adds.
     Counter,
-    /// Reads after the last add agree with what was added.
+    /// Reads after the last add return a possible sum of the adds.
     FinalCounter,
-    /// No id twice.
+    /// No id is generated twice.
     UniqueIds,
-    /// Everybody reads the same, in the same order.
+    /// All reads see the same elements in the same order.
     Log,
     /// Events are in order, once each, and complete.
     Watch,
     /// No money is made, lost or overdrawn, and one order explains all reads.
     Bank,
-    /// What anybody knows of a set is known to all in the end.
+    /// Every acknowledged or observed element eventually reaches every node.
     EventualSet,
-    /// Logs with offsets lose, double and reorder nothing.
+    /// Logs with offsets do not lose, duplicate or reorder messages.
     Kafka,
-    /// Every answer is what was sent.
+    /// Every response equals its request.
     Echo,
-    /// Transactions on lists are as isolated as they should be.
+    /// Transactions on lists satisfy the requested consistency models.
     ListAppend,
-    /// Transactions on registers are as isolated as they should be.
+    /// Transactions on registers satisfy the requested consistency models.
     RwRegister,
-    /// The positions in the system's log that clients were told fit together.
+    /// The log positions that the system returned to clients are consistent.
     Positions,
 }
 
-/// What an analysis goes by besides the history.
+/// The inputs of an analysis other than the history.
 #[derive(Debug, Clone, Copy)]
 pub struct AnalysisContext<'a> {
-    /// The value at the start, where there is one: a map of balances for the bank.
+    /// The initial value, if any. For the bank, this is a map of balances.
     pub initial: Option<&'a Value>,
-    /// What the check for linearizability by the workload's model said, where it was made.
+    /// The verdict of the linearizability check with the workload's model, if that check ran.
     pub linearizable: Option<Verdict>,
-    /// The event from which on what one node knew had had time to become known to all, where the
-    /// history says so.
+    /// The index of the event by which the nodes had had time to converge, if it is recorded.
     pub settled_index: Option<u64>,
-    /// What transactions must be: each of these; strictly serializable where there is none.
+    /// The models that transactions must all satisfy. Empty means strict serializability.
     pub consistency: &'a [Consistency],
-    /// What an analysis that searches may use.
+    /// Resource limits for analyses that search.
     pub limits: &'a Limits,
-    /// Ends a search early.
+    /// Cancels a search.
     pub cancel: &'a Cancel,
 }
 
 impl Analysis {
-    /// All of them.
+    /// All analyses.
     pub const ALL: [Analysis; 17] = [
         Analysis::Set,
         Analysis::Queue,
@@ -116,7 +118,7 @@ impl Analysis {
         Analysis::Positions,
     ];
 
-    /// Its name on the command line and in reports.
+    /// Returns the name used on the command line and in reports.
     pub fn as_str(self) -> &'static str {
         match self {
             Analysis::Set => "set",
@@ -139,12 +141,12 @@ impl Analysis {
         }
     }
 
-    /// Whether it judges transactions, by the consistency models that they may be asked to keep.
+    /// Returns whether this analysis checks transactions against consistency models.
     pub fn is_of_transactions(self) -> bool {
         matches!(self, Analysis::ListAppend | Analysis::RwRegister)
     }
 
-    /// Makes the check.
+    /// Runs the analysis on a history.
     pub fn check(self, operations: &Operations<'_>, context: &AnalysisContext<'_>) -> Check {
         let all = || operations.to_vec();
         match self {
@@ -186,7 +188,7 @@ impl FromStr for Analysis {
     }
 }
 
-/// A name that no check of its own has.
+/// The error for an unknown analysis name.
 #[derive(Debug, Clone, PartialEq, Eq, Error)]
 #[error("no check is named {name:?} (known: {})", Analysis::ALL.map(Analysis::as_str).join(", "))]
 pub struct UnknownAnalysis {
@@ -194,7 +196,7 @@ pub struct UnknownAnalysis {
     pub name: String,
 }
 
-/// The operations on each key, by invocation; nil where there is none.
+/// Groups operations by key, in invocation order. Operations without a key go under nil.
 fn by_key(operations: &[Operation]) -> BTreeMap<Value, Vec<&Operation>> {
     let mut keys: BTreeMap<Value, Vec<&Operation>> = BTreeMap::new();
     for operation in operations {
@@ -204,19 +206,18 @@ fn by_key(operations: &[Operation]) -> BTreeMap<Value, Vec<&Operation>> {
     keys
 }
 
-/// The index at which an operation had certainly taken effect; `None` when that is not known.
+/// Returns the event index by which the operation had certainly taken effect, if there is one.
 fn done_at(operation: &Operation) -> Option<u64> {
     (operation.outcome == Outcome::Ok)
         .then_some(operation.ended?.index)
         .filter(|ended| *ended >= operation.invoked.index)
 }
 
-/// Whether the first was over before the second began.
+/// Returns whether `first` was acknowledged before `second` was invoked.
 fn is_before(first: &Operation, second: &Operation) -> bool {
     done_at(first).is_some_and(|ended| ended < second.invoked.index)
 }
 
-/// Whether it may have taken effect.
 fn may_have_happened(operation: &Operation) -> bool {
     operation.outcome != Outcome::Fail
 }
@@ -225,8 +226,8 @@ fn is_ok(operation: &Operation) -> bool {
     operation.outcome == Outcome::Ok
 }
 
-/// How sentences name an operation: `operation 12 (at 1.203 s)`; foreign histories may have no
-/// times.
+/// Names an operation in messages: `operation 12 (at 1.203 s)`. Omits the time if the history has
+/// no timestamps, which is possible for histories from other tools.
 pub(crate) fn name_of(operation: &Operation) -> String {
     let invoked = operation.invoked;
     match invoked.time_ns == invoked.index {

@@ -1,9 +1,10 @@
-//! Banks: no money is made or lost, no account is overdrawn, and one order of the transfers
-//! explains what everybody read.
+//! Checks that a bank neither creates nor loses money, that no account is overdrawn, and that one
+//! order of the transfers explains all reads.
 //!
-//! The last is weaker than linearizability: transfers keep their times, but a read may show the
-//! accounts as they were at any time before its end. What has no order even so is no late answer:
-//! two reads saw two transfers in different order (a long fork), or one saw what never was.
+//! The last property is weaker than linearizability: transfers keep their intervals, but a read may
+//! return the balances from any time before it completed. Stale reads therefore cannot violate it.
+//! A violation means that two reads saw two transfers in different orders (a long fork), or that a
+//! read saw a state that never existed.
 
 use histories::{History, Operation, Operations, Point, Value};
 
@@ -22,10 +23,12 @@ const COUNTS: [&str; 8] = [
     "strange",
 ];
 
-/// How many transfers at most may have begun before the first read ended for it to tell the start.
+/// The initial balances are inferred only if at most this many transfers began before the first
+/// read completed.
 const EARLY_MAX: usize = 10;
 
-/// Judges `transfer` and `read`. Without the balances at the start all reads must have one total.
+/// Checks `transfer` and `read`. If the initial balances are unknown, all reads must still have the
+/// same total.
 pub(super) fn check(operations: &[Operation], context: &AnalysisContext<'_>) -> Check {
     let mut tally = Tally::new("bank", &COUNTS);
     let start = context.initial.and_then(total);
@@ -65,10 +68,12 @@ pub(super) fn check(operations: &[Operation], context: &AnalysisContext<'_>) -> 
     tally.finish()
 }
 
-/// What was on the accounts at the start, by what the first read shows: just that, unless transfers
-/// had begun before it ended. Some of those may be in it; then it is told only where there is one
-/// beginning as tests have them, the same on every account or everything on one. `None` as well
-/// where several banks began differently.
+/// Infers the initial balances from the first read.
+///
+/// If no transfer began before that read completed, its result is the answer. Otherwise the read
+/// may include some of those transfers, and exactly one candidate must look like a usual test
+/// setup: equal balances, or all money in one account. Returns `None` if the balances cannot be
+/// inferred, or if the history has several banks with different initial balances.
 pub fn starting_balances(operations: &Operations<'_>) -> Option<Value> {
     let operations = operations.to_vec();
     let starts = by_key(&operations).into_values().map(|one| start_of(&one));
@@ -104,7 +109,7 @@ fn start_of(operations: &[&Operation]) -> Option<Value> {
     starts.all(|other| other == start).then_some(start)
 }
 
-/// The balances before these transfers.
+/// Returns `balances` with `transfers` undone.
 fn before<'a>(balances: &Value, transfers: impl Iterator<Item = &'a Value>) -> Option<Value> {
     let Value::Map(mut accounts) = balances.clone() else {
         return None;
@@ -112,7 +117,7 @@ fn before<'a>(balances: &Value, transfers: impl Iterator<Item = &'a Value>) -> O
     for transfer in transfers {
         let amount = transfer.get("amount")?.as_int()?;
         for (end, change) in [("from", amount), ("to", -amount)] {
-            // In JSON the names of accounts are texts, and what refers to them may be numbers.
+            // In JSON, account names are strings as map keys but may be numbers in a transfer.
             let name = transfer.get(end)?.to_string();
             let mut named = accounts.iter_mut();
             let (_, balance) = named.find(|(account, _)| {
@@ -124,7 +129,7 @@ fn before<'a>(balances: &Value, transfers: impl Iterator<Item = &'a Value>) -> O
     Some(Value::Map(accounts))
 }
 
-/// Whether every account holds the same, or one holds everything.
+/// Returns whether all balances are equal or one account holds all the money.
 fn is_usual_start(balances: &Value) -> bool {
     let Value::Map(accounts) = balances else {
         return false;
@@ -147,7 +152,7 @@ fn total(balances: &Value) -> Option<i128> {
         .sum()
 }
 
-/// Whether the balances can be those of a bank at all.
+/// Checks that a read has the expected total and no negative balance. Returns whether it passes.
 fn judge_read(
     key: &Value,
     read: &Operation,
@@ -183,7 +188,7 @@ fn overdrawn(balances: &Value) -> Option<(&Value, i64)> {
     entries.find(|(_, balance)| *balance < 0)
 }
 
-/// Whether one order of the transfers explains all reads, however old what they show.
+/// Checks that one order of the transfers explains all reads, which may be arbitrarily stale.
 fn judge_order(sound: &[&Operation], context: &AnalysisContext<'_>, tally: &mut Tally) {
     let Some(initial) = context.initial else {
         tally.unknown("what was on the accounts at the start is not known");
@@ -242,7 +247,7 @@ fn judge_order(sound: &[&Operation], context: &AnalysisContext<'_>, tally: &mut 
     }
 }
 
-/// A read that may be as old as it likes; everything else as it is.
+/// Moves the invocation of a read to the start of the history, so that the read may be stale.
 fn widen(operation: &Operation) -> Operation {
     match &*operation.f {
         "read" => Operation {

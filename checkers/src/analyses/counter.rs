@@ -1,8 +1,8 @@
-//! Counters: what is read lies between what must and what may have been added.
+//! Checks that every read of a counter lies within the possible bounds.
 //!
-//! A read must count every add that was acknowledged before it began, and may count every other one
-//! that began before it ended and did not fail. So the smallest it may find is what must be there
-//! with all negative amounts that may be there, and the largest that with all positive ones.
+//! A read must include every add that was acknowledged before the read began. It may include any
+//! other add that did not fail and began before the read completed. The lower bound is the sum of
+//! the required adds and all optional negative ones. The upper bound uses the positive ones.
 
 use std::collections::BTreeSet;
 
@@ -13,7 +13,8 @@ use super::{AnalysisContext, by_key, done_at, is_ok, may_have_happened, name_of}
 use crate::Check;
 use crate::words::amount;
 
-/// Sums of amounts of unknown outcome that are kept; where there are more only the bounds count.
+/// Maximum number of possible sums tracked for adds with unknown outcomes. Beyond it, only the
+/// bounds are checked.
 const SUMS_MAX: usize = 1 << 16;
 
 struct Change<'a> {
@@ -21,11 +22,11 @@ struct Change<'a> {
     amount: i128,
 }
 
-/// An operation that says what the counter was.
+/// An operation that returned the counter's value.
 struct Read<'a> {
     operation: &'a Operation,
     found: i128,
-    /// What the operation itself had added by then.
+    /// The amount that the operation itself added before reading.
     own: i128,
 }
 
@@ -36,7 +37,8 @@ struct Changes<'a> {
     strange: usize,
 }
 
-/// Judges every read of `add`, `increment`, `decrement`, `add-and-get` and `read` (`get`).
+/// Checks every read in a history of `add`, `increment`, `decrement`, `add-and-get` and `read` (or
+/// `get`).
 pub(super) fn check(operations: &[Operation], initial: Option<&Value>) -> Check {
     let counts = [
         "adds",
@@ -78,8 +80,8 @@ pub(super) fn check(operations: &[Operation], initial: Option<&Value>) -> Check 
     tally.finish()
 }
 
-/// Judges only the reads that began after every acknowledged add had ended, and had had time to become
-/// visible where the history says when that was.
+/// Checks only the reads that began after all acknowledged adds completed. If the history records
+/// when the nodes had settled, earlier reads are skipped too.
 pub(super) fn check_final(operations: &[Operation], context: &AnalysisContext<'_>) -> Check {
     let counts = [
         "adds",
@@ -214,11 +216,11 @@ impl<'a> Changes<'a> {
     }
 }
 
-/// Sums of amounts: of those begun, and of those acknowledged, before a time.
+/// Prefix sums of the amounts, by invocation and by acknowledgement.
 struct Bounds {
-    /// When each add began, with the sums of the negative and positive amounts until then.
+    /// The invocation index of each add, with the running sums of negative and positive amounts.
     begun: Vec<(u64, i128, i128)>,
-    /// When each was acknowledged, likewise.
+    /// The same, by acknowledgement index.
     done: Vec<(u64, i128, i128)>,
 }
 
@@ -236,7 +238,7 @@ impl Bounds {
         }
     }
 
-    /// The least and the most that operations can have added, for one of these times.
+    /// Returns the smallest and the largest sum that a read with this interval can see.
     fn at(&self, invoked: u64, ended: u64) -> (i128, i128) {
         let (may_lose, may_gain) = before(&self.begun, ended);
         let (lost, gained) = before(&self.done, invoked);
@@ -261,7 +263,7 @@ fn before(sums: &[(u64, i128, i128)], time: u64) -> (i128, i128) {
         .map_or((0, 0), |last| (sums[last].1, sums[last].2))
 }
 
-/// What a sum can be when each of some amounts may be in it or not.
+/// The possible values of a sum with optional terms.
 struct Sums {
     exact: Option<BTreeSet<i128>>,
     low: i128,

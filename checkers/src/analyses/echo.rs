@@ -1,4 +1,4 @@
-//! Echoes: every answer is what was sent.
+//! Checks that every echo response equals its request.
 
 use histories::{Operation, Value};
 
@@ -6,7 +6,7 @@ use super::tally::Tally;
 use super::{is_ok, name_of};
 use crate::Check;
 
-/// Judges `echo`.
+/// Checks `echo` operations.
 pub(super) fn check(operations: &[Operation]) -> Check {
     let mut tally = Tally::new("echo", &["attempts", "acknowledged", "changed", "strange"]);
     for operation in operations {

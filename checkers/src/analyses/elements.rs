@@ -1,15 +1,15 @@
-//! Elements that are added to something and read back with all others: what sets and logs share.
+//! Tracks elements added to a collection that is read as a whole. Used for sets and logs.
 //!
-//! For each element of each key:
-//! - It is *known* from the end of its first acknowledged add on, or from the end of the first read
-//!   that found it: every read that begins later has to find it.
-//! - It is *lost* when it is acknowledged, one that begins later than that does not find it, and
-//!   neither does any read that ended after that one began.
-//! - It has *vanished* when the same is true of one that was only found by a read.
-//! - It is *stale* when such a read does not find it, but a later one does. That alone a system may
-//!   be allowed to do that promises less than linearizability (the models say whether it did).
-//! - It is *unexpected* when it was found by a read that ended before any add of it began, which did
-//!   not fail.
+//! An element of a key is:
+//!
+//! - *known* once an add of it is acknowledged or a read returns it. Every read that begins later
+//!   must contain it.
+//! - *lost* if a read that began after its acknowledgement misses it, and so does every read that
+//!   completed after that read began.
+//! - *vanished* if the same happens to an element that is known only from a read.
+//! - *stale* if a read misses it although it is known, but a later read contains it. A system that
+//!   promises less than linearizability may do this, so the verdict is left to the models.
+//! - *unexpected* if a read returned it before any add of it began. Failed adds do not count.
 
 use histories::{Operation, Point, Value};
 use rustc_hash::{FxHashMap, FxHashSet};
@@ -43,36 +43,36 @@ pub(super) enum Copies {
     AsAdded,
 }
 
-/// A read of everything there is.
+/// A read of the whole collection.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Read<'a> {
     pub operation: &'a Operation,
     pub elements: &'a [Value],
 }
 
-/// What was done with one key.
+/// The operations on one key.
 #[derive(Debug, Default)]
 pub(super) struct Elements<'a> {
     pub reads: Vec<Read<'a>>,
     by_value: FxHashMap<&'a Value, Element<'a>>,
-    /// In the order in which they first came up.
+    /// The elements in order of first appearance.
     order: Vec<&'a Value>,
     removed: FxHashSet<&'a Value>,
-    /// Operations that say nothing about elements.
+    /// The number of unrecognized or malformed operations.
     pub strange: usize,
 }
 
 #[derive(Debug, Default)]
 struct Element<'a> {
     adds: Vec<&'a Operation>,
-    /// The reads that found it, by number, in order.
+    /// Ascending indexes of the reads that contain the element.
     found_by: Vec<usize>,
-    /// The read with most copies of it, and how many.
+    /// The index of the read with the most copies of the element, and the number of copies.
     copies: (usize, usize),
 }
 
 impl<'a> Elements<'a> {
-    /// Sorts the operations of one key, given by invocation.
+    /// Classifies the operations of one key. They must be in invocation order.
     pub fn of(operations: &[&'a Operation], add_names: &[&str]) -> Self {
         let mut all = Elements::default();
         for operation in operations {
@@ -128,7 +128,7 @@ impl<'a> Elements<'a> {
         }
     }
 
-    /// Judges every element.
+    /// Checks every element.
     pub fn judge(&self, key: &Value, copies: Copies, tally: &mut Tally) {
         tally.add("strange", self.strange);
         for value in &self.order {
@@ -179,7 +179,7 @@ impl<'a> Elements<'a> {
         }
     }
 
-    /// Whether it was added before it was read.
+    /// Checks that the element was added before it was read.
     fn judge_origin(&self, key: &Value, value: &Value, element: &Element<'a>, tally: &mut Tally) {
         let reads = element
             .found_by
@@ -215,7 +215,7 @@ impl<'a> Elements<'a> {
         }
     }
 
-    /// Whether it stayed.
+    /// Checks that the element stays visible once it is known.
     fn judge_survival(
         &self,
         key: &Value,
@@ -242,7 +242,7 @@ impl<'a> Elements<'a> {
             tally.add("never read", 1);
             return;
         }
-        // Broadcasts are measured by how long some read still missed them, which may be no time.
+        // A broadcast's stable latency is how long reads kept missing it, or zero if none did.
         let is_broadcast = element.adds.iter().any(|add| &*add.f == "broadcast");
         let stable_after = |tally: &mut Tally, time_ns| {
             if is_broadcast {
@@ -297,7 +297,7 @@ impl<'a> Elements<'a> {
         }
     }
 
-    /// The last read from this number on that is not among those that found it.
+    /// Returns the last read at index `from` or later that is not in `found_by`.
     fn last_missed(&self, from: usize, found_by: &[usize]) -> Option<&'a Operation> {
         let mut found = found_by.iter().rev().copied().peekable();
         for number in (from..self.reads.len()).rev() {
@@ -310,7 +310,7 @@ impl<'a> Elements<'a> {
         None
     }
 
-    /// The first read from this number on that is not among those that found it.
+    /// Returns the first read at index `from` or later that is not in `found_by`.
     fn first_missed_for_good(&self, from: usize, found_by: &[usize]) -> Option<&'a Operation> {
         let mut found = found_by
             .iter()
@@ -328,7 +328,7 @@ impl<'a> Elements<'a> {
     }
 }
 
-/// Says what was not looked at, after every key.
+/// Records any reasons for an `unknown` verdict. Call it after all keys are checked.
 pub(super) fn say_what_is_unknown(tally: &mut Tally) {
     let (acknowledged, unread) = (tally.count("acknowledged"), tally.count("never read"));
     if acknowledged == 0 {

@@ -1,7 +1,7 @@
-//! Sets that become the same everywhere in time: what anybody knows is known to all in the end.
+//! Checks eventually consistent sets: every known element must reach every node.
 //!
-//! Only the last reads count: those that began after the nodes were left alone for a while, or,
-//! where the history does not say when that was, after every acknowledged add had ended.
+//! Only final reads must be complete. A read is final if it began after the nodes had time to
+//! settle or, if the history does not record that, after the last acknowledged add completed.
 
 use std::collections::BTreeMap;
 
@@ -12,7 +12,7 @@ use super::tally::Tally;
 use super::{by_key, done_at, is_ok, may_have_happened, name_of};
 use crate::Check;
 
-/// The operations that add, as different systems call them.
+/// Names that different systems use for the add operation.
 const ADD_NAMES: [&str; 2] = ["add", "broadcast"];
 
 const COUNTS: [&str; 9] = [
@@ -27,7 +27,7 @@ const COUNTS: [&str; 9] = [
     "strange",
 ];
 
-/// Judges the last reads of `add` (or `broadcast`) and `read`.
+/// Checks the final reads in a history of `add` (or `broadcast`) and `read`.
 pub(super) fn check(operations: &[Operation], settled_index: Option<u64>) -> Check {
     let mut tally = Tally::new("eventual-set", &COUNTS);
     for (key, operations) in by_key(operations) {
@@ -74,7 +74,7 @@ fn judge_key(
     }
     let known = known(&adds, &reads);
     tally.add("known", known.len());
-    // The last of each node, or of each process where nobody says which node it asked.
+    // The last read of each node, or of each process if the history does not name nodes.
     let mut last: BTreeMap<String, (&Operation, FxHashSet<&Value>)> = BTreeMap::new();
     for (read, elements) in &reads {
         if read.invoked.index >= settled {
@@ -107,8 +107,8 @@ fn judge_key(
     say_who_did_not_read(operations, &last, tally);
 }
 
-/// Every element that must be there in the end, with what shows it: its acknowledged add, or a read
-/// that found it.
+/// Returns the elements that final reads must contain. Each has a witness: its acknowledged add, or
+/// a read that returned it.
 fn known<'a>(
     adds: &FxHashMap<&'a Value, &'a Operation>,
     reads: &[(&'a Operation, &'a [Value])],
@@ -151,7 +151,7 @@ fn judge_elements(
     }
 }
 
-/// A node that was asked before and not at the end may lack anything.
+/// Reports `unknown` if a node in the history has no final read, since it may lack any element.
 fn say_who_did_not_read(
     operations: &[&Operation],
     last: &BTreeMap<String, (&Operation, FxHashSet<&Value>)>,
@@ -191,8 +191,8 @@ mod tests {
     use super::*;
     use crate::Verdict;
 
-    /// A row is operations separated by `;`: `n1 0-1 add 5`, `n1 2-3 read 5 6`, of which `add?` is
-    /// one of unknown outcome and `add!` one that failed.
+    /// Parses operations separated by `;`, such as `n1 0-1 add 5` or `n1 2-3 read 5 6`. An `add?`
+    /// has an unknown outcome, and an `add!` failed.
     fn operations(row: &str) -> Vec<Operation> {
         let operation = |text: &str| {
             let words: Vec<&str> = text.split_whitespace().collect();
@@ -249,7 +249,7 @@ mod tests {
                 Valid,
                 "",
             ),
-            // Stale before the end is nothing to complain of.
+            // Only final reads must be up to date.
             (
                 "a 0-1 add 1; b 2-3 read; b 8-9 read 1; a 8-10 read 1",
                 Some(8),
@@ -280,7 +280,7 @@ mod tests {
                 Invalid,
                 "lost (1)",
             ),
-            // Of unknown outcome: known to one, known to all.
+            // An add with an unknown outcome must reach all nodes once any node has shown it.
             (
                 "a 0-1 add 9; a 0-2 add? 1; a 8-9 read 9; b 8-10 read 9",
                 Some(8),

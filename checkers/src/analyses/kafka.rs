@@ -1,9 +1,10 @@
-//! Logs with offsets: every offset has one message, every message one offset, and whoever polls gets
-//! all there is in between.
+//! Checks logs with offsets: each offset has one message, each message has one offset, and polls
+//! skip no messages.
 //!
-//! `send` has the log as its key, the message as its argument and `[offset message]` as its result;
-//! `poll` a map from log to the offset wanted first, and one from log to a list of `[offset
-//! message]`; `commit` a map from log to offset, and `list` gives such a map.
+//! - `send` has the log as its key, takes the message and returns `[offset message]`.
+//! - `poll` takes a map from log to first offset and returns a map from log to a list of
+//!   `[offset message]`.
+//! - `commit` takes a map from log to offset, and `list` returns such a map.
 
 use std::collections::BTreeMap;
 
@@ -34,23 +35,23 @@ const COUNTS: [&str; 14] = [
 /// Messages with their offsets.
 type Messages<'a> = Vec<(i64, &'a Value)>;
 
-/// What is known of one log.
+/// The observations of one log.
 #[derive(Default)]
 struct Log<'a> {
-    /// What was sent, by message, unless it certainly was not.
+    /// The sends that did not fail, by message.
     sends: FxHashMap<&'a Value, &'a Operation>,
-    /// What is at each offset, and who showed it.
+    /// The message at each offset, with the operation that observed it.
     at: BTreeMap<i64, (&'a Value, &'a Operation)>,
-    /// Where each message is.
+    /// The offset of each message.
     place: FxHashMap<&'a Value, i64>,
     acknowledged: Vec<(i64, &'a Value, &'a Operation)>,
-    /// What each poll got: from which offset on, and what.
+    /// Each poll with its requested offset and the messages it returned.
     polls: Vec<(i64, Messages<'a>, &'a Operation)>,
     commits: Vec<(i64, &'a Operation)>,
     lists: Vec<(Option<i64>, &'a Operation)>,
 }
 
-/// Judges `send`, `poll`, `commit` and `list`.
+/// Checks `send`, `poll`, `commit` and `list`.
 pub(super) fn check(operations: &[Operation], settled_index: Option<u64>) -> Check {
     let mut tally = Tally::new("kafka", &COUNTS);
     let mut logs: BTreeMap<&Value, Log<'_>> = BTreeMap::new();
@@ -76,7 +77,7 @@ pub(super) fn check(operations: &[Operation], settled_index: Option<u64>) -> Che
     tally.finish()
 }
 
-/// Puts an operation to the logs that it is about; `None` where it is not in the form.
+/// Adds an operation to the logs it refers to. Returns `None` if it is unrecognized or malformed.
 fn sort<'a>(
     operation: &'a Operation,
     logs: &mut BTreeMap<&'a Value, Log<'a>>,
@@ -147,7 +148,7 @@ fn map(value: &Value) -> Option<&[(Value, Value)]> {
 }
 
 impl<'a> Log<'a> {
-    /// One message at each offset, one offset of each message, and nothing that nobody sent.
+    /// Checks that offsets and messages map one to one, and that every message was sent.
     fn judge_offsets(&mut self, key: &Value, tally: &mut Tally) {
         let polled = self.polls.iter().flat_map(|(_, pairs, poll)| {
             pairs
@@ -177,7 +178,7 @@ impl<'a> Log<'a> {
         }
     }
 
-    /// What one poll gets is in order and leaves nothing out that is known to be there.
+    /// Checks that each poll returns messages in order and skips no known message.
     fn judge_polls(&self, key: &Value, tally: &mut Tally) {
         for (from, pairs, poll) in &self.polls {
             let mut expected = *from;
@@ -207,7 +208,7 @@ impl<'a> Log<'a> {
         }
     }
 
-    /// What one process sends comes after what it sent before.
+    /// Checks that the sends of each process get increasing offsets.
     fn judge_sends(&self, key: &Value, tally: &mut Tally) {
         let mut last: FxHashMap<u64, (i64, &Operation)> = FxHashMap::default();
         let mut sends: Vec<&(i64, &Value, &Operation)> = self.acknowledged.iter().collect();
@@ -224,16 +225,16 @@ impl<'a> Log<'a> {
         }
     }
 
-    /// What was committed is listed afterwards, or something later. Not everybody promises that at
-    /// once, so it is only told.
+    /// Checks that `list` returns the last committed offset or a higher one. Not every system
+    /// promises this immediately, so a stale result is reported but is not a violation.
     fn judge_commits(&self, key: &Value, tally: &mut Tally) {
         for (listed, list) in &self.lists {
             let before = self
                 .commits
                 .iter()
                 .filter(|(_, commit)| is_before(commit, list));
-            // Of commits that overlap, or go back, any may be the last: the least of those that none
-            // other is certainly after.
+            // Commits may overlap or move backwards. Any commit that no other certainly follows may
+            // be the last, so take the smallest offset among those.
             let last: Vec<&(i64, &Operation)> = before.collect();
             let may_be_last = last
                 .iter()
@@ -261,7 +262,7 @@ impl<'a> Log<'a> {
         }
     }
 
-    /// Who polls in the end, and gets nothing more, has got everything that anybody knows.
+    /// Checks that a final poll is empty only if no message is known at or after its offset.
     fn judge_end(&self, key: &Value, settled_index: Option<u64>, tally: &mut Tally) {
         let settled = settled_index.unwrap_or_else(|| {
             let ends = self.sends.values().filter_map(|send| super::done_at(send));
@@ -294,8 +295,8 @@ mod tests {
     use super::*;
     use crate::Verdict;
 
-    /// A row is operations separated by `;`: `0-1 p3 send 7@0`, `send? 7`, `poll 0: 7@0 8@1`, `commit 1`,
-    /// `list 1`; all of one log, of process 0 unless it says `pN`.
+    /// Parses operations separated by `;`: `0-1 p3 send 7@0`, `send? 7`, `poll 0: 7@0 8@1`,
+    /// `commit 1`, `list 1`. All use one log. The process is 0 unless `pN` is given.
     fn operations(row: &str) -> Vec<Operation> {
         row.split(';').map(operation).collect()
     }
@@ -362,14 +363,14 @@ mod tests {
         let end = "; 80-81 poll 0: 7@0 8@1; 82-83 poll 2:";
         let rows = [
             ("0-1 send 7@0; 2-3 send 8@1", end, Valid, ""),
-            // Offsets need not follow each other.
+            // Offsets need not be consecutive.
             (
                 "0-1 send 7@0; 2-3 send 8@5",
                 "; 80-81 poll 0: 7@0 8@5; 82-83 poll 6:",
                 Valid,
                 "",
             ),
-            // Nothing yet is no loss.
+            // An early empty poll is not a loss.
             ("0-1 send 7@0; 2-3 send 8@1; 4-5 poll 0:", end, Valid, ""),
             ("0-9 send? 7; 2-3 send 8@1", end, Valid, ""),
             ("0-9 send? 9; 2-3 send 7@0; 4-5 send 8@1", end, Valid, ""),

@@ -1,13 +1,14 @@
-//! Elections: never two leaders in one term, and in the end everybody names the same.
+//! Checks that no term has two leaders and that all responses finally name the same leader.
 //!
-//! Whoever answers `{leader, term}` says that this leader led in this term, at whatever time.
-//! - *Two leaders*: two answers name different leaders in one term.
-//! - *An old term was won*: a campaign made its candidate the leader of a term, though a later one
-//!   had been named by an answer that ended before the campaign began.
-//! - *No agreement*: answers that began after the last campaign had ended differ. Where a campaign
-//!   has an unknown outcome that is not judged: it may still change who leads.
-//! - *Stale*: an answer names an earlier term than one that had ended before it began. Alone that
-//!   proves nothing: who leads a term stays true for ever.
+//! A response `{leader, term}` claims that this leader led this term at some time.
+//!
+//! - *Two leaders*: two responses name different leaders for one term.
+//! - *An old term was won*: a campaign won a term, although a response had named a later term
+//!   before the campaign began.
+//! - *No agreement*: operations that began after the last campaign completed disagree. This is not
+//!   checked if a campaign has an unknown outcome, because it may still change the leader.
+//! - *Stale*: an operation names an earlier term than an operation that preceded it. This is not a
+//!   violation, because a claim about a past term stays true.
 
 use std::collections::BTreeMap;
 
@@ -29,7 +30,7 @@ const COUNTS: [&str; 9] = [
     "strange",
 ];
 
-/// Judges `campaign` (the argument names the candidate) and `leader`.
+/// Checks `campaign`, whose argument is the candidate, and `leader`.
 pub(super) fn check(operations: &[Operation]) -> Check {
     let mut tally = Tally::new("leader-election", &COUNTS);
     for (key, operations) in by_key(operations) {
@@ -45,7 +46,7 @@ pub(super) fn check(operations: &[Operation]) -> Check {
     tally.finish()
 }
 
-/// Somebody's word on who led when.
+/// A response that names the leader of a term.
 struct Answer<'a> {
     operation: &'a Operation,
     leader: &'a Value,
@@ -81,7 +82,7 @@ fn answers<'a>(operations: &[&'a Operation], tally: &mut Tally) -> Vec<Answer<'a
                     won,
                 });
             }
-            // Nobody leads, says whoever names only a term.
+            // A response with only a term means that there is no leader.
             (None, _) if matches!(output, Value::Map(_)) => {}
             _ => tally.add("strange", 1),
         }

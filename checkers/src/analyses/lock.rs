@@ -1,9 +1,9 @@
-//! Locks: never two holders at once, and fencing tokens that grow.
+//! Checks that a lock never has two holders at once and that fencing tokens increase.
 //!
-//! An owner surely *holds* a lock from the end of an acquire that was granted until it begins to
-//! release it, unless an earlier release of that owner may have taken effect since. An owner that
-//! never gives it back surely held it as long as its process did anything at all: a lock with a
-//! lease may have expired after that.
+//! An owner certainly *holds* a lock from the completion of a granted acquire to the invocation of
+//! its release, unless an earlier release by that owner may have taken effect late. Without a
+//! release, the hold lasts until the last event of the owner's process. A lease may have expired
+//! after that.
 
 use std::collections::BTreeMap;
 
@@ -31,8 +31,8 @@ const COUNTS: [&str; 10] = [
 /// Names under which a map may hold a token.
 const TOKEN_NAMES: [&str; 2] = ["token", "fence"];
 
-/// Judges `acquire` and `release`, and `write`: of something that the lock protects, with the
-/// token of an earlier acquire, accepted unless the result is false.
+/// Checks `acquire`, `release` and `write`. A write changes the protected resource and carries the
+/// token of an earlier acquire. It counts as accepted unless its result is false.
 pub(super) fn check(operations: &[Operation]) -> Check {
     let mut tally = Tally::new("lock", &COUNTS);
     let last_act = last_acts(operations);
@@ -49,7 +49,7 @@ pub(super) fn check(operations: &[Operation]) -> Check {
     tally.finish()
 }
 
-/// When each process did something last.
+/// Returns the last event of each process.
 fn last_acts(operations: &[Operation]) -> FxHashMap<u64, Point> {
     let mut last: FxHashMap<u64, Point> = FxHashMap::default();
     for operation in operations {
@@ -82,7 +82,7 @@ fn count(operations: &[&Operation], tally: &mut Tally) {
     }
 }
 
-/// A time in which somebody surely holds the lock.
+/// An interval in which an owner certainly holds the lock.
 struct Hold<'a> {
     owner: Owner,
     acquire: &'a Operation,
@@ -96,8 +96,8 @@ fn is_granted(operation: &Operation) -> bool {
         && operation.output != Value::Bool(false)
 }
 
-/// Whether its owner no longer surely holds the lock after it: a release that failed gave nothing
-/// back, unless it failed because the owner had lost the lock (`:not-held`, `:not-lock-owner`).
+/// Returns whether the owner may no longer hold the lock after this operation. A failed release
+/// counts only if the owner had already lost the lock (`:not-held`, `:not-lock-owner`).
 fn ends_hold(operation: &Operation) -> bool {
     let had_lost = || {
         let error = operation.error.as_deref();
@@ -106,7 +106,7 @@ fn ends_hold(operation: &Operation) -> bool {
     &*operation.f == "release" && (may_have_happened(operation) || had_lost())
 }
 
-/// All of them, in order of beginning.
+/// Returns all holds, sorted by start.
 fn holds<'a>(
     operations: &[&'a Operation],
     last_act: &FxHashMap<u64, Point>,
@@ -131,7 +131,7 @@ fn holds<'a>(
             let of_owner = releases.get(&owner).map_or(&[][..], Vec::as_slice);
             let next = of_owner.partition_point(|release| release.invoked.index <= from.index);
             let (earlier, later) = of_owner.split_at(next);
-            // One that began earlier may have taken effect since.
+            // An earlier release may have taken effect after this acquire.
             let is_sure = earlier.iter().all(|release| {
                 !may_have_happened(release)
                     || release.output == Value::Bool(false)
@@ -155,14 +155,14 @@ fn holds<'a>(
 }
 
 fn judge_holds(key: &Value, holds: Vec<Hold<'_>>, tally: &mut Tally) {
-    // The two of different owners that last longest of those begun.
+    // Among the holds so far, the two that end last and have different owners.
     let mut longest: [Option<&Hold<'_>>; 2] = [None, None];
     for hold in &holds {
         let other = longest
             .into_iter()
             .flatten()
             .find(|other| other.owner != hold.owner);
-        // Who surely held it at no time was at least granted it while the other one surely did.
+        // An empty hold conflicts only if its whole acquire lies within the other hold.
         let is_granted_meanwhile = |other: &&Hold<'_>| {
             hold.from.index < hold.until.index || other.from.index < hold.acquire.invoked.index
         };
@@ -201,7 +201,7 @@ fn remember<'h, 'a>(longest: &mut [Option<&'h Hold<'a>>; 2], hold: &'h Hold<'a>)
     }
 }
 
-/// The token in an argument or result.
+/// Extracts the token from an argument or result.
 fn token(value: &Value) -> Option<i64> {
     match value {
         Value::Map(_) => TOKEN_NAMES
@@ -215,8 +215,8 @@ fn token(value: &Value) -> Option<i64> {
 /// An operation with its token.
 type Tokened<'a> = (&'a Operation, i64);
 
-/// For each, in order of invocation, the one with the largest number among those that had ended
-/// before it began.
+/// Returns the operations in invocation order. Each is paired with the operation that has the
+/// largest token among those that completed before it began.
 fn each_with_largest_before<'a>(
     all: &[Tokened<'a>],
 ) -> Vec<(&'a Operation, i64, Option<Tokened<'a>>)> {

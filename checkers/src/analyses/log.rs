@@ -1,5 +1,5 @@
-//! Logs: what everybody reads is the beginning of one and the same sequence, and everything that
-//! was acknowledged is in it.
+//! Checks that all reads of a log are prefixes of one sequence, which contains every acknowledged
+//! element.
 
 use histories::{Operation, Value};
 
@@ -8,10 +8,10 @@ use super::tally::Tally;
 use super::{by_key, name_of};
 use crate::Check;
 
-/// The operations that add, as different systems call them.
+/// Names that different systems use for the append operation.
 const ADD_NAMES: [&str; 3] = ["append", "broadcast", "send"];
 
-/// Judges `append` (or `broadcast`, `send`) and `read`.
+/// Checks `append` (or `broadcast`, `send`) and `read`.
 pub(super) fn check(operations: &[Operation]) -> Check {
     let counts: Vec<&str> = COUNTS.into_iter().chain(["gaps", "reordered"]).collect();
     let mut tally = Tally::new("log", &counts);
@@ -24,9 +24,9 @@ pub(super) fn check(operations: &[Operation]) -> Check {
     tally.finish()
 }
 
-/// Holds every read against the longest one, of which it has to be a beginning.
+/// Checks that every read is a prefix of the longest read.
 fn judge_order(key: &Value, reads: &[Read<'_>], tally: &mut Tally) {
-    // Of several as long the first.
+    // `rev` makes the first read win a tie.
     let longest = reads.iter().rev().max_by_key(|read| read.elements.len());
     let Some(longest) = longest else { return };
     for read in reads {
@@ -51,7 +51,6 @@ fn judge_order(key: &Value, reads: &[Read<'_>], tally: &mut Tally) {
     }
 }
 
-/// Whether the elements come in this order, with others in between.
 fn is_subsequence(elements: &[Value], of: &[Value]) -> bool {
     let mut rest = of.iter();
     elements

@@ -1,15 +1,14 @@
-//! Positions: the system's log has one order, and what clients are told of it fits together.
+//! Checks that the log positions that a system returns to clients are consistent.
 //!
-//! One log orders every change of the system. So no two changes have one position, a change has one
-//! position whichever node is asked and whenever, and what begins after something had ended does
-//! not stand before it. [`OnlinePositions`] holds every answer against those before, while the
-//! history is made or afterwards.
+//! One log orders all changes of the system. So no two changes share a position, a change has the
+//! same position on every node at all times, and positions respect real-time order.
+//! [`OnlinePositions`] compares each response with the earlier ones, during the run or afterwards.
 //!
-//! Who says where in an answer the position stands may name the wrong piece of it, and then a
-//! correct system seems to contradict itself. Two such mistakes can be told from faults: taking how
-//! far the state went for the position of what was read, and taking numbers that are counted key by
-//! key. Each is a [reading](readings::Readings) of the history besides the documented one, and
-//! `invalid` is only what contradicts every reading.
+//! A user may configure the wrong response field as the position, which makes a correct system look
+//! inconsistent. Two such mistakes can be distinguished from bugs: using the position of the whole
+//! state (`as_of`) as the position of the value read, and using a per-key counter. Each is an
+//! alternative [reading](readings::Readings) of the history. The verdict is `invalid` only if the
+//! history contradicts the documented reading and both alternatives.
 
 mod follow;
 mod readings;
@@ -27,7 +26,7 @@ use crate::Check;
 const SHARED: &str = "one position twice";
 /// One change has two positions.
 const MOVED: &str = "two positions";
-/// A position is before that of something that had ended.
+/// A position is lower than that of an operation that had already completed.
 const BACK: &str = "went back";
 
 const COUNTS: [&str; 7] = [
@@ -40,11 +39,10 @@ const COUNTS: [&str; 7] = [
     BACK,
 ];
 
-/// So many reads must have answered how far the state went before that is taken for what their
-/// positions mean.
+/// The number of reads whose position must look like `as_of` before that reading is accepted.
 const RECOGNISED_MIN: u64 = 10;
 
-/// Judges the positions of a whole history.
+/// Checks the positions of a whole history.
 pub(super) fn check(operations: &Operations<'_>, context: &AnalysisContext<'_>) -> Check {
     let events = operations.events();
     let mut positions = events.log_positions().peekable();
@@ -67,7 +65,7 @@ pub(super) fn check(operations: &Operations<'_>, context: &AnalysisContext<'_>) 
     judge(&follower, operations, tally)
 }
 
-/// The verdict on all that was followed.
+/// Returns the verdict on the events that `follower` has processed.
 fn judge(follower: &OnlinePositions, operations: &Operations<'_>, mut tally: Tally) -> Check {
     let counts = follower.counts();
     tally.add("acknowledged", counts.acknowledged);
@@ -106,7 +104,7 @@ fn judge(follower: &OnlinePositions, operations: &Operations<'_>, mut tally: Tal
     let ledger = readings.likely();
     for one in &ledger.first {
         let shown = one.shown_by.map(|number| operations.get(number as usize));
-        // The sentence names the key.
+        // The tally adds the key to the message.
         tally.violation(one.kind, &one.key, || one.text.clone(), &shown.each_ref());
     }
     for (kind, count) in ledger.not_kept() {
@@ -118,7 +116,7 @@ fn judge(follower: &OnlinePositions, operations: &Operations<'_>, mut tally: Tal
     }
 }
 
-/// Says that the positions of reads are judged as something else than they are called.
+/// Adds a note that the positions of reads were interpreted as `as_of`.
 fn with_reads_as_states(mut check: Check) -> Check {
     check.details.push(
         "the position of a read is how far the state went here, and not that of the change which wrote \

@@ -1,14 +1,14 @@
-//! Queues: what was enqueued is delivered, once, in order.
+//! Checks that a queue delivers every enqueued value once and in order.
 //!
-//! - A value is *unexpected* when it was delivered before any enqueue of it began that did not fail.
-//! - It is *duplicated* when it was delivered more often than it may have been enqueued.
-//! - It is *lost* when it was acknowledged, and a dequeue that began later found the queue empty,
-//!   and nobody ever got it. A dequeue of unknown outcome may have taken any one value: as many
-//!   values as there are such dequeues are not counted as lost.
-//! - Two values are *out of order* when the one was acknowledged before the other's enqueue began,
-//!   and was taken by a dequeue that began after the other's had ended.
-//! - A queue is *wrongly empty* when a dequeue found nothing, though a value was in it all the time:
-//!   acknowledged before, and taken by a dequeue that began after.
+//! - A value is *unexpected* if it was delivered before any enqueue of it began. Failed enqueues do
+//!   not count.
+//! - It is *duplicated* if it was delivered more often than it may have been enqueued.
+//! - It is *lost* if it was acknowledged but never delivered, and a later dequeue found the queue
+//!   empty. Each dequeue with an unknown outcome may have taken one value, so it excuses one loss.
+//! - Two values are *out of order* if the first was acknowledged before the second's enqueue began,
+//!   but the first's dequeue began after the second's had completed.
+//! - A queue is *wrongly empty* if a dequeue found nothing while a value was certainly queued: the
+//!   value was acknowledged before that dequeue and taken by one that began after it.
 
 use histories::{Operation, Value};
 use rustc_hash::FxHashMap;
@@ -32,11 +32,11 @@ const COUNTS: [&str; 11] = [
     "strange",
 ];
 
-/// What Jepsen's clients answer to a `drain` whose every dequeue is in the history.
+/// The result that Jepsen's clients give a `drain` whose dequeues are all in the history.
 const EXHAUSTED: &str = "exhausted";
 
-/// Judges `enqueue` and `dequeue` (nil: it was empty), and `drain` (a list: all there was; or that
-/// it is exhausted).
+/// Checks `enqueue`, `dequeue` and `drain`. A dequeue returns nil if the queue is empty. A drain
+/// returns a list of all remaining values, or `exhausted`.
 pub(super) fn check(operations: &[Operation], in_order: bool) -> Check {
     let name = if in_order { "queue" } else { "unordered-queue" };
     let mut tally = Tally::new(name, &COUNTS);
@@ -74,7 +74,7 @@ struct Queue<'a> {
 #[derive(Default)]
 struct Item<'a> {
     attempts: usize,
-    /// Those that did not fail.
+    /// The enqueues that did not fail.
     enqueues: Vec<&'a Operation>,
     deliveries: Vec<&'a Operation>,
 }
@@ -115,7 +115,7 @@ impl<'a> Queue<'a> {
                 self.empties.push(operation);
             }
             ("drain", Value::Nil) => self.empties.push(operation),
-            // Its values were delivered by dequeues before.
+            // Earlier dequeues delivered its values.
             ("drain", Value::Text(text)) if **text == *EXHAUSTED => self.empties.push(operation),
             _ => self.strange += 1,
         }
@@ -176,7 +176,7 @@ impl<'a> Queue<'a> {
         }
     }
 
-    /// What was acknowledged before the last dequeue that found nothing, and that nobody got.
+    /// Reports undelivered values that were acknowledged before the queue was last found empty.
     fn judge_loss(&self, key: &Value, tally: &mut Tally) {
         let last = self
             .empties
@@ -193,7 +193,7 @@ impl<'a> Queue<'a> {
                 .acknowledged()
                 .filter(|enqueue| last.is_some_and(|last| super::is_before(enqueue, last)))
                 .collect();
-            // Deliveries may have been of any of several enqueues of one value.
+            // A delivery may belong to any enqueue of the same value.
             let certain = before.len().saturating_sub(item.deliveries.len());
             before.truncate(certain);
             gone.extend(before.into_iter().map(|enqueue| (value, enqueue)));
@@ -233,7 +233,7 @@ impl<'a> Queue<'a> {
     fn judge_order(&self, key: &Value, in_order: bool, tally: &mut Tally) {
         let mut passages: Vec<Passage<'_>> = self.items().filter_map(passage).collect();
         passages.sort_by_key(|passage| done_at(passage.enqueue));
-        // Of those acknowledged until then the one that was taken last.
+        // For each prefix of `passages`, the index of the one whose dequeue began last.
         let mut latest: Vec<usize> = Vec::with_capacity(passages.len());
         for (number, passage) in passages.iter().enumerate() {
             let best = latest.last().copied().filter(|&best: &usize| {

@@ -7,11 +7,10 @@ use super::elements::{COUNTS, Copies, Elements, say_what_is_unknown};
 use super::tally::Tally;
 use crate::Check;
 
-/// The operations that add, as different systems call them.
+/// Names that different systems use for the add operation.
 const ADD_NAMES: [&str; 2] = ["add", "broadcast"];
 
-/// Judges `add` (or `broadcast`) and `read`; elements that somebody may have removed are looked for
-/// by nobody.
+/// Checks `add` (or `broadcast`) and `read`. Reads may omit elements that may have been removed.
 pub(super) fn check(operations: &[Operation]) -> Check {
     let mut tally = Tally::new("set", &COUNTS);
     for (key, operations) in by_key(operations) {

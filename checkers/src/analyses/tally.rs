@@ -1,4 +1,4 @@
-//! What an analysis counts while it goes through a history, and the check that becomes of it.
+//! Collects the counts and anomalies of an analysis and turns them into a result.
 
 use histories::{Operation, Value};
 
@@ -7,13 +7,13 @@ use crate::{Check, Verdict};
 
 /// How many anomalies of each kind are kept; all are counted.
 const KEPT_MAX: u64 = 20;
-/// How many of them are told in words.
+/// Maximum number of anomalies described in the details of a result.
 const TOLD_MAX: usize = 5;
 
 pub(crate) struct Tally {
     name: &'static str,
     counts: Vec<(&'static str, u64)>,
-    /// Kinds that no correct system shows, among the counts.
+    /// The names in `counts` that are violations.
     violations: Vec<&'static str>,
     times_ns: Vec<(&'static str, Vec<u64>)>,
     anomalies: Vec<Anomaly>,
@@ -21,7 +21,7 @@ pub(crate) struct Tally {
 }
 
 impl Tally {
-    /// Counts what has these names.
+    /// Creates a tally with these counters set to zero.
     pub fn new(name: &'static str, counts: &[&'static str]) -> Self {
         Tally {
             name,
@@ -45,7 +45,7 @@ impl Tally {
         found.map_or(0, |(_, count)| *count)
     }
 
-    /// Something that took so long.
+    /// Records a latency sample.
     pub fn time(&mut self, name: &'static str, time_ns: u64) {
         match self.times_ns.iter_mut().find(|(known, _)| *known == name) {
             Some((_, times)) => times.push(time_ns),
@@ -53,7 +53,7 @@ impl Tally {
         }
     }
 
-    /// Something that no correct system does.
+    /// Records an anomaly that makes the verdict `invalid`.
     pub fn violation(
         &mut self,
         kind: &'static str,
@@ -67,7 +67,7 @@ impl Tally {
         self.note(kind, true, key, text, shown_by);
     }
 
-    /// Something worth knowing that alone proves nothing.
+    /// Records an anomaly that does not affect the verdict.
     pub fn oddity(
         &mut self,
         kind: &'static str,
@@ -103,12 +103,12 @@ impl Tally {
         });
     }
 
-    /// Something that could not be looked at.
+    /// Records why something could not be checked.
     pub fn unknown(&mut self, reason: impl Into<String>) {
         self.unknown.push(reason.into());
     }
 
-    /// Operations that are not about what is judged are left out, and then nothing is valid.
+    /// Prevents a `valid` verdict if any operation was skipped as unrecognized or malformed.
     pub fn unknown_if_strange(&mut self, about: &str) {
         match self.count("strange") {
             0 => {}
@@ -121,7 +121,7 @@ impl Tally {
         }
     }
 
-    /// The verdict: what is certain before what is not known.
+    /// Returns the result. `invalid` takes precedence over `unknown`.
     pub fn finish(mut self) -> Check {
         // Violations first.
         self.anomalies.sort_by_key(|anomaly| !anomaly.is_violation);
@@ -172,7 +172,7 @@ impl Tally {
                 ms(latency.max_ns)
             )
         }));
-        // The first is the reason already.
+        // The reason of an `invalid` verdict already describes the first anomaly.
         let told = usize::from(verdict == Verdict::Invalid);
         let others = self.anomalies.iter().skip(told);
         lines.extend(

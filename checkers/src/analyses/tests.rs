@@ -1,5 +1,5 @@
-//! Every verdict is held against rows judged by hand, against the models (whoever breaks a rule is
-//! not linearizable either), and against histories of systems that are right.
+//! Tests the analyses against tables of expected verdicts, against the models (a history that
+//! breaks an invariant is not linearizable either), and against histories of correct systems.
 
 use std::sync::Arc;
 
@@ -50,7 +50,7 @@ fn count(check: &Check, name: &str) -> u64 {
         .1
 }
 
-/// A history, the verdict, and what is counted.
+/// A history with its expected verdict and counts.
 type Row<'a> = (&'a str, Verdict, &'a [(&'a str, u64)]);
 
 #[track_caller]
@@ -72,7 +72,7 @@ fn rows(analysis: Analysis, rows: &[Row<'_>]) {
     }
 }
 
-/// What one of a few operations of a model asks and may be answered.
+/// Returns a random operation name, argument and result for a model.
 fn random_call(kind: ModelKind, chance: &mut Stream) -> (&'static str, Value, Value) {
     let small = |chance: &mut Stream| Value::Int(chance.below(3).cast_signed());
     let list = |chance: &mut Stream| {
@@ -138,7 +138,7 @@ fn random_call(kind: ModelKind, chance: &mut Stream) -> (&'static str, Value, Va
     }
 }
 
-/// A few operations at random times.
+/// Generates `count` operations with random intervals and outcomes.
 fn random_operations(
     chance: &mut Stream,
     count: u64,
@@ -182,8 +182,8 @@ fn random_operations(
     operations
 }
 
-/// Whoever breaks a rule is not linearizable: an `invalid` here is one there, too. The other way
-/// round need not be; that it often is shows that the rules are worth having.
+/// A history that an analysis rejects is not linearizable. The converse need not hold, but each
+/// analysis must reject enough histories to be useful.
 #[test]
 fn what_is_invalid_is_not_linearizable_either() {
     for (analysis, kind) in [
@@ -231,7 +231,7 @@ fn what_is_invalid_is_not_linearizable_either() {
     }
 }
 
-/// Nothing makes a check fail, and nothing meaningless is valid.
+/// No input makes an analysis panic, and a history without acknowledgements is never valid.
 #[test]
 fn any_operations_are_judged() {
     const NAMES: [&str; 20] = [

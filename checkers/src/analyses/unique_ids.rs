@@ -1,4 +1,4 @@
-//! Ids: none is given twice.
+//! Checks that no id is generated twice.
 
 use histories::{Operation, Value};
 use rustc_hash::FxHashMap;
@@ -8,7 +8,7 @@ use super::{is_ok, name_of};
 use crate::Check;
 use crate::words::amount;
 
-/// Judges `generate`, whatever key it has: an id is unique among all.
+/// Checks `generate`. Ids must be unique across all keys.
 pub(super) fn check(operations: &[Operation]) -> Check {
     let counts = [
         "attempts",

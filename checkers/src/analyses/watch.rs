@@ -1,17 +1,18 @@
-//! Watches: everybody who watches a key sees every change of it, once, in order.
+//! Checks that every watcher of a key sees each change once and in order.
 //!
-//! A watch asks for all events from a revision on, or (nil) to go on where the same process was told
-//! last, and is answered with those that came until it ended.
-//! - *Replayed*: an event came after one of the same or a newer revision, or is older than what was
-//!   asked for.
-//! - *Gaps*: an answer leaves out a revision, known from an acknowledged put or from another watch,
-//!   that lies between what was asked for and the last event in the answer.
-//! - *Contradictions*: two of put and watches have different values for one revision.
-//! - *Revisions went back*: a put was given no larger revision than one that had ended before it
-//!   began.
-//! - *Unexpected*: an event has a value that nobody put, or that was put only later.
+//! A watch requests all events from a given revision on. With nil, it resumes after the last event
+//! that its process received. Its result lists the events that arrived before it completed.
 //!
-//! That an event has not come yet proves nothing; a put that no watch ever showed is counted.
+//! - *Replayed*: an event follows one with the same or a newer revision, or is older than the
+//!   requested revision.
+//! - *Gaps*: a result skips a revision between the requested one and its last event. The revision
+//!   is known from an acknowledged put or another watch.
+//! - *Contradictions*: two operations report different values for one revision.
+//! - *Revisions went back*: a put's revision is not above that of a put that preceded it.
+//! - *Unexpected*: an event has a value that was never put, or was put only later.
+//!
+//! An event may still be on its way, so a put that no watch returned is counted but is not a
+//! violation.
 
 use std::collections::BTreeMap;
 
@@ -37,7 +38,7 @@ const COUNTS: [&str; 11] = [
     "strange",
 ];
 
-/// Judges `put` (answers the revision) and `watch`.
+/// Checks `put`, which returns the revision, and `watch`.
 pub(super) fn check(operations: &[Operation]) -> Check {
     let mut tally = Tally::new("watch", &COUNTS);
     for (key, operations) in by_key(operations) {
@@ -68,7 +69,7 @@ struct Event<'a> {
 
 struct Answer<'a> {
     operation: &'a Operation,
-    /// The first revision asked for, where it was said.
+    /// The first requested revision, if given.
     from: Option<i64>,
     events: Vec<Event<'a>>,
 }
@@ -77,7 +78,7 @@ struct Answer<'a> {
 struct Stream<'a> {
     /// Puts that did not fail, by value.
     puts: FxHashMap<&'a Value, Vec<&'a Operation>>,
-    /// Those that were acknowledged, with their revisions.
+    /// Acknowledged puts with their revisions.
     acknowledged: Vec<(&'a Operation, i64)>,
     answers: Vec<Answer<'a>>,
 }
@@ -128,7 +129,7 @@ impl<'a> Stream<'a> {
             judge_answer(key, answer, last_seen, &known, tally);
             self.judge_values(key, answer, tally);
             let newest = answer.events.iter().map(|event| event.revision).max();
-            // Who asks for a revision begins anew.
+            // An explicit revision restarts the watch.
             let before = last_seen.filter(|_| answer.from.is_none());
             if let Some(newest) = newest.max(before) {
                 seen.insert(process, newest);
@@ -143,7 +144,7 @@ impl<'a> Stream<'a> {
         tally.add("never watched", unwatched.count());
     }
 
-    /// Revisions grow from put to put.
+    /// Checks that successive puts get increasing revisions.
     fn judge_puts(&self, key: &Value, tally: &mut Tally) {
         let mut ended: Vec<&(&Operation, i64)> = self.acknowledged.iter().collect();
         ended.sort_by_key(|(put, _)| done_at(put));
@@ -165,7 +166,7 @@ impl<'a> Stream<'a> {
         }
     }
 
-    /// Every revision that somebody told of, with its value; two that differ are told.
+    /// Returns every observed revision with its value, and reports conflicting values.
     fn known(&self, key: &Value, tally: &mut Tally) -> BTreeMap<i64, (&'a Value, &'a Operation)> {
         let nil = &Value::Nil;
         let of_put = |(put, revision): &(&'a Operation, i64)| {
@@ -269,7 +270,7 @@ fn judge_answer(
     }
 }
 
-/// The revision in a result: by itself, or in a map.
+/// Extracts a revision from an integer or a map.
 fn revision(value: &Value) -> Option<i64> {
     match value {
         Value::Map(_) => value.get("revision")?.as_int(),

@@ -1,4 +1,4 @@
-//! Answer by answer: what is known of the log so far, and what contradicts it.
+//! Tracks the system's log response by response and detects contradictions.
 
 use histories::{Event, EventType, Packed, Position, Process, Value};
 use rustc_hash::FxHashMap;
@@ -8,112 +8,112 @@ use super::words::{Told, Words};
 use super::{BACK, MOVED, SHARED};
 use crate::model::brief;
 
-/// Holds the positions in a history against each other, event by event.
+/// Checks the log positions of a history incrementally.
 ///
-/// It takes the same time for every event. It keeps some 250 bytes for every change, since any later
-/// answer may contradict it.
+/// Each event takes constant time. Each change keeps about 250 bytes in memory, because any later
+/// response may contradict it.
 #[derive(Debug, Default)]
 pub struct OnlinePositions {
     words: Words,
     initial: Option<Packed>,
-    /// What is known of each key, by its number.
+    /// The state of each key, indexed by key number.
     keys: Vec<Key>,
-    /// Whether an operation began of which it is not known which keys it changes.
+    /// Whether an operation was invoked that may change any key.
     is_any_untold: bool,
-    /// The operation that each process has under way.
+    /// The pending operation of each process.
     begun: FxHashMap<u64, Begun>,
-    /// What is known of the change at a position.
+    /// A response that describes the change at each position.
     changes: FxHashMap<u64, Told>,
-    /// What is known of a value under a key.
+    /// The writes of each value, by key number and value.
     values: FxHashMap<(u32, Packed), Written>,
-    /// The largest position that an operation which ended has made or seen.
+    /// The largest position that a completed operation wrote or observed.
     newest: Option<Mark>,
     readings: Readings,
     counts: Counts,
 }
 
-/// How many operations there were.
+/// Operation counts.
 #[derive(Debug, Clone, Copy, Default)]
 pub(super) struct Counts {
     pub begun: u32,
     pub acknowledged: usize,
     pub with_position: usize,
-    /// Those whose position was held against that of another.
+    /// Operations whose position was compared with another position.
     pub compared: usize,
 }
 
-/// What is known of a key.
+/// The tracked state of a key.
 #[derive(Debug, Clone, Copy, Default)]
 struct Key {
     /// The largest position of a change of this key that was made or seen.
     newest: Option<Mark>,
-    /// How many operations began that may change it.
+    /// The number of invoked operations that may change the key.
     changes: u64,
-    /// Whether its value may be put together by several operations, as by `append`.
+    /// Whether several operations may contribute to its value, as with `append`.
     is_composed: bool,
-    /// Whether an operation began of which it is not known what it does.
+    /// Whether an operation with unknown semantics was invoked on the key.
     is_untold: bool,
 }
 
-/// A position, and the answer that told of it.
+/// A position and the response that reported it.
 #[derive(Debug, Clone, Copy)]
 struct Mark {
     position: u64,
     told: Told,
-    /// Whether it is that of a change of the key that `told` names.
+    /// Whether the position belongs to a change of `told.key`.
     is_of_key: bool,
 }
 
-/// An operation that has not ended.
+/// A pending operation.
 #[derive(Debug, Clone, Copy)]
 struct Begun {
     number: u32,
     key: u32,
     call: Call,
-    /// What was known when it began.
+    /// The largest position known at invocation.
     newest: Option<Mark>,
     newest_of_key: Option<Mark>,
 }
 
-/// What an operation asks for, as far as it is known here.
+/// The intended effect of an operation.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Call {
-    /// The value of the key.
+    /// Reads the key.
     Read,
-    /// That this becomes the value of the key.
+    /// Sets the key to this value.
     Write(Packed),
-    /// That this value is replaced by itself, which a system may or may not log as a change.
+    /// Replaces this value with itself. A system may or may not log that as a change.
     Rewrite(Packed),
-    /// That this becomes a part of it.
+    /// Adds this value to the key's contents.
     Add(Packed),
-    /// That the key, or the first of what is in it, is taken away.
+    /// Removes the key or its first element.
     Take,
-    /// Nothing that would change anything.
+    /// Changes nothing.
     Nothing,
-    /// Something else.
+    /// Has an unknown effect.
     Untold,
 }
 
-/// A value that was asked to be written, or added, to a key.
+/// The attempts to write or add one value to one key.
 #[derive(Debug, Clone, Copy, Default)]
 struct Written {
-    /// By how many operations that have not failed.
+    /// The number of attempts that have not failed.
     writers: u32,
-    /// Whether it may have been written again over itself.
+    /// Whether the value may have been replaced with itself.
     is_rewritten: bool,
-    /// Where, once that is known.
+    /// The position of the write, once it is known.
     mark: Option<(u64, Told)>,
 }
 
 impl OnlinePositions {
-    /// Nothing is known but the value that every key has at the start.
+    /// Creates a checker. `initial` is the initial value of every key.
     pub fn new(initial: Option<&Value>) -> Self {
         let mut new = OnlinePositions::default();
         new.initial = initial.map(|initial| new.words.value(initial));
         new
     }
 
-    /// Takes the next event, with the position that its answer has. Events come in order.
+    /// Processes the next event and the position in its response. Push events in history order.
     pub fn push(&mut self, event: &Event, position: Position) {
         let Process::Client(process) = event.process else {
             return;
@@ -133,15 +133,15 @@ impl OnlinePositions {
         }
     }
 
-    /// The first contradiction that no mistake in naming positions explains, in a sentence. It stays
-    /// one, whatever comes after.
+    /// Describes the first contradiction that a misconfigured position field cannot explain.
+    /// Later events cannot undo a violation.
     pub fn violation(&self) -> Option<String> {
         let first = || self.readings.likely().first.first();
         let first = self.readings.are_all_contradicted().then(first)??;
         Some(first.sentence())
     }
 
-    /// About how many bytes it holds.
+    /// Returns the approximate memory use in bytes.
     pub fn bytes(&self) -> usize {
         let changes = self.changes.capacity() * size_of::<(u64, Told)>();
         let values = self.values.capacity() * size_of::<((u32, Packed), Written)>();
@@ -152,7 +152,7 @@ impl OnlinePositions {
         self.counts
     }
 
-    /// How many positions are known to be those of a change.
+    /// Returns the number of positions known to belong to a change.
     pub(super) fn changes_len(&self) -> usize {
         self.changes.len()
     }
@@ -195,7 +195,7 @@ impl OnlinePositions {
         }
     }
 
-    /// An operation did not write what it was to write.
+    /// Records that an operation did not write its value.
     fn retract(&mut self, begun: &Begun) {
         if let Call::Write(value) | Call::Add(value) = begun.call
             && let Some(written) = self.values.get_mut(&(begun.key, value))
@@ -216,13 +216,13 @@ impl OnlinePositions {
         self.counts.with_position += 1;
         let value = match begun.call {
             Call::Write(value) | Call::Add(value) => value,
-            // A delete answers whether there was anything.
+            // A delete returns whether the key existed.
             Call::Take if matches!(event.value, Value::Bool(_)) => Packed::NIL,
             Call::Read | Call::Take => self.words.value(&event.value),
             Call::Rewrite(_) | Call::Nothing | Call::Untold => Packed::NIL,
         };
         let is_change = match begun.call {
-            // Writing what is there already may be no change.
+            // Writing the current value again may not count as a change.
             Call::Write(value) | Call::Add(value) => {
                 !is_refused && self.is_of_one(begun.key, value)
             }
@@ -265,7 +265,7 @@ impl OnlinePositions {
         }
     }
 
-    /// The state that answered must have all that was known before the operation began.
+    /// Checks that the responding state includes every position known at invocation.
     fn judge_state(&mut self, begun: &Begun, told: &Told, as_of: u64, is_read_as_state: bool) {
         let Some(newest) = begun.newest.filter(|newest| as_of < newest.position) else {
             return;
@@ -291,7 +291,7 @@ impl OnlinePositions {
         });
     }
 
-    /// A change comes after all that was known before it began, and has its position alone.
+    /// Checks that a change has a unique position, above every position known at its invocation.
     fn judge_change(&mut self, begun: &Begun, told: &Told, change: u64) {
         if change > self.keys[begun.key as usize].changes {
             self.readings.note_above_count();
@@ -320,7 +320,8 @@ impl OnlinePositions {
         }
     }
 
-    /// What was read was written at one position, and no later one of the key was known before.
+    /// Checks that the value read has a single position, and that no later change of the key was
+    /// known at invocation.
     fn judge_read(&mut self, begun: &Begun, told: &Told, change: u64, position: Position) {
         if position.as_of.is_some_and(|as_of| change < as_of) {
             self.readings.tell_apart();
@@ -329,7 +330,7 @@ impl OnlinePositions {
         if !position.stale {
             self.judge_state(begun, told, change, true);
         }
-        // Where nothing was found, there is no change that wrote it.
+        // No change wrote a missing value.
         if self.words.value_of(told).is_nil() {
             return;
         }
@@ -352,7 +353,7 @@ impl OnlinePositions {
         }
     }
 
-    /// Two answers tell of one position: whether they contradict each other.
+    /// Compares two responses with the same position. Returns whether they contradict each other.
     fn judge_shared(&mut self, one: &Told, other: &Told, position: u64, is_fresh: bool) -> bool {
         let are_changes = one.is_change && other.is_change;
         let is_any_change = one.is_change || other.is_change;
@@ -363,7 +364,7 @@ impl OnlinePositions {
                 let is_untold = self.is_any_untold || self.keys[one.key as usize].is_untold;
                 !is_untold && one.is_whole && other.is_whole && one.value != other.value
             }
-            // One operation may have changed both keys, unless it is known which operations did.
+            // One operation may have changed both keys, unless the writers are known.
             (false, false) => {
                 let has_keys = [one, other].map(|told| !self.words.key_of(told.key).is_nil());
                 let are_written = || [one, other].iter().all(|told| self.is_written(told));
@@ -375,7 +376,7 @@ impl OnlinePositions {
         }
         let stands = Stands {
             as_said: true,
-            // States that are as of one position show the same under one key, not under all.
+            // Reads as of one position must agree on each key, but may read different keys.
             if_reads_are_states: are_changes || same_key,
             if_counted_by_key: same_key,
         };
@@ -397,7 +398,7 @@ impl OnlinePositions {
         true
     }
 
-    /// A position is not after one that was known before the operation began.
+    /// Reports a position that is not above one known at invocation.
     fn judge_order(&mut self, newest: &Mark, told: &Told, change: u64, by_key: bool, any: bool) {
         let stands = Stands {
             as_said: true,
@@ -419,7 +420,7 @@ impl OnlinePositions {
         });
     }
 
-    /// A value that one operation wrote has one position.
+    /// Checks that a value with a single writer has a single position.
     fn judge_value(&mut self, told: &Told, position: u64, is_fresh: bool) {
         let key = self.keys[told.key as usize];
         if key.is_composed || key.is_untold || self.is_any_untold {
@@ -441,7 +442,7 @@ impl OnlinePositions {
         if told.is_change {
             written.mark = Some((position, *told));
         }
-        // No state has what was written only after it.
+        // A state cannot contain a value that was written at a later position.
         let is_too_early = match (other.is_change, told.is_change) {
             (true, _) => position < before,
             (_, true) => before < position,
@@ -468,13 +469,13 @@ impl OnlinePositions {
         });
     }
 
-    /// Whether a value comes from an operation in this history.
+    /// Returns whether an operation in this history wrote the value.
     fn is_written(&self, told: &Told) -> bool {
         let written = self.values.get(&(told.key, told.value));
         told.is_whole && written.is_some_and(|written| written.writers > 0)
     }
 
-    /// Whether only one operation can have brought a value under a key.
+    /// Returns whether a single operation is the only possible source of this value of the key.
     fn is_of_one(&self, key: u32, value: Packed) -> bool {
         let written = self.values.get(&(key, value));
         written.is_some_and(|written| written.writers == 1 && !written.is_rewritten)
@@ -482,7 +483,7 @@ impl OnlinePositions {
     }
 }
 
-/// What an operation asks for.
+/// Classifies an invocation.
 fn call(event: &Event, words: &mut Words) -> Call {
     let value = &event.value;
     match &*event.f {
@@ -493,7 +494,7 @@ fn call(event: &Event, words: &mut Words) -> Call {
             Some([_, same]) => Call::Rewrite(words.value(same)),
             _ => Call::Untold,
         },
-        // They add nothing.
+        // Adding zero or an empty string changes nothing.
         "add" | "append" if matches!(value, Value::Int(0)) || value.as_text() == Some("") => {
             Call::Nothing
         }
@@ -503,7 +504,7 @@ fn call(event: &Event, words: &mut Words) -> Call {
     }
 }
 
-/// Whether a value is written in one way only: a list may be that of a set, in any order.
+/// Returns whether a value has a unique representation. A list may represent a set in any order.
 fn is_plain(value: &Value) -> bool {
     matches!(value, Value::Bool(_) | Value::Int(_) | Value::Text(_))
 }

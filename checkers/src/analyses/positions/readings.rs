@@ -1,4 +1,4 @@
-//! What the positions in a history may mean, and what contradicts each of these readings.
+//! The possible interpretations ("readings") of positions, and the evidence against each.
 
 use histories::Value;
 
@@ -7,31 +7,31 @@ use super::{BACK, MOVED, SHARED};
 /// How many contradictions of each kind are kept; all are counted.
 const KEPT_MAX: u64 = 20;
 
-/// After so many changes whose positions could have been out of order from one key to another, one
-/// log is taken for granted if hardly any was.
+/// Per-key counters are ruled out once this many changes were in order across keys and few were out
+/// of order.
 const VOTES_MIN: u64 = 32;
 
-/// Every reading, and what speaks for and against it.
+/// The evidence for and against each reading.
 ///
-/// What contradicts a reading stays, so what contradicts all of them is certain at once.
+/// A contradiction is never withdrawn, so a violation is final once all readings are contradicted.
 #[derive(Debug, Default)]
 pub(super) struct Readings {
-    /// That positions are what they are documented to be.
+    /// Contradictions if positions have their documented meaning.
     pub said: Ledger,
-    /// That the position of a read is how far the state went that answered it.
+    /// Contradictions if a read's position is really `as_of`, the position of the whole state.
     pub states: Ledger,
-    /// How many reads look as if that were so.
+    /// The number of reads whose position looks like `as_of`.
     like_states: u64,
-    /// The last of them.
+    /// The operation number of the last such read.
     last_like_state: Option<u32>,
-    /// Whether a read told both, and they differed.
+    /// Whether a read reported both a change position and a different `as_of`.
     is_told_apart: bool,
-    /// Whether there is a contradiction although positions may be counted key by key.
+    /// Whether per-key counters are ruled out as an explanation.
     is_against_keys: bool,
-    /// Whether a change had a larger position than its key can have had changes in this history.
+    /// Whether a change's position exceeded the possible number of changes of its key.
     is_above_count: bool,
-    /// How many changes had a position after that of a change of another key before them, and how
-    /// many had not.
+    /// The numbers of changes whose position was, and was not, above that of a preceding change of
+    /// another key.
     in_order: u64,
     out_of_order: u64,
 }
@@ -40,7 +40,7 @@ pub(super) struct Readings {
 #[derive(Debug, Default)]
 pub(super) struct Ledger {
     counts: [u64; 3],
-    /// The first of each kind.
+    /// The first `KEPT_MAX` contradictions of each kind.
     pub first: Vec<Contradiction>,
 }
 
@@ -48,14 +48,14 @@ pub(super) struct Ledger {
 #[derive(Debug, Clone)]
 pub(super) struct Contradiction {
     pub kind: &'static str,
-    /// The key, where both are on one.
+    /// The key that both operations share, or nil.
     pub key: Value,
     pub text: String,
     /// The numbers of the operations.
     pub shown_by: [u32; 2],
 }
 
-/// Under which readings something is a contradiction.
+/// The readings under which a contradiction holds.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Stands {
     pub as_said: bool,
@@ -64,7 +64,7 @@ pub(super) struct Stands {
 }
 
 impl Readings {
-    /// Notes a contradiction.
+    /// Records a contradiction.
     pub fn note(&mut self, kind: &'static str, stands: Stands, of: impl Fn() -> Contradiction) {
         let ledgers = [
             (&mut self.said, stands.as_said),
@@ -78,63 +78,63 @@ impl Readings {
         self.is_against_keys |= stands.as_said && stands.if_counted_by_key;
     }
 
-    /// A read answered a position that is rather how far the state went.
+    /// Records a read whose position looks like `as_of`.
     pub fn note_like_state(&mut self, number: u32) {
         if self.last_like_state.replace(number) != Some(number) {
             self.like_states += 1;
         }
     }
 
-    /// A read told both how far the state went and, before that, what it read.
+    /// Records a read that reported both `as_of` and a lower change position.
     pub fn tell_apart(&mut self) {
         self.is_told_apart = true;
     }
 
-    /// A change has a larger position than its key can have had changes.
+    /// Records a change whose position exceeds the possible number of changes of its key.
     pub fn note_above_count(&mut self) {
         self.is_above_count = true;
     }
 
-    /// A change could have been out of order with one of another key.
+    /// Records whether a change was in order with a preceding change of another key.
     pub fn vote(&mut self, is_in_order: bool) {
         let count = match is_in_order {
             true => &mut self.in_order,
             false => &mut self.out_of_order,
         };
         *count += 1;
-        // Key by key, at least every other one is out of order.
+        // With per-key counters, at least half would be out of order.
         self.is_against_keys |=
             self.in_order >= VOTES_MIN && self.out_of_order * 4 <= self.in_order;
     }
 
-    /// Whether every reading is contradicted.
+    /// Returns whether every reading is contradicted.
     pub fn are_all_contradicted(&self) -> bool {
         !self.said.is_empty() && !self.may_reads_be_states() && self.is_against_keys
     }
 
-    /// Whether all would be well if the positions of reads were how far the state went.
+    /// Returns whether the history is consistent if the positions of reads mean `as_of`.
     pub fn may_reads_be_states(&self) -> bool {
         !self.is_told_apart && self.states.is_empty()
     }
 
-    /// How many reads look as if that were so.
+    /// Returns the number of reads whose position looks like `as_of`.
     pub fn like_states(&self) -> u64 {
         self.like_states
     }
 
-    /// Whether all would be well if positions were counted key by key, and it looks like that.
+    /// Returns whether positions look like per-key counters and nothing rules that out.
     pub fn seem_counted_by_key(&self) -> bool {
         let are_many = self.out_of_order >= 3 && self.out_of_order * 2 >= self.in_order;
         let are_small = self.out_of_order > 0 && !self.is_above_count;
         !self.is_against_keys && (are_many || are_small)
     }
 
-    /// Whether reads that answer how far the state went leave less to be explained.
+    /// Returns whether treating the positions of reads as `as_of` leaves fewer contradictions.
     pub fn are_reads_likely_states(&self) -> bool {
         !self.is_told_apart && self.states.len() < self.said.len()
     }
 
-    /// The contradictions that are to be told.
+    /// Returns the contradictions to report: those of the more likely reading.
     pub fn likely(&self) -> &Ledger {
         match self.are_reads_likely_states() {
             true => &self.states,
@@ -152,7 +152,7 @@ impl Ledger {
         self.counts.iter().sum()
     }
 
-    /// How many there are of each kind beyond those that are kept.
+    /// Returns the number of contradictions of each kind that were counted but not kept.
     pub fn not_kept(&self) -> impl Iterator<Item = (&'static str, u64)> + '_ {
         let counts = KINDS.into_iter().zip(self.counts);
         counts.map(|(kind, count)| (kind, count.saturating_sub(KEPT_MAX)))
@@ -173,7 +173,7 @@ impl Ledger {
 const KINDS: [&str; 3] = [SHARED, MOVED, BACK];
 
 impl Contradiction {
-    /// `key "k": the writes of 17 and 21 …`.
+    /// Formats the message, such as `key "k": the writes of 17 and 21 …`.
     pub fn sentence(&self) -> String {
         match &self.key {
             Value::Nil => self.text.clone(),

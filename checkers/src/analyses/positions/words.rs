@@ -1,4 +1,4 @@
-//! What answers are called in sentences, kept in a few bytes each.
+//! Stores responses compactly and describes them in messages.
 
 use std::sync::Arc;
 
@@ -7,33 +7,33 @@ use rustc_hash::FxHashMap;
 
 use crate::model::brief;
 
-/// Stands for a time that the history does not say.
+/// Marks a missing timestamp.
 const NO_TIME: u64 = u64::MAX;
 
-/// An answer: which operation it was to, and when and through which node it came.
+/// A response, with its operation, time and node.
 #[derive(Debug, Clone, Copy)]
 pub struct Told {
     at_ns: u64,
-    /// What was written, added or read.
+    /// The value written, added or read.
     pub value: Packed,
-    /// The operation, by invocation.
+    /// The operation's number in invocation order.
     pub number: u32,
     /// The key's number.
     pub key: u32,
     f: u16,
     node: u16,
-    /// Whether the operation made the change at its position, and did not only see it.
+    /// Whether the operation made the change at its position, as opposed to observing it.
     pub is_change: bool,
-    /// Whether `value` is all there is under the key after that change.
+    /// Whether `value` is the key's entire value after that change.
     pub is_whole: bool,
 }
 
-/// The values, keys and names that answers refer to by number.
+/// Interns the values, keys and names of responses.
 #[derive(Debug, Default)]
 pub struct Words {
-    /// Has no events: values are by number in its table.
+    /// Used only for its value table. It holds no events.
     table: Events,
-    /// The keys; nil for none.
+    /// The keys by number. Nil stands for no key.
     keys: Vec<Packed>,
     key_numbers: FxHashMap<Packed, u32>,
     names: Vec<Arc<str>>,
@@ -41,12 +41,12 @@ pub struct Words {
 }
 
 impl Words {
-    /// The number of a value.
+    /// Interns a value.
     pub fn value(&mut self, value: &Value) -> Packed {
         self.table.pack(value)
     }
 
-    /// The number of a key.
+    /// Interns a key and returns its number.
     pub fn key(&mut self, key: Option<&Value>) -> u32 {
         let key = key.map_or(Packed::NIL, |key| self.table.pack(key));
         let next = self.keys.len() as u32;
@@ -57,12 +57,12 @@ impl Words {
         number
     }
 
-    /// The key of a number; nil for none.
+    /// Returns the key with this number. Nil stands for no key.
     pub fn key_of(&self, number: u32) -> Value {
         self.table.value_of(self.keys[number as usize])
     }
 
-    /// The answer that an event brings.
+    /// Builds the response record for a completion event.
     pub fn told(&mut self, event: &Event, number: u32, key: u32, value: Packed) -> Told {
         let has_time = event.time_ns != event.index;
         let nowhere: Arc<str> = "".into();
@@ -78,12 +78,12 @@ impl Words {
         }
     }
 
-    /// Whether both came through the same node, as far as the history says.
+    /// Returns whether the history records the same node for both responses.
     pub fn same_node(one: &Told, other: &Told) -> bool {
         one.node == other.node
     }
 
-    /// `the write of 17`, with its key where another one's is another.
+    /// Formats an operation as `the write of 17`, optionally with its key.
     pub fn operation(&self, told: &Told, with_key: bool) -> String {
         let f = &self.names[usize::from(told.f)];
         let object = self.object(told);
@@ -94,7 +94,7 @@ impl Words {
         format!("the {f}{object}{key}")
     }
 
-    /// `the writes of 17 and 21`, or each by itself.
+    /// Formats two operations as `the writes of 17 and 21` if they are alike, or else separately.
     pub fn both(&self, one: &Told, other: &Told) -> String {
         let f = &self.names[usize::from(one.f)];
         let object = |told: &Told| self.object(told);
@@ -113,7 +113,7 @@ impl Words {
         }
     }
 
-    /// ` through n1 (at 1.203 s)`, as far as the history says.
+    /// Formats ` through n1 (at 1.203 s)`, omitting unrecorded parts.
     pub fn place(&self, told: &Told) -> String {
         let node = match &*self.names[usize::from(told.node)] {
             "" => String::new(),
@@ -125,7 +125,7 @@ impl Words {
         }
     }
 
-    /// `, through n1 (at 1.203 s) and n2 (at 2.317 s)`, as far as the history says.
+    /// Formats `, through n1 (at 1.203 s) and n2 (at 2.317 s)`, omitting unrecorded parts.
     pub fn places(&self, one: &Told, other: &Told) -> String {
         let [one, other] = [one, other].map(|told| self.place(told));
         let also = other.strip_prefix(" through").unwrap_or(&other);
@@ -136,19 +136,19 @@ impl Words {
         }
     }
 
-    /// The value of an answer.
+    /// Returns the value of a response.
     pub fn value_of(&self, told: &Told) -> Value {
         self.table.value_of(told.value)
     }
 
-    /// About how many bytes all this takes.
+    /// Returns the approximate memory use in bytes.
     pub fn bytes(&self) -> usize {
         let names = self.names.len() * 2 * size_of::<Arc<str>>();
         let keys = self.keys.len() * (size_of::<Packed>() * 2 + size_of::<u32>());
         self.table.heap_bytes() + names + keys
     }
 
-    /// ` of 17`; nothing where there is no value.
+    /// Formats ` of 17`, or an empty string if there is no value.
     fn object(&self, told: &Told) -> String {
         let is_cas = &*self.names[usize::from(told.f)] == "cas";
         match self.value_of(told) {
@@ -162,7 +162,7 @@ impl Words {
         if let Some(number) = self.name_numbers.get(name) {
             return *number;
         }
-        // A history with more names than that is no cluster's; the last one stands for the rest.
+        // No real cluster has this many names. Further names share the last number.
         let number = u16::try_from(self.names.len()).unwrap_or(u16::MAX);
         if number < u16::MAX {
             self.names.push(name.clone());

@@ -24,7 +24,7 @@ fn banks() {
                 Invalid,
                 &[("overdrawn", 1)],
             ),
-            // Late, which one order explains.
+            // A stale read is consistent with a single order.
             (
                 "transfer {from 0, to 1, amount 1} -> true; read nil -> {0 2, 1 2}",
                 Valid,
@@ -49,7 +49,7 @@ fn banks() {
     assert_eq!(anomaly.operations.len(), 4, "{anomaly:#?}");
 }
 
-/// Goal: how a bank began is told by its first read, unless several beginnings are possible.
+/// Goal: the first read determines the initial balances, unless they are ambiguous.
 #[test]
 fn how_a_bank_began() {
     let transfer = "1 transfer {from 0, to 1, amount 5} -> true";
@@ -61,7 +61,8 @@ fn how_a_bank_began() {
             &*format!("read nil -> {{0 7, 1 3}} @0 1; {transfer} @2 3"),
             Some("{0 7, 1 3}"),
         ),
-        // The transfer may be in it or not: tests begin with the same on every account, or all on one.
+        // The read may or may not include the transfer. Tests start with equal balances or with
+        // all money in one account.
         (
             &*format!("read nil -> {{0 5, 1 15}} @0 3; {transfer} @1 2"),
             Some("{0 10, 1 10}"),

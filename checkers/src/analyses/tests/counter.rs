@@ -57,7 +57,7 @@ fn counters() {
                 Unknown,
                 &[("reads", 1), ("final reads", 0)],
             ),
-            // 3 or 4 or both, and nothing in between.
+            // Each unknown add counts fully or not at all.
             (
                 "add 1 -> nil; add 3 -> ?; add 4 -> ?; read nil -> 8; read nil -> 5; read nil -> 1",
                 Valid,

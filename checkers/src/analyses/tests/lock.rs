@@ -32,21 +32,21 @@ fn locks() {
                 Valid,
                 &[],
             ),
-            // One that failed gave nothing back.
+            // A failed release does not free the lock.
             (
                 "0 acquire nil -> true @0 1; 0 release nil -> x @2 3; 1 acquire nil -> true @4 5; \
                  0 release nil -> true @6 7",
                 Invalid,
                 &[("two holders", 1)],
             ),
-            // One that was refused says that the lock was lost before.
+            // A refused release shows that the owner had already lost the lock.
             (
                 "0 acquire nil -> true @0 1; 0 release nil -> false @2 3; 1 acquire nil -> true @4 5; \
                  0 release nil -> true @6 7",
                 Valid,
                 &[("two holders", 0)],
             ),
-            // Never given back, and its process did nothing any more: a lease may have expired.
+            // The owner never releases and its process goes silent, so a lease may have expired.
             (
                 "0 acquire nil -> true @0 1; 1 acquire nil -> true @3 4",
                 Valid,
@@ -62,13 +62,13 @@ fn locks() {
                 Valid,
                 &[("unknown", 1)],
             ),
-            // The name in the argument counts, not the process.
+            // The argument identifies the owner, whichever process sends it.
             (
                 "0 acquire \"a\" -> true @0 1; 1 release \"a\" -> true @2 3; 0 acquire \"b\" -> true @4 5",
                 Valid,
                 &[],
             ),
-            // A third holder, while the first one still has it.
+            // A third owner acquires the lock while the first still holds it.
             (
                 "0 acquire nil -> true @0 1; 1 acquire nil -> true @2 3; 1 release nil -> true @4 5; \
           2 acquire nil -> true @6 7; 0 release nil -> true @8 9",

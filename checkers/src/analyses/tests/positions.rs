@@ -1,37 +1,37 @@
-//! Positions, held against a small replicated log: a correct one is never blamed, whatever its
-//! answers are taken for, and every fault of a replica is found.
+//! Tests the position check on a simulated replicated log. A correct log is never `invalid`,
+//! whichever field is used as the position, and every replica bug is detected.
 
 use histories::{Event, EventType, Events, Position, Process};
 
 use super::*;
 use crate::OnlinePositions;
 
-/// What is wrong with the third of three replicas.
+/// The bug in the third of three replicas.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Fault {
     Nothing,
-    /// It leaves one entry out, and counts on from there.
+    /// It skips one entry and renumbers the later ones.
     Skips,
-    /// It applies every pair of entries the other way round.
+    /// It swaps every pair of entries.
     Reorders,
-    /// It answers from an older state, and does not say so.
+    /// It serves an older state without marking the response as stale.
     Lags,
 }
 
-/// Which pieces of an answer are named as its positions.
+/// The response fields that are configured as positions.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Named {
-    /// The change, and the state that answered.
+    /// The position of the change and `as_of`.
     Both,
     Change,
     State,
-    /// Wrongly: of a read, the state that answered in place of the change.
+    /// A mistake: reads report `as_of` as the position of the change.
     StateAsChange,
-    /// Wrongly: how often the key was changed.
+    /// A mistake: the position is the key's version counter.
     Version,
 }
 
-/// What a client asks for.
+/// A client request.
 #[derive(Debug, Clone, PartialEq)]
 enum Ask {
     Read,
@@ -51,7 +51,7 @@ struct Client {
     done: Option<(Value, Position)>,
 }
 
-/// What a node knows of a key.
+/// A node's view of a key.
 struct Known {
     value: Value,
     /// The position of the last change.
@@ -60,19 +60,19 @@ struct Known {
     as_of: u64,
 }
 
-/// The one log, by key and what was asked for.
+/// A system with a single log of keys and requests.
 struct System {
     log: Vec<(u64, Ask)>,
     fault: Fault,
     named: Named,
-    /// Whether what changed nothing has its place in the log, too.
+    /// Whether updates that change nothing are logged too.
     logs_all: bool,
 }
 
 const CLIENTS: u64 = 4;
 
 impl Ask {
-    /// The value that it leaves, its result, and whether it changed anything.
+    /// Returns the new value, the result, and whether the request made a change.
     fn run(&self, value: Value) -> (Value, Value, bool) {
         match self {
             Ask::Read => (value.clone(), value, false),
@@ -118,7 +118,7 @@ impl System {
             Fault::Reorders => at ^ 1,
             _ => at,
         };
-        // An entry of the log's own stands before every seventh.
+        // Every seventh position is an internal log entry.
         let position = |at: usize| 100 + (at + at / 6) as u64;
         let is_seen = |at: &usize| fault != Fault::Skips || *at != 9;
         let mut seen: Vec<usize> = (0..applied).filter(is_seen).collect();
@@ -141,7 +141,7 @@ impl System {
         known
     }
 
-    /// The operation takes effect.
+    /// Executes the client's request.
     fn apply(&mut self, client: &mut Client, chance: &mut Stream) {
         let behind = if client.is_stale { chance.below(6) } else { 0 };
         let is_read = client.ask == Ask::Read;
@@ -172,7 +172,7 @@ impl System {
     }
 }
 
-/// What the next operation asks for. Some values are written twice.
+/// Draws the next request. Some values are written twice.
 fn ask(chance: &mut Stream, is_kv: bool, value: &mut i64) -> Ask {
     let new = |value: i64| match is_kv {
         true => Value::from(format!("{value} ")),
@@ -188,7 +188,7 @@ fn ask(chance: &mut Stream, is_kv: bool, value: &mut i64) -> Ask {
     }
 }
 
-/// A history of about so many operations.
+/// Generates a history with roughly the given number of operations.
 fn history(fault: Fault, named: Named, operations: usize, chance: &mut Stream) -> History {
     let (keys, is_kv) = (1 + chance.below(4), chance.below(2) == 0);
     let mut system = System {
@@ -200,7 +200,7 @@ fn history(fault: Fault, named: Named, operations: usize, chance: &mut Stream) -
     let mut events = Events::new();
     let mut clients: Vec<Option<Client>> = (0..CLIENTS).map(|_| None).collect();
     let mut processes: Vec<u64> = (0..CLIENTS).collect();
-    // What was given up may still happen.
+    // Abandoned operations may still take effect.
     let mut late: Vec<Client> = Vec::new();
     let mut value = 0;
     while events.len() < 2 * operations {
@@ -282,7 +282,7 @@ fn check(history: &History) -> Check {
     Analysis::Positions.check(&history.operations(), &context)
 }
 
-/// Follows a history as it grows: what was found at some point is found at every later one.
+/// Checks a history incrementally and asserts that a violation never disappears.
 fn follow(history: &History) -> Option<String> {
     let mut online = OnlinePositions::new(None);
     let mut found = None;
@@ -295,13 +295,14 @@ fn follow(history: &History) -> Option<String> {
     found
 }
 
-/// `POSITIONS_HISTORIES=100000 cargo test --release -p checkers positions` tries so many.
+/// Returns the seeds to try. To try more, run
+/// `POSITIONS_HISTORIES=100000 cargo test --release -p checkers positions`.
 fn seeds(few: u64) -> std::ops::Range<u64> {
     let wanted = std::env::var("POSITIONS_HISTORIES");
     0..wanted.ok().and_then(|it| it.parse().ok()).unwrap_or(few)
 }
 
-/// Goal: a correct system is never blamed, not even where the wrong piece of its answers is named.
+/// Goal: a correct system is never `invalid`, even if the wrong field is used as the position.
 /// Method: seeded histories with unknown outcomes, failures, stale reads, repeated values.
 #[test]
 fn a_correct_log_is_never_blamed() {
@@ -322,7 +323,7 @@ fn a_correct_log_is_never_blamed() {
         let is_long = operations == 150;
         states_recognised += u64::from(named == Named::StateAsChange && check.verdict == Valid);
         let expected = match named {
-            // Few reads may show it.
+            // There may be too few reads to recognize the mistake.
             Named::Version | Named::StateAsChange => check.verdict != Invalid,
             _ if is_long => check.verdict == Valid,
             _ => check.verdict != Invalid,
@@ -350,8 +351,8 @@ fn every_fault_of_a_replica_is_found() {
     }
 }
 
-/// One operation after the other: `NODE F KEY ARGUMENT RESULT POSITION`, `_` for nil; `POSITION` is
-/// that of the change, `/` and the state, `~` where it may be an older one.
+/// Parses sequential operations of the form `NODE F KEY ARGUMENT RESULT POSITION`, with `_` for
+/// nil. `POSITION` is `CHANGE` or `CHANGE/AS_OF`, followed by `~` if the state may be stale.
 fn told(row: &str) -> History {
     let mut events = Events::new();
     for (process, call) in (0..).zip(row.split(", ")) {
@@ -433,7 +434,7 @@ fn sentences() {
              position 8, though 9 was known before it began, from the write of 17 through n1 (at 0.500 s)",
         ),
         ("n1 write k 17 _ 9/9, n2 read k _ _ /8~", Valid, ""),
-        // The position of the read may be that of the state.
+        // The read's position may really be `as_of`.
         (
             "n1 write k 17 _ 5, n1 read k _ 17 6",
             Unknown,
@@ -446,7 +447,7 @@ fn sentences() {
             "the write of 18 on key \"b\" and the read of 17 on key \"a\" both have position 6, through n1 (at \
              1.500 s) and n2 (at 2.500 s), unless the position of a read is how far the state went",
         ),
-        // It told the state besides, so it is not.
+        // The reads also report `as_of`, which rules that out.
         (
             "n1 write a 17 _ 5/5, n1 read b _ _ /5, n1 write b 18 _ 6/6, n1 read a _ 17 5/6, \
              n2 read a _ 17 6/6",
@@ -454,7 +455,7 @@ fn sentences() {
             "one position twice (1), two positions (1): the write of 18 on key \"b\" and the read of 17 on \
              key \"a\" both have position 6, through n1 (at 2.500 s) and n2 (at 4.500 s)",
         ),
-        // What changed nothing has no position of its own.
+        // An operation that changed nothing has no position of its own.
         (
             "n1 write k 1 _ 5, n1 cas k [2,3] false 5, n1 delete j _ false 5",
             Valid,
@@ -508,7 +509,7 @@ fn sentences() {
     }
 }
 
-/// Positions that only some operations have are judged, and it is said how many have one.
+/// If only some operations have positions, those are checked and counted.
 #[test]
 fn a_few_positions_are_judged_and_counted() {
     let row = "n1 write k 1 _ _, n1 write k 2 _ 7, n1 read k _ 2 _, n1 write k 3 _ 6";

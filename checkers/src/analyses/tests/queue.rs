@@ -30,7 +30,7 @@ fn queues() {
             Unknown,
             &[("lost", 0), ("not looked for", 1)],
         ),
-        // Whoever got no answer may have got the value.
+        // A dequeue with an unknown outcome may have taken the value.
         (
             "enqueue 1 -> nil; dequeue nil -> ?; dequeue nil -> nil",
             Valid,

@@ -18,7 +18,7 @@ fn sets() {
                 &[("acknowledged", 1), ("read", 1), ("lost", 0)],
             ),
             ("add 1 -> nil; read nil -> nil", Invalid, &[("lost", 1)]),
-            // Under way together: it need not be there yet.
+            // A concurrent read may miss the element.
             (
                 "add 1 -> nil @0 5; 1 read nil -> [] @4 6",
                 Unknown,
@@ -29,13 +29,13 @@ fn sets() {
                 Valid,
                 &[("read", 1)],
             ),
-            // Found once, it is known, whatever became of the add.
+            // An element is known once a read returns it, whatever the outcome of its add.
             (
                 "add 1 -> ?; read nil -> [1]; read nil -> []; add 2 -> nil; read nil -> [2]",
                 Invalid,
                 &[("recovered", 1), ("lost", 0), ("vanished", 1)],
             ),
-            // Acknowledged only when it was gone, and looked for by nobody since; and looked for.
+            // An element missed only before its acknowledgement vanished. Missed after, it is lost.
             (
                 "add 1 -> nil @0 9; 1 read nil -> [1] @1 2; 2 read nil -> [] @3 4",
                 Invalid,
@@ -51,7 +51,7 @@ fn sets() {
                 Valid,
                 &[("stale", 1), ("lost", 0)],
             ),
-            // A read that was under way with the one that missed it may be older.
+            // The reads overlap, so the one that missed the element may have come first.
             (
                 "add 1 -> nil @0 1; 1 read nil -> [1] @2 9; 2 read nil -> [] @3 4",
                 Valid,

@@ -31,7 +31,7 @@ fn watches() {
                 Unknown,
                 &[("gaps", 0), ("never watched", 1)],
             ),
-            // Where it goes on, nothing may be left out either.
+            // A resumed watch must not skip events either.
             (
                 "put \"a\" -> 3; put \"b\" -> 4; put \"c\" -> 5; watch nil -> [[3 \"a\"]]; watch nil -> [[5 \"c\"]]",
                 Invalid,
