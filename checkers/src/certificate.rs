@@ -1,11 +1,11 @@
-//! Certificates: an order of the operations that anybody can check.
+//! Certificates: linearizations that can be verified independently.
 //!
-//! A history is linearizable when its operations have an order that explains them. [`certify`]
-//! finds one for each part (key), by the engines; [`verify`] checks it in linear time with nothing
-//! but the model's step, so that nobody has to believe the engines. An order names operations by
-//! the indexes of their invocations.
+//! A history is linearizable if some order of its operations explains their results. [`certify`]
+//! uses the engines to find such an order for each part (key). [`verify`] checks it in linear time
+//! with only the model's step function, so the engines need not be trusted. An order identifies
+//! operations by invocation index.
 //!
-//! In a file a certificate is JSON lines: the [`Header`], then one [`PartOrder`] for each part.
+//! A certificate file consists of JSON lines: the [`Header`], then one [`PartOrder`] per part.
 //!
 //! ```
 //! use checkers::certificate::{certify, verify};
@@ -41,7 +41,7 @@ pub const FORMAT: &str = "whitewater-certificate";
 /// The version of the format.
 pub const VERSION: u32 = 1;
 
-/// What a certificate is of.
+/// Identifies the history and the check that a certificate belongs to.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Header {
@@ -51,15 +51,14 @@ pub struct Header {
     pub version: u32,
     /// The model's name.
     pub model: String,
-    /// The value at the start as a person reads it; `None` for the model's own.
+    /// The initial value in display form, or `None` for the model's default.
     pub initial: Option<String>,
-    /// What a read of nil means: `observe` or `any`.
+    /// The meaning of a nil read: `observe` or `any`.
     pub nil_reads: String,
     /// How many operations the history has, failed ones included.
     pub operations: u64,
-    /// What tells the history from others: a checksum over all that the verdict depends on of its
-    /// operations. It is no protection against forgery, and needs to be none: the orders are
-    /// checked against the operations themselves.
+    /// A checksum of all operation fields that affect the verdict. It identifies the history. It
+    /// does not resist forgery and need not, because the orders are checked against the operations.
     pub checksum: String,
 }
 
@@ -67,7 +66,7 @@ pub struct Header {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct PartOrder {
-    /// The part (key) as a person reads it; `None` where the history is one whole.
+    /// The part (key) in display form, or `None` if the history is not partitioned.
     pub part: Option<String>,
     /// The operations in order, by the indexes of their invocations.
     pub order: Vec<u64>,
@@ -76,7 +75,7 @@ pub struct PartOrder {
 /// A whole certificate.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Certificate {
-    /// What it is of.
+    /// The history and the check that it certifies.
     pub header: Header,
     /// The parts, in the order in which they first appear in the history.
     pub orders: Vec<PartOrder>,
@@ -85,23 +84,23 @@ pub struct Certificate {
 /// Why there is no certificate.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum CertifyError {
-    /// An operation or the initial value means nothing to the model.
+    /// The model cannot interpret an operation or the initial value.
     #[error(transparent)]
     Judge(#[from] JudgeError),
     /// No order was found before a limit was reached.
     #[error("{part}{limit} was reached before an order of its {operations} operations was found")]
     Limit {
-        /// The part, as messages begin that are about one.
+        /// The part's name, formatted as a message prefix.
         part: String,
-        /// Which limit.
+        /// The limit that was reached.
         limit: &'static str,
         /// How many operations the part has.
         operations: usize,
     },
-    /// There is none: the history is not linearizable.
+    /// The history is not linearizable.
     #[error("{part}no order explains the operations")]
     NotLinearizable {
-        /// The part, as messages begin that are about one.
+        /// The part's name, formatted as a message prefix.
         part: String,
     },
 }
@@ -113,9 +112,9 @@ impl From<ModelError> for CertifyError {
 }
 
 impl Header {
-    /// The header of a certificate for these operations.
+    /// Creates the header of a certificate for these operations.
     pub fn new(operations: &Operations<'_>, options: &ModelOptions) -> Self {
-        // Nil is what every model starts from by itself.
+        // Nil is the default initial value of every model.
         let initial = options.initial.as_ref().filter(|value| !value.is_nil());
         Header {
             format: FORMAT.to_owned(),
@@ -132,7 +131,7 @@ impl Header {
         }
     }
 
-    /// Whether it is of these operations, and of the check asked for.
+    /// Checks that this header describes the same history and check as `asked`.
     fn fits(&self, asked: &Header) -> Result<(), Refused> {
         let none = || "none".to_owned();
         let fields = [
@@ -166,12 +165,12 @@ impl Header {
 
 /// Finds an order for every part of a linearizable history.
 ///
-/// The limits count anew, as for another check.
+/// The call gets the full `limits`, regardless of any earlier check.
 ///
 /// # Errors
 ///
-/// When an operation or the initial value means nothing to the model, a limit is reached, or the
-/// history is not linearizable.
+/// Fails if the model cannot interpret an operation or the initial value, a limit is reached, or
+/// the history is not linearizable.
 pub fn certify(
     operations: &Operations<'_>,
     options: &ModelOptions,
@@ -188,14 +187,13 @@ pub fn certify(
 
 /// Checks a certificate: the header, then one order after another as they are read.
 ///
-/// Takes linear time, apart from sorting events by time. Knows nothing of the engines: only what
-/// the model says that an operation means, which part it belongs to, what a part starts from, and
-/// one step.
+/// Takes linear time, apart from sorting the events. Uses no engine. It relies on the model only to
+/// parse operations, assign them to parts, supply initial states and take steps.
 ///
 /// # Errors
 ///
-/// When the certificate is refused (with the place in it), when an order cannot be read, or when
-/// an operation or the initial value means nothing to the model.
+/// Fails if the certificate is refused (the error gives the line), an order cannot be read, or the
+/// model cannot interpret an operation or the initial value.
 pub fn verify<E>(
     operations: &Operations<'_>,
     options: &ModelOptions,

@@ -1,13 +1,14 @@
-//! What tells one list of operations from another.
+//! The checksum that identifies a history.
 
 use histories::{Operations, Outcome, Place, Value};
 
-/// An odd number without pattern: the golden ratio in 64 bits.
+/// An odd multiplier with well-mixed bits: the golden ratio in 64 bits.
 const FACTOR: u64 = 0x9e37_79b9_7f4a_7c15;
 
-/// The checksum, as 16 hexadecimal digits, over everything of the operations that a verdict depends
-/// on: process, name, key, argument, result, outcome and both moments. Nodes, errors and lines do
-/// not count.
+/// Returns the checksum as 16 hexadecimal digits.
+///
+/// It covers the fields that affect a verdict: process, name, key, argument, result, outcome,
+/// invocation and completion. It ignores nodes, errors and line numbers.
 pub(super) fn of(operations: &Operations<'_>) -> String {
     let mut checksum = Checksum(0);
     for number in 0..operations.len() {
@@ -23,14 +24,13 @@ pub(super) fn of(operations: &Operations<'_>) -> String {
             Outcome::Info => 2,
         });
         checksum.point(Some(operation.invoked));
-        // When a client gave up waiting bounds nothing.
+        // The time at which a client gave up does not bound the operation.
         checksum.point(operation.ended.filter(|_| operation.outcome == Outcome::Ok));
     }
     format!("{:016x}", checksum.0)
 }
 
-/// Every word is multiplied in, and the high half, which the multiplication mixes best, folded
-/// back.
+/// A multiplicative hash. After each word, the better-mixed high half is folded into the low half.
 struct Checksum(u64);
 
 impl Checksum {
@@ -56,8 +56,8 @@ impl Checksum {
         }
     }
 
-    /// Every value is preceded by its kind, and lists by their length, so that no two values look
-    /// alike. Values may be nested deeply: hence no recursion.
+    /// Hashes a value with type tags and length prefixes, so that its encoding is unambiguous.
+    /// Avoids recursion because values may be deeply nested.
     fn value(&mut self, value: &Value) {
         let mut left = vec![value];
         while let Some(value) = left.pop() {

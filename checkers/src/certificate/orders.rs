@@ -1,4 +1,4 @@
-//! Where orders come from: the engines.
+//! Runs the engines to find the orders of a certificate.
 
 use histories::Operations;
 use rayon::prelude::*;
@@ -11,11 +11,11 @@ use crate::monitors::{self, Replayed};
 use crate::normalise::{self, Part};
 use crate::{Cancel, Limits, Model, Monitored, registers, search};
 
-/// [`certify`](super::certify) for any model: the orders alone.
+/// Like [`certify`](super::certify), but takes any model and returns only the orders.
 ///
 /// # Errors
 ///
-/// When an operation means nothing to the model, a limit is reached, or the history is not
+/// Fails if the model cannot interpret an operation, a limit is reached, or the history is not
 /// linearizable.
 pub fn certify_of<M: Model>(
     model: &M,
@@ -31,7 +31,7 @@ pub fn certify_of<M: Model>(
             .map(|part| certify_part(model, operations, part, &budget))
             .collect()
     };
-    // Where the system gives no threads, this one does it all.
+    // Fall back to the current thread if no threads can be spawned.
     let pool = rayon::ThreadPoolBuilder::new()
         .num_threads(limits.threads)
         .build();
@@ -72,11 +72,11 @@ fn certify_part<M: Model>(
     }
 }
 
-/// An order of the part's operations, by their places in the caller's list: every completed one,
-/// and of those of unknown outcome the ones that are needed. `None` when there is none.
+/// Returns a linearization of the part as indexes into the caller's list, or `None` if none exists.
+/// It contains all completed operations, and those with unknown outcomes that it needs.
 ///
-/// The engines for registers are asked first. Whatever they answer is verified later, so that an
-/// error of theirs can only ever cost a certificate.
+/// Tries the register engines first. The order is verified later, so a bug in an engine can at
+/// worst cause a certificate to be refused.
 fn order_of_part<M: Model>(
     model: &M,
     part: &Part<M::Op>,
@@ -96,7 +96,7 @@ fn order_of_part<M: Model>(
         let source = |call: u32| part.members[call as usize].source;
         return Ok(Some(order.into_iter().map(source).collect()));
     }
-    // Where the model's own algorithm finds an order, and it is one.
+    // Use the order from the model's monitor if replaying it succeeds.
     if let Some(Monitored::Ordered(order)) = model.monitor(&initial, &history)
         && monitors::replay(model, &initial, &history, &order) == Replayed::Explains
     {

@@ -9,7 +9,7 @@ use crate::normalise;
 use crate::testing::{chance, operations};
 use crate::{Cancel, Limits, Model, ModelError, ModelKind, ModelOptions};
 
-/// What one operation does to the state of its key: name, argument, result.
+/// An operation's name, argument and result.
 type Act = (&'static str, Value, Value);
 
 const CLIENTS: u64 = 4;
@@ -22,7 +22,7 @@ const KINDS: [ModelKind; 4] = [
     ModelKind::Kv,
 ];
 
-/// An operation of the model by chance, done to the state.
+/// Draws a random operation of the model and applies it to `state`.
 fn act(kind: ModelKind, state: &mut Value, chance: &mut Stream) -> Act {
     let number = |chance: &mut Stream| Value::Int(chance.below(3) as i64);
     match (kind, chance.below(5)) {
@@ -96,14 +96,13 @@ fn act(kind: ModelKind, state: &mut Value, chance: &mut Stream) -> Act {
     }
 }
 
-/// What a client is at.
+/// A client's pending operation.
 struct Pending {
     operation: usize,
     done: Option<Act>,
 }
 
-/// A linearizable history by chance: some operations fail, some have an unknown outcome, some
-/// events have one time.
+/// Generates a random linearizable history with failures, unknown outcomes and equal timestamps.
 fn history(kind: ModelKind, chance: &mut Stream, count: usize) -> Vec<Operation> {
     let mut states = vec![Value::Nil; 2];
     let mut clients: Vec<Option<Pending>> = (0..CLIENTS).map(|_| None).collect();
@@ -130,7 +129,7 @@ fn history(kind: ModelKind, chance: &mut Stream, count: usize) -> Vec<Operation>
         let key = operation.key.as_ref().and_then(Value::as_int).unwrap() as usize;
         match (&pending.done, chance.below(20)) {
             (None, 0) => {
-                // It never happens: as failed, or as unknown.
+                // The operation never takes effect. Its outcome is failed or unknown.
                 (operation.outcome, operation.ended) = match chance.chance(1, 2) {
                     true => (Outcome::Fail, Some(point)),
                     false => (Outcome::Info, None),
@@ -210,8 +209,8 @@ fn verified(
     }
 }
 
-/// Whether orders are right, by definition: everything pair by pair, on the moments as the engines
-/// order them.
+/// Checks orders against the definition by comparing all pairs of operations. Uses the same event
+/// order as the engines.
 fn is_right(
     operations: &Operations<'_>,
     model: &impl Model,
@@ -312,7 +311,7 @@ fn a_changed_certificate_is_accepted_only_where_it_is_right_by_definition() {
     assert!(accepted > 50 && refused > 300, "{accepted} {refused}");
 }
 
-/// Any change of one place.
+/// Makes one random change to an order.
 fn change(certificate: &mut Certificate, operations: &[Operation], chance: &mut Stream) {
     let parts = certificate.orders.len() as u64;
     let order = &mut certificate.orders[chance.below(parts) as usize].order;
@@ -331,7 +330,7 @@ fn change(certificate: &mut Certificate, operations: &[Operation], chance: &mut 
             order.insert(at, operation.invoked.index);
         }
         3 => order[at] += 1,
-        // Most often a change that may well be right.
+        // Prefer swapping neighbours, which often keeps the order valid.
         _ if at + 1 < order.len() => order.swap(at, at + 1),
         _ => order.swap(at, other),
     }
@@ -405,7 +404,7 @@ fn another_history_or_another_check_is_refused() {
     let history = operations(ROW);
     let options = ModelOptions::new(ModelKind::Register);
     let certificate = certified(&history, &options);
-    // The order would do for each of these too.
+    // The same order would be valid for each of these histories.
     for other in [
         "0 w 1 0 2; 1 r 1 3 5; 2 w 2 4 ?; 0 r nil 6 x; 1 r 2 8 10; 3 r nil 12 ?",
         "0 w 1 0 2; 1 r 1 3 5; 2 w 2 4 ?; 0 r nil 6 x; 4 r 2 8 10; 3 r nil 11 ?",
@@ -450,7 +449,7 @@ fn there_is_no_certificate_where_there_is_no_order_or_no_time() {
     );
 }
 
-/// More operations under way together than any mask of one word holds.
+/// Covers more concurrent operations than fit in a one-word bit mask.
 #[test]
 fn wide_histories_have_certificates() {
     for width in [63, 64, 65, 200, 300] {

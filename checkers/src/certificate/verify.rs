@@ -8,10 +8,10 @@ use rustc_hash::FxHashMap;
 use super::PartOrder;
 use crate::{JudgeError, Model, ModelError};
 
-/// What an accepted certificate shows.
+/// A summary of an accepted certificate.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Accepted {
-    /// How many operations have a place in an order.
+    /// The number of operations in all orders.
     pub placed: u64,
     /// How many parts (keys) there are.
     pub parts: u64,
@@ -20,13 +20,13 @@ pub struct Accepted {
 /// Why a certificate was not accepted.
 #[derive(Debug, thiserror::Error)]
 pub enum VerifyError<E> {
-    /// It does not show what it claims.
+    /// The certificate does not prove the history linearizable.
     #[error(transparent)]
     Refused(Refusal),
-    /// The history cannot be judged by the model.
+    /// The model cannot interpret the history.
     #[error(transparent)]
     Judge(JudgeError),
-    /// It cannot be read.
+    /// The certificate cannot be read.
     #[error("{0}")]
     Read(E),
 }
@@ -35,48 +35,47 @@ pub enum VerifyError<E> {
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("line {line}: {why}")]
 pub struct Refusal {
-    /// The line, counted from 1, which is the header's; of what is missing, the line after the
-    /// last.
+    /// The line number. The header is line 1. A missing part is reported one past the last line.
     pub line: u64,
-    /// Why.
+    /// The reason for the refusal.
     pub why: Refused,
 }
 
 /// Why a certificate is refused. Operations are named by the indexes of their invocations.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum Refused {
-    /// It is of another check.
+    /// The certificate was made with a different model or different model options.
     #[error("the {what} of the certificate is {found}, that of this check {asked}")]
     OtherCheck {
-        /// What differs.
+        /// The setting that differs.
         what: &'static str,
-        /// As the certificate says.
+        /// Its value in the certificate.
         found: String,
-        /// As this check has it.
+        /// Its value in this check.
         asked: String,
     },
-    /// It is of another history.
+    /// The certificate belongs to a different history.
     #[error("the certificate is of another history, or of this one read with other options")]
     OtherHistory,
     /// The history has no such part.
     #[error("the history has no part {0}")]
     NoSuchPart(String),
-    /// The part had a line before.
+    /// The part has more than one order.
     #[error("there is an order for the part {0} already")]
     PartTwice(String),
-    /// The part has no line.
+    /// The part has no order.
     #[error("there is no order for the part {0}")]
     PartMissing(String),
-    /// There is no operation of that index.
+    /// No operation has this index.
     #[error("the history has no operation {0}")]
     NoSuchOperation(u64),
     /// A failed operation is in the order.
     #[error("operation {0} failed, so it must not be in an order")]
     Failed(u64),
-    /// An operation is in the order that the model does not know how to place.
+    /// The order contains an operation that the model ignores.
     #[error("operation {0} says nothing to the model, so it must not be in an order")]
     SaysNothing(u64),
-    /// An operation is in the order of another part than its own.
+    /// The order contains an operation of a different part.
     #[error("operation {0} is of another part")]
     OtherPart(u64),
     /// An operation is in the order twice.
@@ -85,22 +84,22 @@ pub enum Refused {
     /// A completed operation is not in the order.
     #[error("operation {0} completed, but is missing")]
     Missing(u64),
-    /// The order turns time back.
+    /// The order contradicts real time.
     #[error("operation {index} ended before operation {before} began, which is placed before it")]
     TooLate {
         /// The operation that comes too late.
         index: u64,
-        /// One before it, which began after its end.
+        /// An operation that is placed before it but began after it completed.
         before: u64,
     },
-    /// The operation cannot happen there.
+    /// The model does not allow the operation at this point in the order.
     #[error("operation {index}, {what}, cannot happen there: {state}")]
     Impossible {
         /// The operation.
         index: u64,
-        /// In words.
+        /// A description of the operation.
         what: String,
-        /// The state there, in words.
+        /// A description of the state at this point.
         state: String,
     },
 }
@@ -120,7 +119,7 @@ enum Meaning<Op> {
     Constrains(Placed<Op>),
 }
 
-/// An operation that has a place in an order, or may have one.
+/// An operation that must or may appear in an order.
 #[derive(Debug)]
 struct Placed<Op> {
     op: Op,
@@ -132,7 +131,7 @@ struct Placed<Op> {
     ends: u64,
 }
 
-/// An operation begins or ends.
+/// An invocation or a completion.
 #[derive(Debug)]
 struct Event {
     part: u32,
@@ -154,21 +153,21 @@ struct Part {
 #[derive(Debug)]
 pub struct Verifier<'m, M: Model> {
     model: &'m M,
-    /// By index.
+    /// The operations, sorted by invocation index.
     entries: Vec<Known<M::Op>>,
     parts: Vec<Part>,
-    /// The parts by the names they have in certificates.
+    /// Maps a part's name in the certificate to its number.
     names: FxHashMap<Option<String>, u32>,
     line: u64,
     placed: u64,
 }
 
 impl<'m, M: Model> Verifier<'m, M> {
-    /// A verifier for this history.
+    /// Creates a verifier for this history.
     ///
     /// # Errors
     ///
-    /// When an operation means nothing to the model.
+    /// Fails if the model cannot interpret an operation.
     pub fn new(model: &'m M, operations: &Operations<'_>) -> Result<Self, ModelError> {
         let mut verifier = Verifier {
             model,
@@ -197,7 +196,7 @@ impl<'m, M: Model> Verifier<'m, M> {
     ///
     /// # Errors
     ///
-    /// When it is refused.
+    /// Fails if the order is refused.
     pub fn check(&mut self, order: &PartOrder) -> Result<(), Refusal> {
         self.line += 1;
         self.check_order(order).map_err(|why| Refusal {
@@ -210,7 +209,7 @@ impl<'m, M: Model> Verifier<'m, M> {
     ///
     /// # Errors
     ///
-    /// When one is.
+    /// Fails if a part has no order.
     pub fn finish(self) -> Result<Accepted, Refusal> {
         match self.parts.iter().find(|part| !part.is_ordered) {
             Some(part) => Err(Refusal {
@@ -234,7 +233,7 @@ impl<'m, M: Model> Verifier<'m, M> {
         }
         let mut state = self.model.initial(part.key.as_ref());
         let mut completed = 0;
-        // Of the operations so far the one that began last.
+        // The latest invocation among the operations placed so far.
         let mut last_begun = (0, 0);
         for &index in &order.order {
             let placed = place(&mut self.entries, number, index)?;
@@ -259,7 +258,7 @@ impl<'m, M: Model> Verifier<'m, M> {
         Err(Refused::Missing(missing.map_or(0, |entry| entry.index)))
     }
 
-    /// Adds an operation with what it means and the number of its key.
+    /// Adds an operation. `meaning` holds its parsed form and its key number.
     fn add(
         &mut self,
         operation: &Operation,
@@ -282,7 +281,7 @@ impl<'m, M: Model> Verifier<'m, M> {
                 };
                 events.push(event(operation.invoked, false));
                 if completed {
-                    // Known to have happened, not known by when: not before all others ended.
+                    // An acknowledged operation without a completion time ends after all others.
                     let never = Point {
                         index: u64::MAX,
                         time_ns: u64::MAX,
@@ -305,11 +304,11 @@ impl<'m, M: Model> Verifier<'m, M> {
         });
     }
 
-    /// Makes the parts: numbers of keys become numbers of parts.
+    /// Groups the keys into parts and replaces key numbers with part numbers.
     fn divide(&mut self, keys: Keys, events: &mut [Event]) {
         let (names, parts) = keys.parts();
         for (number, key) in (0..).zip(names) {
-            // Were two parts ever of one name, the second would be one that is missing.
+            // If two parts ever had the same name, the second would be reported as missing.
             self.names.entry(name(key.as_ref())).or_insert(number);
             self.parts.push(Part {
                 key,
@@ -328,13 +327,13 @@ impl<'m, M: Model> Verifier<'m, M> {
         }
     }
 
-    /// Gives the operations of one part their moments: ends are odd, beginnings even, so that no
-    /// two are ever equal.
+    /// Assigns logical times to the operations of one part. Completions are odd and invocations are
+    /// even, so a completion never ties with an invocation.
     ///
-    /// Events count in order of index, but of two events of different processes stamped with the
-    /// same time nobody knows which came first. So among events of one time an operation begins
-    /// before all of them, except for the returns up to the last one of its own process: a client
-    /// knows the order of its own operations.
+    /// Events are ordered by index, but the true order of events from different processes with the
+    /// same timestamp is unknown. So an invocation moves before all events with its timestamp. It
+    /// never moves before its own process's last completion, because a client knows the order of
+    /// its own operations.
     fn stamp(&mut self, events: &[Event]) {
         let mut last_return: FxHashMap<u64, u64> = FxHashMap::default();
         let mut position = 0;
@@ -359,7 +358,7 @@ impl<'m, M: Model> Verifier<'m, M> {
 }
 
 impl<Op> Known<Op> {
-    /// Whether it is an operation of the part that should have a place and has none.
+    /// Returns whether this is a completed operation of `part` that has not been placed.
     fn is_missing(&self, part: u32) -> bool {
         match &self.meaning {
             Meaning::Constrains(placed) => {
@@ -370,7 +369,7 @@ impl<Op> Known<Op> {
     }
 }
 
-/// Takes the operation of that index, which must be of the part and not taken yet.
+/// Marks the operation with this index as placed. It must belong to `part` and be unplaced.
 fn place<Op>(entries: &mut [Known<Op>], part: u32, index: u64) -> Result<&Placed<Op>, Refused> {
     let found = entries
         .binary_search_by_key(&index, |entry| entry.index)
@@ -388,14 +387,14 @@ fn place<Op>(entries: &mut [Known<Op>], part: u32, index: u64) -> Result<&Placed
     }
 }
 
-/// The keys of the history, in order of appearance, and what ties them together.
+/// The keys of the history in order of appearance, and the links between them.
 #[derive(Debug, Default)]
 struct Keys {
     keys: Vec<Value>,
     numbers: FxHashMap<Value, u32>,
-    /// Pairs that an operation touches both of.
+    /// Pairs of keys that a single operation touches.
     ties: Vec<(u32, u32)>,
-    /// Whether an operation touches everything, so that all is one part.
+    /// Whether an operation touches all keys, which makes the history a single part.
     is_whole: bool,
 }
 
@@ -410,8 +409,8 @@ impl Keys {
         }
     }
 
-    /// The parts' keys (a list where several are tied), in order of appearance, and for each number
-    /// the part it is in.
+    /// Returns the key of each part, in order of appearance, and the part of each key number. A
+    /// part with several linked keys has a list as its key.
     fn parts(self) -> (Vec<Option<Value>>, Vec<u32>) {
         if self.is_whole {
             // Number 0 stands for the key of an operation that touches everything.
@@ -447,7 +446,7 @@ impl Keys {
     }
 }
 
-/// What the operation means, and the number of its key.
+/// Parses an operation and returns it with its key number, or `None` if it constrains nothing.
 fn meaning<M: Model>(
     model: &M,
     operation: &Operation,
@@ -483,12 +482,12 @@ fn meaning<M: Model>(
     Ok(Some((op, number)))
 }
 
-/// The name of a part in a certificate.
+/// Returns a part's name in a certificate.
 fn name(key: Option<&Value>) -> Option<String> {
     key.map(ToString::to_string)
 }
 
-/// The name of a part in a sentence.
+/// Returns a part's name in a message.
 fn shown(name: &Option<String>) -> String {
     name.clone().unwrap_or_else(|| "(the whole)".to_owned())
 }
