@@ -1,4 +1,4 @@
-//! Whether a history has anything to show at all: nothing empty, idle or undisturbed is valid.
+//! Checks that a history could reveal a bug. An empty, idle or undisturbed run is never valid.
 
 mod answers;
 mod silence;
@@ -12,26 +12,34 @@ use answers::Answers;
 
 const NAME: &str = "assumptions";
 
-/// How clients must have met for a history to show anything.
+/// The contention between clients that a history must have.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub enum Contention {
-    /// Two of them had operations on one key under way together, one an update.
+    /// Two clients had concurrent operations on one key, including an update.
     #[default]
     Together,
-    /// Two of them had operations on one key, one an update, where there were two: for runs of few
-    /// operations a second, in which hardly any two meet, and what one sees of the other's earlier
-    /// ones is judged.
+    /// Two clients had operations on one key, including an update. Single-client runs are exempt.
+    ///
+    /// This suits runs with few operations per second, where operations rarely overlap but each
+    /// client still observes the earlier operations of the others.
     InTurn,
 }
 
 /// Checks that the history could have shown a violation.
 ///
-/// For every history: some operation was acknowledged. For one that Whitewater recorded (`run` is
-/// there), besides: some update was acknowledged, operations of every name were, a tenth of all were,
-/// reads found something, clients met on a key as asked for, and of every kind of fault that was scheduled
-/// one took effect, by its evidence, while an operation was under way; but a kind that had no occasion to do
-/// anything, such as a full disk on which nothing grows, is only named. Foreign histories say nothing of
-/// faults, so nothing is asked of them.
+/// Every history needs an acknowledged operation. A history recorded by Whitewater (`run` is
+/// `Some`) must also meet these conditions:
+///
+/// - An update was acknowledged.
+/// - Each frequently tried kind of operation was acknowledged at least once, and at most 90% of its
+///   outcomes are unknown.
+/// - At least 100 operations, or a tenth of all, were acknowledged.
+/// - Reads returned some data.
+/// - Clients contended for a key as `contention` requires.
+/// - For each scheduled kind of fault, evidence shows that one took effect during an operation. A
+///   kind that had no chance to act, such as a full disk on which no file grew, is only mentioned.
+///
+/// Histories from other tools have no fault information, so these conditions do not apply to them.
 pub fn assumptions(
     operations: &Operations<'_>,
     faults: &[FaultSpan],
@@ -94,7 +102,7 @@ pub fn assumptions(
     .with_details(details)
 }
 
-/// Why a scheduled kind of fault proves nothing; `None` when it did its part.
+/// Returns why a scheduled kind of fault was not exercised, or `None` if it counts as exercised.
 fn missing(kind: &str, faults: &[FaultSpan], operations: &Operations<'_>) -> Option<String> {
     let of_kind: Vec<&FaultSpan> = faults.iter().filter(|span| &*span.kind == kind).collect();
     let injected: Vec<&FaultSpan> = of_kind
@@ -130,7 +138,7 @@ fn missing(kind: &str, faults: &[FaultSpan], operations: &Operations<'_>) -> Opt
     }
 }
 
-/// Whether a fault says of each of its nodes that it had no occasion to do anything.
+/// Returns whether the evidence from every node says that the fault had no chance to act.
 fn was_idle(span: &FaultSpan) -> bool {
     match &span.heal_evidence {
         Value::Map(nodes) => nodes
@@ -153,7 +161,7 @@ fn overlaps_any(span: &FaultSpan, operations: &Operations<'_>) -> bool {
     })
 }
 
-/// Names a single fault that was asked for at a condition which never came.
+/// Describes a fault whose trigger condition never occurred.
 fn never_begun(span: &FaultSpan) -> Option<String> {
     match (&span.begin, &span.error) {
         (None, Some((_, why))) => Some(format!(
@@ -166,7 +174,7 @@ fn never_begun(span: &FaultSpan) -> Option<String> {
     }
 }
 
-/// The errors that an event's evidence lists, in words.
+/// Formats the errors listed in an event's evidence.
 fn errors(evidence: &Value) -> String {
     let listed = evidence
         .get("errors")
@@ -179,7 +187,7 @@ fn errors(evidence: &Value) -> String {
     }
 }
 
-/// Names a single fault that did nothing.
+/// Describes a fault that failed or had no effect.
 fn without_effect(span: &FaultSpan) -> Option<String> {
     if never_begun(span).is_some() {
         return None;
@@ -207,7 +215,7 @@ fn without_effect(span: &FaultSpan) -> Option<String> {
     }
 }
 
-/// Why what was asked for did not come about, as the evidence of a node says.
+/// Returns the first error in the per-node evidence of a fault.
 fn cause(evidence: &Value) -> Option<&str> {
     let Value::Map(nodes) = evidence else {
         return None;
@@ -218,11 +226,11 @@ fn cause(evidence: &Value) -> Option<&str> {
     causes.next()
 }
 
-/// Whether two operations of different processes on one key overlapped, one of them an update.
+/// Returns whether an update overlapped another process's operation on the same key.
 ///
-/// An operation of unknown outcome counts only until its client gave up.
+/// An operation with an unknown outcome counts only until its client gave up.
 fn is_contended(operations: &Operations<'_>) -> bool {
-    // For each key: the operation, and the update, that ends last of those begun so far.
+    // For each key, the operation and the update that complete last among those seen so far.
     let mut latest: FxHashMap<Option<Value>, [Option<Span>; 2]> = FxHashMap::default();
     for operation in operations.iter() {
         if operation.outcome == Outcome::Fail {
@@ -248,9 +256,9 @@ fn is_contended(operations: &Operations<'_>) -> bool {
     false
 }
 
-/// Whether two processes had operations on one key, one an update.
+/// Returns whether two processes used the same key, with at least one update.
 fn is_shared(operations: &Operations<'_>) -> bool {
-    // For each key: one of the processes, and whether there was an update.
+    // For each key: the first process, whether another used it, and whether it was updated.
     let mut seen: FxHashMap<Option<Value>, (u64, bool, bool)> = FxHashMap::default();
     operations.iter().any(|operation| {
         let updates = is_update(&operation);
@@ -266,7 +274,7 @@ fn is_shared(operations: &Operations<'_>) -> bool {
 /// A process, and the index at which its operation ended.
 type Span = (u64, u64);
 
-/// Whether the operation is one that can change something, by the names all models share.
+/// Returns whether the operation can change state, going by the names that all models share.
 fn is_update(operation: &Operation) -> bool {
     match &*operation.f {
         "read" | "get" | "contains" | "leader" | "watch" => false,
@@ -283,7 +291,7 @@ fn is_update(operation: &Operation) -> bool {
     }
 }
 
-/// Whether an acknowledged operation changed something: a cas that found another value did not.
+/// Returns whether an acknowledged operation changed state. A cas that returned false did not.
 fn is_effective_update(operation: &Operation) -> bool {
     is_update(operation) && operation.output != Value::Bool(false)
 }

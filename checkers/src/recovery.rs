@@ -1,4 +1,4 @@
-//! Whether the system served again after everything was healed.
+//! Checks that the system served requests again after all faults were healed.
 
 use histories::{Event, Process, Value};
 
@@ -6,10 +6,11 @@ use crate::Check;
 
 const NAME: &str = "recovery";
 
-/// Reads the event in which the nemesis recorded how the system came back: `f` is `recovery`, the
-/// value a map with `limit_ms` and `took_ms` (nil when it did not come back within the limit).
+/// Checks the nemesis event whose `f` is `recovery`. Its value is a map with `limit_ms` and
+/// `took_ms`, which is nil if the system did not recover within the limit.
 ///
-/// `None` when there is no such event, as in foreign histories. Of several the worst counts.
+/// Returns the worst result if there are several such events. Returns `None` if there are none, as
+/// in histories from other tools.
 pub fn recovery(events: &[Event]) -> Option<Check> {
     events
         .iter()

@@ -1,11 +1,12 @@
-//! Whether all replicas hold the same once nothing changes any more.
+//! Checks that all replicas hold the same state after updates have stopped.
 //!
-//! A run ends with reads of every key through several nodes and, where the system has them, with each
-//! node's digest of its whole state. The nemesis' event `replicas` says from when on nothing changed:
-//! `{keys, nodes}`, and `{digests, unasked, quiet_ms}` where nodes were asked for digests.
+//! At the end of a run, every key is read through several nodes. If the system supports it, each
+//! node also reports a digest of its whole state. The nemesis event `replicas` marks the point
+//! after which nothing changed. Its value has `{keys, nodes}`, plus `{digests, unasked, quiet_ms}`
+//! if digests were requested.
 //!
-//! A change with an unknown outcome may take effect between two of these reads. Of its key, reads
-//! that differ are evidence only where the digests differ, too.
+//! An update with an unknown outcome may take effect between two of these reads. So differing reads
+//! of its key are a violation only if the digests differ too.
 
 mod digests;
 mod durability;
@@ -24,10 +25,11 @@ use digests::Digests;
 pub use durability::durability;
 
 const NAME: &str = "replicas";
-/// How many keys that differ are told of one by one.
+/// Maximum number of differing keys described individually.
 const ANOMALIES_MAX: usize = 10;
 
-/// Compares the nodes of a run; `None` where nothing could be compared, as in foreign histories.
+/// Compares the final states of the nodes. Returns `None` if there is nothing to compare, as in
+/// histories from other tools.
 pub fn replicas(
     operations: &Operations<'_>,
     nemesis: &[Event],
@@ -85,25 +87,25 @@ pub fn replicas(
     })
 }
 
-/// The event from which on nothing changed.
+/// Returns the event that marks the end of all updates.
 fn rest(nemesis: &[Event]) -> Option<&Event> {
     let is_rest = |event: &&Event| event.process == Process::Nemesis && &*event.f == NAME;
     nemesis.iter().rfind(is_rest)
 }
 
-/// A key, and what its nodes answered once nothing changed any more.
+/// A key and its final reads.
 struct Key {
     key: Value,
     /// The last answer of each node.
     reads: Vec<Read>,
-    /// Whether a change of it has an unknown outcome.
+    /// Whether an update of the key has an unknown outcome.
     is_open: bool,
 }
 
 struct Read {
     node: Arc<str>,
     operation: Operation,
-    /// What it shows, with the elements of a set in order: a node may list them in any.
+    /// The value read. Sets are sorted, because nodes may list their elements in any order.
     state: Value,
 }
 
@@ -115,9 +117,9 @@ impl Key {
     }
 }
 
-/// The keys that were read after this index, in the order in which the run came to use them.
+/// Returns the keys read after `index`, in order of first use in the run.
 fn read_at_rest(operations: &Operations<'_>, index: u64) -> Vec<Key> {
-    // Sets are added to, lists are appended to.
+    // Sets use `add`, while lists use `append`.
     let are_sets = operations.events().symbol("add").is_some();
     let count = operations.len();
     let is_before = |number: &usize| operations.packed(*number).invoked.index < index;
@@ -130,7 +132,7 @@ fn read_at_rest(operations: &Operations<'_>, index: u64) -> Vec<Key> {
             reads.push(f);
         }
     }
-    // What a transaction read is of many keys, and says nothing of one.
+    // A transaction reads several keys, so its result is not the state of one key.
     let transaction = operations.events().symbol("txn");
     let mut places = FxHashMap::default();
     let mut keys: Vec<Key> = Vec::new();
@@ -176,7 +178,7 @@ impl Key {
     }
 }
 
-/// The nodes through which these keys were read.
+/// Returns the nodes through which these keys were read.
 fn nodes_of<'a>(keys: &[&'a Key]) -> Vec<&'a str> {
     let reads = keys.iter().flat_map(|key| &key.reads);
     let mut nodes: Vec<&str> = reads.map(|read| &*read.node).collect();

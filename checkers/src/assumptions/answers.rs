@@ -1,36 +1,36 @@
-//! What became of the operations, by name: whether the system answered enough of them to show anything.
+//! Counts outcomes per operation name and checks that the system answered enough operations.
 
 use histories::{Operations, Outcome, Packed, Symbol};
 use rustc_hash::FxHashMap;
 
 use crate::words::amount;
 
-/// Of operations of one name so many must have been tried before one must have succeeded.
+/// The per-name checks apply only from this many operations on.
 const TRIED_MIN: u64 = 20;
-/// At most so many of a hundred operations of one name may have an unknown outcome.
+/// Maximum percentage of unknown outcomes per operation name.
 const UNKNOWN_PERCENT_MAX: u64 = 90;
-/// At least so many operations must be acknowledged, or so many of a hundred.
+/// A run needs this many acknowledged operations, or `ACKNOWLEDGED_PERCENT_MIN` percent of all.
 const ACKNOWLEDGED_MIN: u64 = 100;
 const ACKNOWLEDGED_PERCENT_MIN: u64 = 10;
 
-/// Characters of an error that are shown.
+/// Maximum number of characters shown of an error.
 const ERROR_CHARS_MAX: usize = 240;
 
-/// What became of all operations.
+/// The outcomes of all operations.
 pub(super) struct Answers<'a> {
     operations: &'a Operations<'a>,
-    /// In the order in which the names came first.
+    /// One entry per operation name, in order of first appearance.
     names: Vec<Named>,
 }
 
 /// The operations of one name.
 struct Named {
     name: Symbol,
-    /// Acknowledged, failed, of unknown outcome.
+    /// The counts of acknowledged, failed and unknown outcomes.
     ended: [u64; 3],
-    /// How many of the acknowledged ones found something.
+    /// The number of acknowledged operations with a non-empty result.
     found: u64,
-    /// The errors of the others, each with how often there was one like it.
+    /// A count and an example for each group of similar errors.
     errors: FxHashMap<String, (u64, Symbol)>,
 }
 
@@ -74,7 +74,7 @@ impl<'a> Answers<'a> {
         Answers { operations, names }
     }
 
-    /// How the operations ended, a sentence for each name.
+    /// Returns one line of outcome counts per operation name.
     pub fn lines(&self) -> impl Iterator<Item = String> + '_ {
         self.names.iter().map(|named| {
             let name = self.operations.symbol_name(named.name);
@@ -85,7 +85,7 @@ impl<'a> Answers<'a> {
         })
     }
 
-    /// Why they show too little, if so.
+    /// Returns the reasons, if any, why the outcomes are too poor for a verdict.
     pub fn problems(&self) -> Vec<String> {
         let (all, acknowledged) = self.names.iter().fold((0, 0), |(all, ok), named| {
             (all + named.count(), ok + named.acknowledged())
@@ -131,7 +131,7 @@ impl<'a> Answers<'a> {
         problems
     }
 
-    /// Whether enough operations of another name than reads were acknowledged for reads to find something.
+    /// Returns whether enough non-read operations were acknowledged that reads should find data.
     fn has_updates(&self) -> bool {
         let updates = self.names.iter().filter(|named| {
             let name = self.operations.symbol_name(named.name);
@@ -140,7 +140,7 @@ impl<'a> Answers<'a> {
         updates.map(Named::acknowledged).sum::<u64>() >= TRIED_MIN
     }
 
-    /// What those that were not acknowledged ended with most often.
+    /// Formats the most frequent error of these operations as a message suffix.
     fn most_frequent_error(&self, names: &[&Named]) -> String {
         let errors = names.iter().flat_map(|named| named.errors.values());
         let most = errors.max_by_key(|(count, error)| (*count, std::cmp::Reverse(*error)));
@@ -152,7 +152,7 @@ impl<'a> Answers<'a> {
     }
 }
 
-/// Nil, no elements, or no text.
+/// Returns whether a value is nil, an empty list or an empty string.
 fn is_nothing(operations: &Operations<'_>, value: Packed) -> bool {
     let events = operations.events();
     value.is_nil()
@@ -160,7 +160,7 @@ fn is_nothing(operations: &Operations<'_>, value: Packed) -> bool {
         || events.text(value) == Some("")
 }
 
-/// A text with its numbers made equal: errors that differ by a value or a port are alike.
+/// Replaces each number with `0`, so that errors differing only in a value or port compare equal.
 fn without_numbers(text: &str) -> String {
     let mut alike = String::with_capacity(text.len());
     for character in text.chars() {

@@ -2,11 +2,11 @@
 
 use histories::{FaultSpan, Operations, Outcome};
 
-/// Shorter ones are not worth a word.
+/// Shorter gaps are not reported.
 const NS_MIN: u64 = 1_000_000_000;
 
-/// The longest time without an acknowledged operation while clients were calling, and which faults began
-/// in it; `None` where it is short.
+/// Describes the longest gap between acknowledgements while clients were active, and the faults
+/// injected during it. Returns `None` if the gap is short.
 pub(super) fn longest(operations: &Operations<'_>, faults: &[FaultSpan]) -> Option<String> {
     let spans = (0..operations.len()).map(|number| operations.span(number));
     let begins = spans.map(|(_, invoked, _)| invoked.time_ns);

@@ -13,7 +13,7 @@ fn run(faults: &[&str]) -> RunInfo {
     }
 }
 
-/// A fault from its injection to its healing, `None` for never.
+/// Builds a fault. `span` has the indexes of its injection and healing, with `None` for never.
 fn fault(kind: &str, span: Option<(u64, Option<u64>)>, effective: Option<bool>) -> FaultSpan {
     let point = |index| histories::Point {
         index,
@@ -231,7 +231,7 @@ fn a_fault_that_waited_for_what_never_came_proves_nothing() {
         Some(&run),
         Some("fault 2 (kill) never began: what it waits for never came: leader elected"),
     );
-    // One that was begun and failed is named, and another of its kind may do its part.
+    // A fault that began and failed is only mentioned if another of its kind took effect.
     let failed = FaultSpan {
         begin: Some(histories::Point::default()),
         ..never_begun
@@ -257,7 +257,8 @@ fn clients_may_meet_in_turn() {
     assert_eq!(problem(alone, &clients(1)), None);
 }
 
-/// Writes and reads by two clients that meet: so many of each, the last ones of each with this error.
+/// Builds the operations of two concurrent clients. `counts` gives each client's operation name,
+/// the number acknowledged, and the number that then end with `error`.
 fn answered(counts: [(&str, u64, u64); 2], found: Value, error: &str) -> Vec<Operation> {
     let mut all = Vec::new();
     for (client, (f, acknowledged, others)) in (0..).zip(counts) {
@@ -305,7 +306,7 @@ fn our_runs_need_answers_that_are_understood() {
     let rows = [
         ([("write", 100, 0), ("read", 100, 0)], one(), odd, None),
         ([("write", 30, 170), ("read", 30, 70)], one(), odd, None),
-        // Locks are mostly held by another.
+        // Most acquires fail because another client holds the lock.
         (
             [("acquire", 110, 2_000), ("release", 110, 0)],
             one(),
@@ -353,7 +354,7 @@ fn our_runs_need_answers_that_are_understood() {
             "{reason}"
         );
         assert!(reason.contains(expected.unwrap_or("")), "{reason}");
-        // Nothing of the kind is asked of histories of others.
+        // These conditions do not apply to histories from other tools.
         assert_eq!(judge(None).verdict, Verdict::Valid);
     }
 }
@@ -362,7 +363,7 @@ fn our_runs_need_answers_that_are_understood() {
 fn the_longest_time_without_an_answer_is_told() {
     let second = 1_000;
     let mut all = answered([("write", 400, 0), ("read", 400, 0)], Value::Int(1), "");
-    // Milliseconds 1000 to 3500: all calls begin, and none is acknowledged.
+    // No operation is acknowledged from 1000 ms to 3500 ms.
     all.retain(|it| {
         it.ended
             .is_none_or(|end| !(second..3_500).contains(&end.index))

@@ -1,4 +1,4 @@
-//! What nodes said of their whole states.
+//! Compares the nodes' digests of their states.
 
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
@@ -7,16 +7,16 @@ use histories::Value;
 
 use crate::words::listed;
 
-/// The digests that nodes told of their states, and the nodes that told none.
+/// The digests that nodes reported, and the nodes that reported none.
 pub(super) struct Digests<'a> {
     told: Vec<(&'a str, &'a str)>,
     unasked: Vec<(&'a str, &'a str)>,
-    /// How long nothing had changed then.
+    /// The time between the last change and the digests.
     quiet_ms: u64,
 }
 
 impl<'a> Digests<'a> {
-    /// Those in the value of the event `replicas`; none where nodes were not asked.
+    /// Parses the value of a `replicas` event. Returns `None` if no digests were requested.
     pub fn of(value: &'a Value) -> Option<Self> {
         Some(Digests {
             told: texts(value.get("digests")?),
@@ -25,22 +25,22 @@ impl<'a> Digests<'a> {
         })
     }
 
-    /// How many nodes told one.
+    /// Returns the number of nodes that reported a digest.
     pub fn count(&self) -> usize {
         self.told.len()
     }
 
-    /// Whether there is one node alone, which has nothing to be compared with.
+    /// Returns whether there are too few nodes for a comparison.
     pub fn is_of_one_node(&self) -> bool {
         self.told.len() + self.unasked.len() < 2
     }
 
-    /// Whether there are two different ones.
+    /// Returns whether any two digests differ.
     pub fn differ(&self) -> bool {
         self.groups().len() > 1
     }
 
-    /// `the state of n2 differs from that of n1 and n3, 5.0 s after the last change`.
+    /// Formats `the state of n2 differs from that of n1 and n3, 5.0 s after the last change`.
     pub fn difference(&self) -> String {
         let groups = self.groups();
         let first = groups.first().map(Vec::as_slice).unwrap_or_default();
@@ -53,7 +53,7 @@ impl<'a> Digests<'a> {
         )
     }
 
-    /// What there is to say of them, a line each.
+    /// Returns the detail lines for the report.
     pub fn lines(&self) -> Vec<String> {
         let mut lines = Vec::new();
         match &self.groups()[..] {
@@ -72,7 +72,7 @@ impl<'a> Digests<'a> {
         lines
     }
 
-    /// The nodes of each digest, the largest group first.
+    /// Groups the nodes by digest, largest group first.
     fn groups(&self) -> Vec<Vec<&'a str>> {
         let mut groups: BTreeMap<&str, Vec<&str>> = BTreeMap::new();
         for (node, digest) in &self.told {
@@ -84,7 +84,7 @@ impl<'a> Digests<'a> {
     }
 }
 
-/// The texts of a map from names to texts.
+/// Returns the entries of a map whose key and value are both strings.
 fn texts(map: &Value) -> Vec<(&str, &str)> {
     let Value::Map(entries) = map else {
         return Vec::new();

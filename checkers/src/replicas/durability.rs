@@ -1,7 +1,7 @@
-//! Whether the writes of committed transactions are still there at the end of a run.
+//! Checks that the writes of committed transactions are still present at the end of a run.
 //!
-//! Isolation levels without real time do not ask for this: they allow the final reads to be ordered before a lost
-//! transaction.
+//! Isolation levels without real-time order do not require this, because they may order the final
+//! reads before a lost transaction.
 
 use histories::{Event, Operation, Operations, Outcome, Value};
 use rustc_hash::{FxHashMap, FxHashSet};
@@ -69,7 +69,7 @@ pub fn durability(operations: &Operations<'_>, nemesis: &[Event]) -> Check {
     tally.finish()
 }
 
-/// Whether no node can be behind: there is only one, or all told the same digest.
+/// Returns whether no node can be lagging: there is only one, or all reported the same digest.
 fn is_settled(rest: &Value) -> bool {
     let nodes = rest
         .get("nodes")
@@ -95,7 +95,7 @@ fn final_reads(readers: impl Iterator<Item = Operation>) -> FxHashMap<Value, Fin
     reads
 }
 
-/// The name, key and value of each step.
+/// Yields the name, key and value of each step.
 fn steps(transaction: &Operation) -> impl Iterator<Item = (&str, &Value, &Value)> {
     let steps = transaction.output.as_list().unwrap_or_default().iter();
     steps.filter_map(|step| match step.as_list()? {

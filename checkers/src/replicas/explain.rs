@@ -1,4 +1,4 @@
-//! What two nodes hold differently under one key, and since when.
+//! Describes how two nodes differ on a key, and since when.
 
 use histories::{FaultSpan, Operation, Operations, Outcome, Point, Value};
 
@@ -7,10 +7,10 @@ use crate::model::brief;
 use crate::words::listed;
 use crate::{Anomaly, Witness};
 
-/// How many elements are named of those that a node lacks.
+/// Maximum number of missing or extra elements named.
 const ELEMENTS_MAX: usize = 3;
 
-/// The difference in words, with the reads that show it and the change that one node lacks.
+/// Describes a difference, with the reads that show it and the update that a node lacks.
 pub(super) fn difference(key: &Key, operations: &Operations<'_>, faults: &[FaultSpan]) -> Anomaly {
     let groups = groups(&key.reads);
     let (most, other) = (&groups[0], &groups[1]);
@@ -56,7 +56,7 @@ fn short(value: &Value) -> String {
     brief(&value.to_string())
 }
 
-/// The reads that show the same, those of most nodes first.
+/// Groups the reads by value, largest group first.
 fn groups(reads: &[Read]) -> Vec<Vec<&Read>> {
     let mut groups: Vec<Vec<&Read>> = Vec::new();
     for read in reads {
@@ -69,7 +69,7 @@ fn groups(reads: &[Read]) -> Vec<Vec<&Read>> {
     groups
 }
 
-/// What the second list lacks or has besides, and an element that only one of them has.
+/// Describes the missing or extra elements of `found`, and returns one of them if there are any.
 fn compare_lists<'a>(known: &'a [Value], found: &'a [Value]) -> (String, Option<&'a Value>) {
     let missing = |from: &'a [Value], all: &[Value]| -> Vec<&'a Value> {
         let all: rustc_hash::FxHashSet<&Value> = all.iter().collect();
@@ -94,7 +94,7 @@ fn compare_lists<'a>(known: &'a [Value], found: &'a [Value]) -> (String, Option<
     }
 }
 
-/// The last change before the reads that can have made this value, or put it into a list.
+/// Finds the last update that could have written this value or added it to a list.
 fn change_of(key: &Key, value: &Value, operations: &Operations<'_>) -> Option<Operation> {
     let read = key.reads.first()?;
     let of_key = operations.events().find(&key.key)?;
@@ -113,7 +113,7 @@ fn change_of(key: &Key, value: &Value, operations: &Operations<'_>) -> Option<Op
     changes.find(|operation| makes(&operation.input))
 }
 
-/// `, since the add of 5 at 12.30 s, 0.20 s after the kill of n2 ended`.
+/// Formats `, since the add of 5 at 12.30 s, 0.20 s after the kill of n2 had ended`.
 fn since(change: &Operation, faults: &[FaultSpan]) -> String {
     let seconds = |time_ns: u64| time_ns as f64 / 1e9;
     let at = change.ended.unwrap_or(change.invoked);

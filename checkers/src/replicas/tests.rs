@@ -3,8 +3,8 @@ use histories::{EventType, History};
 use super::*;
 use crate::Verdict;
 
-/// A history a row each: `2 add 5 | 5`, `1 read | [5 6] @n2`, `1 write 5 | ?` (unknown), `rest DIGESTS`,
-/// `kill n2`.
+/// Parses rows separated by `; `. A row is `F ARGUMENT RESULT NODE` (the result `?` is an unknown
+/// outcome), `rest DIGESTS` or `kill NODE PHASE`.
 fn history(rows: &str) -> History {
     let mut events = Vec::new();
     for row in rows.split("; ") {
@@ -71,7 +71,7 @@ fn fault(node: &str, phase: &str) -> Value {
     ])
 }
 
-/// `n1=a,n2=b,n3!why`; `-` where the system has no digests.
+/// Parses digests such as `n1=a,n2=b,n3!why`. A `-` means that the system has no digests.
 fn rest(digests: &str) -> Value {
     let mut fields = vec![("keys".into(), 1.into())];
     let map = |sign: char| {
