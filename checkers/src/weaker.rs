@@ -1,35 +1,39 @@
-//! What still holds of a key that is not linearizable: the weaker guarantees.
+//! Finds the weaker guarantees that still hold for a key that is not linearizable.
 //!
-//! Those of one register come first. *The writes* are its value at the start, and every update
-//! that completed or has an unknown outcome; a compare-and-set that swapped is a read and a write.
-//! *The reads* are the completed ones. A process is the number as recorded: the client of an
-//! operation of unknown outcome goes on under another number, and its new process owes nothing to
-//! the old one. Write *a* is before write *b* in real time when *a* ended before *b* began.
+//! # Registers
 //!
-//! - **Sequential consistency** (Lamport 1979): one order of all operations (of those of unknown
-//!   outcome any) explains every observation, in which each process' operations are in their order.
-//!   Time between processes does not count.
-//! - **Regular register** (Lamport 1986; with several writers as MWReg of Shao, Pierce and Welch
-//!   2003): each read finds a write that it overlaps, or one that ended before it began and that no
-//!   other such write comes after in real time.
-//! - **Monotonic reads, read your writes, writes follow reads** (Terry and others 1994): there is
-//!   one order of the writes, in keeping with real time, in which a process never reads an older
-//!   write than it read before; never an older one than it wrote itself before; never writes
-//!   an older one than it read before. Each for itself: the orders may differ. That a process'
-//!   writes are in their order (monotonic writes) is so in every order in keeping with real time.
+//! *The writes* are the initial value and every update that completed or has an unknown outcome.
+//! *The reads* are the completed reads. A successful compare-and-set is both. Write *a* precedes
+//! write *b* in real time if *a* completed before *b* began. Processes are numbered as recorded.
+//! After an unknown outcome, a client continues as a new process, independent of the old one.
 //!
-//! All but sequential consistency also ask that a read finds what a write wrote that began before
-//! the read ended.
+//! - **Sequential consistency** (Lamport 1979): one order of the operations respects process order
+//!   and explains every observation. It may omit operations with unknown outcomes, and it ignores
+//!   real time between processes.
+//! - **Regular register** (Lamport 1986; for several writers, MWReg of Shao, Pierce and Welch
+//!   2003): each read returns a concurrent write, or a preceding write that no other preceding
+//!   write follows in real time.
+//! - **Session guarantees** (Terry et al. 1994): some order of the writes respects real time and
+//!   the guarantee's rule. Each guarantee may use a different order.
+//!   - **Monotonic reads**: a process never reads a write older than one it read before.
+//!   - **Read your writes**: a process never reads a write older than one it made before.
+//!   - **Writes follow reads**: a process's write is never older than one it read before.
+//!   - Monotonic writes needs no check, because real-time order includes process order.
 //!
-//! Where every value has one writer, reads name their writes, and all of it is decided in almost
-//! linear time. Where values come back, what a read found may be open: such reads are left out, so
-//! that what is broken is broken for certain, and what is not found broken is not decided. Only
-//! the regular register and staleness, which take each read for itself, are always decided; and
-//! sequential consistency is then searched for, within a limit.
+//! All guarantees except sequential consistency also require that each read returns the value of a
+//! write that began before the read completed.
 //!
-//! Of other objects sequential consistency is searched for by the steps of the model; and where updates
-//! can be told in what is observed ([`Model::marks`]), some guarantees have definitions of their own
-//! (`docs/guarantees.md`).
+//! If every value has one writer, each read identifies its write and all guarantees are decided in
+//! almost linear time. If values repeat, reads with an ambiguous source are skipped. A violation is
+//! then still certain, but finding none leaves the guarantee undecided. Regularity and staleness
+//! consider each read separately, so they are always decided. Sequential consistency falls back to
+//! a bounded search.
+//!
+//! # Other objects
+//!
+//! Sequential consistency is checked by a search with the model's step function. If observations
+//! reveal the updates they include ([`Model::marks`]), some other guarantees are checked with their
+//! own definitions (`docs/guarantees.md`).
 
 mod facts;
 mod graph;
@@ -51,28 +55,28 @@ use facts::Facts;
 use marks::Marked;
 use sequential::by_model;
 
-/// How long it may take in all.
+/// Total time limit for checking the weaker guarantees.
 const TIME_MS_MAX: u64 = 2_000;
 
-/// A guarantee weaker than linearizability, of one key.
+/// A per-key guarantee that is weaker than linearizability.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Guarantee {
-    /// One order for all that keeps the order of each process.
+    /// A single order of all operations respects process order.
     SequentialConsistency,
     /// Each read finds the last write before it, or one that it overlaps.
     RegularRegister,
-    /// Of two reads one always shows all that the other does.
+    /// For any two reads, one includes everything in the other.
     ComparableReads,
-    /// No process reads older writes as it goes on.
+    /// No process reads a write older than one it read before.
     MonotonicReads,
     /// No process reads writes older than its own.
     ReadYourWrites,
-    /// No process writes what is older than what it has read.
+    /// A process's writes are ordered after the writes it has read.
     WritesFollowReads,
 }
 
 impl Guarantee {
-    /// Its name.
+    /// Returns the guarantee's name.
     pub fn as_str(self) -> &'static str {
         match self {
             Guarantee::SequentialConsistency => "sequential consistency",
@@ -95,30 +99,32 @@ impl Serialize for Guarantee {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "lowercase")]
 pub enum Standing {
-    /// It holds.
+    /// The guarantee holds.
     Holds,
-    /// It does not.
+    /// The guarantee is violated.
     Broken,
-    /// Not known: the reason is beside it.
+    /// The check was inconclusive. The finding gives the reason.
     Undecided,
 }
 
-/// What was found of one guarantee.
+/// The result for one guarantee.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct Finding {
-    /// Which.
+    /// The guarantee that was checked.
     pub guarantee: Guarantee,
     /// Whether it holds.
     pub standing: Standing,
-    /// Why not, or why that is not known.
+    /// Why the guarantee is violated or undecided.
     pub reason: Option<String>,
-    /// The operations that show that it does not, by the indexes of their invocations. Of the
-    /// guarantees of processes, and of the regular register, the first, a read counting from its end
-    /// and a write from its beginning: where reads name their writes, it held until then.
+    /// The invocation indexes of the operations that show the violation.
+    ///
+    /// For session guarantees and the regular register this is the earliest violation, dating reads
+    /// by completion and writes by invocation. If each read identifies its write, the guarantee
+    /// held until then.
     pub operations: Vec<u64>,
 }
 
-/// A read of a value that had been overwritten for certain.
+/// A read of a value that had certainly been overwritten.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct StaleRead {
     /// The index of its invocation.
@@ -127,34 +133,34 @@ pub struct StaleRead {
     pub process: u64,
     /// The node that answered.
     pub node: Option<String>,
-    /// How many writes began after the write that it found had ended, and ended before it began. Of
-    /// several writes it may have found, the one that leaves the fewest.
+    /// The number of writes that began after the observed write completed and completed before the
+    /// read began. If the read has several possible sources, this is the minimum over them.
     pub writes: u64,
-    /// For how long, when it began, one such write had ended, in nanoseconds; `None` where the
-    /// history has no times.
+    /// The time in nanoseconds from the first completion of such a write to the read's invocation.
+    /// `None` if the history has no timestamps.
     pub behind_ns: Option<u64>,
 }
 
-/// The reads furthest behind.
+/// The stalest reads.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct Staleness {
-    /// By writes.
+    /// The read that missed the most writes.
     pub by_writes: StaleRead,
-    /// By time; `None` where the history has no times.
+    /// The read whose value had been outdated longest. `None` if the history has no timestamps.
     pub by_time: Option<StaleRead>,
 }
 
 /// The weaker guarantees of one key.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct Guarantees {
-    /// Each that was looked at, the strongest first.
+    /// The result for each checked guarantee, strongest first.
     pub findings: Vec<Finding>,
-    /// How far reads were behind; `None` when none was.
+    /// The stalest reads, or `None` if no stale read was found.
     pub staleness: Option<Staleness>,
 }
 
 impl Guarantees {
-    /// All of it in sentences, one a line.
+    /// Formats the results as one sentence per line.
     pub fn lines(&self) -> Vec<String> {
         let of = |standing| {
             self.findings
@@ -174,7 +180,7 @@ impl Guarantees {
         ] {
             let mut left: Vec<&Finding> = of(standing).collect();
             while let Some(first) = left.first().copied() {
-                // What breaks several is told once.
+                // Guarantees with the same reason share a line.
                 let (alike, others): (Vec<&Finding>, Vec<&Finding>) =
                     left.into_iter().partition(|f| f.reason == first.reason);
                 let names = alike.into_iter().map(|finding| finding.guarantee.as_str());
@@ -203,7 +209,7 @@ impl Staleness {
 }
 
 impl StaleRead {
-    /// `3 writes and 38.2 ms behind (operation 1042 of process 7 on n2)`.
+    /// Formats `3 writes and 38.2 ms behind (operation 1042 of process 7 on n2)`.
     fn describe(&self) -> String {
         let writes = amount(self.writes, "write");
         let time = self
@@ -219,7 +225,7 @@ impl StaleRead {
     }
 }
 
-/// Finds out which guarantees a part keeps.
+/// Determines which guarantees hold for a part.
 pub(crate) fn guarantees<M: Model>(
     model: &M,
     operations: &Operations<'_>,
@@ -232,14 +238,14 @@ pub(crate) fn guarantees<M: Model>(
         ..*limits
     };
     let budget = Budget::new(&limits, cancel);
-    // What was found out by looking ahead took for granted that the history is linearizable.
+    // A register view built by looking ahead assumes linearizability, so it is rejected below.
     let registers = subject.registers(model);
     let teller = Teller {
         model,
         operations,
         subject,
     };
-    // A lock can be seen as a register, but nobody reads it.
+    // A lock has a register view, but no operation reads it.
     let is_read = match subject {
         Subject::Part(part) => {
             let mut ops = part.members.iter().map(|member| &member.op);
@@ -251,7 +257,7 @@ pub(crate) fn guarantees<M: Model>(
     let Some(InRegisters { history, .. }) = registers.filter(tells) else {
         return teller.of_marks(&budget);
     };
-    // What a compare-and-set of the view finds is a read only where its caller has seen it.
+    // A compare-and-set in the view counts as a read only if its client observed the value.
     let has_seen = |member: u32| match subject {
         Subject::Part(part) => model.observed(&part.members[member as usize].op).is_some(),
         Subject::Register(_) => true,
@@ -278,7 +284,7 @@ pub(crate) fn guarantees<M: Model>(
     })
 }
 
-/// What a check found, operations by their numbers in the part.
+/// The result of a check. Operations are identified by their numbers in the part.
 #[derive(Debug, Clone, PartialEq, Eq)]
 enum Answer {
     Holds,
@@ -286,28 +292,28 @@ enum Answer {
     Undecided(String),
 }
 
-/// What breaks a guarantee.
+/// The cause of a violation.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Cause {
     /// A read of a value that no write had written.
     FromNothing(u32),
     /// A read of a value that was overwritten.
     Overwritten(u32),
-    /// It found another value where there can only be that one.
+    /// A compare-and-set reported a mismatch, although only the expected value was possible.
     NoOther(u32),
     /// Two operations of one process, in this order.
     Pair(u32, u32),
-    /// An observation (the second) that does not show what the first found or left.
+    /// The second operation missed something that the first read or wrote.
     Behind(u32, u32),
     /// Two compare-and-sets that found the value of one write.
     Fork(u32, u32),
-    /// A compare-and-set whose value leads back to itself.
+    /// A compare-and-set read a value that depends on its own write.
     Circle(u32),
-    /// No one in particular.
+    /// No specific operation was identified.
     Somewhere,
 }
 
-/// Puts answers in words.
+/// Turns answers into findings with messages.
 struct Teller<'a, M: Model> {
     model: &'a M,
     operations: &'a Operations<'a>,
@@ -315,8 +321,7 @@ struct Teller<'a, M: Model> {
 }
 
 impl<M: Model> Teller<'_, M> {
-    /// The guarantees of what is no register: by the steps of the model, and by what can be told of
-    /// updates in what is observed.
+    /// Checks an object other than a register, using the model's step function and marks.
     fn of_marks(&self, budget: &Budget) -> Option<Guarantees> {
         let Subject::Part(part) = self.subject else {
             return None;
@@ -362,10 +367,10 @@ impl<M: Model> Teller<'_, M> {
             findings.extend(answer.map(|answer| self.tell(guarantee, answer)));
         }
         let behind = marked.iter().map(|marked| marked.behind(budget));
-        // Where not all of them are known, nobody knows the stalest.
+        // The stalest read is unknown unless all reads were measured.
         let behind = behind.collect::<Option<Vec<_>>>().unwrap_or_default();
         let stale: Vec<regular::Stale> = behind.into_iter().flatten().collect();
-        // Last, for it may take all the time there is.
+        // Search last, because it may use up the time limit.
         let order = by_model::check(self.model, initial, &processes, budget);
         findings.insert(0, self.tell(Guarantee::SequentialConsistency, order));
         Some(Guarantees {
@@ -471,7 +476,7 @@ impl<M: Model> Teller<'_, M> {
         }
     }
 
-    /// `the read of 5 by process 7 (operation 1042)`.
+    /// Formats `the read of 5 by process 7 (operation 1042)`.
     fn name(&self, member: u32) -> String {
         let source = self.subject.source(member) as usize;
         let operation = self.operations.get(source);
@@ -511,7 +516,7 @@ impl<M: Model> Teller<'_, M> {
                 behind_ns: has_times.then(|| behind_ns(stale)),
             }
         };
-        // Of equals the first.
+        // The first read wins a tie.
         let first = |stale: &regular::Stale| std::cmp::Reverse(stale.read);
         let by_writes = stale
             .iter()

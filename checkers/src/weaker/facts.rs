@@ -1,10 +1,10 @@
-//! A register's history as the guarantees see it: processes, reads, and who may have written what.
+//! Indexes a register's history by process and by the possible writers of each value.
 
 use rustc_hash::FxHashMap;
 
 use crate::registers::{Access, OPEN, RegisterHistory};
 
-/// The write that stands for the value at the start.
+/// The write that stands for the initial value.
 pub(super) const START: u32 = 0;
 
 /// One operation. Times are positions in the history, from 1; 0 is before everything.
@@ -13,11 +13,11 @@ pub(super) struct Call {
     pub begins: u32,
     /// [`OPEN`] when its outcome is unknown.
     pub ends: u32,
-    /// What it does.
+    /// Its access to the register.
     pub access: Access<u32>,
-    /// The value it found, as its caller knows.
+    /// The value it read, if its client observed one.
     pub reads: Option<u32>,
-    /// The write that it is.
+    /// Its index in `Facts::writes`, if it writes.
     pub write: Option<u32>,
 }
 
@@ -34,22 +34,22 @@ pub(super) struct Write {
     pub begins: u32,
     /// [`OPEN`] when its outcome is unknown.
     pub ends: u32,
-    /// The operation; none for the start.
+    /// The operation, or `None` for the initial value.
     pub call: Option<u32>,
 }
 
 impl Write {
-    /// Whether it is before the other in real time.
+    /// Returns whether this write precedes `other` in real time.
     pub(super) fn is_before(&self, other: &Write) -> bool {
         self.ends < other.begins
     }
 }
 
-/// Where a value that was found may come from.
+/// The possible writers of a value that was read.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Source {
     Nothing,
-    /// This write, for certain.
+    /// Only this write is possible.
     One(u32),
     Several,
 }
@@ -57,23 +57,23 @@ pub(super) enum Source {
 /// A history of one register.
 #[derive(Debug)]
 pub(super) struct Facts {
-    /// In order of beginning.
+    /// The operations in invocation order.
     pub calls: Vec<Call>,
-    /// In order of beginning, [`START`] first.
+    /// The writes in invocation order, [`START`] first.
     pub writes: Vec<Write>,
-    /// The operations of each process, in order of beginning.
+    /// The operations of each process, in invocation order.
     pub processes: Vec<Vec<u32>>,
     /// All positions are below this.
     pub end: u32,
-    /// The writes by value, those of one value in order of beginning.
+    /// The writes sorted by value, then by invocation.
     by_value: Vec<u32>,
-    /// For each value where in `by_value` its writes begin; one more at the end.
+    /// The offset of each value's writes in `by_value`, followed by the end offset.
     first_of: Vec<u32>,
 }
 
 impl Facts {
-    /// `process` says whose operation it is, `has_seen` whether its caller knows what a
-    /// compare-and-set found.
+    /// Indexes a history. `process` returns an operation's process. `has_seen` returns whether the
+    /// client of a compare-and-set observed the old value.
     pub(super) fn new(
         history: &RegisterHistory,
         process: impl Fn(u32) -> u64,
@@ -95,7 +95,7 @@ impl Facts {
                 returns => returns + 1,
             };
             let access = match call.access {
-                // It changes nothing.
+                // Swapping a value with itself is a read.
                 Access::Cas(old, new) if old == new => Access::Read(old),
                 access => access,
             };
@@ -140,21 +140,21 @@ impl Facts {
         }
     }
 
-    /// The writes of a value, in order of beginning.
+    /// Returns the writes of a value, in invocation order.
     pub(super) fn writers(&self, value: u32) -> &[u32] {
         let from = self.first_of[value as usize] as usize;
         let to = self.first_of[value as usize + 1] as usize;
         &self.by_value[from..to]
     }
 
-    /// The writes of a value that began before a position.
+    /// Returns the writes of a value that began before `position`.
     pub(super) fn writers_before(&self, value: u32, position: u32) -> &[u32] {
         let writers = self.writers(value);
         let begun = |&write: &u32| self.writes[write as usize].begins < position;
         &writers[..writers.partition_point(begun)]
     }
 
-    /// Where the value that a call read may come from: of the writes that began before it ended.
+    /// Returns the source of `value` among the writes that began before `call` completed.
     pub(super) fn source(&self, call: &Call, value: u32) -> Source {
         Source::among(self.writers_before(value, call.ends))
     }

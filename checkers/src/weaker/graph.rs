@@ -1,7 +1,7 @@
-//! Whether things that must come in some order can: graphs without circles.
+//! Detects cycles among ordering constraints.
 //!
-//! Only `kosaraju_scc` is used to find circles: it keeps its own stack, while `tarjan_scc` recurses
-//! as deep as the graph is long.
+//! This uses `kosaraju_scc`, which keeps its own stack. `tarjan_scc` would recurse as deep as the
+//! longest path.
 
 use petgraph::algo::kosaraju_scc;
 use petgraph::graph::{DiGraph, NodeIndex};
@@ -10,27 +10,28 @@ use super::facts::Write;
 use crate::limits::Budget;
 use crate::registers::OPEN;
 
-/// One thing must come before another, for some reason.
+/// A constraint that `from` precedes `to`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) struct Edge {
     pub from: u32,
     pub to: u32,
 }
 
-/// What closes a circle first.
+/// The first edge that closes a cycle.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Closing {
-    /// Nothing: there is an order.
+    /// The graph is acyclic.
     Nothing,
-    /// The edge of this number: those before it allow an order.
+    /// The edge with this index. The edges before it are acyclic.
     Edge(usize),
-    /// Some edge: there was no time to find out which.
+    /// There is a cycle, but the budget ran out before the edge was found.
     Unknown,
 }
 
-/// The first edge (in the order given) that leaves no order of the things, which must also be in
-/// keeping with real time where they are given as `writes`. An edge that is `likely` to be it is
-/// tried first.
+/// Finds the first edge in `edges` that closes a cycle.
+///
+/// If `writes` is given, the nodes are those writes and their real-time order counts too. The first
+/// edge for which `likely` is true is tried before the binary search.
 pub(super) fn first_closing(
     edges: &[Edge],
     writes: Option<&[Write]>,
@@ -41,7 +42,7 @@ pub(super) fn first_closing(
     if on_circles.is_empty() {
         return Closing::Nothing;
     }
-    // With the edges up to `open` there is an order, with those up to `closed` none.
+    // Invariant: the first `open` edges are acyclic, and the first `closed` edges have a cycle.
     let (mut open, mut closed) = (0, on_circles.len());
     let guess = on_circles.iter().position(|&edge| likely(edge));
     let mut guesses = guess.into_iter().flat_map(|guess| [guess + 1, guess]);
@@ -61,7 +62,7 @@ pub(super) fn first_closing(
     Closing::Edge(on_circles[closed - 1])
 }
 
-/// Of some edges, by their numbers, those that are on a circle.
+/// Builds a graph from the edge indexes in `some` and returns those that lie on a cycle.
 fn on_circles(
     edges: &[Edge],
     some: impl IntoIterator<Item = usize>,
@@ -95,10 +96,10 @@ fn on_circles(
         .collect()
 }
 
-/// The things that are nodes of a graph, in the order in which they became that.
+/// Maps the ids used in edges to graph nodes, in insertion order.
 struct Nodes {
     things: Vec<u32>,
-    /// For each thing its place among them; past the end for others.
+    /// Each id's index in `things`, or `usize::MAX` if it has no node.
     places: Vec<usize>,
 }
 
@@ -112,7 +113,7 @@ impl Nodes {
         }
     }
 
-    /// The node of a thing, which it gets now if it has none.
+    /// Returns the node for an id, creating it if necessary.
     fn node(&mut self, thing: u32, graph: &mut DiGraph<(), ()>) -> NodeIndex {
         let place = &mut self.places[thing as usize];
         if *place == usize::MAX {
@@ -123,9 +124,8 @@ impl Nodes {
     }
 }
 
-/// Ties every write to those that are after it in real time, by way of nodes that stand for moments:
-/// a write comes before the moment after its end, each moment before the next, and the moment
-/// before a write's beginning before it.
+/// Adds the real-time order of the writes through a chain of time nodes. Each write precedes the
+/// time node after its completion and follows the time node before its invocation.
 fn add_real_time(graph: &mut DiGraph<(), ()>, things: Vec<u32>, writes: &[Write]) {
     let mut stamped: Vec<(u32, bool, NodeIndex)> = Vec::new();
     for (place, number) in things.into_iter().enumerate() {
@@ -137,7 +137,7 @@ fn add_real_time(graph: &mut DiGraph<(), ()>, things: Vec<u32>, writes: &[Write]
     }
     stamped.sort_unstable();
     let mut moment: Option<NodeIndex> = None;
-    // Whether nothing began since the moment.
+    // Whether no write has begun since the last time node.
     let mut is_fresh = false;
     for (_, ends, node) in stamped {
         if !ends {

@@ -9,7 +9,7 @@ use super::{Answer, Cause, Guarantee};
 use crate::Marks;
 use crate::limits::Budget;
 
-/// How many comparisons pass between two looks at the clock.
+/// The number of comparisons between budget checks.
 const STEPS_PER_LOOK: usize = 64;
 
 /// One operation. Times are positions in the history.
@@ -22,26 +22,26 @@ pub(super) struct Call {
     pub marks: Marks,
 }
 
-/// The operations at one place that say something of what was seen, in order of beginning.
+/// The operations that have marks at one place, in invocation order.
 #[derive(Debug)]
 pub(super) struct Marked {
-    /// Each with its number in the part.
+    /// Each operation with its number in the part.
     calls: Vec<(u32, Call)>,
-    /// What is not for good: elements that are taken out at some time.
+    /// Elements that are removed at some point, so reads may lack them.
     removed: FxHashSet<Value>,
 }
 
-/// What a completed update leaves.
+/// The level (such as a version) that a completed update set.
 #[derive(Debug)]
 struct Level {
     ends: u32,
     update: u32,
     level: i128,
-    /// The most that one that ended by then leaves.
+    /// The highest level set by any update completed by then.
     most: i128,
 }
 
-/// Whether it holds at all these places; `None` where it means nothing for these operations.
+/// Checks a guarantee at all places. Returns `None` if it does not apply to these operations.
 pub(super) fn check(all: &[Marked], guarantee: Guarantee, budget: &Budget) -> Option<Answer> {
     let mut worst = None;
     for marked in all {
@@ -57,7 +57,7 @@ pub(super) fn check(all: &[Marked], guarantee: Guarantee, budget: &Budget) -> Op
 }
 
 impl Marked {
-    /// The operations by place, those where some observation says what it has seen.
+    /// Groups operations by place and keeps the places that have an observation.
     pub(super) fn all(calls: impl IntoIterator<Item = (u32, Value, Call)>) -> Vec<Self> {
         let mut places: Vec<Vec<(u32, Call)>> = Vec::new();
         let mut numbers: FxHashMap<Value, usize> = FxHashMap::default();
@@ -97,7 +97,7 @@ impl Marked {
         }
     }
 
-    /// Whether of two observations one always shows all that the other does.
+    /// Checks that for any two observations, one includes everything in the other.
     fn comparable(&self, budget: &Budget) -> Option<Answer> {
         let mut reads: Vec<(usize, &(u32, Call))> = self
             .reads()
@@ -110,8 +110,7 @@ impl Marked {
             return None;
         }
         reads.sort_by_key(|(found, read)| (*found, read.1.ends));
-        // Each against the next larger one: that is enough, for what is contained in what is
-        // contained is so as well.
+        // Inclusion is transitive, so comparing each read with the next larger one is enough.
         for (step, pair) in reads.windows(2).enumerate() {
             if step % STEPS_PER_LOOK == 0 && budget.check().is_err() {
                 return Some(super::sequential::out_of_time());
@@ -128,8 +127,8 @@ impl Marked {
         Some(Answer::Holds)
     }
 
-    /// Of each process: whether its observations show all that those before it did, or all its own
-    /// completed updates before it.
+    /// Checks that each observation includes its process's earlier observations (monotonic reads)
+    /// or its earlier completed updates (read your writes).
     fn session(&self, guarantee: Guarantee, budget: &Budget) -> Answer {
         let mut before: FxHashMap<u64, Vec<&(u32, Call)>> = FxHashMap::default();
         let mut first: Option<(u32, Cause)> = None;
@@ -160,8 +159,8 @@ impl Marked {
                 }
             }
             match (guarantee, call.marks.is_seen()) {
-                // What the last one shows is enough: the ones before it are within it, or the first
-                // that is not was found already.
+                // The last read is enough: either it includes the earlier ones, or the first
+                // violation was already found.
                 (Guarantee::MonotonicReads, true) => *known = vec![entry],
                 (Guarantee::ReadYourWrites, false) => known.push(entry),
                 _ => {}
@@ -170,7 +169,7 @@ impl Marked {
         first.map_or(Answer::Holds, |(_, cause)| Answer::Broken(cause))
     }
 
-    /// All observations that are behind, in order of beginning; `None` when that took too long.
+    /// Returns all stale observations in invocation order, or `None` if the budget runs out.
     pub(super) fn behind(&self, budget: &Budget) -> Option<Vec<Stale>> {
         let elements = self.first_ends();
         let end_of: FxHashMap<&Value, u32> = elements
@@ -195,7 +194,7 @@ impl Marked {
                 Marks::Level(found) => {
                     let all = levels.partition_point(|level| over(level.ends));
                     let mut missing = (0, None);
-                    // Before, there is no such level.
+                    // Stop once no earlier update has a higher level than the read.
                     for level in levels[..all].iter().rev().take_while(|l| l.most > *found) {
                         if level.level > *found {
                             missing = (missing.0 + 1, Some(level.update));
@@ -214,7 +213,7 @@ impl Marked {
         Some(behind)
     }
 
-    /// What completed updates leave, in order of their ends.
+    /// Returns the levels set by completed updates, in completion order.
     fn levels(&self) -> Vec<Level> {
         let levels = self.calls.iter().filter_map(|(number, call)| {
             let Marks::Leaves(level) = call.marks else {
@@ -235,7 +234,7 @@ impl Marked {
         levels
     }
 
-    /// For each element that is added for good the first end of an update that adds it, in order.
+    /// Returns the first completed add of each element that is never removed, in completion order.
     fn first_ends(&self) -> Vec<(u32, u32, &Value)> {
         let mut first: FxHashMap<&Value, (u32, u32)> = FxHashMap::default();
         for (number, call) in &self.calls {

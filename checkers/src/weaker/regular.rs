@@ -1,21 +1,21 @@
-//! Each read by itself: is it of a write it may be of, and how far is it behind?
+//! Checks each read of a register for regularity and measures its staleness.
 
 use super::facts::Facts;
 use super::{Answer, Cause};
 use crate::registers::{Access, OPEN};
 
-/// A read of a value that was overwritten for certain.
+/// A read of a value that had certainly been overwritten.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) struct Stale {
     /// The read.
     pub read: u32,
-    /// How many writes began after the write it found had ended, and ended before it began.
+    /// The number of writes that lie entirely between the observed write and the read.
     pub writes: u64,
-    /// The first of these to end.
+    /// The first of those writes to complete.
     pub overwriter: u32,
 }
 
-/// Whether the history is that of a regular register, and all stale reads, in order of beginning.
+/// Checks that the register is regular. Also returns all stale reads, in invocation order.
 pub(super) fn check(facts: &Facts) -> (Answer, Vec<Stale>) {
     let newest_over = newest_over(facts);
     let last_end = last_ends(facts);
@@ -30,7 +30,7 @@ pub(super) fn check(facts: &Facts) -> (Answer, Vec<Stale>) {
         .zip(&facts.calls)
         .filter(|(_, call)| call.is_completed())
     {
-        // Writes that ended before are no candidates any more.
+        // Writes that completed before `bound` have been overwritten.
         let bound = newest_over[call.begins as usize];
         if let Some(value) = call.reads {
             match facts.writers_before(value, call.ends).last() {
@@ -57,8 +57,8 @@ pub(super) fn check(facts: &Facts) -> (Answer, Vec<Stale>) {
     (answer, measured(facts, &stale))
 }
 
-/// For each position: of the writes that ended before it, when the one that began last began. 0
-/// before any ended.
+/// Returns, for each position, the latest invocation among the writes completed by then, or 0 if
+/// there are none.
 fn newest_over(facts: &Facts) -> Vec<u32> {
     let mut newest = vec![0; facts.end as usize + 1];
     for write in facts.writes.iter().filter(|write| write.ends != OPEN) {
@@ -70,18 +70,18 @@ fn newest_over(facts: &Facts) -> Vec<u32> {
     newest
 }
 
-/// Of the writes up to each one, in order of beginning, when the last ended.
+/// The latest completions in each prefix of the writes, taken in invocation order.
 struct LastEnds {
-    /// Of those of its own value.
+    /// The latest completion among writes of the same value as the prefix's last write.
     of_value: Vec<u32>,
-    /// The value of which a write ended last, and when.
+    /// The value and the completion of the write that completed last.
     first: Vec<(u32, u32)>,
-    /// When the last of all other values ended.
+    /// The latest completion among writes of any other value than that in `first`.
     second: Vec<Option<u32>>,
 }
 
 impl LastEnds {
-    /// When the last write up to this one ended that is of another value; negative when none is.
+    /// Returns the latest completion up to `write`, ignoring writes of `value`, or -1 if none.
     fn but(&self, write: usize, value: u32) -> i64 {
         match self.first[write] {
             (first, ends) if first != value => i64::from(ends),
@@ -115,7 +115,7 @@ fn last_ends(facts: &Facts) -> LastEnds {
     ends
 }
 
-/// Measures stale reads, each given with the end of the write it found.
+/// Measures stale reads. Each comes with the completion of the write it observed.
 fn measured(facts: &Facts, stale: &[(u32, u32)]) -> Vec<Stale> {
     if stale.is_empty() {
         return Vec::new();
@@ -126,7 +126,7 @@ fn measured(facts: &Facts, stale: &[(u32, u32)]) -> Vec<Stale> {
             ended_at[write.ends as usize] = number;
         }
     }
-    // Of the writes that began at a position or after it, the first end.
+    // For each position, the earliest completion among the writes that began there or later.
     let mut first_end = vec![OPEN; facts.end as usize + 2];
     for write in facts.writes.iter().skip(1) {
         first_end[write.begins as usize] = write.ends;
@@ -134,7 +134,7 @@ fn measured(facts: &Facts, stale: &[(u32, u32)]) -> Vec<Stale> {
     for position in (0..facts.end as usize + 1).rev() {
         first_end[position] = first_end[position].min(first_end[position + 1]);
     }
-    // How many of the writes that have ended began up to each position.
+    // Counts the writes completed so far by their invocation position.
     let mut begun = Counts::new(facts.end as usize + 1);
     let (mut position, mut over) = (0, 0);
     let mut measured = Vec::with_capacity(stale.len());
@@ -178,7 +178,7 @@ impl Counts {
         }
     }
 
-    /// How many there are up to a position and at it.
+    /// Returns the total up to and including `position`.
     fn up_to(&self, position: usize) -> u64 {
         let mut at = position + 1;
         let mut sum = 0;

@@ -1,11 +1,13 @@
 //! Sequential consistency of one register.
 //!
-//! Where reads name their writes, an order is a row of blocks: a write, then the reads of it. A
-//! compare-and-set follows right behind the block it found its value in and begins its own; blocks
-//! tied like that are a chain. So there is an order exactly when every chain can stand in one
-//! piece, in itself in keeping with each process, and the chains among each other: a graph
-//! without circles. Where reads do not name their writes, or compare-and-sets found "another value
-//! than this one", a circle among what is known still says no, and a search may say yes.
+//! If each read identifies its write, an order is a sequence of *blocks*: a write followed by its
+//! reads. A compare-and-set directly follows the block it read from and starts a new block. Blocks
+//! linked this way form a *chain*. An order exists exactly when each chain can be contiguous and
+//! respects process order, and process order between the chains is acyclic.
+//!
+//! If a read has several possible sources, or a compare-and-set only reports a mismatch, a cycle
+//! among the known constraints still proves a violation. Without a cycle, a search looks for an
+//! order.
 
 pub(super) mod by_model;
 mod search;
@@ -17,7 +19,7 @@ use crate::limits::Budget;
 use crate::registers::Access;
 use search::Found;
 
-/// Whether some order explains all operations in which each process' are in their order.
+/// Checks that some order of the operations respects process order and explains all results.
 pub(super) fn check(facts: &Facts, budget: &Budget) -> Answer {
     let known = Known::new(facts);
     if let Some(cause) = known.contradiction(facts, budget) {
@@ -36,12 +38,12 @@ pub(super) fn check(facts: &Facts, budget: &Budget) -> Answer {
     }
 }
 
-/// Nothing is known, for want of time.
+/// Returns the answer for a check that reached its time limit.
 pub(super) fn out_of_time() -> Answer {
     Answer::Undecided("its time limit was reached".to_owned())
 }
 
-/// Digits in groups of three: `100,000`.
+/// Formats a number with thousands separators: `100,000`.
 fn grouped(number: u64) -> String {
     let digits = number.to_string();
     let first = (digits.len() - 1) % 3 + 1;
@@ -55,18 +57,18 @@ fn grouped(number: u64) -> String {
     text
 }
 
-/// What is known of an order for certain.
+/// The constraints that every order must satisfy.
 #[derive(Debug)]
 struct Known {
-    /// For each write, whether it happened: it completed, or somebody found what it wrote.
+    /// For each write, whether it took effect: it completed, or its value was read.
     happened: Vec<bool>,
-    /// For each operation the write in whose block it stands.
+    /// For each operation, the write that starts its block.
     blocks: Vec<Option<u32>>,
-    /// For each compare-and-set that happened the write it found.
+    /// For each compare-and-set that took effect, the write it read.
     found: Vec<Option<u32>>,
-    /// A completed operation that found what nothing wrote.
+    /// A completed operation that read a value that was never written.
     from_nothing: Option<u32>,
-    /// Whether that is all: every operation that happened has its block.
+    /// Whether the constraints are complete: every operation that took effect has a block.
     is_all: bool,
 }
 
@@ -98,14 +100,14 @@ impl Known {
                 }
                 Access::Write(_) => continue,
             };
-            // Time does not count here: it may come from any write.
+            // Real time is ignored, so any write of the value may be the source.
             match Source::among(facts.writers(value)) {
                 Source::One(write) => {
                     match call.write {
                         Some(_) => known.found[number as usize] = Some(write),
                         None => known.blocks[number as usize] = Some(write),
                     }
-                    // Its value was found, so it happened, and what it found itself counts.
+                    // The write was read, so it took effect. If it is a cas, its read counts too.
                     if !known.happened[write as usize] {
                         known.happened[write as usize] = true;
                         left.extend(facts.writes[write as usize].call);
@@ -120,7 +122,7 @@ impl Known {
         known
     }
 
-    /// What shows that there is no order.
+    /// Returns the cause if the known constraints allow no order.
     fn contradiction(&self, facts: &Facts, budget: &Budget) -> Option<Cause> {
         if let Some(call) = self.from_nothing {
             return Some(Cause::FromNothing(call));
@@ -155,7 +157,8 @@ impl Known {
         Some(Cause::Pair(steps[number].first, steps[number].second))
     }
 
-    /// From each operation that has a block to the next of its process, in order of ends.
+    /// Pairs each operation that has a block with the next such operation of its process. The pairs
+    /// are sorted by the second's completion.
     fn steps(&self, facts: &Facts) -> Vec<Step> {
         let mut steps = Vec::new();
         for process in &facts.processes {
@@ -164,7 +167,7 @@ impl Known {
                 let Some(to) = self.blocks[second as usize] else {
                     continue;
                 };
-                // A read after a read of the same block asks for nothing.
+                // A read that stays in the same block adds no constraint.
                 if let Some((first, from)) = last
                     && (from != to || facts.calls[second as usize].write.is_some())
                 {
@@ -183,7 +186,7 @@ impl Known {
     }
 }
 
-/// Two operations of one process, one after the other, with their blocks.
+/// Two consecutive operations of one process, with their blocks.
 #[derive(Debug, Clone, Copy)]
 struct Step {
     first: u32,
@@ -195,17 +198,17 @@ struct Step {
 /// Blocks tied together by compare-and-sets.
 #[derive(Debug)]
 struct Chains {
-    /// For each write the first of its chain.
+    /// For each write, the first write of its chain.
     heads: Vec<u32>,
-    /// For each write its place in its chain.
+    /// For each write, its index in its chain.
     places: Vec<u32>,
 }
 
 impl Chains {
-    /// `found` says of each compare-and-set which write it found.
+    /// Builds the chains. `found` holds the write that each compare-and-set read.
     fn new(facts: &Facts, found: &[Option<u32>]) -> Result<Self, Cause> {
         let none = u32::MAX;
-        // For each write the compare-and-set that found it.
+        // For each write, the compare-and-set that read it.
         let mut next = vec![none; facts.writes.len()];
         let mut is_tied = vec![false; facts.writes.len()];
         for (number, found) in (0..).zip(found) {
@@ -239,7 +242,7 @@ impl Chains {
                 place += 1;
             }
         }
-        // What no chain reaches goes round in a circle.
+        // A write that no chain reaches lies on a cycle.
         let lost = chains.heads.iter().position(|head| *head == none);
         match lost.and_then(|write| facts.writes[write].call) {
             Some(call) => Err(Cause::Circle(call)),
@@ -247,8 +250,8 @@ impl Chains {
         }
     }
 
-    /// Whether the step by itself is impossible: back in its chain, from a read of a block to the
-    /// write that begins it, or from anywhere to before the start.
+    /// Returns whether a step is impossible on its own: it goes backwards in a chain, from a read
+    /// to the write of the same block, or from another chain into that of the initial value.
     fn forbids(&self, facts: &Facts, step: &Step) -> bool {
         let [from, to] = [step.from, step.to].map(|write| write as usize);
         if self.heads[from] != self.heads[to] {

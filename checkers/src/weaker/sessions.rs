@@ -1,4 +1,4 @@
-//! What a process may rely on: monotonic reads, read your writes, writes follow reads.
+//! Checks the session guarantees: monotonic reads, read your writes and writes follow reads.
 
 use super::facts::{Call, Facts, Source};
 use super::graph::{Closing, Edge, first_closing};
@@ -11,26 +11,26 @@ struct Demand {
     edge: Edge,
     first: u32,
     second: u32,
-    /// Since when: a read is known from its end, a write from its beginning.
+    /// When the constraint arises: at the completion of a read or the invocation of a write.
     since: u32,
 }
 
-/// What a process has done so far.
+/// A process's reads and writes so far.
 #[derive(Debug, Default)]
 struct Session {
     /// The last read whose write is known, with that write.
     last_read: Option<(u32, u32)>,
-    /// The last completed write of its own, likewise.
+    /// The process's last completed write, as operation and write index.
     last_write: Option<(u32, u32)>,
-    /// Where writes must follow reads: the reads since then, likewise. They bind the next write.
+    /// For writes follow reads: the reads since `last_write`, which constrain the next write.
     unfollowed: Vec<(u32, u32)>,
 }
 
-/// Whether the history keeps a session guarantee.
+/// Checks one session guarantee.
 pub(super) fn check(facts: &Facts, guarantee: Guarantee, budget: &Budget) -> Answer {
     let mut demands = Vec::new();
     let mut open_reads = 0_u64;
-    // The read from nothing that ends first.
+    // The first read to complete that returned an unwritten value.
     let mut from_nothing: Option<(u32, u32)> = None;
     for process in &facts.processes {
         let mut session = Session::default();
@@ -54,7 +54,7 @@ pub(super) fn check(facts: &Facts, guarantee: Guarantee, budget: &Budget) -> Ans
             }
         }
     }
-    // What real time says by itself is no demand.
+    // Drop the constraints that real time already implies.
     let write = |number: u32| &facts.writes[number as usize];
     demands.retain(|demand| !write(demand.edge.from).is_before(write(demand.edge.to)));
     demands.sort_unstable_by_key(|demand| (demand.since, demand.second, demand.first));
@@ -71,7 +71,7 @@ pub(super) fn check(facts: &Facts, guarantee: Guarantee, budget: &Budget) -> Ans
     }
 }
 
-/// Why nothing can be said where reads do not name their writes.
+/// Returns the reason for leaving a guarantee undecided when reads have ambiguous sources.
 pub(super) fn several_writers(reads: u64) -> String {
     match reads {
         1 => "1 read is of a value that was written more than once".to_owned(),
@@ -108,7 +108,7 @@ impl Session {
             demands.extend(demand(read, write, since));
         }
         if call.is_completed() {
-            // Later writes come after this one anyhow.
+            // Real time already orders later writes after this one.
             self.unfollowed.clear();
             self.last_write = Some(write);
         }
@@ -125,10 +125,10 @@ fn demand((first, from): (u32, u32), (second, to): (u32, u32), since: u32) -> Op
     })
 }
 
-/// The first demand that leaves no order of the writes in keeping with real time, and since when.
+/// Finds the first constraint that leaves no real-time order of the writes, and when it arose.
 fn first_broken(facts: &Facts, demands: &[Demand], budget: &Budget) -> Option<(u32, Cause)> {
     let write = |number: u32| &facts.writes[number as usize];
-    // What turns real time back needs no circle to be found.
+    // A constraint that directly contradicts real time needs no cycle search.
     let direct = demands
         .iter()
         .position(|demand| write(demand.edge.to).is_before(write(demand.edge.from)));

@@ -1,4 +1,4 @@
-//! Every guarantee against its definition, tried out in full on small histories.
+//! Compares each guarantee's checker with its brute-force definition on small histories.
 
 mod definitions;
 mod marks;
@@ -39,7 +39,7 @@ fn budget() -> Budget {
     Budget::new(&Limits::default(), &Cancel::new())
 }
 
-/// What a test counts, so that it cannot pass by never getting anywhere.
+/// Counts the answers per guarantee, so that a test cannot pass vacuously.
 #[derive(Debug, Default, Clone, Copy)]
 struct Seen {
     holds: [u64; 5],
@@ -53,7 +53,7 @@ const SESSIONS: [Guarantee; 3] = [
     Guarantee::WritesFollowReads,
 ];
 
-/// Holds every answer against the definition.
+/// Asserts that every answer agrees with the definition.
 fn compare(history: &[Op], seen: &mut Seen) {
     let (_, facts) = facts(history);
     let truth = is_sequential(&mut by_process(history), 0);
@@ -66,7 +66,7 @@ fn compare(history: &[Op], seen: &mut Seen) {
     agree(&answer, truth, 1, history, seen);
     let most = stale.iter().map(|stale| stale.writes).max().unwrap_or(0);
     assert_eq!(most, writes, "{history:#?}");
-    // Positions in the register's history are as dense as times here.
+    // Times here are consecutive, so their differences equal those of positions.
     let position = |call: u32| facts.calls[call as usize];
     let longest_found = stale
         .iter()
@@ -98,7 +98,7 @@ fn compare(history: &[Op], seen: &mut Seen) {
     }
 }
 
-/// What had happened, and what was known of it, just before a moment.
+/// Returns the history as it was known just before `moment`.
 fn ended_before(history: &[Op], moment: u64) -> Vec<Op> {
     let begun = history.iter().filter(|op| op.begins < moment);
     let seen = begun.filter(|op| op.left().is_some() || op.ends.is_some_and(|end| end < moment));
@@ -126,7 +126,7 @@ fn agree(answer: &Answer, truth: bool, place: usize, history: &[Op], seen: &mut 
     }
 }
 
-/// Whether some value was written twice, or is that of the start too.
+/// Returns whether some value is written twice. The initial value counts as a write.
 fn has_values_twice(history: &[Op]) -> bool {
     let mut values: Vec<u32> = history.iter().filter_map(Op::left).collect();
     values.push(0);
@@ -134,7 +134,7 @@ fn has_values_twice(history: &[Op]) -> bool {
     values.windows(2).any(|pair| pair[0] == pair[1])
 }
 
-/// All ways in which the events of two processes with two operations each can follow each other.
+/// Returns all interleavings of the events of two processes with two operations each.
 fn interleavings() -> Vec<Vec<usize>> {
     (0_u32..1 << 8)
         .filter(|events| events.count_ones() == 4)
@@ -183,7 +183,7 @@ fn two_processes_with_two_operations_each_in_full() {
                 number /= count;
                 access
             });
-            // By symmetry the first process' first operation comes first.
+            // By symmetry, process 0 starts.
             for events in all.iter().filter(|events| events[0] == 0) {
                 compare(&two_by_two(events, chosen), &mut seen);
             }
@@ -210,7 +210,7 @@ fn assert_all_seen(seen: &[Seen], at_least: u64) {
     }
 }
 
-/// Processes with some operations each by chance, the last of each perhaps of unknown outcome.
+/// Generates a random history. The last operation of a process may have an unknown outcome.
 fn by_chance(chance: &mut Stream, processes: usize, each: usize) -> Vec<Op> {
     let unique = chance.chance(1, 2);
     let mut written = 0;
@@ -293,9 +293,9 @@ fn judged(row: &str) -> Guarantees {
     found.guarantees.unwrap()
 }
 
-/// As `S` (sequential consistency), `R` (regular register), `m` (monotonic reads), `y` (read your
-/// writes), `f` (writes follow reads) where it holds, `-` where it is broken, `?` where that is not
-/// known.
+/// Abbreviates the guarantees that hold as `S` (sequential consistency), `R` (regular register),
+/// `m` (monotonic reads), `y` (read your writes) and `f` (writes follow reads). A violated
+/// guarantee is `-`, and an undecided one is `?`.
 fn short(found: &Guarantees) -> String {
     let letters = "SRmyf".chars();
     letters
@@ -435,7 +435,7 @@ fn a_search_that_takes_too_long_says_so() {
             ends: Some(begins + 1),
         });
     };
-    // Values that come back, in a great many ways.
+    // Repeated values allow a huge number of orders.
     for round in 0..64 {
         add(round % 8, Access::Write(round as u32 / 8 % 2));
     }
@@ -451,7 +451,7 @@ fn a_search_that_takes_too_long_says_so() {
     assert_eq!(answer, Answer::Undecided(reason));
 }
 
-/// A million steps on a stack that no recursion of such depth would fit.
+/// Checks a path of a million edges on a stack too small for recursion.
 #[test]
 fn long_chains_need_no_deep_stack() {
     let done = std::thread::Builder::new().stack_size(256 << 10).spawn(|| {
@@ -476,7 +476,7 @@ fn long_histories_need_no_deep_stack() {
     let done = std::thread::Builder::new().stack_size(256 << 10).spawn(|| {
         let count = 30_000_u64;
         let mut history: Vec<Op> = Vec::new();
-        // Each write overlaps the next, so that only the reads tell which was first.
+        // Each write overlaps the next, so only the reads determine their order.
         for number in 0..count {
             let (at, value) = (8 * number, number as u32 + 1);
             history.push(Op {
@@ -492,7 +492,7 @@ fn long_histories_need_no_deep_stack() {
                 ends: Some(at + 7),
             });
         }
-        // At last the first value once more.
+        // Finally, read the first value again.
         let last = 8 * count + 20;
         for (process, value) in [(2, 1), (3, count as u32), (3, 1), (3, count as u32)] {
             history.push(Op {

@@ -1,4 +1,4 @@
-//! Sequential consistency of any object: a search for an order by the steps of its model.
+//! Checks sequential consistency of any object by a search with the model's step function.
 
 use rustc_hash::FxHashSet;
 
@@ -7,11 +7,11 @@ use super::{grouped, out_of_time};
 use crate::Model;
 use crate::limits::Budget;
 
-/// How many steps are taken at most.
+/// Maximum number of search steps.
 const STEPS_MAX: u64 = 100_000;
-/// What is remembered of them may take so much memory, in bytes.
+/// Memory limit for visited configurations, in bytes.
 const REMEMBERED_BYTES_MAX: usize = 128 << 20;
-/// How many steps pass between two looks at the clock.
+/// The number of steps between budget checks.
 const STEPS_PER_LOOK: u64 = 64;
 
 /// One operation.
@@ -22,14 +22,14 @@ pub(in crate::weaker) struct Call<'a, Op> {
     pub ends: Option<u32>,
 }
 
-/// How far each process is, and the state.
+/// A configuration: each process's position and the model state.
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
 struct Node<S> {
     places: Box<[u32]>,
     state: S,
 }
 
-/// Where the search stands, and what can follow, the most promising last.
+/// A configuration and its untried moves, the most promising last.
 struct Frame<S> {
     node: Node<S>,
     moves: Vec<(usize, S)>,
@@ -41,7 +41,7 @@ struct Search<'a, M: Model> {
     processes: &'a [Vec<Call<'a, M::Op>>],
 }
 
-/// Whether some order explains all operations in which each process' are in their order.
+/// Checks that some order of the operations respects process order and explains all results.
 pub(in crate::weaker) fn check<M: Model>(
     model: &M,
     initial: M::State,
@@ -82,7 +82,7 @@ pub(in crate::weaker) fn check<M: Model>(
         if seen.contains(&node) {
             continue;
         }
-        // Twice: in what was seen, and where the search stands.
+        // The configuration is stored twice: in `seen` and on the stack.
         let bytes = 2 * (model.state_bytes(&node.state) + size_of_val(&*node.places));
         let Some(left) = bytes_left.checked_sub(bytes) else {
             return Answer::Undecided("limit of memory reached".to_owned());
@@ -95,7 +95,7 @@ pub(in crate::weaker) fn check<M: Model>(
 }
 
 impl<M: Model> Search<'_, M> {
-    /// Whether only operations of unknown outcome are left, which need not happen.
+    /// Returns whether all remaining operations have unknown outcomes and so may be omitted.
     fn is_done(&self, node: &Node<M::State>) -> bool {
         let mut processes = self.processes.iter().zip(&node.places);
         processes.all(|(calls, &place)| {
@@ -104,7 +104,7 @@ impl<M: Model> Search<'_, M> {
         })
     }
 
-    /// Makes every observation that can be made: it changes nothing, and waiting gains nothing.
+    /// Applies all enabled observations. They change no state, so delaying them cannot help.
     fn observe(&self, node: &mut Node<M::State>) {
         for (calls, place) in self.processes.iter().zip(&mut node.places) {
             while let Some(call) = calls.get(*place as usize)
@@ -116,8 +116,8 @@ impl<M: Model> Search<'_, M> {
         }
     }
 
-    /// What can follow, what ended first last; and least of all that something of unknown outcome
-    /// happens, or never does.
+    /// Lists the moves from `node`, best last. The search prefers the earliest completion, then
+    /// applying an operation with an unknown outcome, then omitting one.
     fn frame(&self, node: Node<M::State>) -> Frame<M::State> {
         let mut found = Vec::new();
         for (process, calls) in self.processes.iter().enumerate() {

@@ -1,4 +1,4 @@
-//! The search for an order in which each process' operations are in their order.
+//! Searches for a sequentially consistent order of a register's operations.
 
 use rustc_hash::{FxHashMap, FxHashSet};
 
@@ -6,50 +6,50 @@ use crate::limits::Budget;
 use crate::registers::{Access, OPEN};
 use crate::weaker::facts::{Call, Facts};
 
-/// How many steps are taken at most.
+/// Maximum number of search steps.
 const STEPS_MAX: u64 = 100_000;
-/// What is remembered of them may take so much memory, in bytes.
+/// Memory limit for visited configurations, in bytes.
 const REMEMBERED_BYTES_MAX: usize = 128 << 20;
-/// What one of them takes beside what it takes for each process.
+/// Fixed memory cost of a step.
 const STEP_BYTES: usize = 128;
-/// What one of them takes for each process: twice how far it is, and what it may do next.
+/// Memory cost of a step per process: two copies of its position, and its next move.
 const STEP_BYTES_PER_PROCESS: usize = 16;
-/// How many steps pass between two looks at the clock.
+/// The number of steps between budget checks.
 const STEPS_PER_LOOK: u64 = 256;
 
-/// What came of the search.
+/// The result of the search.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Found {
     Order,
-    /// There is none, for certain.
+    /// No order exists.
     None,
-    /// So many steps were not enough.
+    /// The search reached this step limit.
     StepsMax(u64),
     NoTime,
 }
 
-/// How far each process is, and the value.
+/// A configuration: each process's position and the register's value.
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
 struct Node {
     places: Box<[u32]>,
     value: u32,
 }
 
-/// Where the search stands, and what can follow, the most promising last.
+/// A configuration and its untried moves, the most promising last.
 struct Frame {
     node: Node,
     moves: Vec<Move>,
 }
 
-/// The next operation of a process happens, or (one of unknown outcome) never does.
+/// Applies a process's next operation, or omits one with an unknown outcome.
 #[derive(Debug, Clone, Copy)]
 struct Move {
     process: u32,
-    /// The value that is there then.
+    /// The register's value after the move.
     value: u32,
 }
 
-/// Searches depth first, updates that somebody waits for first.
+/// Searches depth first, preferring updates whose value a process is waiting to read.
 pub(super) fn search(facts: &Facts, budget: &Budget) -> Found {
     let step_bytes = STEP_BYTES + STEP_BYTES_PER_PROCESS * facts.processes.len();
     let steps_max = STEPS_MAX.min((REMEMBERED_BYTES_MAX / step_bytes) as u64);
@@ -96,13 +96,13 @@ pub(super) fn search(facts: &Facts, budget: &Budget) -> Found {
     Found::None
 }
 
-/// The operation that a process is at.
+/// Returns the next operation of a process.
 fn head<'f>(facts: &'f Facts, node: &Node, process: usize) -> Option<&'f Call> {
     let number = facts.processes[process].get(node.places[process] as usize)?;
     Some(&facts.calls[*number as usize])
 }
 
-/// Whether only operations of unknown outcome are left, which need not happen.
+/// Returns whether all remaining operations have unknown outcomes and so may be omitted.
 fn is_done(facts: &Facts, node: &Node) -> bool {
     let mut processes = facts.processes.iter().zip(&node.places);
     processes.all(|(operations, &place)| {
@@ -111,7 +111,7 @@ fn is_done(facts: &Facts, node: &Node) -> bool {
     })
 }
 
-/// Makes every observation that can be made: it changes nothing, and waiting gains nothing.
+/// Applies all enabled observations. They change no state, so delaying them cannot help.
 fn observe(facts: &Facts, node: &mut Node) {
     for process in 0..node.places.len() {
         while head(facts, node, process).is_some_and(|call| match call.access {
@@ -124,10 +124,10 @@ fn observe(facts: &Facts, node: &mut Node) {
     }
 }
 
-/// What can follow, the most urgent last: what somebody waits for who must end first; then what
-/// must end first; and that something never happens, least of all.
+/// Lists the moves from `node`, best last. Updates rank by the earliest completion of an operation
+/// waiting for their value, then by their own completion. Omitting an operation ranks lowest.
 fn moves(facts: &Facts, node: &Node) -> Vec<Move> {
-    // For each value when the first of those ends who wait for it.
+    // For each value, the earliest completion among the operations waiting for it.
     let mut waiting: FxHashMap<u32, u32> = FxHashMap::default();
     for process in 0..node.places.len() {
         if let Some(call) = head(facts, node, process)

@@ -1,4 +1,4 @@
-//! What each guarantee means, word for word, tried out in full: no algorithm of the checker is used.
+//! Brute-force definitions of the guarantees. They share no algorithm with the checker.
 
 use crate::Guarantee;
 use crate::registers::Access;
@@ -29,7 +29,7 @@ impl Op {
     }
 }
 
-/// Which writes an operation may have read: `None` stands for the start.
+/// Returns the writes that an operation may have read. `None` stands for the initial value.
 pub(super) fn candidates(history: &[Op], read: usize) -> Vec<Option<usize>> {
     let value = history[read].found().unwrap();
     let ends = history[read].ends.unwrap();
@@ -40,7 +40,7 @@ pub(super) fn candidates(history: &[Op], read: usize) -> Vec<Option<usize>> {
     start.into_iter().chain(writes.map(Some)).collect()
 }
 
-/// Every order of the writes that is in keeping with real time; the start is first in each.
+/// Returns every order of the writes that respects real time. The initial value precedes each.
 pub(super) fn write_orders(history: &[Op]) -> Vec<Vec<usize>> {
     fn extend(history: &[Op], order: &mut Vec<usize>, found: &mut Vec<Vec<usize>>) {
         let left: Vec<usize> = (0..history.len())
@@ -67,7 +67,7 @@ pub(super) fn write_orders(history: &[Op]) -> Vec<Vec<usize>> {
     found
 }
 
-/// Whether there is an order of the writes, and for each read a write, that keep the guarantee.
+/// Returns whether some order of the writes and some source for each read satisfy the guarantee.
 pub(super) fn keeps_session(history: &[Op], guarantee: Guarantee) -> bool {
     let reads: Vec<usize> = (0..history.len())
         .filter(|&read| history[read].found().is_some() && history[read].ends.is_some())
@@ -90,14 +90,14 @@ pub(super) fn keeps_session(history: &[Op], guarantee: Guarantee) -> bool {
     })
 }
 
-/// Whether one order of the writes, and one write for each read, keep the guarantee.
+/// Returns whether this order of the writes and these sources satisfy the guarantee.
 pub(super) fn in_order(
     history: &[Op],
     guarantee: Guarantee,
     source: &[Option<Option<usize>>],
     order: &[usize],
 ) -> bool {
-    // Where a write stands; the start before all.
+    // The initial value ranks before all writes.
     let rank = |write: Option<usize>| match write {
         None => 0,
         Some(write) => 1 + order.iter().position(|other| *other == write).unwrap(),
@@ -133,7 +133,7 @@ pub(super) fn in_order(
     true
 }
 
-/// Whether some interleaving of the processes explains everything that is left of them.
+/// Returns whether some interleaving explains the remaining operations of the processes.
 pub(super) fn is_sequential(processes: &mut [Vec<Op>], value: u32) -> bool {
     if processes.iter().flatten().all(|op| op.ends.is_none()) {
         return true;
@@ -164,8 +164,8 @@ pub(super) fn by_process(history: &[Op]) -> Vec<Vec<Op>> {
     processes
 }
 
-/// By how many writes a read is behind at least, and when the first of these ended; `None` when
-/// nothing can have been read.
+/// Returns the minimum number of writes that a read missed, and the first completion among them.
+/// Returns `None` if the read has no possible source.
 pub(super) fn behind(
     history: &[Op],
     fits: impl Fn(Option<usize>) -> bool,
@@ -194,7 +194,7 @@ pub(super) fn behind(
         .min_by_key(|(writes, first)| (*writes, u64::MAX - first))
 }
 
-/// Every read by itself: whether all are of writes they may be of, and the greatest distance.
+/// Returns whether all reads are regular, and the greatest staleness in writes and in time.
 pub(super) fn regular_by_definition(history: &[Op]) -> (bool, u64, Option<u64>) {
     let (mut holds, mut writes, mut longest) = (true, 0, None);
     for (number, op) in history

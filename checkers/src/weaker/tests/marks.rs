@@ -1,5 +1,5 @@
-//! The guarantees of lists, sets and versions against their definitions, tried out in full; and
-//! sequential consistency by the steps of a model against all orders there are.
+//! Compares the guarantees of lists, sets and versions with their brute-force definitions, and the
+//! model-based search for sequential consistency with trying every order.
 
 use std::collections::BTreeSet;
 
@@ -54,7 +54,7 @@ fn marks(chance: &mut Stream, kind: Kind) -> Marks {
     }
 }
 
-/// Operations of some processes, each one after the other.
+/// Generates random operations for a few sequential processes.
 fn by_chance(chance: &mut Stream, kind: Kind) -> Vec<Call> {
     let processes = 1 + chance.below(3);
     let mut under_way: Vec<Option<usize>> = vec![None; processes as usize];
@@ -62,7 +62,8 @@ fn by_chance(chance: &mut Stream, kind: Kind) -> Vec<Call> {
     for time in 0..16 {
         let process = chance.below(processes);
         match under_way[process as usize].take() {
-            // It goes on with another one all the same, as no client does; the definitions do not mind.
+            // The process continues after an unknown outcome. Real clients never do, but the
+            // definitions allow it.
             Some(_) if chance.chance(1, 8) => {}
             Some(call) => calls[call].ends = Some(time),
             None => {
@@ -79,7 +80,7 @@ fn by_chance(chance: &mut Stream, kind: Kind) -> Vec<Call> {
     calls
 }
 
-/// Pairs of operations, the second of which shows that the guarantee is broken.
+/// Returns all pairs of operations in which the second reveals a violation of the guarantee.
 fn pairs(calls: &[Call], guarantee: Guarantee, removed: &FxHashSet<Value>) -> Vec<(u32, u32)> {
     let mut found = Vec::new();
     let done = |call: &Call| call.ends.is_some();
@@ -101,7 +102,7 @@ fn pairs(calls: &[Call], guarantee: Guarantee, removed: &FxHashSet<Value>) -> Ve
     found
 }
 
-/// Goal: what is said is what the definitions say, of every pair of operations. Method: all pairs.
+/// Goal: the answers match the definitions. Method: check all pairs of operations.
 #[test]
 fn guarantees_are_as_defined() {
     let mut seen = [0_u32; 8];
@@ -173,8 +174,8 @@ fn guarantees_are_as_defined() {
     assert!(seen[..7].iter().all(|times| *times > 500), "{seen:?}");
 }
 
-/// How many updates had ended before this read began that it does not show, an element that several add
-/// counting once, from its first end; and the one of them that ended first.
+/// Returns the number of preceding updates that a read missed, and the first of them to complete.
+/// An element that is added several times counts once, from its first completed add.
 fn missing(calls: &[Call], read: u32, removed: &FxHashSet<Value>) -> (u64, u32) {
     let reader = &calls[read as usize];
     let mut elements: Vec<&Marks> = Vec::new();
@@ -197,7 +198,7 @@ fn missing(calls: &[Call], read: u32, removed: &FxHashSet<Value>) -> (u64, u32) 
     )
 }
 
-/// Whether some order of the operations explains them, each process' in their order: all tried.
+/// Tries every order that respects process order, and returns whether one explains the results.
 fn some_order<M: Model>(
     model: &M,
     state: &M::State,
@@ -245,7 +246,7 @@ fn compare_orders<M: Model>(model: &M, seed: u64, ops: &[M::Op]) -> bool {
     holds
 }
 
-/// Goal: an order is found exactly where there is one. Method: all orders of few operations.
+/// Goal: the search finds an order exactly when one exists. Method: try all orders of small cases.
 #[test]
 fn sequential_consistency_of_any_model() {
     let list = AppendList::new(None, NilReads::Observe).unwrap();
