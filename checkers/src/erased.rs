@@ -1,6 +1,7 @@
-//! A built-in model behind one type, so that what judges histories is compiled once for all of them.
-//! That took half of the time of a release build. A search asks a model only for steps that it has not
-//! tried yet, so the indirection costs next to nothing.
+//! Type erasure for the built-in models, so that the checker is compiled once for all of them.
+//!
+//! Compiling it for each model took half the time of a release build. A search calls the model only
+//! for steps that it has not tried yet, so the indirection costs almost nothing.
 
 use std::any::Any;
 use std::fmt::{self, Debug};
@@ -25,11 +26,11 @@ pub(crate) struct Op(Arc<dyn Thing + Sync>);
 /// A state of any model.
 pub(crate) struct State(Box<dyn Thing>);
 
-/// What operations and states have in common.
+/// The object-safe interface of operations and states.
 trait Thing: Any + Debug + Send {
     fn copy(&self) -> Box<dyn Thing>;
     fn equals(&self, other: &dyn Any) -> bool;
-    /// Its hash, made where its type is known: a virtual call for each field takes longer.
+    /// Hashes the concrete type in one call. A virtual call for each field is slower.
     fn hashed(&self) -> u64;
     fn as_any(&self) -> &dyn Any;
 }
@@ -103,7 +104,7 @@ impl Op {
         Op(Arc::new(op))
     }
 
-    /// The operation itself. Operations of different models never meet.
+    /// Downcasts the operation. Operations of different models are never mixed.
     fn of<M: Model + 'static>(&self) -> &M::Op {
         let op = self.0.as_any().downcast_ref();
         op.expect("an operation of this model")
@@ -134,7 +135,7 @@ fn intervals<M: Model + 'static>(history: &[Interval<Op>]) -> Vec<Interval<M::Op
     history.iter().map(interval).collect()
 }
 
-/// Takes operations and states of any type for those of its model.
+/// Adapts a concrete model to erased operations and states.
 struct Typed<M>(M);
 
 impl<M: Model + 'static> Model for Typed<M> {
@@ -229,7 +230,7 @@ impl<M: Model + 'static> Model for Typed<M> {
         self.0.monitor(initial.of::<M>(), &intervals::<M>(history))
     }
 
-    // Both at once, because operations are copied for them.
+    // Computes both in one call, so that the operations are copied only once.
     fn views(
         &self,
         initial: &State,
@@ -269,7 +270,7 @@ impl Erased {
     }
 }
 
-/// Hands each method on to the model.
+/// Forwards each method to the inner model.
 macro_rules! hand_on {
     ($(fn $name:ident($($arg:ident: $type:ty),*) -> $result:ty;)*) => {
         impl Model for Erased {

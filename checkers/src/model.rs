@@ -1,4 +1,4 @@
-//! What a system should do when nothing happens at the same time: sequential specifications.
+//! Sequential specifications: how a system should behave without concurrency.
 
 use std::fmt::{self, Debug};
 use std::hash::Hash;
@@ -9,7 +9,7 @@ use rustc_hash::FxHashSet;
 use crate::oracle::Interval;
 use crate::{Access, RegisterView};
 
-/// The longest value shown whole in a sentence, in characters.
+/// Messages abbreviate values longer than this many characters.
 const BRIEF_MAX: usize = 60;
 
 /// A sequential specification: an initial state and a pure step.
@@ -18,11 +18,11 @@ const BRIEF_MAX: usize = 60;
 /// clone, compare and hash. Two operations that are equal as `Op` must behave the same in every
 /// state (an `Op` includes what was observed): searches treat them as interchangeable.
 ///
-/// The methods with a body are hints: they make searches faster and explanations better, and are
-/// always right as they are. An operation whose answer is unknown must step as it may have done; where
-/// what it did depends on a choice that nobody saw, let the state say what is known of the choice.
+/// The provided methods are hints that speed up searches and improve explanations. Their defaults
+/// are always correct. An operation with an unknown result must step as it may have done. If its
+/// effect depends on an unobserved choice, record in the state what is known of that choice.
 ///
-/// A model in full, of a register that only grows:
+/// A complete model of a register that only grows:
 ///
 /// ```
 /// use checkers::{Cancel, Limits, Model, ModelError, Verdict, linearizability_of};
@@ -83,39 +83,38 @@ const BRIEF_MAX: usize = 60;
 /// # }
 /// ```
 ///
-/// Whoever gives hints should let [`laws::check`](crate::laws::check) try them.
+/// If you override hints, test them with [`laws::check`](crate::laws::check).
 pub trait Model: Send + Sync {
     /// The state of one part of the system, as [`Model::part`] divides it.
     type State: Clone + Eq + Hash + Debug + Send;
     /// An operation together with what it is known to have observed.
     type Op: Clone + Eq + Hash + Debug + Send + Sync;
 
-    /// The name people select it by.
+    /// Returns the name that selects this model.
     fn name(&self) -> &'static str;
 
-    /// What the operation means to this model.
+    /// Converts a recorded operation into an operation of this model.
     ///
-    /// `None` when it constrains nothing, e.g. a read whose result nobody knows. Operations of
-    /// outcome `Fail` are never asked for. For the outcome `Info` the output is unknown, and the
-    /// operation must step wherever any output would be possible.
+    /// Returns `None` if it constrains nothing, e.g. a read with an unknown result. This is never
+    /// called for the outcome `Fail`. For the outcome `Info` the output is unknown, so the
+    /// operation must be legal in every state in which some output is possible.
     fn parse(&self, operation: &Operation) -> Result<Option<Self::Op>, ModelError>;
 
-    /// The part of the system this operation is confined to: parts never influence each other
-    /// and are judged on their own (Horn and Kroening, "Faster linearizability checking via
-    /// P-compositionality", 2015). `None` when it touches more than one part: then the whole
-    /// history is judged as one.
+    /// Returns the part of the system that the operation is confined to. Parts are independent and
+    /// are checked separately (Horn and Kroening, "Faster linearizability checking via
+    /// P-compositionality", 2015). Returns `None` if it touches more than one part. The whole
+    /// history is then checked as one.
     fn part(&self, operation: &Operation, op: &Self::Op) -> Option<Value>;
 
-    /// Other parts that the operation touches as well: all parts that operations join, directly or
-    /// through each other, are judged together, and apart from all others.
+    /// Returns the other parts that the operation touches. Parts that are joined, directly or
+    /// transitively, are checked together and separately from all others.
     fn joins(&self, _operation: &Operation, _op: &Self::Op) -> Vec<Value> {
         Vec::new()
     }
 
-    /// A part as seen by someone who does not know the operations still to come: no other operation
-    /// will ever join it with another. `None` when this one touches everything, or when that cannot
-    /// be said: a check while the history is being made ([`crate::Online`]) then judges the whole
-    /// history as one, from the start.
+    /// Returns a part that no future operation can join with another. Returns `None` if the
+    /// operation touches everything or no such part is known. The online check ([`crate::Online`])
+    /// then checks the whole history as one, from the start.
     fn realm(&self, operation: &Operation, op: &Self::Op) -> Option<Value> {
         match self.joins(operation, op).is_empty() {
             true => self.part(operation, op),
@@ -123,24 +122,23 @@ pub trait Model: Send + Sync {
         }
     }
 
-    /// The state at the start, of one part, of several that are joined (a list of them), or
-    /// (`None`) of the whole.
+    /// Returns the initial state of one part, of a list of joined parts, or (`None`) of all parts.
     fn initial(&self, part: Option<&Value>) -> Self::State;
 
-    /// The state after the operation, or `None` when it cannot happen in this state with what it
-    /// observed.
+    /// Returns the next state, or `None` if the operation with its result is illegal in `state`.
     fn step(&self, state: &Self::State, op: &Self::Op) -> Option<Self::State>;
 
-    /// Whether the operation never changes any state (it is legal or not, and that is all).
+    /// Returns whether the operation is read-only: it changes no state in which it is legal.
     fn is_observer(&self, _op: &Self::Op) -> bool {
         false
     }
 
-    /// Says of each distinct `open` update (outcome unknown) whether it can be left out because
-    /// nothing among the `completed` operations, nor any open one that stays in, could ever tell
-    /// that it happened (`checker.md` R4). Saying `false` is always right. The history starts from
-    /// one of `starts`: the initial state, or where the model can name them ([`Model::states_after`],
-    /// [`Model::leaves`]) any others.
+    /// Returns for each distinct `open` update (outcome unknown) whether it can be dropped, because
+    /// no `completed` operation and no remaining open one could observe it (`checker.md` R4).
+    /// `false` is always correct.
+    ///
+    /// The history begins in one of `starts`: the initial state, or any other states if the model
+    /// provides them ([`Model::states_after`], [`Model::leaves`]).
     fn unobserved(
         &self,
         _starts: &[Self::State],
@@ -150,12 +148,12 @@ pub trait Model: Send + Sync {
         vec![false; open.len()]
     }
 
-    /// States that stand for every state that these updates can leave, whatever was there before
-    /// and in whatever order they happen, as far as the `rest` of a history (each operation as
-    /// often as it is in there) can tell: where some of the rest can happen one after the other
-    /// from a state that was left, they can from one of those named, too. Naming all, and more, is
-    /// always right; `None` where they are too many to name. It allows to show a violation without
-    /// all that happened before it.
+    /// Returns the possible states after `updates`, applied in any order to any earlier state, or
+    /// `None` if there are too many. This lets a counterexample omit the history before it.
+    ///
+    /// Representatives are enough: a sequence of operations from `rest` that is legal from a
+    /// possible state must be legal from a returned one. `rest` is the remaining history, including
+    /// duplicates. Any superset of the possible states is correct.
     fn states_after(
         &self,
         _updates: &[&Self::Op],
@@ -164,71 +162,72 @@ pub trait Model: Send + Sync {
         None
     }
 
-    /// The only state there can be right after the operation, whatever was there before, in a
-    /// history of only the operations `among` (which are all there are): that of a read of
-    /// everything, or of a write of everything. `None` where that is not known. It allows to show a
-    /// violation without all that happened before such an operation.
+    /// Returns the only possible state right after `op`, from any earlier state, or `None` if it is
+    /// not known. A read or write of the whole state has one. `among` holds all operations of the
+    /// history. This lets a counterexample omit the history before `op`.
     fn leaves(&self, _op: &Self::Op, _among: &[&Self::Op]) -> Option<Self::State> {
         None
     }
 
-    /// What the operation must find and what it leaves, where the state is values at places; `None` when
-    /// that cannot be said. After an operation that leaves a value at a place, no operation can happen that
-    /// finds another value there, until one that leaves that other value there has. A search that
-    /// knows it of all operations of a part does not leave a value behind that somebody must still
-    /// find and nobody brings back (`checker.md` R6).
+    /// Returns the values that the operation requires and writes, if the state maps locations to
+    /// values. Returns `None` if they are not known.
+    ///
+    /// After a write to a location, an operation that requires another value there must be illegal
+    /// until that value is written. Given this hint for all operations of a part, the search never
+    /// overwrites a value that is still required and cannot be written again (`checker.md` R6).
     fn touches(&self, _op: &Self::Op) -> Option<Touches> {
         None
     }
 
-    /// What the operation puts into a container or takes out of it, where the state is what was put in
-    /// and not yet taken, in whatever order ([`Model::contents`] names it); `None` for one that moves
-    /// nothing. What was taken too often is then seen without a search, and of the operations of unknown
-    /// outcome that take whatever there is, no more are looked at than can have found something.
+    /// Returns the operation's insertion into a container or removal from it, if any. The state
+    /// must be the values inserted and not yet removed, in any order ([`Model::contents`]).
+    ///
+    /// With this hint the checker needs no search to detect a value that was removed too often. It
+    /// also considers only as many removals with an unknown outcome as can have found a value.
     fn moves(&self, _op: &Self::Op) -> Option<Moves> {
         None
     }
 
-    /// What a container holds in this state, in any order, each value as often as it is in there;
-    /// `None` for a model that is none.
+    /// Returns the values in the container, in any order and including duplicates. Returns `None`
+    /// if the model is not a container.
     fn contents(&self, _state: &Self::State) -> Option<Vec<Value>> {
         None
     }
 
-    /// Things that the state is made of (elements of a set or of a list) on which it may show that these
-    /// operations contradict each other, or others of those that are there, `among`; by names that
-    /// [`Model::aspect`] knows, the likely ones first. Any, and none, is right.
+    /// Returns components of the state, such as set or list elements, on which `ops` may contradict
+    /// each other or other operations of the history (`among`). Each is a name that
+    /// [`Model::aspect`] accepts. Likely ones come first. Any list is correct, even an empty one.
     fn things(&self, _ops: &[&Self::Op], _among: &[&Self::Op]) -> Vec<Value> {
         Vec::new()
     }
 
-    /// What the operation does to one thing alone, as an operation of its own; `None` where that is
-    /// nothing. Whatever operations can happen one after the other from the initial state, what they
-    /// do to one thing can, too. Of a violation that shows on one thing it leaves only what concerns
-    /// that.
+    /// Projects the operation onto one component of the state. Returns `None` if it does not
+    /// concern that component. If a sequence of operations is legal from the initial state, its
+    /// projection must be legal too. This reduces a counterexample to the component that shows it.
     fn aspect(&self, _op: &Self::Op, _thing: &Value) -> Option<Self::Op> {
         None
     }
 
-    /// Pairs of calls: in every order of this history the second directly follows the first, and restores
-    /// the state before it. Explanations leave such pairs out where possible.
+    /// Returns pairs of calls such that, in every linearization, the second directly follows the
+    /// first and undoes it. Explanations omit such pairs where possible.
     fn round_trips(&self, _history: &[Interval<Self::Op>]) -> Vec<[usize; 2]> {
         Vec::new()
     }
 
-    /// What the operation leaves for good, or finds of what was left, where updates can be told in what
-    /// is observed, and at which place: marks at others have nothing to do with it. `None` for an operation
-    /// of which nothing of the kind can be said. Of a history that is not linearizable it shows what holds
-    /// all the same ([`crate::Guarantees`]).
+    /// Returns a location with the lasting effect that the operation has or observes there, for
+    /// models whose reads reveal earlier updates. Marks at different locations are independent.
+    /// Returns `None` if no mark describes the operation. Marks determine which weaker guarantees
+    /// ([`crate::Guarantees`]) a non-linearizable history satisfies.
     fn marks(&self, _op: &Self::Op) -> Option<(Value, Marks)> {
         None
     }
 
-    /// The history of one part as a history of a single register, where it is one in disguise: it
-    /// must have an order exactly when the view has one (or only then, if the view says that it
-    /// [allows more](RegisterView::allows_more)), also for any of its prefixes and with any
-    /// operations made of unknown outcome, unless the view says that it
-    /// [looks ahead](RegisterView::looks_ahead). `None` where it is not, or not this history.
+    /// Reduces the history of one part to that of a single register, or returns `None` if it can't.
+    ///
+    /// The history must be linearizable if and only if the view is (just "only if" when the view
+    /// [allows more](RegisterView::allows_more)). Unless the view
+    /// [looks ahead](RegisterView::looks_ahead), this must also hold for every prefix, and when any
+    /// operations are given an unknown outcome.
     ///
     /// The times of intervals are all distinct; the intervals need not be sorted.
     fn register_view(
@@ -239,9 +238,9 @@ pub trait Model: Send + Sync {
         None
     }
 
-    /// Decides the history of one part by a polynomial algorithm that this model has and others do
-    /// not (`checker.md` section 4); `None` where it does not apply to this history. The same
-    /// intervals as for [`Model::register_view`].
+    /// Decides the history of one part with a polynomial algorithm specific to this model
+    /// (`checker.md` section 4). Returns `None` if the algorithm does not apply to this history.
+    /// The intervals are as for [`Model::register_view`].
     fn monitor(
         &self,
         _initial: &Self::State,
@@ -250,7 +249,7 @@ pub trait Model: Send + Sync {
         None
     }
 
-    /// What [`Model::monitor`] says, and unless that is an order, [`Model::register_view`].
+    /// Calls [`Model::monitor`] and, unless it returns an order, [`Model::register_view`].
     #[doc(hidden)]
     fn views(
         &self,
@@ -263,39 +262,39 @@ pub trait Model: Send + Sync {
         }
     }
 
-    /// How much memory a state takes, in bytes, what it holds on the heap included.
+    /// Returns the size of a state in bytes, including its heap memory.
     fn state_bytes(&self, _state: &Self::State) -> usize {
         size_of::<Self::State>()
     }
 
-    /// The operation as a person says it, e.g. `read 7`, `write 8`.
+    /// Describes the operation for a reader, e.g. `read 7`, `write 8`.
     fn describe(&self, op: &Self::Op) -> String {
         format!("{op:?}")
     }
 
-    /// The state as a person says it, e.g. `the value is 8`.
+    /// Describes the state for a reader, e.g. `the value is 8`.
     fn describe_state(&self, state: &Self::State) -> String {
         format!("the state is {state:?}")
     }
 
-    /// The value the operation observed, for models of one value: what the explanation of a
-    /// violation follows back to its writer.
+    /// Returns the value that the operation observed, for single-value models. The explanation of a
+    /// violation traces this value back to its writer.
     fn observed(&self, _op: &Self::Op) -> Option<Value> {
         None
     }
 
-    /// The value the operation leaves behind in every state in which it can happen, likewise.
+    /// Returns the value that the operation writes wherever it is legal. Used in explanations.
     fn written(&self, _op: &Self::Op) -> Option<Value> {
         None
     }
 
-    /// Whether the observation shows that the update had not happened, or that what it left was
-    /// overwritten (by an operation of which [`Model::written`] names the value); likewise.
+    /// Returns whether the observation shows that the update had not happened, or was overwritten
+    /// by an operation for which [`Model::written`] returns a value. Used in explanations.
     fn lacks(&self, _observation: &Self::Op, _update: &Self::Op) -> bool {
         false
     }
 
-    // Hints of earlier releases, which no engine asks for any more.
+    // Hints from earlier releases. No engine calls them any more.
 
     #[doc(hidden)]
     #[deprecated(note = "has no effect; `register_view` is used instead")]
@@ -310,30 +309,30 @@ pub trait Model: Send + Sync {
     }
 }
 
-/// Values at places, as [`Model::touches`] says: each pair is a place and a value.
+/// The result of [`Model::touches`]. Each pair is a location and a value.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Touches {
-    /// What must be there for the operation to happen.
+    /// The values that the operation requires.
     pub finds: Vec<(Value, Value)>,
-    /// What is there afterwards.
+    /// The values that it writes.
     pub leaves: Vec<(Value, Value)>,
 }
 
-/// What an operation puts into a container or takes out of it, as [`Model::moves`] says.
+/// The effect of an operation on a container, as returned by [`Model::moves`].
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Moves {
-    /// Puts this value in.
+    /// Inserts this value.
     Puts(Value),
-    /// Takes this value out, which is in there.
+    /// Removes this value, which must be present.
     Takes(Value),
-    /// Takes out one of the values in there; where there is none it leaves everything as it is.
+    /// Removes one value. Does nothing if the container is empty.
     TakesAny,
 }
 
-/// What updates leave for good and observations find of it, as [`Model::marks`] says.
+/// A lasting effect of an update, or an observation of such effects. See [`Model::marks`].
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Marks {
-    /// The update adds this element: whoever observes later finds it, unless it was removed.
+    /// The update adds this element. Later observations contain it unless it was removed.
     Adds(Value),
     /// The update may remove this element.
     Removes(Value),
@@ -344,14 +343,14 @@ pub enum Marks {
         /// Whether they are in order of their addition, and none was ever removed.
         in_order: bool,
     },
-    /// The update left this level: whoever observes later finds no lower one.
+    /// The update set this level. No later observation finds a lower one.
     Leaves(i128),
     /// The observation found this level.
     Level(i128),
 }
 
 impl Marks {
-    /// Whether it is of an observation.
+    /// Returns whether this mark comes from an observation.
     pub(crate) fn is_seen(&self) -> bool {
         matches!(self, Marks::Finds { .. } | Marks::Level(_))
     }
@@ -364,8 +363,8 @@ impl Marks {
         }
     }
 
-    /// Whether the observation does not show what an operation left or found that happened before
-    /// it, but for the elements that somebody may have removed.
+    /// Returns whether this observation misses an effect that an earlier operation had or observed.
+    /// The elements in `removed` may have been removed and do not count.
     pub(crate) fn is_behind(&self, earlier: &Marks, removed: &FxHashSet<Value>) -> bool {
         match (self, earlier) {
             (
@@ -399,23 +398,23 @@ impl Marks {
     }
 }
 
-/// What a [`Model::monitor`] found.
+/// The result of [`Model::monitor`].
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Monitored {
-    /// The history has an order.
+    /// The history is linearizable.
     Linearizable,
-    /// It has this one: places in the history, those of all completed operations and of some of
-    /// unknown outcome. Whoever asked takes the steps to see that it is one.
+    /// A linearization, as indexes into the history. It has all completed operations and some with
+    /// an unknown outcome. The caller verifies it by replaying it.
     Ordered(Vec<usize>),
-    /// It has none. These operations, by their places in the history, contradict each other: with
-    /// every other operation of unknown outcome (observers left out) there is still no order.
+    /// The history is not linearizable: the operations at these indexes contradict each other, even
+    /// if all other updates get an unknown outcome and all other observers are removed.
     Violated(Vec<usize>),
-    /// It has none, and the shortest beginning of it that has none ends with the return of this
-    /// operation; which others contradict it was not found out.
+    /// The history is not linearizable, and its shortest non-linearizable prefix ends when this
+    /// operation returns. The operations that contradict it are not known.
     ViolatedAt(usize),
 }
 
-/// A value in a sentence: of a long one the beginning and the end.
+/// Abbreviates a long value for a message, keeping its start and end.
 pub(crate) fn brief(text: &str) -> String {
     let count = text.chars().count();
     if count <= BRIEF_MAX {
@@ -427,7 +426,7 @@ pub(crate) fn brief(text: &str) -> String {
     format!("{head}…{tail}")
 }
 
-/// What to make of a read that returned nil.
+/// How to interpret a read that returned nil.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub enum NilReads {
     /// It observed nil.
@@ -437,7 +436,7 @@ pub enum NilReads {
     Any,
 }
 
-/// An operation that a model cannot make sense of: the wrong model, or a broken history.
+/// An operation that the model cannot parse. The model is the wrong one, or the history is broken.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ModelError {
     /// The index of the invocation.
@@ -446,15 +445,14 @@ pub struct ModelError {
     pub line: Option<u32>,
     /// The model.
     pub model: &'static str,
-    /// What was found there.
+    /// A description of the offending input.
     pub found: String,
-    /// What the model expects.
+    /// A description of the expected input.
     pub expected: String,
 }
 
 impl ModelError {
-    /// An operation in which the model found something else than it expects; both as they stand
-    /// in "operation 5 has *found*, but the model m expects *expected*".
+    /// Creates an error that reads "operation 5 has *found*, but the model m expects *expected*".
     pub fn new(
         model: &'static str,
         operation: &Operation,
@@ -470,7 +468,7 @@ impl ModelError {
         }
     }
 
-    /// An operation of a name the model does not know.
+    /// Creates the error for an unknown operation name.
     pub(crate) fn unknown_f(model: &'static str, operation: &Operation, expected: &str) -> Self {
         ModelError::new(
             model,
@@ -496,10 +494,10 @@ impl fmt::Display for ModelError {
 
 impl std::error::Error for ModelError {}
 
-/// What a compare-and-set that completed says: whether it swapped.
+/// Returns whether a completed compare-and-set swapped.
 ///
-/// Histories say `true` or `false`; some only repeat the argument, or say nothing, and then `ok`
-/// itself says that it swapped.
+/// The result is usually `true` or `false`. Some histories repeat the argument or have no result.
+/// The outcome `ok` then means that it swapped.
 pub(crate) fn cas_swapped(model: &'static str, operation: &Operation) -> Result<bool, ModelError> {
     match &operation.output {
         Value::Bool(swapped) => Ok(*swapped),
@@ -513,7 +511,7 @@ pub(crate) fn cas_swapped(model: &'static str, operation: &Operation) -> Result<
     }
 }
 
-/// The two values of a compare-and-set's argument: expected and new.
+/// Returns the expected and the new value of a compare-and-set.
 pub(crate) fn cas_input<'a>(
     model: &'static str,
     operation: &'a Operation,
@@ -529,8 +527,8 @@ pub(crate) fn cas_input<'a>(
     }
 }
 
-/// Whether the result of a change says that it was made and no more. Some histories repeat the argument
-/// there, some have what the client printed.
+/// Returns whether the result of an update is a plain acknowledgement. Some histories repeat the
+/// argument as the result, and some record the client's output.
 pub(crate) fn is_done(operation: &Operation) -> bool {
     match &operation.output {
         Value::Nil | Value::Bool(true) => true,
@@ -539,7 +537,7 @@ pub(crate) fn is_done(operation: &Operation) -> bool {
     }
 }
 
-/// Makes sure that a change that completed was made, and that its result says no more.
+/// Checks that the result of a completed update is a plain acknowledgement.
 pub(crate) fn took_effect(model: &'static str, operation: &Operation) -> Result<(), ModelError> {
     if is_done(operation) {
         return Ok(());
@@ -552,8 +550,8 @@ pub(crate) fn took_effect(model: &'static str, operation: &Operation) -> Result<
     Err(ModelError::new(model, operation, found, expected))
 }
 
-/// Makes sure that an observation has no argument: one that is passed over might mean something.
-/// Some histories have the result in its place, or lists of nil to be filled.
+/// Checks that an observation has no argument, because an ignored argument might have mattered.
+/// Accepts a copy of the result or placeholder lists of nil, which some histories record.
 pub(crate) fn asks_nothing(model: &'static str, operation: &Operation) -> Result<(), ModelError> {
     let (input, output) = (&operation.input, &operation.output);
     if !is_known(operation) || is_blank(input) || input == output {
@@ -573,7 +571,7 @@ pub(crate) fn asks_nothing(model: &'static str, operation: &Operation) -> Result
     Err(ModelError::new(model, operation, found, expected))
 }
 
-/// Nil, and lists of it.
+/// Returns whether the value is nil or a possibly nested list of nils.
 pub(crate) fn is_blank(value: &Value) -> bool {
     match value {
         Value::Nil => true,

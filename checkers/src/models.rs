@@ -1,4 +1,4 @@
-//! The models that come with the crate, and their names.
+//! The built-in models and their names.
 
 mod append_list;
 pub(crate) mod bank;
@@ -44,7 +44,7 @@ use crate::NilReads;
 use crate::columns::PlainRegister;
 use crate::erased::Erased;
 
-/// A model that comes with the crate.
+/// A built-in model.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum ModelKind {
     /// One value: read and write.
@@ -57,30 +57,30 @@ pub enum ModelKind {
     Kv,
     /// Stacks: push and pop.
     Stack,
-    /// Queues of whole numbers, the smallest first: push and pop.
+    /// Queues of integers, smallest first: push and pop.
     PriorityQueue,
     /// Locks that their holder may take again: acquire and release.
     ReentrantMutex,
-    /// Locks whose every acquire answers a larger token: acquire and release.
+    /// Locks that return a larger token on every acquire: acquire and release.
     FencedLock,
     /// Accounts: transfers, and reads of all balances.
     Bank,
     /// A queue of values, first in, first out: enqueue and dequeue.
     FifoQueue,
-    /// Lists: append, and read of the whole.
+    /// Lists: append, and read of the whole list.
     AppendList,
-    /// Numbers: changed by amounts, and read.
+    /// Counters: add an amount, and read.
     Counter,
-    /// One value with a version that every change makes larger: read, write and compare-and-set.
+    /// One value with a version that every update increases: read, write and compare-and-set.
     VersionedRegister,
-    /// Sets: add, remove, contains, and read of the whole.
+    /// Sets: add, remove, contains, and read of the whole set.
     Set,
     /// Locks, for one owner at a time: acquire and release.
     Mutex,
 }
 
 impl ModelKind {
-    /// What makes histories easy to decide, for those that could not be.
+    /// Returns advice on making histories easier to decide, for use after an undecided check.
     pub(crate) fn is_easy_with(self) -> &'static str {
         match self {
             ModelKind::Register | ModelKind::CasRegister | ModelKind::Kv => {
@@ -101,7 +101,7 @@ impl ModelKind {
             | ModelKind::Mutex => "fewer clients at once and fewer unknown outcomes",
         }
     }
-    /// All of them.
+    /// All built-in models.
     pub const ALL: [ModelKind; 15] = [
         ModelKind::Register,
         ModelKind::CasRegister,
@@ -120,7 +120,7 @@ impl ModelKind {
         ModelKind::Mutex,
     ];
 
-    /// Its name on the command line.
+    /// Returns the model's name on the command line.
     pub fn as_str(self) -> &'static str {
         match self {
             ModelKind::Register => "register",
@@ -161,7 +161,7 @@ impl FromStr for ModelKind {
     }
 }
 
-/// A name that no model has.
+/// The error for an unknown model name.
 #[derive(Debug, Clone, PartialEq, Eq, Error)]
 #[error("no model is named {name:?} (known: {})", ModelKind::ALL.map(ModelKind::as_str).join(", "))]
 pub struct UnknownModel {
@@ -169,25 +169,30 @@ pub struct UnknownModel {
     pub name: String,
 }
 
-/// A model with what can be set about it.
+/// A built-in model and its settings.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ModelOptions {
     /// Which model.
     pub kind: ModelKind,
-    /// The value at the start. Nothing stands for: nil (register, cas-register); a missing key
-    /// (kv; give `""` where the system under test cannot tell a missing key from an empty one);
-    /// every register nil (multi-register, which takes a map from register to value); version 0 of
-    /// nil (versioned-register, which takes a list of version and value); empty (stack,
-    /// priority-queue, fifo-queue, append-list, set, which take a list); 0 (counter); no token yet
-    /// (fenced-lock, which takes the token that all are larger than). A mutex and a reentrant-mutex
-    /// take none and start free; a bank needs a map from account to balance.
+    /// The initial value. Its form and its default depend on the model:
+    ///
+    /// - register, cas-register: nil by default.
+    /// - kv: a missing key by default. Use `""` if the system under test does not distinguish a
+    ///   missing key from an empty one.
+    /// - multi-register: a map from register to value. Every register is nil by default.
+    /// - versioned-register: a list of version and value. Version 0 and nil by default.
+    /// - stack, priority-queue, fifo-queue, append-list, set: a list, empty by default.
+    /// - counter: 0 by default.
+    /// - fenced-lock: a token that all tokens must exceed. There is none by default.
+    /// - mutex, reentrant-mutex: no value is accepted. Locks start free.
+    /// - bank: a map from account to balance, which is required.
     pub initial: Option<Value>,
-    /// What a read of nil means.
+    /// How to interpret a read of nil.
     pub nil_reads: NilReads,
 }
 
 impl ModelOptions {
-    /// The model as it is without any option.
+    /// Returns the default options for a model.
     pub fn new(kind: ModelKind) -> Self {
         ModelOptions {
             kind,
@@ -198,7 +203,7 @@ impl ModelOptions {
 }
 
 impl ModelOptions {
-    /// The model as a plain register, where it is one.
+    /// Returns the model as a plain register, if it is one.
     pub(crate) fn plain_register(&self) -> Option<PlainRegister> {
         let with_cas = match self.kind {
             ModelKind::Register => false,
@@ -212,7 +217,7 @@ impl ModelOptions {
         })
     }
 
-    /// Makes the model.
+    /// Builds the model.
     pub(crate) fn model(&self) -> Result<Erased, InitialError> {
         let initial = self.initial.as_ref();
         let value = || initial.cloned().unwrap_or_default();
@@ -244,13 +249,13 @@ impl ModelOptions {
 pub struct InitialError {
     /// The model.
     pub model: &'static str,
-    /// What was given.
+    /// The rejected value.
     pub initial: String,
-    /// What would do.
+    /// A description of the accepted values.
     pub expected: &'static str,
 }
 
-/// For locks, which take no initial value: refuses one.
+/// Rejects any initial value other than nil, for locks that always start free.
 pub(crate) fn starts_free(
     model: &'static str,
     initial: Option<&Value>,
@@ -291,8 +296,8 @@ mod tests {
         );
     }
 
-    /// What a model would pass over may mean something, and the verdict then be wrong: so an argument
-    /// where there is none, and a result that says more than that a change was made, are refused.
+    /// Ignoring data that matters could make the verdict wrong. So models reject an unexpected
+    /// argument, and an update's result that is more than an acknowledgement.
     #[test]
     fn nothing_said_is_passed_over() {
         let rows: &[(&str, &[&str], &[&str])] = &[

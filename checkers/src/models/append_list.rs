@@ -16,38 +16,38 @@ use crate::{Marks, Model, ModelError, NilReads, RegisterView};
 /// How many elements of a list are shown.
 const SHOWN_MAX: usize = 20;
 
-/// How many elements of one kind are looked at, where operations contradict each other.
+/// How many candidates of each kind are tried to explain a violation.
 const THINGS_MAX: usize = 6;
 
-/// The model `append-list`: each key holds a list, at the start an empty one.
+/// The model `append-list`: each key holds a list, initially empty.
 ///
-/// What a read finds shows in which order elements were appended, if every element that was read
-/// was appended once: then a history is judged as one of a register, in time linear in all that was
-/// read. Where elements repeat, the search judges it.
+/// If every element that was read was appended only once, reads reveal the order of the appends.
+/// The history is then checked as a register history, in time linear in the total size of the
+/// reads. If elements repeat, the search decides it.
 #[derive(Debug, Clone)]
 pub struct AppendList {
     initial: Arc<[Value]>,
     nil_reads: NilReads,
 }
 
-/// What an operation did to a list.
+/// An operation on a list.
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
 pub enum AppendListOp {
     /// Put this element at the end.
     Append(Value),
     /// Found these elements.
     Read(Arc<[Value]>),
-    /// Of these elements found those, in this order: what a read says of them alone.
+    /// A read projected onto a few elements.
     Shows {
-        /// Which elements.
+        /// The elements that it is projected onto.
         of: Arc<[Value]>,
-        /// Those that it found.
+        /// Their occurrences in the read, in order.
         found: Arc<[Value]>,
     },
 }
 
 impl AppendList {
-    /// Lists start with the elements of the list `initial`; with nothing or nil empty.
+    /// Creates the model. Lists start as the list `initial`, or empty if it is `None` or nil.
     pub fn new(initial: Option<&Value>, nil_reads: NilReads) -> Result<Self, InitialError> {
         let initial = match initial {
             None | Some(Value::Nil) => [].into(),
@@ -137,13 +137,13 @@ impl Model for AppendList {
         !matches!(op, AppendListOp::Append(_))
     }
 
-    /// One element, or two and their order.
+    /// A component is one element, or a pair of elements and their order.
     fn things(&self, ops: &[&AppendListOp], among: &[&AppendListOp]) -> Vec<Value> {
         let few = things::of(&self.initial, ops, among);
         few.into_iter().map(Value::List).collect()
     }
 
-    /// Reads show some elements, in an order, whatever is between them.
+    /// Keeps only the given elements of a read, in order.
     fn aspect(&self, op: &AppendListOp, thing: &Value) -> Option<AppendListOp> {
         let of = thing.as_list()?;
         match op {
@@ -159,7 +159,7 @@ impl Model for AppendList {
         }
     }
 
-    /// An open append of what no completed read found: after it, nobody can have read any more.
+    /// Drops an open append if no completed read found its element: no read can have followed it.
     fn unobserved(
         &self,
         _starts: &[Self::State],
@@ -190,7 +190,7 @@ impl Model for AppendList {
             let next = numbers.len() as u32;
             *numbers.entry(element).or_insert(next)
         };
-        // Either all are whole reads, or all are of the same elements.
+        // The reads must all be full reads, or all be projected onto the same elements.
         let mut reads = history.iter().filter_map(|interval| match &interval.op {
             AppendListOp::Append(_) => None,
             AppendListOp::Read(_) => Some(None),
@@ -247,7 +247,7 @@ impl Model for AppendList {
         }
     }
 
-    /// What a read says of some elements is none of the whole list.
+    /// A projected read has no mark, because it does not show the whole list.
     fn marks(&self, op: &AppendListOp) -> Option<(Value, Marks)> {
         let marks = match op {
             AppendListOp::Shows { .. } => return None,
@@ -271,7 +271,7 @@ impl Model for AppendList {
     }
 }
 
-/// What a read says of one element, or of two.
+/// Describes a read projected onto one or two elements.
 fn show_of(of: &[Value], found: &[Value]) -> String {
     let show = |element: &Value| brief(&element.to_string());
     match (of, found) {
@@ -292,7 +292,7 @@ fn show_of(of: &[Value], found: &[Value]) -> String {
     }
 }
 
-/// The list, of a long one the end.
+/// Formats the list, or only its end if it is long.
 fn show(elements: &[Value]) -> String {
     let hidden = elements.len().saturating_sub(SHOWN_MAX);
     let shown = elements[hidden..].iter().map(Value::to_string);
@@ -343,7 +343,7 @@ mod tests {
                      2 read nil -> [2 1] @4 5",
                     Invalid,
                 ),
-                // Repeated elements are for the search.
+                // The search decides histories with repeated elements.
                 ("append 1 -> nil; append 1 -> nil; read nil -> [1 1]", Valid),
                 ("append 1 -> nil; append 1 -> nil; read nil -> [1]", Invalid),
             ],
@@ -376,7 +376,8 @@ mod tests {
         assert!(AppendList::new(Some(&Value::Int(1)), NilReads::default()).is_err());
     }
 
-    /// Whether there was a view, and an order.
+    /// Checks the view against the oracle. Returns whether a view exists and whether the history is
+    /// linearizable.
     fn compare(intervals: &[Interval<AppendListOp>]) -> (bool, bool) {
         let model = list();
         let initial = model.initial(None);
@@ -394,7 +395,7 @@ mod tests {
             .collect();
         let said = oracle::is_linearizable(&Plain, &0, &accesses, NODES_MAX).unwrap();
         assert_eq!(said, expected, "{intervals:#?} {view:#?}");
-        // Elements that were read are appended once, so the zones judge it as well.
+        // Elements that were read are appended once, so the zones algorithm applies too.
         let zones = registers::zones::decide(&history).unwrap();
         let zones = zones == registers::zones::Zones::Linearizable;
         assert_eq!(zones, expected, "{intervals:#?} {view:#?}");

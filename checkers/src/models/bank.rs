@@ -1,4 +1,4 @@
-//! A bank: money is moved between accounts, and never made, lost, or spent twice.
+//! A bank: money moves between accounts and is never created, lost or spent twice.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::hash::BuildHasher;
@@ -20,31 +20,31 @@ pub use bound::Bound;
 const TRANSFER: &str = "a map with from, to and amount, as {from 0, to 1, amount 5}";
 const READ: &str = "a map from every account to its balance, a whole number";
 
-/// The model `bank`: transfers between accounts, none of which may be overdrawn, and reads of all
-/// balances at once.
+/// The model `bank`: transfers between accounts, and atomic reads of all balances. No account may
+/// be overdrawn.
 ///
-/// An account is a name or a number; in JSON the keys of a map are text, so 1 and "1" are the same
-/// account. What is not mentioned holds nothing: accounts of balance 0 may be left out.
+/// An account is a name or a number. JSON map keys are strings, so 1 and "1" are the same account.
+/// An omitted account has the balance 0.
 #[derive(Debug, Clone)]
 pub struct Bank {
     initial: Balances,
     nil_reads: NilReads,
 }
 
-/// The balances other than 0, in order of account.
+/// The nonzero balances, sorted by account.
 type Balances = Arc<Vec<(Arc<str>, i64)>>;
 
-/// What an operation did at the bank.
+/// An operation on a bank.
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
 pub enum BankOp {
     /// Moved an amount.
     Transfer(Transfer),
-    /// Found less than the amount on the account it was to come from.
+    /// Found less than the amount in the source account.
     Refused(Transfer),
-    /// Found these balances: all other than 0, in order of account.
+    /// Found these nonzero balances, sorted by account.
     Read(Arc<Vec<(Arc<str>, i64)>>),
-    /// What it has to do with a bound of the balance of one account ([`Model::aspect`]); no operation of a
-    /// history is only this.
+    /// An operation projected onto a bound of one account's balance ([`Model::aspect`]). Parsing
+    /// never produces this variant.
     Bound(Bound),
 }
 
@@ -58,11 +58,11 @@ pub struct Transfer {
 }
 
 impl Bank {
-    /// Accounts start with the balances of the map `initial`, all others with 0. Without one there
-    /// is no bank: no transfer from accounts that hold nothing could ever happen.
+    /// Creates the model. Accounts start with the balances in the map `initial`, all others with 0.
+    /// The map is required, because no money can move between empty accounts.
     pub fn new(initial: Option<&Value>, nil_reads: NilReads) -> Result<Self, InitialError> {
         let start = balances(initial.unwrap_or(&Value::Nil));
-        // What is there never grows, so that no balance is ever too large for its type.
+        // The total never grows, so no balance can overflow if the total fits.
         let total = |held: &Balances| {
             held.iter().try_fold(0_i64, |sum, (_, balance)| {
                 sum.checked_add(*balance).filter(|_| *balance >= 0)
@@ -174,8 +174,8 @@ impl Model for Bank {
         }
     }
 
-    /// Of what is known of a bound of one account only: a read takes it back to where it was, or further, which makes
-    /// nothing possible that was not.
+    /// Drops open reads, and only in a history projected onto one bound. A read keeps or tightens
+    /// the bound, so it never makes another operation legal.
     fn unobserved(
         &self,
         _starts: &[Balances],
@@ -197,7 +197,7 @@ impl Model for Bank {
         }
     }
 
-    /// By what reads of all balances say is missing.
+    /// Uses reads of all balances to infer which transfers have not taken effect yet.
     fn monitor(&self, initial: &Balances, history: &[Interval<BankOp>]) -> Option<Monitored> {
         if history
             .iter()
@@ -209,7 +209,7 @@ impl Model for Bank {
         sums::decide(self, (initial, start), history, &sums)
     }
 
-    /// Each account, from below and from above.
+    /// Returns the lower and the upper bound of each account.
     fn things(&self, _ops: &[&BankOp], among: &[&BankOp]) -> Vec<Value> {
         let mut accounts: BTreeSet<&Arc<str>> = self.initial.iter().map(|(name, _)| name).collect();
         for op in among {
@@ -251,7 +251,7 @@ fn balance(balances: &Balances, account: &Arc<str>) -> i64 {
     found.map_or(0, |at| balances[at].1)
 }
 
-/// All balances as one number, each account with a factor of its own.
+/// Returns a linear hash of the balances, with a separate factor for each account.
 fn total(balances: &Balances) -> u64 {
     let all = balances.iter();
     all.fold(0, |sum, (account, balance)| {
@@ -259,18 +259,18 @@ fn total(balances: &Balances) -> u64 {
     })
 }
 
-/// What an account with this balance is of such a number.
+/// Returns one account's term in that hash.
 fn part(account: &Arc<str>, balance: i64) -> u64 {
     sums::scattered(FxBuildHasher.hash_one(account)).wrapping_mul(balance as u64)
 }
 
-/// The balances at the start as such a number, and what each operation adds and found.
+/// Returns the hash of the initial balances, and the `Sum` of each operation.
 pub(crate) fn sums_of(initial: &Balances, history: &[Interval<BankOp>]) -> (u64, Vec<Sum>) {
     let sums = history.iter().map(|interval| sum(&interval.op));
     (total(initial), sums.collect())
 }
 
-/// What the operation adds to the balances, and what it found.
+/// Returns the operation's change to the hash, and the hash that it observed.
 fn sum(op: &BankOp) -> Sum {
     match op {
         BankOp::Transfer(Transfer { from, to, amount }) => Sum {
@@ -308,7 +308,7 @@ fn account(value: &Value) -> Option<Arc<str>> {
     }
 }
 
-/// The balances in a map; what is wrong with it when there are none.
+/// Parses a map of balances. The error describes the invalid input.
 fn balances(value: &Value) -> Result<Balances, String> {
     let shown = || brief(&value.to_string());
     let Value::Map(entries) = value else {
@@ -437,7 +437,7 @@ mod tests {
                      1 read nil -> {0 5, 1 15} @2 3",
                     Invalid,
                 ),
-                // Two that commute, seen in neither order.
+                // Reads may see two commuting transfers in either order, but not in both.
                 (
                     "0 transfer {:from 0, :to 2, :amount 1} -> nil @0 9; \
                      1 transfer {:from 1, :to 2, :amount 1} -> nil @1 8; \

@@ -1,4 +1,4 @@
-//! A counter: changed by amounts, and read.
+//! A counter with additions and reads.
 
 use std::collections::BTreeSet;
 
@@ -11,7 +11,7 @@ use crate::monitors::sums::{self, Sum};
 use crate::oracle::Interval;
 use crate::{Model, ModelError, Monitored, NilReads};
 
-/// More states that may have been left are not named.
+/// `states_after` gives up above this many states.
 const STATES_MAX: usize = 1_024;
 const EXPECTED: &str = "add or increment, decrement, add-and-get, or read (get)";
 
@@ -22,27 +22,27 @@ pub struct Counter {
     nil_reads: NilReads,
 }
 
-/// What an operation did to a counter.
+/// An operation on a counter.
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
 pub enum CounterOp {
-    /// Changed it by this.
+    /// Added this amount.
     Add(i64),
-    /// Changed it by the first, which made it the second.
+    /// Added the first number. The new count was the second.
     AddAndGet(i64, i64),
-    /// Found it at this.
+    /// Found this count.
     Read(i64),
-    /// Has come to this or beyond, whoever added: what is known of a read where not all additions are.
+    /// Raises the count to at least this value. Stands for a read when additions are omitted.
     Reached(i64),
-    /// Found it below this.
+    /// Found a count below this value.
     Below(i64),
 }
 
 impl Counter {
-    /// Counters start with the whole number `initial`, or 0.
+    /// Creates the model. Counters start at `initial`, or 0.
     ///
     /// # Errors
     ///
-    /// When `initial` is no whole number.
+    /// Fails if `initial` is not an integer.
     pub fn new(initial: Option<&Value>, nil_reads: NilReads) -> Result<Self, InitialError> {
         let initial = match initial {
             None | Some(Value::Nil) => 0,
@@ -62,7 +62,7 @@ impl Counter {
         ModelError::new(self.name(), operation, found, expected)
     }
 
-    /// The amount an operation names; 1 where it names none.
+    /// Returns the operation's amount, which defaults to 1.
     fn amount(&self, operation: &Operation) -> Result<i64, ModelError> {
         match &operation.input {
             Value::Nil => Ok(1),
@@ -74,7 +74,7 @@ impl Counter {
         }
     }
 
-    /// A change that does not say what it led to.
+    /// Parses an update that does not return the new count.
     fn change(&self, operation: &Operation, amount: i64) -> Result<CounterOp, ModelError> {
         let output = &operation.output;
         if !is_done(operation) {
@@ -163,7 +163,7 @@ impl Model for Counter {
         }
     }
 
-    /// A number that one operation found, and others perhaps not any more.
+    /// Returns thresholds at and just above each observed count. Other reads may fall below them.
     fn things(&self, ops: &[&CounterOp], _among: &[&CounterOp]) -> Vec<Value> {
         let found = ops.iter().filter_map(|op| match op {
             CounterOp::Read(found) | CounterOp::AddAndGet(_, found) => Some(*found),
@@ -173,8 +173,8 @@ impl Model for Counter {
         limits.flatten().map(Value::Int).collect()
     }
 
-    /// Whether the count has come so far. Additions are left out: without them it is never more than it was
-    /// with them, so what found it below a number still does.
+    /// Projects onto whether the count has reached a threshold. Positive additions are dropped.
+    /// That can only lower the count, so a read below the threshold stays legal.
     fn aspect(&self, op: &CounterOp, thing: &Value) -> Option<CounterOp> {
         let limit = thing.as_int()?;
         let seen = |found: i64| match found >= limit {
@@ -198,8 +198,8 @@ impl Model for Counter {
         }
     }
 
-    /// While nobody looks, nobody can tell. Nor can anybody of a change that would lead beyond all that is
-    /// found, where all others lead in the same direction: whoever looks did so before.
+    /// Without observations, every open update is unobserved. If all updates have the same sign,
+    /// so is one that would pass every observed count: all observations must precede it.
     fn unobserved(
         &self,
         starts: &[i128],
@@ -207,7 +207,7 @@ impl Model for Counter {
         open: &[&CounterOp],
     ) -> Vec<bool> {
         if completed.iter().chain(open).any(|op| is_seen(op)) {
-            // To have come less far keeps nothing from happening.
+            // A lower count never makes a projected operation illegal.
             return open.iter().map(|op| amount(op) >= 0).collect();
         }
         let found = completed.iter().chain(open).filter_map(|op| match op {
@@ -239,8 +239,8 @@ impl Model for Counter {
         }
     }
 
-    /// What was there before additions that lead to what the rest finds, and one other number, from
-    /// which none does.
+    /// Returns the counts from which additions in `rest` can reach a count that `rest` observes,
+    /// and one count from which they cannot.
     fn states_after(&self, updates: &[&CounterOp], rest: &[&CounterOp]) -> Option<Vec<i128>> {
         if updates.is_empty() {
             return Some(Vec::new());
@@ -295,7 +295,6 @@ impl Model for Counter {
     }
 }
 
-/// What the operation adds.
 fn amount(op: &CounterOp) -> i128 {
     match op {
         CounterOp::Add(amount) | CounterOp::AddAndGet(amount, _) => i128::from(*amount),
@@ -303,12 +302,12 @@ fn amount(op: &CounterOp) -> i128 {
     }
 }
 
-/// Whether it is what is seen of an operation ([`Model::aspect`]).
+/// Returns whether the operation is a projection ([`Model::aspect`]).
 fn is_seen(op: &CounterOp) -> bool {
     matches!(op, CounterOp::Reached(_) | CounterOp::Below(_))
 }
 
-/// What the operation adds, and what it found.
+/// Returns the amount that the operation adds, and the count that it observed before adding.
 fn sum(op: &CounterOp) -> Sum {
     let (adds, finds) = match op {
         CounterOp::Add(amount) => (*amount, None),

@@ -1,4 +1,4 @@
-//! A lock whose every holder is given a token, larger than those of all before it.
+//! A lock that gives each holder a token larger than all earlier ones.
 
 use histories::{Operation, Value};
 use rustc_hash::FxHashSet;
@@ -8,20 +8,20 @@ use crate::models::InitialError;
 use crate::models::owner::{self, Owner, TOKENS, answered};
 use crate::{Model, ModelError};
 
-/// The model `fenced-lock`: each key is a lock for one at a time; taking it answers a fencing
-/// token, a whole number larger than every one answered before. A `write` of what the lock protects
-/// says nothing of the lock itself: the check `lock` judges it.
+/// The model `fenced-lock`: each key is an exclusive lock. An acquire returns a fencing token, an
+/// integer larger than all earlier ones. The model ignores a `write` to the protected resource.
+/// The `lock` check covers those.
 #[derive(Debug, Clone)]
 pub struct FencedLock {
     highest: Option<i64>,
 }
 
-/// What an operation did to a fenced lock.
+/// An operation on a fenced lock.
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
 pub enum FencedLockOp {
-    /// Took it while it was free, and was given this token (`None`: nobody knows which).
+    /// Acquired the free lock and received this token (`None` if unknown).
     Acquire(Owner, Option<i64>),
-    /// Gave it back, naming its token or not.
+    /// Released the lock, optionally naming its token.
     Release(Owner, Option<i64>),
     /// Found it held.
     AcquireRefused(Owner),
@@ -33,10 +33,10 @@ pub enum FencedLockOp {
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
 pub struct Fence {
     holder: Option<Owner>,
-    /// The last token; where it is not known, the smallest that it can be.
+    /// The last token, or its lower bound if it is unknown.
     last: Option<i64>,
-    /// Whether `last` is only the smallest that it can be. Anything later that is possible after
-    /// a larger token is possible after the smallest.
+    /// Whether `last` is only a lower bound. The bound is enough: any operation that is legal after
+    /// a larger token is legal after the bound.
     at_least: bool,
 }
 
@@ -179,10 +179,11 @@ impl Model for FencedLock {
         }
     }
 
-    /// An open acquire can go when all releases of its owner are open too: with it goes the one
-    /// that ends its hold, so that the lock is free in between and the tokens after it have less
-    /// to be larger than. A refusal could tell how long the lock was held: then all stays.
-    /// An open release can go when its owner cannot hold the lock.
+    /// An open acquire can be dropped if all releases of its owner are open too. The matching
+    /// release is dropped with it, so the lock is free in between and later tokens have a smaller
+    /// token to exceed. An open release can be dropped if its owner cannot hold the lock.
+    ///
+    /// Nothing is dropped if there is a refusal, which could reveal how long the lock was held.
     fn unobserved(
         &self,
         starts: &[Self::State],

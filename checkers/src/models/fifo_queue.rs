@@ -18,7 +18,7 @@ pub struct FifoQueue {
     initial: Arc<Vec<Value>>,
 }
 
-/// What an operation did to a queue.
+/// An operation on a queue.
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
 pub enum FifoQueueOp {
     /// Put this value at the end.
@@ -27,16 +27,16 @@ pub enum FifoQueueOp {
     Dequeue(Value),
     /// Found nothing to take.
     DequeueEmpty,
-    /// Took whatever was at the front, if anything was: of unknown outcome.
+    /// A dequeue with an unknown outcome. Removes the front value, if any.
     DequeueUnknown,
 }
 
 impl FifoQueue {
-    /// Queues start with the values of the list `initial`, the front first; empty without it.
+    /// Creates the model. Queues start as the list `initial`, front first, or empty by default.
     ///
     /// # Errors
     ///
-    /// When `initial` is no list, or nil is in it.
+    /// Fails if `initial` is not a list or contains nil.
     pub fn new(initial: Option<&Value>) -> Result<Self, InitialError> {
         let initial = match initial {
             None | Some(Value::Nil) => Vec::new(),
@@ -90,7 +90,7 @@ impl FifoQueue {
 }
 
 impl Model for FifoQueue {
-    /// From the front to the end.
+    /// The values, front first.
     type State = Arc<Vec<Value>>;
     type Op = FifoQueueOp;
 
@@ -142,8 +142,8 @@ impl Model for FifoQueue {
         matches!(op, FifoQueueOp::DequeueEmpty)
     }
 
-    /// A value whose enqueue and dequeue are both open can be left out of any order: without it
-    /// the others are in the same order, and the queue is only empty more often.
+    /// A value whose enqueue and dequeue are both open can be dropped from any linearization. The
+    /// other values keep their order, and the queue is only empty more often.
     fn unobserved(
         &self,
         _starts: &[Self::State],
@@ -164,7 +164,7 @@ impl Model for FifoQueue {
             .map(|op| match op {
                 FifoQueueOp::Enqueue(value) => !dequeued.contains(value),
                 FifoQueueOp::Dequeue(value) => !enqueued.contains(value),
-                // Whatever it takes of what must be there, others may wait for that to be gone.
+                // Other operations may need it to remove a value that was certainly enqueued.
                 FifoQueueOp::DequeueUnknown => enqueued.is_empty(),
                 FifoQueueOp::DequeueEmpty => true,
             })

@@ -11,45 +11,44 @@ use crate::oracle::Interval;
 use crate::registers::{self, Step};
 use crate::{Access, Model, ModelError, NilReads, RegisterView, Touches};
 
-/// Above this many bytes to compare or to keep, unobserved operations and states that may have
-/// been left are not looked for.
+/// `unobserved` and `states_after` give up if they would compare or store more bytes than this.
 const COMPARED_BYTES_MAX: usize = 32 << 20;
 
-/// The model `kv`: each key is missing or holds a string; `append` to a missing key makes it.
+/// The model `kv`: each key is missing or holds a string. An `append` creates a missing key.
 ///
-/// Numbers are taken as the text of their digits.
+/// Numbers are converted to decimal strings.
 #[derive(Debug, Clone)]
 pub struct Kv {
     initial: Held,
     nil_reads: NilReads,
 }
 
-/// What a key holds: nothing (it is missing) or a string.
+/// The value of a key, or `None` if the key is missing.
 type Held = Option<Arc<str>>;
 
-/// What an operation did to one key.
+/// An operation on one key.
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
 pub enum KvOp {
-    /// Found this.
+    /// Found this value.
     Get(Option<Arc<str>>),
-    /// Left this string, whatever was there.
+    /// Wrote this string unconditionally.
     Put(Arc<str>),
-    /// Put this string behind what was there.
+    /// Appended this string.
     Append(Arc<str>),
-    /// Found the first and left the second.
+    /// Found the first value and wrote the second.
     Cas(Option<Arc<str>>, Arc<str>),
-    /// Found something else than this, and changed nothing.
+    /// Found a value other than this one, and changed nothing.
     Mismatch(Option<Arc<str>>),
-    /// Left the key missing, whatever was there.
+    /// Deleted the key, whether or not it existed.
     Delete,
-    /// Found the key there and left it missing.
+    /// Found the key and deleted it.
     DeleteFound,
     /// Found the key missing.
     DeleteMissing,
 }
 
 impl Kv {
-    /// Keys start as `initial`: nothing or nil for missing, else a string or a number.
+    /// Creates the model. Keys start as `initial`: a string, a number, or missing (`None` or nil).
     pub fn new(initial: Option<&Value>, nil_reads: NilReads) -> Result<Self, InitialError> {
         let initial = match initial {
             None => None,
@@ -184,7 +183,7 @@ impl Model for Kv {
         completed: &[&KvOp],
         open: &[&KvOp],
     ) -> Vec<bool> {
-        // An observation of "not this" or "something" could be of almost anything.
+        // A mismatch, or a delete that found the key, may have observed almost any value.
         let vague = |op: &&KvOp| matches!(op, KvOp::Mismatch(_) | KvOp::DeleteFound);
         let all = completed.iter().chain(open);
         let appended: Vec<&str> = all.filter_map(|op| appends(op)).collect();
@@ -210,9 +209,10 @@ impl Model for Kv {
         }
     }
 
-    /// Without appends, what was put. Behind what an append left there may be anything, so with one
-    /// all strings are named that appends of the rest can make one of that somebody names later,
-    /// and one other: what begins nothing that is named is overwritten before anybody finds it.
+    /// Without appends, returns the written values. After an append the value can be almost any
+    /// string. The result then has every string that the appends in `rest` can extend to a string
+    /// that `rest` mentions. One more string represents all others, which must be overwritten
+    /// before they are read.
     fn states_after(&self, updates: &[&KvOp], rest: &[&KvOp]) -> Option<Vec<Held>> {
         let leaves = |op: &&KvOp| match op {
             KvOp::Put(text) | KvOp::Cas(_, text) => Some(Some(Arc::clone(text))),
@@ -269,9 +269,9 @@ impl Model for Kv {
     fn register_view(&self, initial: &Held, history: &[Interval<KvOp>]) -> Option<RegisterView> {
         let is_delete = |op: &KvOp| matches!(op, KvOp::Delete | KvOp::DeleteFound);
         let deletes = history.iter().filter(|interval| is_delete(&interval.op));
-        // The only delete of a key that was there at the start finds it there.
+        // If the key exists initially and there is only one delete, that delete finds it.
         let finds = initial.is_some() && deletes.take(2).count() == 1;
-        // One of unknown outcome does nothing where nothing is.
+        // An open delete is exact as a write, because it has no effect on a missing key.
         let vague = |interval: &Interval<KvOp>| {
             interval.op == KvOp::DeleteFound && interval.ends.is_some() && !finds
         };
@@ -304,7 +304,7 @@ impl Model for Kv {
         })
     }
 
-    /// Of a key to which nobody appends.
+    /// Applies only to keys without appends.
     fn touches(&self, op: &KvOp) -> Option<Touches> {
         let there = |held: Option<&Held>| {
             let held = held.map(value);
@@ -363,10 +363,10 @@ impl Model for Kv {
     }
 }
 
-/// Whether someone who found `held` may have done so because the open operation `op` happened.
+/// Returns whether an observation of `held` may depend on the open operation `op`.
 ///
-/// What `op` leaves stays at the front (for an append: somewhere inside) of every string until
-/// the next put, cas or delete, and exactly itself where nothing appends.
+/// Until the next put, cas or delete, the string that `op` writes stays a prefix of the value (a
+/// substring if `op` is an append). Without appends it stays the whole value.
 fn could_tell(held: &Held, op: &KvOp, appended: &[&str]) -> bool {
     match (op, held) {
         (KvOp::Put(text) | KvOp::Cas(_, text), Some(found)) if !appended.is_empty() => {
@@ -381,7 +381,6 @@ fn could_tell(held: &Held, op: &KvOp, appended: &[&str]) -> bool {
     }
 }
 
-/// The text that the operation puts behind what is there.
 fn appends(op: &KvOp) -> Option<&str> {
     match op {
         KvOp::Append(text) => Some(text),
@@ -389,7 +388,7 @@ fn appends(op: &KvOp) -> Option<&str> {
     }
 }
 
-/// The string that the operation found, or says it did not find.
+/// Returns the string that the operation found or, for a mismatch, did not find.
 fn names(op: &KvOp) -> Option<&str> {
     match op {
         KvOp::Get(held) | KvOp::Cas(held, _) | KvOp::Mismatch(held) => held.as_deref(),
@@ -397,7 +396,7 @@ fn names(op: &KvOp) -> Option<&str> {
     }
 }
 
-/// How long the beginnings of a text are that these appends can make the whole text, it included.
+/// Returns the lengths of the prefixes that these appends can extend to `text`, including `text`.
 fn beginnings(text: &str, appended: &FxHashSet<&str>) -> Vec<usize> {
     let mut lengths = vec![text.len()];
     let mut known = vec![false; text.len() + 1];
@@ -415,7 +414,7 @@ fn beginnings(text: &str, appended: &FxHashSet<&str>) -> Vec<usize> {
     lengths
 }
 
-/// The operation as the view of sequences sees it; one that deletes is taken to find something.
+/// Converts the operation for the sequence view. A delete is assumed to find the key.
 pub(crate) fn step_of(op: &KvOp) -> Step<'_, u8> {
     match op {
         KvOp::Get(held) => Step::Find(bytes(held)),
@@ -432,7 +431,7 @@ fn bytes(held: &Held) -> Option<&[u8]> {
     held.as_deref().map(str::as_bytes)
 }
 
-/// What must be there for the operation to happen.
+/// Returns the value that the operation requires.
 fn needs(op: &KvOp) -> Option<&Held> {
     match op {
         KvOp::Get(held) | KvOp::Cas(held, _) => Some(held),
@@ -445,7 +444,7 @@ fn needs_bytes(op: &KvOp) -> usize {
     needs(op).map_or(0, |held| 1 + held.as_ref().map_or(0, |text| text.len()))
 }
 
-/// The content of a key that a value stands for; `None` when it cannot stand for one.
+/// Converts a value to the content of a key. Returns `None` for an unsupported type.
 fn held(value: &Value) -> Option<Held> {
     match value {
         Value::Nil => Some(None),

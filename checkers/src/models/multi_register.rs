@@ -13,7 +13,7 @@ use crate::{Model, ModelError, NilReads, Touches};
 const EXPECTED: &str = "txn with a list of [read register value] and [write register value], \
                         or read or write with a map from register to value";
 
-/// More states that may have been left are not named.
+/// `states_after` gives up above this many states.
 const STATES_MAX: usize = 1_024;
 
 /// The model `multi-register`: a transaction reads and writes some registers at one instant.
@@ -23,7 +23,7 @@ pub struct MultiRegister {
     nil_reads: NilReads,
 }
 
-/// What a transaction did, in order.
+/// The reads and writes of a transaction, in order.
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
 pub struct Transaction {
     steps: Vec<Step>,
@@ -31,9 +31,9 @@ pub struct Transaction {
 
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
 enum Step {
-    /// Found this value in this register.
+    /// A register and the value read from it.
     Read(Value, Value),
-    /// Left this value in this register.
+    /// A register and the value written to it.
     Write(Value, Value),
 }
 
@@ -74,8 +74,8 @@ impl MultiRegister {
         }
     }
 
-    /// The steps of a transaction with what its reads found. The result repeats the argument but for
-    /// that; where nothing was read it may say nothing.
+    /// Returns the steps of a transaction with the values read. The result must repeat the argument
+    /// with those values filled in. A transaction without reads may omit the result.
     fn answered<'a>(
         &self,
         operation: &'a Operation,
@@ -90,7 +90,7 @@ impl MultiRegister {
                 let is_said = value == found || is_blank(value) && reads(asked);
                 f == same_f && register == same_register && is_said
             }
-            // Without a place for what it is to find.
+            // A read without a placeholder for its value.
             (Some([f, register]), Some([same_f, same_register, _])) => {
                 reads(asked) && f == same_f && register == same_register
             }
@@ -182,7 +182,7 @@ impl Model for MultiRegister {
     }
 
     fn realm(&self, operation: &Operation, _op: &Transaction) -> Option<Value> {
-        // Any registers may be joined, but for those under different keys.
+        // A transaction may join any registers under the same key.
         Some(operation.key.clone().unwrap_or_default())
     }
 
@@ -238,7 +238,7 @@ impl Model for MultiRegister {
             for place in leaving.remove(&found).unwrap_or_default() {
                 if dead[place] {
                     dead[place] = false;
-                    // A completed transaction that is given the freedom of an open one has reads.
+                    // An open transaction has reads if it is a completed one that was weakened.
                     seen.extend(open[place].found());
                 }
             }
@@ -246,7 +246,7 @@ impl Model for MultiRegister {
         dead
     }
 
-    /// In each register what the rest finds there, or something else.
+    /// Each register holds a value that `rest` reads from it, or a placeholder for any other value.
     fn states_after(
         &self,
         updates: &[&Transaction],
@@ -287,7 +287,7 @@ impl Model for MultiRegister {
         Some(states.into_iter().map(Arc::new).collect())
     }
 
-    /// Whoever reads or writes all registers there are knows them.
+    /// A transaction that reads or writes every register determines the state.
     fn leaves(&self, op: &Transaction, among: &[&Transaction]) -> Option<Self::State> {
         let mut left: BTreeMap<&Value, &Value> = BTreeMap::new();
         for step in &op.steps {
@@ -303,7 +303,7 @@ impl Model for MultiRegister {
         for (register, value) in left {
             match state.binary_search_by(|(r, _)| r.cmp(register)) {
                 Ok(at) => state[at].1 = value.clone(),
-                // Written, or never mentioned.
+                // Nil is ambiguous: it may have been written, or the register may have no entry.
                 Err(_) if value.is_nil() => return None,
                 Err(at) => state.insert(at, (register.clone(), value.clone())),
             }
@@ -316,7 +316,7 @@ impl Model for MultiRegister {
         let mut finds = Vec::new();
         for step in &op.steps {
             match step {
-                // What it wrote itself was not there before.
+                // Reading its own write requires nothing of the earlier state.
                 Step::Read(register, _) if left.contains_key(register) => {}
                 Step::Read(register, value) => finds.push((register.clone(), value.clone())),
                 Step::Write(register, value) => _ = left.insert(register, value),
@@ -353,7 +353,7 @@ impl Model for MultiRegister {
 }
 
 impl Transaction {
-    /// The values it found, each with its register.
+    /// Returns the register and value of each read.
     fn found(&self) -> impl Iterator<Item = (&Value, &Value)> {
         self.steps.iter().filter_map(|step| match step {
             Step::Read(register, value) => Some((register, value)),
@@ -361,7 +361,7 @@ impl Transaction {
         })
     }
 
-    /// The values it left, each with its register.
+    /// Returns the register and value of each write.
     fn left(&self) -> impl Iterator<Item = (&Value, &Value)> {
         self.steps.iter().filter_map(|step| match step {
             Step::Read(..) => None,
@@ -378,7 +378,7 @@ impl Step {
     }
 }
 
-/// A register as a part of the system: each key names a set of registers of its own.
+/// Returns the part for a register. Each key has its own set of registers.
 fn place(operation: &Operation, register: &Value) -> Value {
     match &operation.key {
         None => register.clone(),
@@ -386,7 +386,7 @@ fn place(operation: &Operation, register: &Value) -> Value {
     }
 }
 
-/// In order of register; of several values for one register the first.
+/// Sorts the entries by register and keeps the first value of each.
 fn sorted(entries: &[(Value, Value)]) -> Vec<(Value, Value)> {
     let mut entries = entries.to_vec();
     entries.sort_by(|a, b| a.0.cmp(&b.0));

@@ -10,16 +10,16 @@ use crate::monitors::mutex;
 use crate::oracle::Interval;
 use crate::{Access, Model, ModelError, Monitored, RegisterView};
 
-/// The model `mutex`: each key is a lock that one owner at a time holds, and gives back itself.
+/// The model `mutex`: each key is an exclusive lock that only its holder can release.
 #[derive(Debug, Clone)]
 pub struct Mutex(());
 
-/// What an operation did to a lock.
+/// An operation on a lock.
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
 pub enum MutexOp {
-    /// Took it while it was free.
+    /// Acquired the free lock.
     Acquire(Owner),
-    /// Gave it back.
+    /// Released the lock.
     Release(Owner),
     /// Found it held.
     AcquireRefused,
@@ -28,11 +28,11 @@ pub enum MutexOp {
 }
 
 impl Mutex {
-    /// All locks start free: `initial` is nothing or nil.
+    /// Creates the model. All locks start free.
     ///
     /// # Errors
     ///
-    /// When `initial` is something else.
+    /// Fails unless `initial` is `None` or nil.
     pub fn new(initial: Option<&Value>) -> Result<Self, InitialError> {
         starts_free("mutex", initial)?;
         Ok(Mutex(()))
@@ -40,7 +40,7 @@ impl Mutex {
 }
 
 impl Model for Mutex {
-    /// Who holds it; `None` while it is free.
+    /// The holder, or `None` while the lock is free.
     type State = Option<Owner>;
     type Op = MutexOp;
 
@@ -87,10 +87,12 @@ impl Model for Mutex {
         matches!(op, MutexOp::AcquireRefused | MutexOp::ReleaseRefused(_))
     }
 
-    /// An open acquire of an owner all of whose releases are open can go, with the release after
-    /// it: the lock is only free more often. So can the release, where no acquire of that owner
-    /// completed, if the lock may be free at the start: from there all is possible that is once who
-    /// held it has released it. A refusal could tell that it was held: then all stays.
+    /// An open acquire can be dropped, with the release after it, if all releases of its owner are
+    /// open. The lock is then only free more often. Such a release can be dropped if its owner also
+    /// has no completed acquire and the lock may start free: a free start allows everything that a
+    /// release by an initial holder allows.
+    ///
+    /// Nothing is dropped if there is a refusal, which could reveal that the lock was held.
     fn unobserved(
         &self,
         starts: &[Self::State],
@@ -139,7 +141,7 @@ impl Model for Mutex {
         })
     }
 
-    /// A register that holds who holds the lock.
+    /// Views the lock as a register that stores its holder.
     fn register_view(
         &self,
         initial: &Option<Owner>,

@@ -1,4 +1,4 @@
-//! Who holds a lock: the conventions that the locks with owners share.
+//! Lock owners: conventions shared by the lock models.
 
 use std::fmt;
 
@@ -9,18 +9,18 @@ use crate::ModelError;
 use crate::model::is_known;
 use crate::oracle::Interval;
 
-/// Names under which the argument of an operation on a lock may name who it is for.
+/// The map keys under which a lock operation's argument may name its owner.
 const NAMES: [&str; 2] = ["client", "owner"];
 
-/// Names under which it may name the token of a fenced lock instead.
+/// The map keys under which the argument may name a fencing token instead.
 pub(super) const TOKENS: [&str; 2] = ["token", "fence"];
 
-/// Who takes and gives back a lock.
+/// The process or client that acquires and releases a lock.
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
 pub enum Owner {
-    /// The process, where the operation names nobody.
+    /// The invoking process, if the operation names no client.
     Process(u64),
-    /// Whom the argument names.
+    /// The client named in the argument.
     Client(Value),
 }
 
@@ -35,11 +35,11 @@ impl fmt::Display for Owner {
 }
 
 impl Owner {
-    /// Whom an operation is for: the argument names it, by itself or in a map under `client` or
-    /// `owner`; else it is the process.
+    /// Returns the owner of an operation. The argument names it, directly or in a map under
+    /// `client` or `owner`. Otherwise the owner is the process.
     ///
-    /// A name that only the result gives is refused: an operation of unknown outcome has no
-    /// result, so it would be for the process, and others of the same client not.
+    /// Rejects a name that appears only in the result. An operation with an unknown outcome has no
+    /// result, so it would get a different owner than the client's other operations.
     pub(crate) fn of(model: &'static str, operation: &Operation) -> Result<Self, ModelError> {
         let error =
             |found: String, expected: &str| Err(ModelError::new(model, operation, found, expected));
@@ -79,8 +79,7 @@ impl Owner {
     }
 }
 
-/// What was asked of a lock: of whom it is for nothing is said where that is the process, which is
-/// named besides.
+/// Describes a lock operation. Omits an owner that is the process, which is shown separately.
 pub(crate) fn describe(what: &str, owner: &Owner) -> String {
     match owner {
         Owner::Process(_) => what.to_owned(),
@@ -94,8 +93,8 @@ fn named(map: &Value) -> Option<&Value> {
     (!name.is_nil()).then_some(name)
 }
 
-/// Whether a lock answered that it did what was asked: `false` is the answer that it did not,
-/// because of who held it; nil, `true`, a map and the argument repeated say that it did.
+/// Returns whether the lock granted the request. `false` is a refusal because of the lock's state.
+/// Nil, `true`, a map and a copy of the argument mean success.
 pub(crate) fn answered(
     model: &'static str,
     operation: &Operation,
@@ -114,8 +113,11 @@ pub(crate) fn answered(
     }
 }
 
-/// Each acquire with its owner's next operation, if that is a release and the owner does one thing at a time.
-/// `change` gives an operation's owner and whether it acquires; `None` for a refusal, which may lie between the two.
+/// Pairs each acquire with its owner's next operation, if that is a release and the owner's
+/// operations do not overlap.
+///
+/// `change` returns an operation's owner and whether it acquires, or `None` for a refusal. A
+/// refusal may lie inside a pair, so a history with one has no pairs.
 pub(super) fn round_trips<Op>(
     history: &[Interval<Op>],
     change: impl Fn(&Op) -> Option<(&Owner, bool)>,
@@ -138,7 +140,7 @@ pub(super) fn round_trips<Op>(
             .windows(2)
             .take_while(|pair| is_after(pair[1], pair[0]));
         let apart = apart.count() + 1;
-        // The last one may be followed by one that overlaps it, or is of unknown outcome.
+        // Skip the last of these calls if it overlaps the next one or has an unknown outcome.
         let is_clear = apart == calls.len() && history[calls[apart - 1]].ends.is_some();
         let calls = &calls[..apart - usize::from(!is_clear)];
         let acquires = |call: usize| matches!(change(&history[call].op), Some((_, true)));

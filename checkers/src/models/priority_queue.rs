@@ -1,4 +1,4 @@
-//! A priority queue: what is taken is the smallest there is.
+//! A priority queue: a pop removes the smallest element.
 
 use std::sync::Arc;
 
@@ -14,28 +14,29 @@ use crate::{Model, ModelError, Monitored, Moves};
 /// How many elements of a queue are shown.
 const SHOWN_MAX: usize = 20;
 
-/// The model `priority-queue`: each key holds whole numbers, some of them perhaps more than once; a
-/// pop takes the smallest, and answers nil when there is none.
+/// The model `priority-queue`: each key holds a multiset of integers. A pop removes the smallest,
+/// or returns nil if the queue is empty.
 #[derive(Debug, Clone)]
 pub struct PriorityQueue {
     initial: Arc<[i64]>,
 }
 
-/// What an operation did to a priority queue.
+/// An operation on a priority queue.
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
 pub enum PriorityQueueOp {
-    /// Put this in.
+    /// Inserted this number.
     Push(i64),
-    /// Took this out, the smallest.
+    /// Removed this number, which was the smallest.
     Pop(i64),
     /// Found the queue empty.
     PopEmpty,
-    /// Took out the smallest, if there was something: nobody knows the answer.
+    /// A pop with an unknown result. Removes the smallest number, if any.
     PopAny,
 }
 
 impl PriorityQueue {
-    /// Queues start with the whole numbers of the list `initial`; with nothing or nil empty.
+    /// Creates the model. Queues start with the integers in the list `initial`, or empty if it is
+    /// `None` or nil.
     pub fn new(initial: Option<&Value>) -> Result<Self, InitialError> {
         let numbers = match initial {
             None | Some(Value::Nil) => Some(Vec::new()),
@@ -68,7 +69,7 @@ impl PriorityQueue {
 }
 
 impl Model for PriorityQueue {
-    /// In falling order: the next to be taken is the last.
+    /// Sorted in descending order, so a pop removes the last element.
     type State = Arc<[i64]>;
     type Op = PriorityQueueOp;
 
@@ -126,11 +127,12 @@ impl Model for PriorityQueue {
         matches!(op, PriorityQueueOp::PopEmpty)
     }
 
-    /// An open push of what no completed pop answered can go, and with it the first open pop that
-    /// takes such a number: until there the queue holds one number less, which is not the smallest
-    /// whenever something else is taken, so the same things are taken; from there on it is the
-    /// same. An open pop of what nobody certainly pushed can go too: its number has gone, or another
-    /// pop takes it.
+    /// An open push can be dropped if no completed pop returned its number. The first open pop that
+    /// removes that number is dropped with it. Until that pop the queue lacks one number, which is
+    /// not the smallest at any other pop, so those pops return the same. After it the states agree.
+    ///
+    /// An open pop of a number that was not certainly pushed can be dropped too: the push is
+    /// dropped, or another pop removes the number.
     fn unobserved(
         &self,
         _starts: &[Self::State],
@@ -253,7 +255,7 @@ mod tests {
                     "0 push 1 -> nil @0 3; 1 pop nil -> nil @1 2; 1 pop nil -> 1 @4 5",
                     Valid,
                 ),
-                // The same number twice is there twice, and no more often.
+                // A number can be popped as often as it was pushed, and no more.
                 (
                     "0 push 1 -> nil @0 1; 0 push 1 -> nil @2 3; 0 pop nil -> 1 @4 5; \
                      0 pop nil -> 1 @6 7",

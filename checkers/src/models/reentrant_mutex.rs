@@ -9,28 +9,28 @@ use crate::models::{InitialError, starts_free};
 use crate::oracle::Interval;
 use crate::{Model, ModelError};
 
-/// More states than this are not named: it would take longer than to look at what left them.
+/// `states_after` gives up above this many states. Checking the updates themselves is then faster.
 const STATES_MAX: usize = 1_024;
 
-/// The model `reentrant-mutex`: each key is a lock that its holder may take again, and that is free
-/// when it was given back as often.
+/// The model `reentrant-mutex`: each key is a lock that its holder may acquire again. It becomes
+/// free after as many releases as acquires.
 #[derive(Debug, Clone)]
 pub struct ReentrantMutex(());
 
-/// What an operation did to a reentrant lock.
+/// An operation on a reentrant lock.
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
 pub enum ReentrantMutexOp {
-    /// Took it, while it was free or held by the same owner.
+    /// Acquired the lock while it was free or held by the same owner.
     Acquire(Owner),
-    /// Gave it back once.
+    /// Released the lock once.
     Release(Owner),
-    /// Found it held by another.
+    /// Found it held by another owner.
     AcquireRefused(Owner),
     /// Found that this owner does not hold it.
     ReleaseRefused(Owner),
 }
 
-/// Who holds a reentrant lock, and how often it was taken.
+/// The holder of a reentrant lock and its hold count.
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
 pub struct Hold {
     owner: Owner,
@@ -38,7 +38,7 @@ pub struct Hold {
 }
 
 impl ReentrantMutex {
-    /// All locks start free: `initial` is nothing or nil.
+    /// Creates the model. All locks start free, so `initial` must be `None` or nil.
     pub fn new(initial: Option<&Value>) -> Result<Self, InitialError> {
         starts_free("reentrant-mutex", initial)?;
         Ok(ReentrantMutex(()))
@@ -111,11 +111,12 @@ impl Model for ReentrantMutex {
         }
     }
 
-    /// An open acquire can go when all releases of its owner are open too: with it goes the first
-    /// of them that from there on leaves the lock free, so that in between the owner held it a
-    /// time less, and afterwards all is as it was. A refusal could tell how long a lock was held:
-    /// then all stays. The releases of an owner without a completed operation can go too, if the lock may be free at
-    /// the start: the owner then never holds it.
+    /// An open acquire can be dropped if all releases of its owner are open too. The next release
+    /// that frees the lock is dropped with it. In between, the hold count is one lower, and
+    /// afterwards the states agree. The releases of an owner without a completed operation can be
+    /// dropped too if the lock may start free, because that owner then never holds it.
+    ///
+    /// Nothing is dropped if there is a refusal, which could reveal how long the lock was held.
     fn unobserved(
         &self,
         starts: &[Self::State],
@@ -144,8 +145,8 @@ impl Model for ReentrantMutex {
             .collect()
     }
 
-    /// Free, or held by whoever took it or gave it back last: so often that the rest can give it
-    /// back, or once more, which stands for all that is never given back.
+    /// The lock is free, or held by the owner of the last update. The hold count goes up to that
+    /// owner's releases in `rest`, plus one to represent all counts that never reach zero.
     fn states_after(
         &self,
         updates: &[&ReentrantMutexOp],
@@ -235,7 +236,7 @@ mod tests {
                      0 release nil -> nil @3 4",
                     Valid,
                 ),
-                // By name: the client is one over all its processes.
+                // A named client is the same owner in all of its processes.
                 (
                     "0 acquire a -> nil @0 1; 1 release a -> nil @2 3; 1 acquire b -> nil @4 5",
                     Valid,
@@ -263,7 +264,7 @@ mod tests {
                     "0 acquire nil -> true @0 1; 0 release nil -> false @2 3",
                     Invalid,
                 ),
-                // An unknown acquire may hold the lock for ever, or never have been.
+                // An unknown acquire may hold the lock forever, or may never have taken effect.
                 ("0 acquire nil -> ? @0 ?; 1 acquire nil -> nil @1 2", Valid),
                 (
                     "0 acquire nil -> ? @0 ?; 1 acquire nil -> false @1 2",

@@ -1,4 +1,4 @@
-//! A register: one value, read, written, and (as cas-register) compared and set.
+//! A register: one value with read, write and (as cas-register) compare-and-set.
 
 use histories::{Operation, Value};
 use rustc_hash::FxHashMap;
@@ -15,21 +15,21 @@ pub struct Register {
     with_cas: bool,
 }
 
-/// What an operation did to a register.
+/// An operation on a register.
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
 pub enum RegisterOp {
     /// Found this value.
     Read(Value),
-    /// Left this value, whatever was there.
+    /// Wrote this value unconditionally.
     Write(Value),
-    /// Found the first value and left the second.
+    /// Found the first value and wrote the second.
     Cas(Value, Value),
-    /// Found another value than this one, and changed nothing.
+    /// Found a value other than this one, and changed nothing.
     Mismatch(Value),
 }
 
 impl Register {
-    /// A register that knows read and write.
+    /// Creates a register with read and write.
     pub fn new(initial: Value, nil_reads: NilReads) -> Self {
         Register {
             initial,
@@ -38,7 +38,7 @@ impl Register {
         }
     }
 
-    /// A register that knows compare-and-set too.
+    /// Creates a register with read, write and compare-and-set.
     pub fn with_cas(initial: Value, nil_reads: NilReads) -> Self {
         Register {
             initial,
@@ -128,7 +128,7 @@ impl Model for Register {
         completed: &[&RegisterOp],
         open: &[&RegisterOp],
     ) -> Vec<bool> {
-        // Someone who saw "not this value" might have seen any other: then nothing is unobserved.
+        // A mismatch may have observed any other value, so no update can be dropped.
         if completed
             .iter()
             .any(|op| matches!(op, RegisterOp::Mismatch(_)))
@@ -146,7 +146,7 @@ impl Model for Register {
         while let Some(value) = seen.pop() {
             for place in leaving.remove(value).unwrap_or_default() {
                 dead[place] = false;
-                // What an open cas needs counts only if someone could tell that it happened.
+                // The expected value of an open cas counts only if that cas may be observed.
                 seen.extend(needs(open[place]));
             }
         }
@@ -214,7 +214,7 @@ impl Model for Register {
     }
 }
 
-/// The value that must be there for the operation to happen.
+/// Returns the value that the operation requires.
 fn needs(op: &RegisterOp) -> Option<&Value> {
     match op {
         RegisterOp::Read(value) | RegisterOp::Cas(value, _) => Some(value),
@@ -222,7 +222,7 @@ fn needs(op: &RegisterOp) -> Option<&Value> {
     }
 }
 
-/// The value that is there after the operation changed it.
+/// Returns the value that the operation writes.
 fn leaves(op: &RegisterOp) -> Option<&Value> {
     match op {
         RegisterOp::Write(value) | RegisterOp::Cas(_, value) => Some(value),

@@ -1,4 +1,4 @@
-//! A set: elements are added, removed and looked for, one by one or all at once.
+//! A set with add, remove, membership tests and full reads.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -12,16 +12,16 @@ use crate::monitors::set;
 use crate::oracle::Interval;
 use crate::{Access, Marks, Model, ModelError, Monitored, NilReads, RegisterView};
 
-/// How many elements that only one of two reads shows are looked at.
+/// How many elements that one read has and another lacks are tried to explain a violation.
 const MISSED_MAX: usize = 4;
-/// How many elements a sentence names.
+/// How many elements a message shows.
 const SHOWN_MAX: usize = 5;
-/// States that may have been left are not named if they have more elements together.
+/// `states_after` gives up if its states would have more elements than this in total.
 const NAMED_MAX: usize = 1 << 16;
 
 /// The model `set`: each key is a set.
 ///
-/// While nobody reads a whole set, every element is a part of its own: in or out.
+/// If the history has no full read, each element is a separate part.
 #[derive(Debug, Clone)]
 pub struct Set {
     /// Sorted.
@@ -32,31 +32,31 @@ pub struct Set {
 /// An element of one of the sets.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Element {
-    /// Which set: its key, nil where there are no keys.
+    /// The key of the set, or nil if the history has no keys.
     pub set: Value,
     /// The element.
     pub value: Value,
 }
 
-/// What an operation did to a set.
+/// An operation on a set.
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
 pub enum SetOp {
-    /// Put the element in, whether it was there or not.
+    /// Added the element, whether or not it was present.
     Add(Element),
-    /// Put the element in, which was not there.
+    /// Added the element, which was absent.
     AddNew(Element),
-    /// Took the element out, whether it was there or not.
+    /// Removed the element, whether or not it was present.
     Remove(Element),
-    /// Took the element out, which was there.
+    /// Removed the element, which was present.
     RemoveFound(Element),
-    /// Found the element in (`true`) or not.
+    /// Found the element present (`true`) or absent.
     Contains(Element, bool),
-    /// Found that these, sorted, are the elements of the set with this key.
+    /// A full read: the key of the set and its elements, sorted.
     ReadAll(Value, Arc<[Value]>),
 }
 
 impl SetOp {
-    /// The one element it is about.
+    /// Returns the operation's element, or `None` for a full read.
     pub(crate) fn element(&self) -> Option<&Element> {
         match self {
             SetOp::Add(element)
@@ -70,11 +70,11 @@ impl SetOp {
 }
 
 impl Set {
-    /// Sets start with the elements of the list `initial`; empty without it.
+    /// Creates the model. Sets start with the elements of the list `initial`, or empty by default.
     ///
     /// # Errors
     ///
-    /// When `initial` is no list.
+    /// Fails if `initial` is not a list.
     pub fn new(initial: Option<&Value>, nil_reads: NilReads) -> Result<Self, InitialError> {
         let mut initial = match initial {
             None | Some(Value::Nil) => Vec::new(),
@@ -110,7 +110,7 @@ impl Set {
         Ok(Element { set, value })
     }
 
-    /// What a change says of the element before: `true` when it changed something.
+    /// Returns whether an update changed the set, or `None` if its result does not say.
     fn changed(&self, operation: &Operation) -> Result<Option<bool>, ModelError> {
         match &operation.output {
             Value::Nil => Ok(None),
@@ -154,7 +154,7 @@ impl Set {
         self.starts_in(element) != state.binary_search(element).is_ok()
     }
 
-    /// The state in which the element is in or not.
+    /// Returns `state` with the element's membership set to `is_in`.
     fn with(&self, state: &Arc<Vec<Element>>, element: &Element, is_in: bool) -> Arc<Vec<Element>> {
         let mut next = Arc::clone(state);
         match state.binary_search(element) {
@@ -169,7 +169,7 @@ impl Set {
         next
     }
 
-    /// Whether these are the elements of the set.
+    /// Returns whether the set has exactly these elements.
     fn holds(&self, state: &[Element], set: &Value, elements: &[Value]) -> bool {
         let differ = state.iter().filter(|element| element.set == *set);
         let (gone, come): (Vec<_>, Vec<_>) = differ.partition(|element| self.starts_in(element));
@@ -188,8 +188,7 @@ fn set_of(operation: &Operation) -> Value {
 }
 
 impl Model for Set {
-    /// The elements that are in although they were not at the start, or the other way round,
-    /// sorted.
+    /// The elements whose membership differs from the initial set, sorted.
     type State = Arc<Vec<Element>>;
     type Op = SetOp;
 
@@ -226,7 +225,7 @@ impl Model for Set {
         }
     }
 
-    /// Elements do not influence each other, but whoever reads all of them sees them together.
+    /// Elements are independent, except that a full read observes them together.
     fn part(&self, operation: &Operation, op: &SetOp) -> Option<Value> {
         let element = op.element()?;
         Some(match &operation.key {
@@ -266,7 +265,7 @@ impl Model for Set {
         matches!(op, SetOp::Contains(..) | SetOp::ReadAll(..))
     }
 
-    /// Elements that operations are about, and those that one read shows and the next does not.
+    /// Returns the elements of the operations, and elements in only one of two adjacent reads.
     fn things(&self, ops: &[&SetOp], _among: &[&SetOp]) -> Vec<Value> {
         let name = |set: &Value, value: &Value| Value::List(vec![set.clone(), value.clone()]);
         let named = ops.iter().filter_map(|op| op.element());
@@ -288,7 +287,7 @@ impl Model for Set {
         things
     }
 
-    /// A read of all elements is a look at each.
+    /// Projects a full read to a membership test.
     fn aspect(&self, op: &SetOp, thing: &Value) -> Option<SetOp> {
         let [of, value] = thing.as_list()? else {
             return None;
@@ -306,7 +305,7 @@ impl Model for Set {
         }
     }
 
-    /// A look at one element is none of all of them.
+    /// A membership test has no mark, because it does not show the whole set.
     fn marks(&self, op: &SetOp) -> Option<(Value, Marks)> {
         Some(match op {
             SetOp::Add(element) | SetOp::AddNew(element) => {
@@ -326,8 +325,8 @@ impl Model for Set {
         })
     }
 
-    /// An open addition can be left out when nobody needs the element to be in, and an open
-    /// removal when nobody needs it to be out: until the next change it is then the other way.
+    /// An open add can be dropped if no completed operation needs the element present, and an open
+    /// remove if none needs it absent. That only flips its membership until its next update.
     fn unobserved(
         &self,
         _starts: &[Self::State],
@@ -372,7 +371,7 @@ impl Model for Set {
             .collect()
     }
 
-    /// Whoever reads all of the only set knows it.
+    /// A full read determines the state if there is only one set.
     fn leaves(&self, op: &SetOp, among: &[&SetOp]) -> Option<Self::State> {
         let SetOp::ReadAll(set, elements) = op else {
             return None;
@@ -399,8 +398,9 @@ impl Model for Set {
         Some(Arc::new(differ))
     }
 
-    /// What was read as a whole, with any of the elements that the rest is about in or out; and the
-    /// same for something that nobody reads. `None` of several sets at once.
+    /// Starts from each full read in `rest`, and from one set that matches no read. Combines each
+    /// with every membership of the elements that `rest` operates on. Returns `None` if the
+    /// operations span several sets.
     fn states_after(&self, updates: &[&SetOp], rest: &[&SetOp]) -> Option<Vec<Self::State>> {
         let set_of = |op: &SetOp| match op {
             SetOp::ReadAll(set, _) => set.clone(),
@@ -460,7 +460,7 @@ impl Model for Set {
         Some(states)
     }
 
-    /// One element is a register that holds whether it is in.
+    /// Views a single element as a boolean register.
     fn register_view(
         &self,
         initial: &Self::State,
@@ -484,7 +484,7 @@ impl Model for Set {
 
     fn monitor(&self, initial: &Self::State, history: &[Interval<SetOp>]) -> Option<Monitored> {
         let starts_in = |element: &Element| self.is_in(initial, element);
-        // Only from the start it is known what is in a set that nobody mentions.
+        // The monitor knows the full contents of a set only for the model's initial state.
         initial
             .is_empty()
             .then(|| set::decide(&self.initial, starts_in, history))?

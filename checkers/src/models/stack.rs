@@ -17,27 +17,27 @@ use crate::{Model, ModelError, Monitored, Moves};
 /// How many elements of a stack are shown.
 const SHOWN_MAX: usize = 20;
 
-/// The model `stack`: each key holds a stack; a pop of an empty one answers nil.
+/// The model `stack`: each key holds a stack. A pop of an empty stack returns nil.
 #[derive(Debug, Clone)]
 pub struct Stack {
     initial: Pile,
 }
 
-/// What an operation did to a stack.
+/// An operation on a stack.
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
 pub enum StackOp {
-    /// Put this on top.
+    /// Pushed this value.
     Push(Value),
-    /// Took this from the top.
+    /// Popped this value.
     Pop(Value),
     /// Found the stack empty.
     PopEmpty,
-    /// Took whatever was on top, if there was something: nobody knows the answer.
+    /// A pop with an unknown result. Removes the top value, if any.
     PopAny,
 }
 
-/// What a stack holds. Stacks share what they have in common, so that a copy costs nothing and
-/// two of them are told apart by a digest.
+/// The contents of a stack, as a persistent list. Stacks share their tails, so cloning is cheap.
+/// A digest distinguishes unequal stacks quickly.
 #[derive(Clone, Default)]
 pub struct Pile(Option<Arc<Layer>>);
 
@@ -49,8 +49,8 @@ struct Layer {
 }
 
 impl Stack {
-    /// Stacks start with the elements of the list `initial`, the first at the bottom; with nothing
-    /// or nil empty.
+    /// Creates the model. Stacks start as the list `initial`, bottom first, or empty if it is
+    /// `None` or nil.
     pub fn new(initial: Option<&Value>) -> Result<Self, InitialError> {
         let elements = match initial {
             None | Some(Value::Nil) => &[],
@@ -125,10 +125,12 @@ impl Model for Stack {
         matches!(op, StackOp::PopEmpty)
     }
 
-    /// An open push of what no completed pop answered can go, and with it, where there is one, the
-    /// open pop that takes its element: on the smaller stacks in between everything that was legal
-    /// still is, since it touched only what is above, or is an open pop that goes. An open pop of
-    /// what nobody certainly pushed can go too: its element has gone, or another pop takes it.
+    /// An open push can be dropped if no completed pop returned its value. The open pop that
+    /// removes the value, if any, is dropped with it. Each operation in between stays legal because
+    /// it touches only higher elements, or is an open pop that is dropped.
+    ///
+    /// An open pop of a value that was not certainly pushed can be dropped too: the push is
+    /// dropped, or another pop removes the value.
     fn unobserved(
         &self,
         _starts: &[Self::State],
@@ -190,7 +192,7 @@ impl Model for Stack {
     }
 
     fn state_bytes(&self, _state: &Pile) -> usize {
-        // What is below is shared with the state it came from.
+        // The lower layers are shared with the previous state.
         size_of::<Pile>() + size_of::<Layer>() + 2 * size_of::<usize>()
     }
 
@@ -232,12 +234,12 @@ impl Pile {
         })))
     }
 
-    /// How many elements there are.
+    /// Returns the number of elements.
     pub fn height(&self) -> usize {
         self.0.as_ref().map_or(0, |top| top.height)
     }
 
-    /// The elements, the top first.
+    /// Returns the elements, top first.
     pub fn elements(&self) -> impl Iterator<Item = &Value> {
         std::iter::successors(self.0.as_deref(), |layer| layer.below.0.as_deref())
             .map(|layer| &layer.value)
@@ -278,8 +280,7 @@ impl fmt::Debug for Pile {
 }
 
 impl Drop for Pile {
-    /// Layer by layer: dropping the top would drop what is below from within, one call inside the
-    /// other, as deep as the stack is high.
+    /// Drops the layers in a loop. The default would recurse once for each element.
     fn drop(&mut self) {
         let mut next = self.0.take();
         while let Some(mut layer) = next.and_then(Arc::into_inner) {
@@ -324,7 +325,7 @@ mod tests {
                     Invalid,
                 ),
                 ("1 pop nil -> 1 @0 1; 0 push 1 -> nil @2 3", Invalid),
-                // Side by side, either is on top.
+                // After concurrent pushes, either value may be on top.
                 (
                     "0 push 1 -> nil @0 9; 1 push 2 -> nil @1 8; 0 pop nil -> 1 @10 11; \
                      0 pop nil -> 2 @12 13",
@@ -349,7 +350,7 @@ mod tests {
                      0 pop nil -> 1 @5 6",
                     Valid,
                 ),
-                // An unknown push is there when somebody finds it, and never when nobody does.
+                // An unknown push took effect if a pop returns its value. Otherwise it need not.
                 (
                     "0 push 1 -> ? @0 ?; 1 pop nil -> 1 @1 2; 1 pop nil -> nil @3 4",
                     Valid,
@@ -415,8 +416,8 @@ mod tests {
         }
     }
 
-    /// Goal: no recursion on the height of a stack. Method: a stack far higher than threads' call
-    /// stacks are deep; made, compared, printed and dropped.
+    /// Goal: nothing recurses over the elements. Method: build, compare, print and drop a stack
+    /// high enough to overflow the call stack.
     #[test]
     fn a_high_stack_is_compared_and_dropped() {
         let high = || (0..400_000).fold(Pile::default(), |pile, n| pile.push(Value::Int(n)));

@@ -1,4 +1,4 @@
-//! A register whose every value has a version: what etcd, Consul or ZooKeeper answer with a key.
+//! A register with versioned values, like a key in etcd, Consul or ZooKeeper.
 
 mod monitor;
 
@@ -12,44 +12,43 @@ use crate::models::InitialError;
 use crate::oracle::Interval;
 use crate::{Marks, Model, ModelError, Monitored, NilReads};
 
-/// The model `versioned-register`: each key holds a value with a version; every change gives it a
-/// larger version. Versions may leave gaps, as revisions do that count the changes of all keys.
+/// The model `versioned-register`: each key holds a value and a version that every update
+/// increases. Versions may have gaps, like revisions that count the updates of all keys.
 ///
-/// The versions say in which order the changes happened, so that a history is judged in
-/// time `n log n` (see `monitor`).
+/// The versions reveal the order of the updates, so a history is checked in `O(n log n)` time (see
+/// `monitor`).
 #[derive(Debug, Clone)]
 pub struct VersionedRegister {
     initial: Versioned,
     nil_reads: NilReads,
 }
 
-/// What an operation did to a versioned register.
+/// An operation on a versioned register.
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
 pub enum VersionedOp {
     /// Found this version with this value.
     Read(u64, Value),
-    /// Left this value, with this version or (`None`) nobody knows with which.
+    /// Wrote this value as this version (`None` if unknown).
     Write(Value, Option<u64>),
-    /// Found the first version and left this value, likewise.
+    /// Found the first version and wrote this value as the second (`None` if unknown).
     Cas(u64, Value, Option<u64>),
-    /// Found another version than this one, and changed nothing.
+    /// Found a version other than this one, and changed nothing.
     Mismatch(u64),
 }
 
-/// What is known of the register: its value, and which versions it may have.
+/// The state of a versioned register: its value and its possible versions.
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
 pub struct Versioned {
     value: Value,
-    /// The version, or where it is not known the smallest possible.
+    /// The version, or its lower bound if it is unknown.
     version: u64,
-    /// Where the version is not known, larger versions that it certainly is not, in order; `None`
-    /// where it is known.
+    /// The larger versions that are ruled out, sorted. `None` if the version is known.
     excluded: Option<Arc<[u64]>>,
 }
 
 impl VersionedRegister {
-    /// Registers start as `initial` says: a list of version and value; with nothing or nil, version
-    /// 0 and nil.
+    /// Creates the model. Registers start as `initial`, a list of version and value. `None` or nil
+    /// means version 0 and the value nil.
     pub fn new(initial: Option<&Value>, nil_reads: NilReads) -> Result<Self, InitialError> {
         let pair = match initial {
             None | Some(Value::Nil) => Some((0, Value::Nil)),
@@ -71,7 +70,7 @@ impl VersionedRegister {
         ModelError::new(self.name(), operation, found, expected)
     }
 
-    /// The version that a change says it made, in a pair with what it wrote or alone.
+    /// Parses the new version from an update's result, alone or paired with the written value.
     fn made(&self, operation: &Operation, written: &Value) -> Result<Option<u64>, ModelError> {
         let refused = || {
             self.refused(
@@ -125,7 +124,7 @@ impl VersionedRegister {
     }
 }
 
-/// A list of two, of which the first is a version.
+/// Parses a `[version value]` pair.
 fn version_and_value(pair: &Value) -> Option<(u64, Value)> {
     match pair.as_list()? {
         [version, value] => Some((version.as_u64()?, value.clone())),
@@ -142,7 +141,7 @@ impl Versioned {
         }
     }
 
-    /// Any version above all that this one may have had at least.
+    /// Returns a state with an unknown version greater than `version`.
     fn above(version: u64, value: Value) -> Option<Self> {
         Some(Versioned {
             value,
@@ -158,7 +157,7 @@ impl Versioned {
         }
     }
 
-    /// The same, but not of this version.
+    /// Rules out `version`. Returns `None` if no possible version remains.
     fn without(&self, version: u64) -> Option<Self> {
         if !self.may_be(version) {
             return Some(self.clone());
@@ -166,7 +165,7 @@ impl Versioned {
         let mut excluded = self.excluded.as_ref()?.to_vec();
         let place = excluded.partition_point(|other| *other < version);
         excluded.insert(place, version);
-        // The smallest possible version is one that is possible.
+        // Advance the lower bound past the excluded versions.
         let mut smallest = self.version;
         while excluded.first() == Some(&smallest) {
             excluded.remove(0);
@@ -229,7 +228,7 @@ impl Model for VersionedRegister {
         }
     }
 
-    /// Whoever names a version and its value knows all there is.
+    /// An operation with both a version and its value determines the state.
     fn leaves(&self, op: &VersionedOp, _among: &[&VersionedOp]) -> Option<Versioned> {
         match op {
             VersionedOp::Read(version, value)
@@ -255,8 +254,8 @@ impl Model for VersionedRegister {
         Some((Value::Nil, marks))
     }
 
-    /// What an open write of a value that nobody read has left can still be told by its version,
-    /// if somebody names versions alone.
+    /// A compare-and-set names a version without its value, so it can observe an open write whose
+    /// value was never read.
     fn unobserved(
         &self,
         _starts: &[Self::State],

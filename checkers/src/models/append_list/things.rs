@@ -1,12 +1,13 @@
-//! On which elements of a list it may show that operations contradict each other.
+//! Selects the list elements on which a violation may be visible.
 
 use histories::Value;
 use rustc_hash::{FxHashMap, FxHashSet};
 
 use super::{AppendListOp, THINGS_MAX};
 
-/// One element each, or two, the likely ones first: what was found more often than it was appended,
-/// what one read shows and another lacks, what is appended, and what two reads show in two orders.
+/// Returns candidates of one or two elements, likely ones first: elements read more often than
+/// appended, elements that one read has and another lacks, appended elements, and pairs that two
+/// reads order differently.
 pub(super) fn of(
     initial: &[Value],
     ops: &[&AppendListOp],
@@ -42,7 +43,7 @@ fn element(op: &AppendListOp) -> Option<&Value> {
     }
 }
 
-/// What any read shows more often than it was ever appended.
+/// Returns elements that occur in some read more often than they were appended.
 fn surplus<'a>(initial: &'a [Value], among: &[&'a AppendListOp]) -> Vec<Vec<&'a Value>> {
     let mut appended: FxHashMap<&Value, usize> = FxHashMap::default();
     for element in initial
@@ -69,7 +70,7 @@ fn surplus<'a>(initial: &'a [Value], among: &[&'a AppendListOp]) -> Vec<Vec<&'a 
     surplus
 }
 
-/// What one read shows and the next, or the one before, does not.
+/// Returns elements that occur in only one of two adjacent reads.
 fn missed<'a>(reads: &[&'a [Value]]) -> Vec<Vec<&'a Value>> {
     let mut missed = Vec::new();
     for pair in reads.windows(2) {
@@ -87,8 +88,8 @@ fn missed<'a>(reads: &[&'a [Value]]) -> Vec<Vec<&'a Value>> {
     missed
 }
 
-/// Where a read and another of all that are there part, the two elements that come next: each read shows
-/// its own before the other, or without it.
+/// Returns the first differing elements of a read in `reads` and a read in `among`. Each read shows
+/// its own element before the other one, or without it.
 fn turned<'a>(reads: &[&'a [Value]], among: &[&'a AppendListOp]) -> Vec<Vec<&'a Value>> {
     let mut turned = Vec::new();
     for read in reads {

@@ -1,10 +1,12 @@
-//! What a bank shows on one account: how much there is at least, or at most.
+//! Projects a bank history onto a lower or upper bound of one account's balance.
 //!
-//! Of all that happens only what lowers the balance of one account is looked at, and reads. Where the
-//! operations happen one after the other, the balance is never below what is left when all else is ignored, for
-//! ignored are only payments into the account; and a read says exactly what there is, so that one can go on from that.
-//! So a read that finds less than what is left contradicts what came before it. The other way round
-//! with payments into the account, and reads that find more. Either way nothing that is ignored has to be shown.
+//! The lower bound keeps only reads and transfers out of the account. The only changes it ignores
+//! are deposits, so in a sequential history the balance is never below the bound. A read gives the
+//! exact balance and resets the bound to it. A read below the bound therefore contradicts the
+//! operations before it.
+//!
+//! The upper bound is symmetric: it keeps deposits and detects reads that are too high. In both
+//! cases a counterexample can omit the ignored operations.
 
 use std::sync::Arc;
 
@@ -17,13 +19,13 @@ use crate::oracle::Interval;
 /// Which bound of the balance.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub(super) enum Side {
-    /// There is at least so much.
+    /// The lower bound.
     Floor,
-    /// There is at most so much.
+    /// The upper bound.
     Ceiling,
 }
 
-/// What an operation has to do with a bound of the balance of one account.
+/// An operation projected onto a bound of one account's balance.
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
 pub struct Bound {
     account: Arc<str>,
@@ -39,7 +41,7 @@ enum Does {
     Finds(i64),
 }
 
-/// The names of what can be seen of these accounts.
+/// Returns the names of both bounds of each account.
 pub(super) fn things<'a>(accounts: impl Iterator<Item = &'a Arc<str>>) -> Vec<Value> {
     let name = |account: &Arc<str>, side: &str| {
         Value::List(vec![Value::Text(Arc::clone(account)), side.into()])
@@ -49,7 +51,7 @@ pub(super) fn things<'a>(accounts: impl Iterator<Item = &'a Arc<str>>) -> Vec<Va
         .collect()
 }
 
-/// What the operation has to do with this.
+/// Projects the operation onto the bound that `thing` names.
 pub(super) fn aspect(op: &BankOp, thing: &Value) -> Option<BankOp> {
     let [Value::Text(account), side] = thing.as_list()? else {
         return None;
@@ -100,7 +102,7 @@ impl Bound {
         }
     }
 
-    /// The balances after it, where nothing but this bound is moved.
+    /// Returns the balances after a read, assuming that only this bound ever changes.
     pub(super) fn leaves(&self, initial: &Balances) -> Option<Balances> {
         let found = self.finds()?;
         let mut state = Arc::clone(initial);
@@ -122,7 +124,7 @@ impl Bound {
     }
 }
 
-/// Whether all of these are about the same bound of one account.
+/// Returns whether all operations concern the same bound of the same account.
 pub(super) fn are_of_one<'a>(mut ops: impl Iterator<Item = &'a BankOp>) -> bool {
     let Some(BankOp::Bound(first)) = ops.next() else {
         return false;
@@ -130,9 +132,11 @@ pub(super) fn are_of_one<'a>(mut ops: impl Iterator<Item = &'a BankOp>) -> bool 
     ops.all(|op| matches!(op, BankOp::Bound(bound) if bound.is_of(first)))
 }
 
-/// A read of one end of the bound that what came before contradicts: what an earlier read found, or what there
-/// was at the start, less all that may have moved it since. Whatever moved it before that is part of the
-/// contradiction, for it cannot have come later. `None` where there is none of this kind.
+/// Finds a read that violates the bound, or returns `None`.
+///
+/// The bound is an earlier read or the initial balance, adjusted by all transfers that may have
+/// happened since. Transfers that completed before the earlier read are part of the conflict,
+/// because they cannot have taken effect later.
 pub(super) fn contradiction(initial: &Balances, history: &[Interval<BankOp>]) -> Option<Monitored> {
     if !are_of_one(history.iter().map(|interval| &interval.op)) {
         return None;
@@ -142,7 +146,7 @@ pub(super) fn contradiction(initial: &Balances, history: &[Interval<BankOp>]) ->
         _ => None,
     };
     let first = bound(0)?;
-    // A ceiling is a floor upside down.
+    // Negation turns an upper bound into a lower bound.
     let sign = match first.side {
         Side::Floor => 1,
         Side::Ceiling => -1,
@@ -154,9 +158,9 @@ pub(super) fn contradiction(initial: &Balances, history: &[Interval<BankOp>]) ->
         events.extend(interval.ends.map(|ends| (ends, call, true)));
     }
     events.sort_unstable();
-    // What has begun to move it, and what is over.
+    // The sums of the transfers that have begun and of those that have completed.
     let (mut begun, mut over) = (0_i128, 0_i128);
-    // Over when each read began; and of the reads that are over the one that leaves the most.
+    // `over_at` is `over` at each read's start. `most` is the completed read with the best bound.
     let mut over_at = vec![0_i128; history.len()];
     let mut most: (i128, Option<usize>) = (start, None);
     let mut before = vec![most; history.len()];
@@ -184,7 +188,7 @@ pub(super) fn contradiction(initial: &Balances, history: &[Interval<BankOp>]) ->
     None
 }
 
-/// The two reads, and what was over before the earlier one.
+/// Returns the two reads, and the transfers that completed before the earlier one began.
 fn blamed(history: &[Interval<BankOp>], earlier: Option<usize>, later: usize) -> Vec<usize> {
     let from = earlier.map_or(0, |earlier| history[earlier].begins);
     let is_move = |op: &BankOp| matches!(op, BankOp::Bound(bound) if bound.finds().is_none());

@@ -1,4 +1,4 @@
-//! What operations on a counter mean.
+//! Tests of the counter model.
 
 use histories::Value;
 
@@ -100,8 +100,7 @@ fn counter_histories() {
     );
 }
 
-/// Goal: what the model leaves out makes no difference. Method: every small history with and
-/// without.
+/// Goal: dropping unobserved operations keeps the verdict. Method: every small history.
 #[test]
 fn leaving_out_the_unobserved_changes_nothing() {
     let ops = [

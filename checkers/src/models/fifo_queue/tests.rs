@@ -1,4 +1,4 @@
-//! What operations on a queue mean.
+//! Tests of the queue model.
 
 use histories::{History, Operation, Outcome, Point, Value};
 
@@ -115,7 +115,7 @@ fn what_makes_no_sense_is_refused() {
     assert!(error.to_string().contains("a list of values"), "{error}");
 }
 
-/// Goal: the model is there under its name, and starts with what it is given.
+/// Goal: the model can be selected by name and uses its initial values.
 #[test]
 fn a_queue_starts_with_its_initial_values() {
     let took = operation("dequeue", Value::Nil, Value::Int(7), Outcome::Ok);
@@ -140,8 +140,7 @@ fn a_queue_starts_with_its_initial_values() {
     );
 }
 
-/// Goal: what the model leaves out makes no difference. Method: every small history with and
-/// without.
+/// Goal: dropping unobserved operations keeps the verdict. Method: every small history.
 #[test]
 fn leaving_out_the_unobserved_changes_nothing() {
     let queue = FifoQueue::new(None).unwrap();

@@ -1,4 +1,4 @@
-//! What operations on a lock mean.
+//! Tests of the mutex model.
 
 use histories::Value;
 
@@ -65,7 +65,7 @@ fn mutex_histories() {
             ("2 acquire nil -> false", Invalid),
             ("1 acquire nil -> nil; 1 acquire nil -> nil", Invalid),
             ("1 acquire nil -> nil; 2 release nil -> nil", Invalid),
-            // The process that goes on for one of unknown outcome is another owner.
+            // The process that takes over after an unknown outcome is a different owner.
             ("1 acquire nil -> ?; 11 release nil -> nil", Invalid),
             ("1 acquire a -> ?; 11 release a -> nil", Valid),
             (
@@ -81,8 +81,7 @@ fn mutex_histories() {
     );
 }
 
-/// Goal: what the model leaves out makes no difference. Method: every small history with and
-/// without.
+/// Goal: dropping unobserved operations keeps the verdict. Method: every small history.
 #[test]
 fn leaving_out_the_unobserved_changes_nothing() {
     let (one, two) = (Owner::Process(1), Owner::Process(2));
@@ -107,7 +106,7 @@ fn leaving_out_the_unobserved_changes_nothing() {
     }
 }
 
-/// Goal: an order of a history is one of the rest without round trips. Method: every small history.
+/// Goal: removing round trips preserves linearizability. Method: every small history.
 #[test]
 fn leaving_out_round_trips_keeps_a_history_linearizable() {
     let (one, two) = (Owner::Process(1), Owner::Process(2));

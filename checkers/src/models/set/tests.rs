@@ -1,4 +1,4 @@
-//! What operations on a set mean.
+//! Tests of the set model.
 
 use histories::Value;
 
@@ -136,8 +136,7 @@ fn ops() -> Vec<SetOp> {
     ]
 }
 
-/// Goal: what the model leaves out makes no difference. Method: every small history with and
-/// without.
+/// Goal: dropping unobserved operations keeps the verdict. Method: every small history.
 #[test]
 fn leaving_out_the_unobserved_changes_nothing() {
     every(
@@ -149,7 +148,7 @@ fn leaving_out_the_unobserved_changes_nothing() {
     .assert_right();
 }
 
-/// Goal: an element is the register it is said to be. Method: every step from every state.
+/// Goal: an element behaves like its register view. Method: every step from every state.
 #[test]
 fn an_element_is_a_register() {
     use crate::Access;
@@ -166,7 +165,7 @@ fn an_element_is_a_register() {
         })
         .collect();
     let view = set.register_view(&out, &history).unwrap();
-    // 0 is what it starts with: out.
+    // 0 is the initial value: absent.
     for (op, access) in element_ops.iter().zip(view.accesses) {
         for (state, held) in [(&out, 0), (&inside, 1)] {
             let next = match access {

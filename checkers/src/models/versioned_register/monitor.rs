@@ -1,27 +1,27 @@
-//! Versioned registers, decided from their versions.
+//! Decides histories of a versioned register from their versions.
 //!
-//! A version that somebody saw was there for one stretch of time, and the versions seen are in
-//! order. So a history has an order if and only if
+//! Each observed version was current for one period, and these periods are in version order. So a
+//! history is linearizable if and only if:
 //!
-//! 1. all agree on the value of a version, and on who made it; nothing was made below the start;
-//! 2. no version that was seen lies between the one a compare-and-set found and the one it made;
-//! 3. no operation on a larger version returns before one on a smaller version begins, and no read
-//!    before the change that made what it found;
-//! 4. for each version seen that no completed operation made there is an operation of unknown
-//!    outcome that did, one for each: a write of its value, or a compare-and-set to its value from
-//!    the version seen before it. It must have begun before any operation returns that is on this
-//!    version or a larger one. Such a compare-and-set can have made only the one version, so it is
-//!    taken first; and as the limit only grows with the version, of the writes of a value those
-//!    that began earlier are as good as any.
+//! 1. All operations agree on the value and the writer of each version, and no version is below the
+//!    initial one.
+//! 2. No observed version lies between the one a compare-and-set found and the one it wrote.
+//! 3. No operation on a larger version returns before one on a smaller version begins. No read
+//!    returns before the writer of its version begins.
+//! 4. Each observed version without a completed writer has its own writer with an unknown outcome:
+//!    a write of its value, or a compare-and-set to its value from the previous observed version.
+//!    That writer must begin before any operation on this or a larger version returns. Such a
+//!    compare-and-set fits only one version, so it is preferred. The deadline only grows with the
+//!    version, so among the writes of a value the earliest is as good as any.
 //!
-//! What else is of unknown outcome did not happen. (In the order by versions, each operation takes
-//! place at the latest of its beginning and those of the operations before it, which by 3 and 4 is
-//! before it returns.)
+//! All other operations with an unknown outcome are treated as not having happened. Sort the rest
+//! by version, and linearize each at the latest invocation among itself and its predecessors. By 3
+//! and 4, that is before it returns.
 //!
-//! Compare-and-sets that found another version than expected fit in with one version or another:
-//! the smallest that is not the one they expected, and not below one on which an operation returned
-//! before. If that is above the version of an operation that begins after they return, it is left
-//! to the search, for versions that nobody saw could have been there for a while.
+//! A compare-and-set mismatch is placed at the smallest version that it did not expect and that is
+//! not below the version of any operation that returned before it. If that exceeds the version of
+//! an operation that begins after the mismatch returns, the search must decide, because an
+//! unobserved version may have been current for a while.
 
 use histories::Value;
 use rustc_hash::FxHashMap;
@@ -32,9 +32,10 @@ use crate::oracle::Interval;
 
 type History = [Interval<VersionedOp>];
 
-/// Decides the history of a register that starts as given. `None` where versions do not say enough:
-/// a completed change did not say which version it made, a version is known only from a
-/// compare-and-set that found it, or see above.
+/// Decides the history of a register with this initial version and value.
+///
+/// Returns `None` if the versions are not enough: a completed update did not report its version, a
+/// version is known only from a compare-and-set that found it, or a mismatch cannot be placed.
 pub(super) fn decide(version: u64, value: &Value, history: &History) -> Option<Monitored> {
     let versions = match Versions::of(version, value, history)? {
         Ok(versions) => versions,
@@ -62,16 +63,16 @@ fn violated(mut calls: Vec<usize>) -> Monitored {
 #[derive(Debug)]
 struct Seen<'a> {
     version: u64,
-    /// `None` where only a compare-and-set that found it names it.
+    /// `None` if the version appears only as the expected version of a compare-and-set.
     value: Option<&'a Value>,
-    /// The completed operation that made it.
+    /// The completed operation that wrote it.
     maker: Option<usize>,
     reads: Vec<usize>,
     /// Some operation that names it.
     named_by: Option<usize>,
 }
 
-/// The versions seen, in order; the first is the one at the start.
+/// The observed versions in order, beginning with the initial one.
 struct Versions<'a> {
     history: &'a History,
     seen: Vec<Seen<'a>>,
@@ -82,7 +83,7 @@ type Conflict = Vec<usize>;
 
 impl<'a> Versions<'a> {
     fn of(start: u64, value: &'a Value, history: &'a History) -> Option<Result<Self, Conflict>> {
-        // Each naming of a version: by whom, whether as its maker, and with which value.
+        // Every mention of a version, with the call and its role.
         let mut named: Vec<(u64, usize, Naming<'a>)> = Vec::new();
         for (call, interval) in history.iter().enumerate() {
             let version = match (&interval.op, interval.ends) {
@@ -132,7 +133,7 @@ impl<'a> Versions<'a> {
         (!versions.seen.iter().any(is_vague)).then_some(Ok(versions))
     }
 
-    /// Adds a naming of a version at or above all that were added.
+    /// Records a mention of a version. Versions must be added in ascending order.
     fn add(&mut self, version: u64, call: usize, naming: Naming<'a>) -> Result<(), Conflict> {
         if self.seen.last().is_none_or(|last| last.version < version) {
             self.seen.push(Seen {
@@ -163,7 +164,7 @@ impl<'a> Versions<'a> {
         };
         match seen.value {
             Some(known) if known != value => {
-                // Whoever told the other value: the maker, or the first read; or the start did.
+                // The other value came from the writer, the first read or the initial state.
                 let makes = matches!(naming, Naming::Makes(_));
                 let teller = seen
                     .maker
@@ -186,7 +187,7 @@ impl<'a> Versions<'a> {
         self.history[call].ends.unwrap_or(u64::MAX)
     }
 
-    /// What a compare-and-set found is the version seen before the one it made.
+    /// Checks that each compare-and-set found the observed version just before the one it wrote.
     fn check_links(&self) -> Result<(), Conflict> {
         for pair in self.seen.windows(2) {
             let [before, seen] = pair else { continue };
@@ -200,7 +201,7 @@ impl<'a> Versions<'a> {
         Ok(())
     }
 
-    /// The order of versions is not against that of time.
+    /// Checks that the version order agrees with the real-time order.
     fn check_times(&self) -> Result<(), Conflict> {
         let mut last_begun: Option<usize> = None;
         for seen in &self.seen {
@@ -220,12 +221,12 @@ impl<'a> Versions<'a> {
         Ok(())
     }
 
-    /// For each version the operation of unknown outcome that made it, where one must have.
+    /// Assigns a writer with an unknown outcome to each version that needs one.
     fn find_makers(&self) -> Option<Result<Vec<Option<usize>>, Conflict>> {
         let mut open = Open::of(self.history);
         let limits = self.limits();
         let mut makers = vec![None; self.seen.len()];
-        // Versions of each value that writes have to make.
+        // For each value, the versions that need a plain write.
         let mut wanting: FxHashMap<&Value, Vec<usize>> = FxHashMap::default();
         for place in 1..self.seen.len() {
             let (seen, before) = (&self.seen[place], &self.seen[place - 1]);
@@ -246,7 +247,7 @@ impl<'a> Versions<'a> {
             if open.may_come_from_unseen(value, self) {
                 return None;
             }
-            // There are fewer writes than versions that want one, for these reasons.
+            // More versions need a write than there are writes. These calls show why.
             let mut calls = vec![limited_by];
             for &wanted in wanting.iter() {
                 calls.push(limits[wanted].1);
@@ -258,7 +259,7 @@ impl<'a> Versions<'a> {
         Some(Ok(makers))
     }
 
-    /// For each version, when an operation on it or on a larger one returns first, and which.
+    /// Returns for each version the earliest return on it or a larger one, as time and call.
     fn limits(&self) -> Vec<(u64, usize)> {
         let mut limits = vec![(u64::MAX, 0); self.seen.len()];
         let mut first = (u64::MAX, 0);
@@ -271,7 +272,7 @@ impl<'a> Versions<'a> {
         limits
     }
 
-    /// Whether the compare-and-sets that found another version fit in.
+    /// Returns whether every compare-and-set mismatch can be placed at an observed version.
     fn fit_mismatches(&self, makers: &[Option<usize>]) -> bool {
         let mut mismatches: Vec<(usize, u64)> = Vec::new();
         for (call, interval) in self.history.iter().enumerate() {
@@ -283,11 +284,11 @@ impl<'a> Versions<'a> {
             return true;
         }
         mismatches.sort_unstable_by_key(|(call, _)| self.begins(*call));
-        // When each place is returned from, by operations and by mismatches put there, in order
-        // of time.
+        // The return time and version index of each operation and each placed mismatch, consumed
+        // in time order.
         let mut returns: Vec<(u64, usize)> = Vec::new();
-        // At which places may one be that returns at a time: where all before, and the maker, have
-        // begun.
+        // For each version, the time by which its writer and all operations on smaller versions
+        // have begun. A mismatch placed there must return after that time.
         let mut begun: Vec<u64> = Vec::with_capacity(self.seen.len());
         let mut latest = 0;
         for (place, seen) in self.seen.iter().enumerate() {
@@ -311,7 +312,7 @@ impl<'a> Versions<'a> {
                 returns.pop();
             }
             let place = lowest + usize::from(self.seen[lowest].version == expected);
-            // `begun` only grows, so a smaller place would not do either.
+            // `begun` only grows, so a later version would not fit either.
             if begun
                 .get(place)
                 .is_none_or(|begun| *begun > self.ends(call))
@@ -332,7 +333,7 @@ enum Naming<'a> {
     Finds,
 }
 
-/// Changes of unknown outcome, the last to begin first.
+/// The updates with an unknown outcome, latest invocation first.
 struct Open<'a> {
     writes: FxHashMap<&'a Value, Vec<(u64, usize)>>,
     cas: FxHashMap<(u64, &'a Value), Vec<(u64, usize)>>,
@@ -369,8 +370,8 @@ impl<'a> Open<'a> {
         take(self.cas.get_mut(&(expected, value))?, limit)
     }
 
-    /// Whether a compare-and-set to this value is from a version that nobody saw, but that may have
-    /// been there.
+    /// Returns whether a compare-and-set to `value` expects an unobserved version, which may still
+    /// have existed.
     fn may_come_from_unseen(&self, value: &Value, versions: &Versions<'_>) -> bool {
         let is_seen = |version: u64| {
             let found = versions
@@ -383,7 +384,7 @@ impl<'a> Open<'a> {
     }
 }
 
-/// The first to begin, if that is before the limit.
+/// Removes and returns the earliest call, if it begins before `limit`.
 fn take(list: &mut Vec<(u64, usize)>, limit: u64) -> Option<usize> {
     let (begins, call) = *list.last()?;
     (begins < limit).then(|| {

@@ -1,4 +1,4 @@
-//! The rules, and the monitor against every order tried.
+//! Tests the model's rules, and its monitor against the oracle.
 
 use seeds::Stream;
 
@@ -30,7 +30,7 @@ fn versioned_register_histories() {
             ("write a -> 3; read nil -> [3 b]", Invalid),
             ("write a -> 3; read nil -> nil", Invalid),
             ("write a -> 0", Invalid),
-            // Side by side, the versions say which came first.
+            // Versions order concurrent writes.
             (
                 "0 write a -> 3 @0 9; 1 write b -> 2 @1 8; 2 read nil -> [3 a] @10 11",
                 Valid,
@@ -39,17 +39,17 @@ fn versioned_register_histories() {
                 "0 write a -> 3 @0 9; 1 write b -> 2 @1 8; 2 read nil -> [2 b] @10 11",
                 Invalid,
             ),
-            // What is read was written before.
+            // A version must be written before it is read.
             ("read nil -> [3 a]; write a -> 3", Invalid),
             ("write a -> 3; read nil -> [4 a]", Invalid),
-            // A compare-and-set leaves no version between.
+            // No version lies between the two versions of a compare-and-set.
             ("write a -> 3; cas [3 b] -> 5; read nil -> [5 b]", Valid),
             ("write a -> 3; cas [2 b] -> 5", Invalid),
             ("write a -> 3; write c -> 4; cas [3 b] -> 5", Invalid),
             ("write a -> 3; cas [3 b] -> true; read nil -> [9 b]", Valid),
             ("write a -> 3; cas [3 b] -> false", Invalid),
             ("write a -> 3; cas [2 b] -> false; read nil -> [3 a]", Valid),
-            // Unknown changes fit where a version is missing, each once.
+            // An update with an unknown outcome can supply one missing version.
             (
                 "write a -> ? @0 ?; 1 write b -> 5 @1 2; 1 read nil -> [4 a] @3 4",
                 Invalid,
@@ -105,7 +105,7 @@ fn what_is_no_versioned_register_is_refused() {
     assert!(VersionedRegister::new(Some(&Value::Int(1)), NilReads::default()).is_err());
 }
 
-/// How many histories had an order, had none, and were not decided by the monitor.
+/// Counts the histories that the monitor found valid, found invalid or left undecided.
 #[derive(Debug, Default)]
 struct Said {
     valid: u32,
@@ -114,7 +114,7 @@ struct Said {
 }
 
 impl Said {
-    /// The monitor says what is true or nothing, and the calls it names contradict each other.
+    /// Checks that the monitor's verdict, if any, is right and that the blamed calls conflict.
     fn compare(&mut self, intervals: &[Interval<VersionedOp>]) {
         let model = register();
         let initial = model.initial(None);
@@ -149,7 +149,7 @@ impl Said {
     }
 }
 
-/// What is known while a history is only known up to `end`.
+/// Returns the history as it was known at the time `end`.
 fn cut(intervals: &[Interval<VersionedOp>], end: u64) -> Vec<Interval<VersionedOp>> {
     let begun = intervals.iter().filter(|interval| interval.begins < end);
     begun
@@ -206,7 +206,7 @@ fn every_history_of_few_operations_is_judged_as_by_trying_every_order() {
     assert!(least > 1_000, "{said:?}");
 }
 
-/// A register at work, which now and then says something wrong.
+/// Simulates a register that sometimes returns a wrong result.
 fn random_history(chance: &mut Stream) -> Vec<Interval<VersionedOp>> {
     let count = 3 + chance.below(9) as usize;
     let width = 1 + chance.below(5) as usize;

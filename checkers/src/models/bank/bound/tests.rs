@@ -1,4 +1,4 @@
-//! What shows on one account against every order tried.
+//! Tests the projection onto one account against the oracle.
 
 use super::*;
 use crate::monitors::compare::{Comparison, compare, random, without_unobserved};
@@ -27,7 +27,7 @@ fn history(seed: u64) -> Vec<Interval<BankOp>> {
         });
         let op = match chance.below(6) {
             0..3 => transfer,
-            // Of what was never asked for.
+            // A read that shows a transfer that was never invoked.
             3 => BankOp::Read(bank().step(&held, &transfer).unwrap_or_default()),
             _ => BankOp::Read(Arc::clone(&held)),
         };
@@ -40,7 +40,7 @@ fn history(seed: u64) -> Vec<Interval<BankOp>> {
     })
 }
 
-/// The history as one thing shows it.
+/// Projects the history onto a bound chosen by `seed`.
 fn seen(history: &[Interval<BankOp>], seed: u64) -> Vec<Interval<BankOp>> {
     let names: [Arc<str>; 3] = ["a".into(), "b".into(), "c".into()];
     let things = things(names.iter());
@@ -55,7 +55,7 @@ fn seen(history: &[Interval<BankOp>], seed: u64) -> Vec<Interval<BankOp>> {
     history.iter().filter_map(see).collect()
 }
 
-/// Goal: what has an order has one on each account. Method: small histories against the oracle.
+/// Goal: projection preserves linearizability. Method: small histories against the oracle.
 #[test]
 fn what_has_an_order_has_one_on_each_account() {
     let judge = |seed: u64| {
@@ -78,8 +78,8 @@ fn what_has_an_order_has_one_on_each_account() {
     );
 }
 
-/// Goal: what is blamed on one account contradicts itself, and an open read of it makes no difference. Method:
-/// the same.
+/// Goal: the blamed operations contradict each other, and open reads do not affect the verdict.
+/// Method: small histories against the oracle.
 #[test]
 fn what_is_blamed_on_an_account_has_no_order() {
     let blames = |seed: u64| {
