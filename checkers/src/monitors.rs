@@ -1,7 +1,7 @@
-//! Polynomial algorithms for models that are not registers: what [`Model::monitor`] calls.
+//! Polynomial algorithms for models other than registers, called by [`Model::monitor`].
 //!
-//! Each decides some histories of one model exactly and says `None` of the others; none ever
-//! guesses. Tests compare each with the [`oracle`](crate::oracle).
+//! Each monitor decides some histories of one model exactly and returns `None` for the rest. It
+//! never guesses. Tests compare each monitor with the [`oracle`](crate::oracle).
 //!
 //! [`Model::monitor`]: crate::Model::monitor
 
@@ -23,14 +23,14 @@ pub(crate) use replay::{Replayed, replay};
 #[cfg(test)]
 pub(crate) mod compare;
 
-/// The end of what never ends.
+/// The end time of an operation that never returns.
 pub(crate) const NEVER: u64 = u64::MAX;
 
-/// When an operation happens, at the earliest and at the latest.
+/// The interval in which an operation may take effect.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct Span {
-    /// When it begins.
+    /// The start time.
     pub begins: u64,
-    /// When it ends, or [`NEVER`].
+    /// The end time, or [`NEVER`].
     pub ends: u64,
 }

@@ -1,4 +1,4 @@
-//! Monitors against the oracle: what the tests of all of them share.
+//! Shared test support for comparing monitors with the oracle.
 
 use rayon::prelude::*;
 use seeds::Stream;
@@ -8,30 +8,30 @@ use crate::oracle::{self, Interval};
 use crate::testing::shapes;
 use crate::{Model, Monitored};
 
-/// Sets of placed operations that the oracle may look at: a test that needs more is badly made.
+/// The oracle's budget, in sets of placed operations. No test should need more.
 const NODES_MAX: u64 = 1_000_000;
 
-/// How what a monitor said compares with the truth.
+/// The result of comparing a monitor with the oracle.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) enum Comparison {
-    /// The history has an order, and it said so.
+    /// Both found the history linearizable.
     Linearizable,
-    /// It has none, it said so, and the calls it named contradict each other.
+    /// Both found a violation, and the blamed calls contradict each other.
     Violated,
-    /// It did not apply.
+    /// The monitor did not apply.
     NotApplicable,
-    /// It was wrong, and how.
+    /// The monitor was wrong, as described.
     Wrong(String),
 }
 
-/// How often a monitor was how right.
+/// Counts of comparison results.
 #[derive(Debug, Default)]
 pub(crate) struct Tally {
     pub linearizable: u64,
     pub violated: u64,
     pub not_applicable: u64,
     pub wrong: u64,
-    /// The first thing it was wrong about.
+    /// The first wrong result.
     pub example: Option<String>,
 }
 
@@ -59,7 +59,7 @@ impl Tally {
         }
     }
 
-    /// The monitor was never wrong.
+    /// Asserts that the monitor was never wrong.
     pub(crate) fn assert_never_wrong(&self) {
         assert_eq!(
             self.wrong,
@@ -69,21 +69,21 @@ impl Tally {
         );
     }
 
-    /// The monitor was never wrong, and both verdicts came up.
+    /// Asserts that the monitor was never wrong and that both verdicts occurred.
     pub(crate) fn assert_right(&self) {
         self.assert_never_wrong();
         assert!(self.linearizable > 0 && self.violated > 0, "{self:?}");
     }
 
-    /// How many in a hundred histories it applied to.
+    /// Returns the percentage of histories that the monitor decided.
     pub(crate) fn applicable_percent(&self) -> u64 {
         let applied = self.linearizable + self.violated;
         100 * applied / (applied + self.not_applicable + self.wrong)
     }
 }
 
-/// Compares what was `said` of a history with the oracle, and with it again after everything but
-/// the calls said to contradict each other was weakened.
+/// Compares a monitor's result with the oracle. A violation must also survive weakening every call
+/// that was not blamed.
 pub(crate) fn compare<M: Model>(
     model: &M,
     history: &[Interval<M::Op>],
@@ -129,7 +129,7 @@ pub(crate) fn compare<M: Model>(
     }
 }
 
-/// The history in which only these calls certainly happened.
+/// Keeps `calls`, gives all other updates an unknown outcome, and drops all other observers.
 fn weakened<M: Model>(
     model: &M,
     history: &[Interval<M::Op>],
@@ -145,13 +145,12 @@ fn weakened<M: Model>(
         .collect()
 }
 
-/// Compares the history with what is left of it without the open updates that the model calls
-/// unobserved.
+/// Compares the verdicts with and without the open updates that the model reports as unobserved.
 pub(crate) fn without_unobserved<M: Model>(model: &M, history: &[Interval<M::Op>]) -> Comparison {
     without_unobserved_from(model, &[model.initial(None)], history)
 }
 
-/// The same where any of these states may be there at the start.
+/// Like `without_unobserved`, for a history that may begin in any of `starts`.
 pub(crate) fn without_unobserved_from<M: Model>(
     model: &M,
     starts: &[M::State],
@@ -182,8 +181,7 @@ pub(crate) fn without_unobserved_from<M: Model>(
     }
 }
 
-/// Judges all ways in which `count` of the operations can be chosen and overlap, those in which
-/// they are `chosen` well.
+/// Judges every sequence of `count` operations that `chosen` accepts, with every possible overlap.
 pub(crate) fn every<Op: Clone + Sync>(
     count: usize,
     ops: &[Op],
@@ -215,7 +213,7 @@ pub(crate) fn every<Op: Clone + Sync>(
         .reduce(Tally::default, Tally::and)
 }
 
-/// Judges histories made from so many seeds.
+/// Calls `judge` with each seed below `seeds`.
 pub(crate) fn random(seeds: u64, judge: impl Fn(u64) -> Comparison + Sync) -> Tally {
     (0..seeds)
         .into_par_iter()
@@ -223,8 +221,8 @@ pub(crate) fn random(seeds: u64, judge: impl Fn(u64) -> Comparison + Sync) -> Ta
         .reduce(Tally::default, Tally::and)
 }
 
-/// Whether the numbers come up in order: 1 before 2, 2 before 3. Other histories are the same with
-/// other names.
+/// Returns whether the numbers first appear in order: 1 before 2, 2 before 3. Every other history
+/// is a renaming of such a history.
 pub(crate) fn in_order(mentioned: impl IntoIterator<Item = i64>) -> bool {
     let mut last = 0;
     mentioned.into_iter().all(|number| {
@@ -234,9 +232,10 @@ pub(crate) fn in_order(mentioned: impl IntoIterator<Item = i64>) -> bool {
     })
 }
 
-/// Lets each operation happen at a moment in its span; of those that never end, some never do, and
-/// so many in a hundred stay without an end. What was asked, what was found, and whether that is
-/// known, makes an operation.
+/// Simulates a history by applying each operation at a random point in its interval.
+///
+/// Open operations stay open with probability `unknown_percent`, and some of those never take
+/// effect. `op` builds an operation from the request, the result, and whether the result is known.
 pub(crate) fn at_moments<Asked: Clone, Found, Op>(
     chance: &mut Stream,
     mut asked: Vec<Interval<Asked>>,
@@ -246,7 +245,7 @@ pub(crate) fn at_moments<Asked: Clone, Found, Op>(
 ) -> Vec<Interval<Op>> {
     let mut moments: Vec<(u64, usize)> = Vec::new();
     for (call, interval) in asked.iter_mut().enumerate() {
-        // Room for the ends that come in: no two times are the same.
+        // Double the times, so that the added end times are distinct from the others.
         interval.begins *= 2;
         interval.ends = interval.ends.map(|ends| 2 * ends);
         let ends = interval.ends.unwrap_or(interval.begins + 7);

@@ -1,6 +1,6 @@
-//! How many elements are there for certain in each gap, and the like: trees over places.
+//! Segment trees: one counts the elements certainly present in each gap, one tracks minimums.
 
-/// The node above all others; those below `n` are `2n` and `2n + 1`.
+/// The root node. The children of node `n` are `2n` and `2n + 1`.
 const ROOT: usize = 1;
 
 /// How often each gap is covered.
@@ -9,10 +9,10 @@ pub(crate) struct Cores {
     gaps: usize,
     /// A power of two.
     leaves: usize,
-    /// Least and most below each node of the tree, apart from what is added above it.
+    /// The minimum and maximum in each subtree, excluding additions at its ancestors.
     least: Vec<i32>,
     most: Vec<i32>,
-    /// Added to everything below.
+    /// The amount added to each whole subtree.
     added: Vec<i32>,
 }
 
@@ -28,12 +28,12 @@ impl Cores {
         }
     }
 
-    /// How many gaps there are.
+    /// Returns the number of gaps.
     pub(crate) fn len(&self) -> usize {
         self.gaps
     }
 
-    /// Covers the gaps from the first up to but not with the end so many times more.
+    /// Adds `times` to the count of each gap in `first..end`.
     pub(crate) fn add(&mut self, first: usize, end: usize, times: i32) {
         let mut asked = vec![(ROOT, 0, self.leaves, false)];
         while let Some((node, from, upto, is_done)) = asked.pop() {
@@ -57,17 +57,17 @@ impl Cores {
         }
     }
 
-    /// The first gap from this one on that is covered; the number of gaps where there is none.
+    /// Returns the first covered gap at or after `gap`, or the number of gaps if there is none.
     pub(crate) fn covered(&self, gap: usize) -> usize {
         self.first(gap, |least_most| least_most.1 > 0)
     }
 
-    /// The first gap from this one on that is not covered; the number of gaps where there is none.
+    /// Returns the first uncovered gap at or after `gap`, or the number of gaps if there is none.
     pub(crate) fn uncovered(&self, gap: usize) -> usize {
         self.first(gap, |least_most| least_most.0 <= 0)
     }
 
-    /// The first gap from this one on below nodes whose least and most may hold it.
+    /// Finds the first gap at or after `gap`, skipping subtrees whose bounds fail `may_hold`.
     fn first(&self, gap: usize, may_hold: impl Fn((i32, i32)) -> bool) -> usize {
         let mut asked = vec![(ROOT, 0, self.leaves, 0)];
         while let Some((node, from, upto, above)) = asked.pop() {
@@ -87,7 +87,7 @@ impl Cores {
     }
 }
 
-/// Numbers by place, and the least of many of them.
+/// A range-minimum tree over an array of numbers.
 #[derive(Debug)]
 pub(crate) struct Least {
     /// A power of two.
@@ -108,7 +108,7 @@ impl Least {
         Least { leaves, least }
     }
 
-    /// Gives a place another number.
+    /// Sets the number at index `place`.
     pub(crate) fn set(&mut self, place: usize, number: usize) {
         let mut node = self.leaves + place;
         self.least[node] = number;
@@ -118,8 +118,8 @@ impl Least {
         }
     }
 
-    /// The first place from one up to but not with another whose number is below a bound, and that
-    /// is wanted.
+    /// Returns the first index in `from..upto` that `wanted` accepts and whose number is less than
+    /// `below`.
     pub(crate) fn find(
         &self,
         from: usize,
@@ -151,7 +151,7 @@ mod tests {
     use super::*;
     use crate::testing::chance;
 
-    /// Goal: the tree is what it stands for. Method: a plain list beside it.
+    /// Goal: the tree counts correctly. Method: compare it with a plain list.
     #[test]
     fn cores_are_counted() {
         for gaps in [1, 2, 5, 8, 13] {

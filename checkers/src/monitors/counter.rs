@@ -1,30 +1,35 @@
-//! Counters all of whose changes are by the same amount.
+//! A monitor for counters whose changes all have the same amount.
 //!
-//! Then only how many changes came before counts: a read that found the start plus `k` times the
-//! amount comes after the `k`-th change in order (the change at *place* `k`) and before the one at
-//! place `k + 1`. So a read of `k` in `[b, r]` says that places up to `k` happen before `r`, and
-//! places from `k + 1` on after `b`. A change that answered what it led to is at the place it
-//! names, and says that places up to its own happen before its end and places from its own on
-//! after its beginning. That gives every place a span, `[floor, ceiling]`, and both only grow with
-//! the place. The history has an order exactly when every place up to the highest one observed can be
-//! given a change that overlaps its span, every change one place, and every change that certainly
-//! happened has one (places behind the highest have a floor, but no ceiling, and there are enough
-//! of them).
+//! Only the number of earlier changes matters. Call the position of a change in the linearization
+//! its *place*. A read of the initial value plus `k` times the amount comes between places `k` and
+//! `k + 1`. If the read spans `[b, r]`, places up to `k` take effect before `r`, and later places
+//! after `b`. A change that returned the new count is pinned to its place. Places up to its own
+//! take effect before it ends, and places from its own on after it begins.
 //!
-//! Why this is enough: where the change `x` has a place before that of `y`, but begins after `y`
-//! ended, the two can be exchanged: as `y` ends before `x` begins, which is before the ceiling of the
-//! earlier place, and `x` ends after `y` does, which is after the floor of the later one. (Changes
-//! whose place is known are never part of such a pair, as they bound floors and ceilings
-//! themselves.) When no such pair is left, time runs through the places in order: each at the
-//! largest beginning or floor up to it. Each read happens between two of them.
+//! This gives every place a span `[floor, ceiling]`, and neither bound decreases with the place.
+//! The history is linearizable if and only if changes can be matched to places so that:
 //!
-//! As floors and ceilings grow, the places a change can take follow each other without a gap, and
-//! giving each place in turn the change that ends first finds an assignment if there is one
-//! (Glover, "Maximum matching in a convex bipartite graph", 1967). `O(n log n)`. The reduction of
-//! counters to it is our own.
+//! - every place up to the highest observed one has a change that overlaps its span, and
+//! - every completed change has a place. There are enough places beyond the highest observed one,
+//!   and they have a floor but no ceiling.
 //!
-//! Changes by different amounts: deciding is as hard as finding a subset with a given sum. Here
-//! only reads that no choice of changes explains are found; otherwise it is left to the search.
+//! # Why this is sufficient
+//!
+//! Suppose change `x` has an earlier place than `y` but begins after `y` ends. The two can swap
+//! places: `y` ends before `x` begins, which is before the earlier place's ceiling, and `x` ends
+//! after `y` ends, which is after the later place's floor. A pinned change is never in such a pair,
+//! because it bounds the floors and ceilings itself. When no such pair is left, linearize each
+//! place at the largest invocation time or floor up to it. Each read fits between two places.
+//!
+//! # Algorithm
+//!
+//! The bounds are monotonic, so the places that a change can take are contiguous. Giving each place
+//! in turn the change that ends first finds a matching if one exists (Glover, "Maximum matching in
+//! a convex bipartite graph", 1967). This takes `O(n log n)`. The reduction of counters to this
+//! matching is our own.
+//!
+//! With different amounts the problem is as hard as subset sum. This monitor then only detects
+//! reads outside the range of possible counts, and leaves other histories to the search.
 
 use std::cmp::Reverse;
 use std::collections::BinaryHeap;
@@ -34,8 +39,8 @@ use crate::Monitored;
 use crate::models::CounterOp;
 use crate::oracle::Interval;
 
-/// Decides the history of a counter that starts with `initial`; `None` when changes by different
-/// amounts, or one that may have answered, leave it open.
+/// Decides the history of a counter that starts at `initial`. May return `None` if the changes have
+/// different amounts or an open change has a result.
 pub(crate) fn decide(initial: i128, history: &[Interval<CounterOp>]) -> Option<Monitored> {
     let calls = Calls::of(initial, history);
     let Some(amount) = calls.amount() else {
@@ -65,7 +70,7 @@ pub(crate) fn decide(initial: i128, history: &[Interval<CounterOp>]) -> Option<M
 struct Change {
     call: usize,
     amount: i128,
-    /// What it answered, less what the counter starts with.
+    /// The count that it returned, minus the initial count.
     result: Option<i128>,
     begins: u64,
     ends: u64,
@@ -81,13 +86,13 @@ impl Change {
 #[derive(Debug, Clone, Copy)]
 struct Read {
     call: usize,
-    /// What it found, less what the counter starts with.
+    /// The count that it returned, minus the initial count.
     found: i128,
     begins: u64,
     ends: u64,
 }
 
-/// The history, divided. All times are above 0.
+/// The history, split into changes and reads. All times are above 0.
 struct Calls {
     changes: Vec<Change>,
     reads: Vec<Read>,
@@ -108,7 +113,7 @@ impl Calls {
                 CounterOp::Add(amount) => (amount, None),
                 CounterOp::AddAndGet(amount, result) => (amount, Some(result)),
                 CounterOp::Read(found) => (0, Some(found)),
-                // Where there are any, the search decides (`Model::monitor`).
+                // `Model::monitor` leaves histories with these operations to the search.
                 CounterOp::Reached(_) | CounterOp::Below(_) => (0, None),
             };
             let result = result.map(|result| i128::from(result) - initial);
@@ -146,25 +151,25 @@ impl Calls {
 struct Bound {
     time: u64,
     call: usize,
-    /// How many changes came before that call, or up to it.
+    /// The number of changes before that call. For a ceiling, this includes the call itself.
     level: usize,
 }
 
-/// The places of changes in the order, from 1 on.
+/// The places of the changes in the linearization, numbered from 1.
 struct Places {
-    /// For each place, and the one behind the last, after what it happens.
+    /// The earliest time of each place, and of the one after the last.
     floors: Vec<Option<Bound>>,
-    /// For each place before what it happens.
+    /// The latest time of each place.
     ceilings: Vec<Bound>,
-    /// The change that must be there, where one answered so.
+    /// For each place, the change that its result pins there, if any.
     pinned: Vec<Option<usize>>,
 }
 
 impl Places {
-    /// What is observed of the places; or calls that contradict each other.
+    /// Derives the bounds of the places, or returns conflicting calls.
     fn of(calls: &Calls, amount: i128) -> Result<Self, Vec<usize>> {
         let most = calls.changes.len();
-        // A value that no number of changes leads to contradicts all else.
+        // A value that no number of changes can produce is a violation by itself.
         let level = |value: i128, least: i128, call: usize| {
             let level = value / amount;
             let exact = value % amount == 0;
@@ -260,8 +265,7 @@ impl Places {
         self.floors[place].map_or(0, |floor| floor.time)
     }
 
-    /// Calls that contradict each other, if there are some: gives each place in turn the change that ends
-    /// first.
+    /// Gives each place in turn the change that ends first. Returns conflicting calls on failure.
     fn contradiction(&self, calls: &Calls) -> Option<Vec<usize>> {
         for place in 1..=self.last() {
             if let Some(floor) = self.floors[place]
@@ -275,7 +279,7 @@ impl Places {
         let mut coming: Vec<usize> = (0..changes.len()).filter(free).collect();
         coming.sort_unstable_by_key(|&change| changes[change].begins);
         let mut coming = coming.into_iter().peekable();
-        // The changes that have begun and have no place, by their ends.
+        // The changes that have begun and have no place yet, earliest end first.
         let mut begun = BinaryHeap::new();
         let mut placed: Vec<(usize, &Change)> = Vec::new();
         for place in (1..=self.last()).filter(|place| self.pinned[*place].is_none()) {
@@ -303,9 +307,11 @@ impl Places {
             .map(|change| self.crowd(behind, change, &placed))
     }
 
-    /// Why `late` has no place: `place` is free, but happens after it ended. Together with those
-    /// that began after some place `before` and ended before this one, it is one too many for the places
-    /// between: at `before`, and not later, there was none of them.
+    /// Returns the calls that show why `late` has no place. The free `place` comes after it ends.
+    ///
+    /// Take `late` and the changes that began after some place `before` and ended before `place`.
+    /// They outnumber the places in between by one. `before` is the last place at which none of
+    /// them was available.
     fn crowd(&self, place: usize, late: &Change, placed: &[(usize, &Change)]) -> Vec<usize> {
         let floor = self.floor_time(place);
         let crowd = placed
@@ -327,8 +333,8 @@ impl Places {
     }
 }
 
-/// An observation that no choice of changes explains: it is above the sum of all additions begun by
-/// then and the subtractions that must have happened, or below the sum the other way round.
+/// Finds an observation outside the range of possible counts. The maximum includes all additions
+/// that have begun and only the subtractions that must have happened. The minimum is symmetric.
 fn bounds(calls: &Calls) -> Option<Vec<usize>> {
     let up = Sums::of(calls, |amount| amount.max(0));
     let down = Sums::of(calls, |amount| amount.min(0));
@@ -344,7 +350,7 @@ fn bounds(calls: &Calls) -> Option<Vec<usize>> {
         Some((read, change.amount))
     });
     reads.chain(answers).find_map(|(read, own)| {
-        // What an answer says of the count before it.
+        // The count before the operation's own change.
         let found = read.found - own;
         let most = up.begun_before(read.ends) - own.max(0);
         let least = down.begun_before(read.ends) - own.min(0);
@@ -358,8 +364,8 @@ fn bounds(calls: &Calls) -> Option<Vec<usize>> {
     })
 }
 
-/// The observation, and as few as possible of the changes in this direction that ended before it
-/// and together lead beyond `limit`.
+/// Returns the observation, and the fewest changes in `direction` that ended before it and together
+/// exceed `limit`.
 fn enough(read: &Read, limit: i128, calls: &Calls, direction: i128) -> Vec<usize> {
     let mut ended: Vec<&Change> = calls
         .changes
@@ -379,7 +385,7 @@ fn enough(read: &Read, limit: i128, calls: &Calls, direction: i128) -> Vec<usize
     found
 }
 
-/// Sums of amounts up to a time.
+/// Prefix sums of the amounts, by start time and by end time.
 struct Sums {
     begun: Vec<(u64, i128)>,
     ended: Vec<(u64, i128)>,

@@ -1,46 +1,51 @@
-//! First-in first-out queues whose values are unique.
+//! A monitor for FIFO queues with unique values.
 //!
-//! An item is a value with the spans of its enqueue, `[e, e']`, and of its dequeue, `[d, d']`.
-//! What is never dequeued is as if dequeued after everything else (`d = d' = ∞`), and a dequeue
-//! that may or may not have happened as if it may happen that late (`d' = ∞`): an order of
-//! everything that ended stays one when the rest is cut off behind it. A value of which enqueue
-//! and dequeue are both open can be left out altogether.
+//! An *item* is a value with the span of its enqueue, `[e, e']`, and of its dequeue, `[d, d']`. A
+//! value that is never dequeued has `d = d' = ∞`, and an open dequeue has `d' = ∞`. This is sound
+//! because a linearization stays valid when it is cut off after the last completed operation. A
+//! value whose enqueue and dequeue are both open can be dropped.
 //!
-//! The history has an order exactly when
+//! The history is linearizable if and only if:
 //!
-//! 1. no value is dequeued more often than enqueued,
-//! 2. no dequeue ends before its enqueue begins (`d' < e`),
-//! 3. there are no items `a`, `b` with `e'(a) < e(b)` and `d'(b) < d(a)`,
-//! 4. no dequeue that found nothing has its whole span inside the union of the times at which
-//!    some item is certainly there (`(e', d)`, where `e' < d`).
+//! 1. No value is dequeued more often than it is enqueued.
+//! 2. No dequeue ends before its enqueue begins (`d' < e`).
+//! 3. There are no items `a`, `b` with `e'(a) < e(b)` and `d'(b) < d(a)`.
+//! 4. No empty dequeue lies entirely within the union of the periods in which an item is certainly
+//!    present (`(e', d)`, where `e' < d`).
 //!
-//! Why this is enough. Write `a → b` when `a` must go through the queue before `b`: `e'(a) < e(b)`
-//! or `d'(a) < d(b)` (that `d'(a) < e(b)` follows from either by 2). By 3 no two items precede
-//! each other, and then nothing goes round in longer circles: next to each other, two edges of one
-//! kind make one, and of two edges of one kind apart from each other, `a → b` and `c → d`, one end
-//! can be exchanged, because of two spans before two others the one that ends first is before
-//! both; that makes the circle smaller. So the items can be put in one line that keeps `→`, and
-//! the enqueues and dequeues, both in this line, can be given times.
+//! # Why this is sufficient
 //!
-//! For 4, choose for every dequeue that found nothing a point in its span at which no item is
-//! certainly there. The points divide time into gaps. Put each item, with both its ends, into the
-//! first gap that ends after `e` and `d` have begun. It can be done: when `e' < d` no point lies
-//! between them, and else its spans overlap. It keeps `→`: if `e'(a) < e(b)`, then `a` goes no later than
-//! into the gap of `e'(a)`; if `d'(a) < d(b)`, no later than into that of `d'(a)`. Spans cut down
-//! to a gap precede each other only if they did before, so within each gap 2 and 3 still hold.
+//! Write `a → b` if `a` must pass through the queue before `b`: `e'(a) < e(b)` or `d'(a) < d(b)`.
+//! (By 2, the case `d'(a) < e(b)` reduces to these.) By 3, there is no cycle of two items. There is
+//! no longer cycle either, because it could be shortened. Two adjacent edges of the same kind merge
+//! into one. Given two separate edges of the same kind, `a → b` and `c → d`, the source whose span
+//! ends first precedes both targets. So the items have a total order that respects `→`, and the
+//! enqueues and the dequeues can both be given times in that order.
 //!
-//! The conditions are those of Henzinger, Sezgin and Vafeiadis, "Aspect-oriented linearizability
-//! proofs" (2013), and of Abdulla and others, "Efficient linearizability monitoring" (2025), and
-//! Lee and Mathur, "Efficient decrease-and-conquer linearizability monitoring" (2024); the rule
-//! for open operations, the sweeps and the proofs here are our own.
+//! For 4, choose for each empty dequeue a point in its span at which no item is certainly present.
+//! The points divide time into gaps. Put both operations of each item into the first gap that ends
+//! after `e` and `d`. This is possible: if `e' < d`, no point lies between them, and otherwise the
+//! two spans overlap. It respects `→`: if `e'(a) < e(b)`, then `a` is no later than the gap of
+//! `e'(a)`, and if `d'(a) < d(b)`, no later than the gap of `d'(a)`. Clipping spans to a gap adds
+//! no precedence between them, so 2 and 3 still hold within each gap.
 //!
-//! A dequeue of which nobody knows what it took need not have happened. When there is no order
-//! without them, they take what stands in the way of others, as far as they go: an order in which they
-//! do is one. When there is none either where from the first of them on everything may be gone that
-//! nobody else takes, there is none. Else it is left open.
+//! The monitor builds the linearization from this proof, so that the caller can verify it. It needs
+//! sorting and one pass: `O(n log n)`.
 //!
-//! The order that the proof speaks of is made, so that nobody has to believe it. Sorting apart, everything
-//! is one pass: `O(n log n)`.
+//! # Dequeues with an unknown result
+//!
+//! Such a dequeue may never have taken effect, so the monitor first ignores them all. If that
+//! fails, it assigns them to the items that block other operations, while they last. A
+//! linearization found this way is valid. Finally it lets every item without a known dequeue vanish
+//! once the first of them begins. If even that fails, the history is not linearizable. Otherwise it
+//! stays undecided.
+//!
+//! # Sources
+//!
+//! The conditions are from Henzinger, Sezgin and Vafeiadis, "Aspect-oriented linearizability
+//! proofs" (2013), Abdulla and others, "Efficient linearizability monitoring" (2025), and Lee and
+//! Mathur, "Efficient decrease-and-conquer linearizability monitoring" (2024). The rule for open
+//! operations, the sweeps and the proofs are our own.
 
 mod order;
 
@@ -52,11 +57,11 @@ use crate::Monitored;
 use crate::models::FifoQueueOp;
 use crate::oracle::Interval;
 
-/// How many items may be taken by dequeues of unknown outcome so that the queue is found empty.
+/// How many items may be assigned to unknown dequeues to make empty dequeues legal.
 const EMPTIED_MAX: usize = 64;
 
-/// Decides the history of a queue that holds `initial` at the start; `None` when a value that
-/// comes up more than once, or a dequeue of which nobody knows what it took, leaves it open.
+/// Decides the history of a queue that starts with `initial`. Returns `None` if a repeated value or
+/// a dequeue with an unknown result prevents a decision.
 pub(crate) fn decide(initial: &[Value], history: &[Interval<FifoQueueOp>]) -> Option<Monitored> {
     let values = Values::of(initial, history);
     if let Some(calls) = values.overdrawn(history) {
@@ -87,7 +92,7 @@ pub(crate) fn decide(initial: &[Value], history: &[Interval<FifoQueueOp>]) -> Op
         let order = order::order(items, &empties, &points);
         order.map_or(Monitored::Linearizable, Monitored::Ordered)
     };
-    // Without the unknown dequeues there is an order: they need not have happened.
+    // First try without the unknown dequeues, which need not have taken effect.
     let found = judge(&items);
     let (Monitored::Violated(_), Some(unknown)) = (&found, unknown) else {
         return Some(found);
@@ -98,8 +103,8 @@ pub(crate) fn decide(initial: &[Value], history: &[Interval<FifoQueueOp>]) -> Op
     {
         return Some(found);
     }
-    // As if there were one for every item that nobody else is known to have taken. Where not even
-    // that helps, nothing does.
+    // Relax the history: assume an unknown dequeue for every item without a completed one. A
+    // violation that remains is real.
     for item in items.iter_mut().filter(|item| item.leaves.ends == NEVER) {
         item.leaves.begins = item.leaves.begins.min(unknown);
     }
@@ -107,37 +112,37 @@ pub(crate) fn decide(initial: &[Value], history: &[Interval<FifoQueueOp>]) -> Op
     matches!(found, Monitored::Violated(_)).then_some(found)
 }
 
-/// What the history says of one value.
+/// A summary of the operations on one value.
 #[derive(Debug, Default, Clone, Copy)]
 struct Told {
-    /// Enqueues, what was there at the start included.
+    /// The number of enqueues, including initial elements.
     enqueues: u32,
-    /// Those of them that certainly happened.
+    /// The number of enqueues that certainly took effect.
     certain: u32,
-    /// Dequeues that certainly happened, and the last of them.
+    /// The number of completed dequeues. `dequeue` is the last one.
     dequeues: u32,
     dequeue: usize,
-    /// The first dequeue that may have happened, and when it begins.
+    /// The start time and call of the earliest open dequeue.
     open_dequeue: Option<(u64, usize)>,
 }
 
-/// What the history says of its values, which are numbered.
+/// The values of the history, numbered, with a summary of each.
 struct Values<'a> {
     numbers: FxHashMap<&'a Value, u32>,
     told: Vec<Told>,
 }
 
-/// A value on its way through the queue.
+/// A value with the spans of its enqueue and dequeue.
 #[derive(Debug, Clone, Copy)]
 struct Item {
     comes: Span,
     leaves: Span,
-    /// The calls, where there are some.
+    /// The calls that enqueue and dequeue it, if any.
     enqueue: Option<usize>,
     dequeue: Option<usize>,
-    /// One that may have happened, where none is known to have.
+    /// An open dequeue, used if there is no completed one.
     open_dequeue: Option<usize>,
-    /// Whether a dequeue that may have happened could stand in for the one that did.
+    /// Whether an open dequeue could replace the completed one.
     contested: bool,
 }
 
@@ -203,7 +208,7 @@ impl<'a> Values<'a> {
             })
     }
 
-    /// Whether it is not clear which enqueue a dequeue belongs to.
+    /// Returns whether some dequeue could match more than one enqueue.
     fn repeated(&self) -> bool {
         self.told.iter().any(|told| match told.dequeues {
             0 => told.certain > 1 && told.open_dequeue.is_some(),
@@ -211,7 +216,7 @@ impl<'a> Values<'a> {
         })
     }
 
-    /// Everything that must go through the queue.
+    /// Returns the items that were certainly enqueued.
     fn items(&self, initial: &[Value], history: &[Interval<FifoQueueOp>]) -> Vec<Item> {
         let there = (0..).zip(initial).filter_map(|(place, value)| {
             let (begins, ends) = (2 * place, 2 * place + 1);
@@ -231,7 +236,7 @@ impl<'a> Values<'a> {
         there.chain(enqueued).collect()
     }
 
-    /// The value that comes there then.
+    /// Builds the item for a value that is enqueued during `comes`.
     fn item(
         &self,
         value: &Value,
@@ -260,7 +265,7 @@ impl<'a> Values<'a> {
     }
 }
 
-/// The time, moved so that what is there at the start can have come one after the other before.
+/// Shifts a time to leave room for enqueuing the initial values in sequence before the history.
 fn after(initial: &[Value], time: u64) -> u64 {
     time.saturating_add(2 * initial.len() as u64)
 }
@@ -284,9 +289,8 @@ fn empties(initial: &[Value], history: &[Interval<FifoQueueOp>]) -> Vec<Empty> {
         .collect()
 }
 
-/// Calls that contradict each other; where there are none, for every dequeue that found nothing an event
-/// right after which it may have. `unknown` says whether there are dequeues that could have taken any
-/// item.
+/// Returns for each empty dequeue an event right after which it can take effect, or conflicting
+/// calls as the error. `unknown` is whether the history has dequeues with an unknown result.
 fn contradiction(
     items: &[Item],
     empties: &[Empty],
@@ -318,16 +322,16 @@ fn contradiction(
     Err(calls)
 }
 
-/// The items as they are if the dequeues of unknown outcome, of which we have the beginnings, sorted,
-/// took those that stand in the way of others; `None` where they are too few.
+/// Assigns unknown dequeues to the items that block other operations. `takers` holds their start
+/// times and calls, sorted. Returns the updated items, or `None` if there are too few takers.
 ///
-/// An item that nobody took must be gone when one that came after it is dequeued for certain. Who
-/// must go first is taken by the last dequeue that begins before: those that begin earlier are
-/// wanted no less by others. What is left over takes what is there when the queue is found empty.
+/// An item without a dequeue must be gone before the dequeue of any later item returns. In order of
+/// these deadlines, each item gets the last taker that begins in time, because earlier takers are
+/// at least as useful to other items. The remaining takers clear the queue for empty dequeues.
 fn taken_by(mut takers: Vec<(u64, usize)>, items: &[Item], empties: &[Empty]) -> Option<Vec<Item>> {
     let mut items = items.to_vec();
     items.sort_unstable_by_key(|item| item.comes.begins);
-    // For each the first certain dequeue of what came at or after it.
+    // For each item, the earliest end of a dequeue of it or of a later item.
     let mut first_after = vec![NEVER; items.len() + 1];
     for (place, item) in items.iter().enumerate().rev() {
         first_after[place] = first_after[place + 1].min(item.leaves.ends);
@@ -363,14 +367,14 @@ fn taken_by(mut takers: Vec<(u64, usize)>, items: &[Item], empties: &[Empty]) ->
     Some(items)
 }
 
-/// Two items of which the first came before the second and left after it.
+/// Finds two items such that the first was enqueued before the second but dequeued after it.
 fn overtaken(items: &[Item]) -> Option<(Item, Item)> {
     let mut by_end: Vec<u32> = (0..items.len() as u32).collect();
     by_end.sort_unstable_by_key(|&item| items[item as usize].comes.ends);
     let mut by_begin: Vec<u32> = (0..items.len() as u32).collect();
     by_begin.sort_unstable_by_key(|&item| items[item as usize].comes.begins);
     let mut come = by_end.iter().map(|&item| items[item as usize]).peekable();
-    // Of those that came before, the one that leaves last.
+    // Among the items enqueued earlier, the one whose dequeue begins last.
     let mut last: Option<Item> = None;
     for second in by_begin.iter().map(|&item| items[item as usize]) {
         while let Some(first) = come.next_if(|first| first.comes.ends < second.comes.begins) {
@@ -385,8 +389,8 @@ fn overtaken(items: &[Item]) -> Option<(Item, Item)> {
     None
 }
 
-/// For every dequeue that found nothing an event in its span right after which no item is certainly
-/// there; or one of them without such an event, and items that show it.
+/// Returns for each empty dequeue an event in its span right after which no item is certainly
+/// present. The error is a dequeue without such an event, and the items that cover its span.
 fn found_empty(items: &[Item], empties: &[Empty]) -> Result<Vec<u64>, (usize, Vec<Item>)> {
     if empties.is_empty() {
         return Ok(Vec::new());
@@ -397,7 +401,7 @@ fn found_empty(items: &[Item], empties: &[Empty]) -> Result<Vec<u64>, (usize, Ve
         .copied()
         .collect();
     certain.sort_unstable_by_key(|item| item.comes.ends);
-    // Longest stretches of time at every moment of which some item is certainly there.
+    // The maximal periods in which the queue is certainly not empty.
     let mut stretches: Vec<(u64, u64)> = Vec::new();
     for item in &certain {
         let (from, to) = (item.comes.ends, item.leaves.begins);
@@ -419,7 +423,7 @@ fn found_empty(items: &[Item], empties: &[Empty]) -> Result<Vec<u64>, (usize, Ve
     each.collect()
 }
 
-/// Few of the items, sorted by when they came, that together are there all through the span.
+/// Greedily selects items whose presence covers `span`. `certain` is sorted by enqueue end.
 fn cover(certain: &[Item], span: Span) -> Vec<Item> {
     let mut chosen: Vec<Item> = Vec::new();
     let (mut reached, mut best) = (span.begins, None::<Item>);

@@ -1,19 +1,19 @@
-//! Time as monitors see it that place operations: the stretches between two events.
+//! Discrete time for monitors: a *gap* is the period between two consecutive events.
 //!
-//! An operation that begins with one event and ends with another may take effect in any gap between
-//! them, and how many may take effect in one gap has no bound. So a monitor says for each operation
-//! in which gap it is, and for those of one gap which comes first.
+//! An operation may take effect in any gap between its invocation and its return, and a gap holds
+//! any number of operations. So a monitor assigns each operation to a gap, and then orders the
+//! operations within each gap.
 
 use crate::oracle::Interval;
 
-/// The events of a history in order, and with each the gap after it.
+/// The events of a history in order. Gap `i` follows event `i`.
 #[derive(Debug)]
 pub(crate) struct Gaps {
-    /// When the events are, sorted.
+    /// The event times, sorted.
     times: Vec<u64>,
 }
 
-/// The gaps in which an operation may take effect: from the first up to but not with the end.
+/// The gaps `first..end` in which an operation may take effect.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct Room {
     pub first: usize,
@@ -31,7 +31,7 @@ impl Gaps {
         Gaps { times }
     }
 
-    /// How many there are.
+    /// Returns the number of gaps.
     pub(crate) fn len(&self) -> usize {
         self.times.len()
     }
@@ -41,7 +41,7 @@ impl Gaps {
         self.times.partition_point(|event| *event < time)
     }
 
-    /// Where an operation may take effect. One that never ends may do so to the last gap.
+    /// Returns the gaps of an operation. An open operation extends through the last gap.
     pub(crate) fn room<Op>(&self, interval: &Interval<Op>) -> Room {
         Room {
             first: self.after(interval.begins),
@@ -50,12 +50,12 @@ impl Gaps {
     }
 }
 
-/// Gaps that are covered, once and for all.
+/// A grow-only set of covered gaps.
 #[derive(Debug)]
 pub(crate) struct Covered {
-    /// For each gap that is free itself, else one further on; one more at the end is always free.
+    /// A free gap points to itself, a covered gap to a later one. A final sentinel is always free.
     next: Vec<u32>,
-    /// For each covered gap the number of what covered it first.
+    /// For each covered gap, the ID of its first cover.
     by: Vec<u32>,
 }
 
@@ -67,7 +67,7 @@ impl Covered {
         }
     }
 
-    /// The first free gap from this one on; the number of gaps where there is none.
+    /// Returns the first free gap at or after `gap`, or the number of gaps if there is none.
     pub(crate) fn free(&mut self, gap: usize) -> usize {
         let mut found = gap;
         while self.next[found] as usize != found {
@@ -80,7 +80,7 @@ impl Covered {
         found
     }
 
-    /// Covers all gaps from the first up to but not with the end.
+    /// Covers the gaps `first..end` with the cover ID `by`.
     pub(crate) fn cover(&mut self, first: usize, end: usize, by: u32) {
         let mut gap = self.free(first);
         while gap < end {
@@ -90,7 +90,7 @@ impl Covered {
         }
     }
 
-    /// What covered this gap, which is covered.
+    /// Returns the ID of the gap's first cover, or `u32::MAX` if the gap is free.
     pub(crate) fn by(&self, gap: usize) -> u32 {
         self.by[gap]
     }

@@ -1,24 +1,27 @@
-//! Locks with owners, each of whom does one thing after the other.
+//! A monitor for locks whose owners each run one operation at a time.
 //!
-//! The acquires and releases of one owner must take turns. Where two that certainly happened
-//! follow each other and are of one kind, one of the other kind and of unknown outcome must have
-//! happened between; the first that began and is not needed yet is as good as any. So every owner's
-//! operations become *holds*: from the end of an acquire to the beginning of the release, the lock
-//! is certainly held, if that is any time at all. A release of unknown outcome is best when it
-//! happens as soon as it can. Where the two ends of a hold overlap, because one of them is of
-//! unknown outcome, the lock need only be held for one instant in a *window*: from where both have
-//! begun, to where the one that certainly happened ends.
+//! An owner's acquires and releases must alternate. Between two consecutive completed operations of
+//! the same kind, an open operation of the other kind must have taken effect. The earliest unused
+//! one is as good as any. An open release is best placed as early as possible.
 //!
-//! The history has an order exactly when every owner's operations take turns, no two times at
-//! which the lock is certainly held overlap, and no window lies inside such a time. Then acquires
-//! that certainly happened happen at their ends and releases at their beginnings, and the rest at an
-//! instant that is in the window and at which nobody holds the lock; as the times at which somebody
-//! does are apart, one that does not lie inside one of them has such an instant.
+//! This pairs each owner's operations. If the acquire ends before the release begins, the lock is
+//! certainly held in between, which is a *hold*. If the two overlap because one is open, the lock
+//! need only be held for one instant in a *window*. The window starts when both have begun and ends
+//! when the completed one returns.
 //!
-//! It does not apply where an owner does two things at the same time, where acquires *and* releases
-//! of one owner are of unknown outcome (together they could split a hold in two), and where
-//! somebody found the lock held or not held. An acquire of unknown outcome of an owner that never
-//! gave the lock back afterwards need not have happened. `O(n log n)`.
+//! The history is linearizable if and only if every owner's operations alternate, no two holds
+//! overlap, and no window lies inside a hold. To linearize it, place completed acquires at their
+//! ends and releases at their starts. Place the pair of each window at an instant in the window
+//! when the lock is free. Holds are disjoint, so a window that is not inside one has such an
+//! instant. The check takes `O(n log n)`.
+//!
+//! The monitor does not apply if:
+//!
+//! - an owner has concurrent operations,
+//! - an owner has both open acquires *and* open releases, which together could split a hold, or
+//! - an acquire or a release was refused.
+//!
+//! An open acquire is ignored if its owner never released the lock afterwards.
 
 use rustc_hash::FxHashMap;
 
@@ -57,17 +60,17 @@ fn violated(mut calls: Vec<usize>) -> Monitored {
     Monitored::Violated(calls)
 }
 
-/// What one owner did.
+/// The operations of one owner.
 #[derive(Debug, Default)]
 struct Own {
-    /// What certainly happened, in order of beginning.
+    /// The completed operations, sorted by start time.
     ended: Vec<Turn>,
-    /// The beginnings of acquires and releases of unknown outcome, in order.
+    /// The start times of the open acquires and releases, sorted.
     open_acquires: Vec<u64>,
     open_releases: Vec<u64>,
 }
 
-/// An acquire or release that certainly happened.
+/// A completed acquire or release.
 #[derive(Debug, Clone, Copy)]
 struct Turn {
     span: Span,
@@ -75,7 +78,7 @@ struct Turn {
     call: usize,
 }
 
-/// The operations by owner; `None` where the method does not apply.
+/// Groups the operations by owner. Returns `None` if the monitor does not apply.
 fn by_owner(history: &[Interval<MutexOp>]) -> Option<Vec<Own>> {
     let mut numbers: FxHashMap<&Owner, usize> = FxHashMap::default();
     let mut owners: Vec<Own> = Vec::new();
@@ -111,12 +114,12 @@ fn by_owner(history: &[Interval<MutexOp>]) -> Option<Vec<Own>> {
 }
 
 impl Own {
-    /// Whether the method applies.
+    /// Sorts the operations and returns whether the monitor applies to them.
     fn put_in_order(&mut self) -> bool {
         self.ended.sort_unstable_by_key(|turn| turn.span.begins);
         self.open_releases.sort_unstable();
         self.open_acquires.sort_unstable();
-        // Only a release that certainly happened could need one of these.
+        // Keep only the open acquires that a completed release could need.
         let last_release = self.ended.iter().rev().find(|turn| !turn.acquires);
         let needed = last_release.map_or(0, |turn| turn.span.ends);
         let count = self
@@ -128,7 +131,7 @@ impl Own {
         !(both || self.ended.windows(2).any(at_once))
     }
 
-    /// When this owner holds the lock; or the first operation that cannot have its turn.
+    /// Adds this owner's holds and windows. Fails with the first operation that cannot alternate.
     fn plan(&self, owner: usize, plan: &mut Plan) -> Result<(), Turn> {
         let mut open_acquires = self.open_acquires.iter().copied().peekable();
         let mut open_releases = self.open_releases.iter().copied().peekable();
@@ -167,7 +170,7 @@ impl Own {
         Ok(())
     }
 
-    /// What this owner certainly did by `time`, of the kinds wanted.
+    /// Returns the calls that completed by `time` and that `wanted` accepts.
     fn ended_by(&self, time: u64, wanted: impl Fn(&Turn) -> bool) -> Vec<usize> {
         self.ended
             .iter()
@@ -176,7 +179,7 @@ impl Own {
             .collect()
     }
 
-    /// How many of this kind began before `time`.
+    /// Counts the acquires or the releases that began before `time`.
     fn begun(&self, acquires: bool, time: u64) -> usize {
         let open = match acquires {
             true => &self.open_acquires,
@@ -187,9 +190,11 @@ impl Own {
             + ended.filter(|turn| turn.span.begins < time).count()
     }
 
-    /// Calls that show that this owner holds the lock at `time`. Acquires alone do if there is one
-    /// release less: all of them are needed between them. A release that could stand in for the
-    /// one that ended the hold could not if that one certainly happened.
+    /// Returns calls that prove that this owner holds the lock at `time`.
+    ///
+    /// The acquires suffice if fewer releases have begun, since all of those are needed between
+    /// them. Otherwise the completed release that ended the hold is included, so that no other
+    /// release can replace it.
     fn holding(&self, hold: &Held, time: u64) -> Vec<usize> {
         let acquires = self.ended_by(time, |turn| turn.acquires);
         if self.begun(false, time) < acquires.len() {
@@ -199,8 +204,8 @@ impl Own {
         self.ended_by(time.max(sealed), |_| true)
     }
 
-    /// Calls that show that this one cannot have its turn: those of its kind, if there are too few
-    /// of the other.
+    /// Returns calls that prove that `turn` cannot alternate. The calls of its own kind suffice if
+    /// there are too few of the other kind.
     fn out_of_turn(&self, turn: &Turn) -> Vec<usize> {
         let time = turn.span.ends;
         let alike = self.ended_by(time, |other| other.acquires == turn.acquires);
@@ -213,16 +218,16 @@ impl Own {
     }
 }
 
-/// Who holds the lock when: all the time, or at one instant in it.
+/// A hold or a window: the owner has the lock throughout the span, or for one instant in it.
 #[derive(Debug, Clone, Copy)]
 struct Held {
     owner: usize,
     span: Span,
-    /// The end of the release that certainly ended it.
+    /// The end time of the release, if it completed.
     sealed: Option<u64>,
 }
 
-/// When who holds the lock.
+/// The holds and windows of all owners.
 #[derive(Debug, Default)]
 struct Plan {
     holds: Vec<Held>,
@@ -230,8 +235,8 @@ struct Plan {
 }
 
 impl Plan {
-    /// Adds what lies between an acquire and a release that begins then, and certainly ended the
-    /// hold if that is `sealed`.
+    /// Adds the hold or window between `acquire` and a release that begins at `release`. `sealed`
+    /// is the end time of that release, if it completed.
     fn hold(&mut self, owner: usize, acquire: &Turn, release: u64, sealed: Option<u64>) {
         let Span { begins, ends } = acquire.span;
         let (list, begins, ends) = match ends < release {
@@ -246,7 +251,7 @@ impl Plan {
         });
     }
 
-    /// Two that hold the lock at the same time, the second from when the first does.
+    /// Finds two overlapping holds. The second begins during the first.
     fn overlap(&self) -> Option<(Held, Held)> {
         self.holds
             .windows(2)
@@ -254,7 +259,7 @@ impl Plan {
             .map(|pair| (pair[0], pair[1]))
     }
 
-    /// A window and who holds the lock all the time; nobody else does then.
+    /// Finds a window and a hold that contains it. The holds must be disjoint.
     fn closed_window(&self) -> Option<(Held, Held)> {
         self.windows.iter().find_map(|window| {
             let begun = self

@@ -1,12 +1,11 @@
-//! Which take took what was put in by which put, where values come up more than once: guessed by their
-//! times, then exchanged where that contradicts itself.
+//! Matches takes (dequeues, pops) to puts (enqueues, pushes) when values repeat.
 //!
-//! Once it is said who took what, all values are different, and the algorithms for such histories apply.
-//! An order of the history told so is one of the history as it is, whatever led to it. Where none is
-//! found, nothing is known.
+//! The first pairing is guessed from the times, and conflicts are repaired by swaps. A pairing
+//! gives each put a unique value, so the monitors for unique values apply. Any linearization of the
+//! renamed history is one of the original. If none is found, the history stays undecided.
 //!
-//! Contradictions of two are seen at once. Those of more the algorithm for different values names; they
-//! are remembered, so that nothing that was refused once comes back.
+//! This module detects conflicts between two elements itself. The monitor reports larger ones,
+//! which are recorded so that a rejected combination is not tried again.
 
 use std::collections::{BTreeMap, VecDeque};
 
@@ -18,38 +17,35 @@ use super::{NEVER, Span};
 use crate::oracle::Interval;
 use crate::{Model, Monitored, Moves};
 
-/// At most so many others are looked at in each direction.
+/// How many other operations a conflict scan visits in each direction.
 const LOOKED_AT_MAX: usize = 256;
-/// With so many of the same value before and after it, one may exchange what took it.
+/// How many puts of the same value, on each side, are candidates for a swap.
 const EXCHANGED_WITH: usize = 8;
-/// So many exchanges are made, for each that is put in, and all in all orders are looked for in so many
-/// events.
+/// The budget: swaps per put, and total events over all calls of the monitor.
 const STEPS_PER_PUT: usize = 8;
 const EVENTS_LOOKED_AT_MAX: usize = 20_000_000;
-/// One in so many exchanges is made by chance.
+/// One swap in this many is random.
 const BY_CHANCE: u64 = 16;
-/// A take that is over before the put begins is worse than other contradictions, the more so the
-/// earlier it is.
+/// The extra cost of a take that ends before its put begins. It grows with their distance.
 const NO_CAUSE: u64 = 4;
 const NO_CAUSE_PER: u64 = 8;
 
-/// Which goes out next.
+/// The order in which a container returns its elements.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Gives {
-    /// What came first.
+    /// First in, first out.
     First,
-    /// What came last.
+    /// Last in, first out.
     Last,
 }
 
 /// A put or take of a value.
 #[derive(Debug, Clone, Copy)]
 struct Move {
-    /// Which value.
+    /// The ID of the value.
     value: u32,
-    /// When.
     span: Span,
-    /// The call; `None` for what was there at the start.
+    /// The call, or `None` for an initial element.
     call: Option<usize>,
 }
 
@@ -63,8 +59,8 @@ impl Move {
     }
 }
 
-/// An order of a history in which values come up more than once, of a container that `held` this at
-/// the start, what came first first. A name instead of the value makes an operation `told` apart.
+/// Searches for a linearization of a history with repeated values. `held` is the initial contents,
+/// oldest first. `told` replaces an operation's value with a unique name.
 pub(crate) fn told_apart<M: Model>(
     model: &M,
     gives: Gives,
@@ -122,22 +118,22 @@ pub(crate) fn told_apart<M: Model>(
     })
 }
 
-/// Who took what.
+/// A matching of takes to puts, and the state of the search for a valid one.
 struct Pairing {
     gives: Gives,
-    /// In order of beginning.
+    /// Sorted by start time.
     puts: Vec<Move>,
     takes: Vec<Move>,
-    /// When nothing was found.
+    /// The spans of the takes that found the container empty.
     empties: Vec<Span>,
-    /// Whether what nobody is known to take may be gone.
+    /// Whether an open take may have removed elements that have no known take.
     vanish: bool,
     taken_by: Vec<Option<usize>>,
     took: Vec<Option<usize>>,
-    /// For each value its puts, and for each put its place there.
+    /// The puts of each value. `places` holds each put's index in its list.
     mates: Vec<Vec<usize>>,
     places: Vec<usize>,
-    /// Who took what where that was found to contradict itself, and for each put where it is among it.
+    /// The combinations of pairs that the monitor rejected. `refused_with` indexes them by put.
     refused: Vec<Vec<(usize, Option<usize>)>>,
     refused_with: FxHashMap<usize, Vec<usize>>,
     steps_left: usize,
@@ -145,7 +141,7 @@ struct Pairing {
 }
 
 impl Pairing {
-    /// A first guess.
+    /// Creates the initial guess.
     fn new(
         gives: Gives,
         mut puts: Vec<Move>,
@@ -183,7 +179,7 @@ impl Pairing {
         pairing
     }
 
-    /// As if everything happened in the middle of its time.
+    /// Pairs the operations as if each took effect at the midpoint of its span.
     fn guess(&mut self) {
         let mut waiting: BTreeMap<u32, (VecDeque<usize>, VecDeque<usize>)> = BTreeMap::new();
         let puts = self.puts.iter().enumerate();
@@ -213,7 +209,7 @@ impl Pairing {
                 (None, None) => {}
             }
         }
-        // What came too late for them may have been put in by somebody who does not know.
+        // A take whose put is missing or too late may have taken the value of an open put.
         for take in 0..self.takes.len() {
             let of = self.takes[take];
             if let Some(put) = self.took[take]
@@ -240,7 +236,7 @@ impl Pairing {
         self.took[take] = Some(put);
     }
 
-    /// Two puts of a value exchange what took them.
+    /// Swaps the takes of two puts of the same value.
     fn exchange(&mut self, one: usize, other: usize) {
         self.taken_by.swap(one, other);
         for put in [one, other] {
@@ -250,7 +246,7 @@ impl Pairing {
         }
     }
 
-    /// For each call of so many a name for what it put in or took.
+    /// Returns for each call the unique name of the element that it put or took.
     fn names(&self, calls: usize) -> Vec<Value> {
         let beyond = self.puts.len();
         let mut names: Vec<usize> = (beyond..beyond + calls).collect();
@@ -265,7 +261,7 @@ impl Pairing {
         named.map(|name| Value::Int(name as i64)).collect()
     }
 
-    /// An order found once it is said who took what.
+    /// Repairs the pairing until `judge` finds a linearization, or gives up.
     fn find(mut self, judge: impl Fn(&Self) -> Option<Monitored>) -> Option<Monitored> {
         if self.took.iter().any(Option::is_none) {
             return None;
@@ -276,7 +272,7 @@ impl Pairing {
             let steps_left = self.steps_left;
             self.settle(doubtful)?;
             if turn > 0 && self.steps_left == steps_left {
-                // Nobody could be exchanged: it would be refused again.
+                // Nothing was swapped, so the monitor would reject the pairing again.
                 return None;
             }
             match judge(&self)? {
@@ -287,7 +283,7 @@ impl Pairing {
         None
     }
 
-    /// Exchanges what contradicts itself, beginning with these.
+    /// Resolves conflicts by swaps, starting with these puts.
     fn settle(&mut self, doubtful: Vec<usize>) -> Option<()> {
         let mut queue = VecDeque::from(doubtful);
         let mut against = Vec::new();
@@ -315,7 +311,8 @@ impl Pairing {
         Some(())
     }
 
-    /// With which of its mates an exchange leaves the least against them, if not more than before.
+    /// Returns the swap partner that lowers the cost most, unless every swap raises it. Picks a
+    /// random partner if `by_chance` is set.
     fn better(&mut self, moved: usize, by_chance: bool) -> Option<usize> {
         let mates = &self.mates[self.puts[moved].value as usize];
         let leaves = self.leaves(moved);
@@ -352,7 +349,7 @@ impl Pairing {
         best.filter(|_| least <= 0)
     }
 
-    /// Remembers that who took what contradicts itself at these calls; says about which puts.
+    /// Records that the current pairs of these calls conflict. Returns the puts involved.
     fn refuse(&mut self, calls: &[usize]) -> Vec<usize> {
         let calls: FxHashSet<usize> = calls.iter().copied().collect();
         let named = |call: Option<usize>| call.is_some_and(|call| calls.contains(&call));
@@ -380,8 +377,8 @@ impl Pairing {
         )
     }
 
-    /// How much there is against that this was put in and taken so, and who; itself where it alone is
-    /// impossible.
+    /// Returns the conflict cost of this put and its take, and appends the conflicting puts to
+    /// `against`. Appends `put` itself for a conflict that involves no other put.
     fn against(&self, put: usize, against: &mut Vec<usize>) -> u64 {
         let (comes, leaves) = (self.puts[put].span, self.leaves(put));
         if leaves.begins == NEVER && (self.vanish || comes.ends == NEVER) {
@@ -394,7 +391,7 @@ impl Pairing {
             early = NO_CAUSE + (comes.begins - leaves.ends) / NO_CAUSE_PER;
         }
         let stays = |time: u64| comes.ends < time && time < leaves.begins;
-        // Those that begin while it is there for certain.
+        // The puts that begin while this element is certainly present.
         let from = self
             .puts
             .partition_point(|other| other.span.begins <= comes.ends);

@@ -1,37 +1,46 @@
-//! Priority queues.
+//! A monitor for priority queues.
 //!
-//! Numbers are looked at from the smallest on. That a pop took `v` says only that at that moment no
-//! smaller number was in the queue, and some `v` was; larger numbers do not matter. So of each
-//! number everything should be in the queue as short as can be, pushes late and pops early: the
-//! moments at which it is there for certain are then as few as can be, and these alone are
-//! forbidden to the pops of larger numbers, and to pops that found nothing.
+//! Numbers are processed in ascending order. A pop of `v` requires only that a `v` is present and
+//! no smaller number is. Larger numbers do not matter. So each element should be present as briefly
+//! as possible, with a late push and an early pop. That minimizes the time in which it is certainly
+//! present, the only time in which it blocks empty pops and pops of larger numbers.
 //!
-//! A *gap* is the time between two events. Say that the gaps in which some smaller number is there
-//! all the time are covered. A pop of `v` takes effect in the first free gap in which both it and its
-//! push have begun; when there is none before it ends, there is no order. From the end of the push
-//! until there the gaps are covered from there on.
+//! A *gap* is the time between two events. It is *covered* if a smaller number is present
+//! throughout. A pop of `v` takes effect in the first free gap in which both it and its push have
+//! begun. If it ends before such a gap, the history is not linearizable. The gaps from the end of
+//! the push up to the pop then become covered.
 //!
-//! Where the same number is pushed again, who takes which is a choice: when a push ends, it is taken
-//! by the pop that waits and must end first, and if none waits, by the next that can; when a pop
-//! ends, it takes what the push under way puts in that must end first. That may miss an order where
-//! there is one. So an order found so is one, and a contradiction counts if only numbers that are
-//! pushed once are part of it.
+//! In a free gap, each number is either not yet pushed or already popped, so this order is legal:
 //!
-//! In a gap that is not covered each number is either not yet there or already gone, so these can
-//! follow each other: pops, the smaller numbers first, each behind its push where that is not over;
-//! pops that found nothing; and at the end pushes that must not be later.
+//! 1. pops in ascending order, each right after its push if that has not ended;
+//! 2. empty pops;
+//! 3. pushes that cannot be delayed further.
 //!
-//! Of a number that nobody certainly popped, a pop that may or may not have happened should happen as
-//! soon as it can; else it need not. Pops of which nobody knows what they took need not have happened.
-//! When there is no order without them, and none either where from the first of them on everything
-//! that nobody else takes may be gone, there is none. Else they take, one after another, what nobody
-//! else takes and is in the way: an order in which they do is one. Where none is found so, it is left
-//! open.
+//! The algorithm takes `O(n log n)`.
 //!
-//! The conditions for unique values are those of Lee and Mathur, "Efficient decrease-and-conquer
-//! linearizability monitoring" (2024); the sweep, repeated numbers and open operations are our own.
+//! # Repeated numbers
 //!
-//! Everything takes `O(n log n)`.
+//! Pops are matched to pushes greedily. When a push ends, it gets the waiting pop that must end
+//! first or, if none waits, the next possible pop. When a pop ends, it gets the pending push that
+//! must end first. This may miss a linearization. So a linearization found is valid, but a conflict
+//! counts only if all its numbers are pushed once.
+//!
+//! # Open pops
+//!
+//! An open pop of a known number takes effect as early as possible if that number has no completed
+//! pop. Otherwise it is ignored.
+//!
+//! A pop with an unknown result may never have taken effect, so the monitor first ignores them all.
+//! If that fails, it lets every element without a known pop vanish once the first of them begins.
+//! If that fails too, the history is not linearizable. Otherwise it assigns them one by one to
+//! blocking elements without a known pop. A linearization found this way is valid. If none is
+//! found, the history stays undecided.
+//!
+//! # Sources
+//!
+//! The conditions for unique values are from Lee and Mathur, "Efficient decrease-and-conquer
+//! linearizability monitoring" (2024). The sweep and the handling of repeated numbers and open
+//! operations are our own.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
@@ -43,8 +52,8 @@ use crate::Monitored;
 use crate::models::PriorityQueueOp;
 use crate::oracle::Interval;
 
-/// Decides the history of a queue that holds `initial` at the start; `None` where numbers
-/// that come up again, or pops of which nobody knows what they took, leave it open.
+/// Decides the history of a queue that starts with `initial`. Returns `None` if repeated numbers or
+/// pops with an unknown result prevent a decision.
 pub(crate) fn decide(initial: &[i64], history: &[Interval<PriorityQueueOp>]) -> Option<Monitored> {
     let gaps = Gaps::of(history);
     let numbers = numbers(initial, history, &gaps);
@@ -81,7 +90,7 @@ pub(crate) fn decide(initial: &[i64], history: &[Interval<PriorityQueueOp>]) -> 
     taken_by(takers, numbers, blame, |numbers| sweep(numbers, None)).map(Monitored::Ordered)
 }
 
-/// An order in which pops of unknown answer take what is in the way of others.
+/// Searches for a linearization in which pops with an unknown result remove the blocking elements.
 fn taken_by(
     mut takers: Takers,
     mut numbers: BTreeMap<i64, Told>,
@@ -125,14 +134,13 @@ fn violated(blame: Blame) -> Option<Monitored> {
 /// Calls that contradict each other.
 struct Blame {
     calls: Vec<usize>,
-    /// Whether a number that is pushed again is among them: then perhaps they do not.
+    /// Whether a repeated number is involved, in which case the conflict may not be real.
     in_doubt: bool,
-    /// When one of them must happen.
+    /// The gaps in which the blocked call must take effect.
     room: Room,
-    /// Before which gap a pop must begin that could help.
+    /// An unknown pop must begin before this gap to help.
     before: usize,
-    /// Numbers that nobody is known to take and that are in its way, and which pop of unknown answer
-    /// was to take them.
+    /// The blocking numbers without a known pop, each with the unknown pop assigned to it, if any.
     in_the_way: Vec<(i64, Option<usize>)>,
 }
 
@@ -140,15 +148,15 @@ struct Blame {
 #[derive(Debug, Clone, Copy)]
 struct Action {
     room: Room,
-    /// `None` for what was there at the start.
+    /// `None` for an initial element.
     call: Option<usize>,
     /// Whether it may not have happened.
     open: bool,
-    /// Whether it is a pop of which nobody knows what it took.
+    /// Whether it is a pop with an unknown result.
     unknown: bool,
 }
 
-/// What the history says of one number.
+/// The operations on one number.
 #[derive(Debug, Default)]
 struct Told {
     pushes: Vec<Action>,
@@ -194,25 +202,24 @@ fn numbers(
     numbers
 }
 
-/// Gaps in which an element is there for certain.
+/// The gaps in which an element is certainly present.
 #[derive(Debug, Clone, Copy)]
 struct Cover {
     number: i64,
-    /// Nobody is known to take it.
+    /// Whether the element has no known pop.
     stays: bool,
-    /// From the end of its push.
+    /// The gap after its push ends.
     first: usize,
-    /// From here on only because its pop was delayed by what is covered there.
+    /// From this gap on, the element is present only because other covers delay its pop.
     delayed: usize,
-    /// Up to its pop.
+    /// The gap of its pop, which is not covered.
     end: usize,
     push: Option<usize>,
     pop: Option<usize>,
     in_doubt: bool,
 }
 
-/// Where an operation takes effect: in which gap, in which of its three parts, and there by number
-/// and turn.
+/// The sort key of an operation: its gap, the phase within the gap, its number and a tie-breaker.
 type Place = (usize, Part, i64, usize);
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -222,24 +229,24 @@ enum Part {
     Pushes,
 }
 
-/// What can happen about one number; in one gap in this order.
+/// A sweep event for one number. Events in the same gap are handled in this order.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Event {
-    /// Just before the gap.
+    /// The operation ends just before the gap.
     PushEnds,
     PopEnds,
-    /// In the gap, the first after it began that is free.
+    /// The gap is the first free one after the operation begins.
     Push,
     Pop,
 }
 
-/// Pushes or pops, while they are under way.
+/// The pending pushes or pops.
 struct Waiting<'a> {
     all: &'a [Action],
-    /// For each the gap from which on it waits.
+    /// The gap in which each operation started to wait.
     since: Vec<usize>,
     is_done: Vec<bool>,
-    /// Those that must end first are first.
+    /// The waiting operations, earliest end first.
     order: BTreeSet<(usize, usize)>,
 }
 
@@ -257,7 +264,7 @@ impl<'a> Waiting<'a> {
         (self.all[place].room.end, place)
     }
 
-    /// It waits from now on, unless it is too late.
+    /// Marks the operation as waiting from `gap` on, unless it is already done.
     fn wait(&mut self, place: usize, gap: usize) {
         self.since[place] = gap;
         if !self.is_done[place] {
@@ -283,16 +290,16 @@ impl<'a> Waiting<'a> {
     }
 }
 
-/// The operations about one number at one time.
+/// The sweep state for one number.
 struct Queue<'a> {
     pushes: Waiting<'a>,
     pops: Waiting<'a>,
-    /// Pushes that are over, and that nobody has taken.
+    /// The pushes that have ended and have no pop yet.
     left: VecDeque<usize>,
 }
 
 impl Queue<'_> {
-    /// The gap from which on both wait.
+    /// Returns the first gap in which both operations wait.
     fn both_since(&self, push: usize, pop: usize) -> usize {
         self.pushes.since[push].max(self.pops.since[pop])
     }
@@ -304,12 +311,12 @@ struct Sweep<'a> {
     covered: Covered,
     covers: Vec<Cover>,
     placed: Vec<(Place, usize)>,
-    /// From this gap on, what nobody is known to have taken may be gone.
+    /// From this gap on, elements without a known pop may vanish.
     vanish: Option<usize>,
 }
 
 impl Sweep<'_> {
-    /// An order, or calls that contradict each other.
+    /// Returns a linearization, or conflicting calls.
     fn all(mut self, history: &[Interval<PriorityQueueOp>]) -> Result<Vec<usize>, Blame> {
         for (&number, told) in self.numbers {
             let covers = self.one(number, told)?;
@@ -335,10 +342,10 @@ impl Sweep<'_> {
         Ok(self.placed.into_iter().map(|(_, call)| call).collect())
     }
 
-    /// Places what is about one number, smaller ones being placed; says what it covers.
+    /// Places the operations on one number and returns its covers. Smaller numbers must come first.
     fn one(&mut self, number: i64, told: &Told) -> Result<Vec<Cover>, Blame> {
         let required = told.pops.iter().filter(|pop| !pop.open).count();
-        // An open pop of an open push need not be; several of one element are one.
+        // An open pop is not needed if the push is open too. Of several, the earliest is enough.
         let optional = (required == 0).then(|| told.pops.first()).flatten();
         let optional = optional.filter(|_| told.pushes.iter().any(|push| !push.open));
         let mut pops: Vec<Action> = told.pops.iter().filter(|pop| !pop.open).copied().collect();
@@ -362,7 +369,7 @@ impl Sweep<'_> {
         let mut covers = Vec::new();
         for (gap, event, place) in events {
             let met = match event {
-                // What ended where nothing could be taken is taken as soon as it can be.
+                // A push that ended during covered gaps is popped as early as possible.
                 Event::Push if queue.pushes.is_done(place) => match queue.pops.first() {
                     Some(pop) => queue.left.pop_front().map(|push| (push, pop, gap)),
                     None => None,
@@ -392,14 +399,14 @@ impl Sweep<'_> {
                     None => {
                         let calls = pops.iter().filter_map(|pop| pop.call).collect();
                         let room = match told.pushes.len() < required {
-                            // It could not be popped so often anyhow.
+                            // There are more pops than pushes, so timing is irrelevant.
                             true => Room { first: 0, end: 0 },
                             false => pops[place].room,
                         };
                         let in_doubt = told.pushes.len() > 1 && room.end > 0;
                         let mut blame = self.blame(calls, room, in_doubt);
                         if pops[place].unknown && blame.in_the_way.is_empty() {
-                            // One that begins earlier may find more room.
+                            // An unknown pop that begins earlier may find a free gap.
                             blame.before = room.first;
                             blame.in_the_way = vec![(number, pops[place].call)];
                         }
@@ -428,7 +435,7 @@ impl Sweep<'_> {
         Ok(covers)
     }
 
-    /// A pop takes what a push put in.
+    /// Places a matched push and pop, with the pop in `gap`.
     fn take(
         &mut self,
         number: i64,
@@ -465,8 +472,8 @@ impl Sweep<'_> {
         }
     }
 
-    /// Nobody takes what a push put in, though from a gap on somebody could if none of that were
-    /// covered.
+    /// Places a push that is never popped. An open pop could remove the element from gap `could`
+    /// on, if those gaps were not covered.
     fn stays(&mut self, number: i64, push: Action, could: usize, covers: &mut Vec<Cover>) {
         let last = push.room.end.saturating_sub(1);
         let place = (last, Part::Pushes, 0, usize::MAX);
@@ -483,7 +490,7 @@ impl Sweep<'_> {
         });
     }
 
-    /// These calls, and those because of which these gaps are covered.
+    /// Blames `calls`, and the calls that cause the gaps of `room` to be covered.
     fn blame(&self, mut calls: Vec<usize>, room: Room, mut in_doubt: bool) -> Blame {
         let mut asked = vec![(room.first, room.end)];
         let mut stay: Vec<(usize, i64, Option<usize>)> = Vec::new();

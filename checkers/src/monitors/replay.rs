@@ -1,24 +1,24 @@
-//! Whether an order that a monitor found explains the history: step by step, by the model alone.
+//! Verifies a monitor's linearization by replaying it on the model.
 
 use crate::Model;
 use crate::oracle::Interval;
 
-/// What taking the steps one after the other showed.
+/// The result of a replay.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Replayed {
-    /// It explains the history.
+    /// The order is a valid linearization.
     Explains,
-    /// It does not.
+    /// The order is not a valid linearization.
     DoesNot,
-    /// The states are too large to go through all of them.
+    /// The states are too large to finish the replay.
     TooLarge,
 }
 
-/// How much of states may be copied, in bytes.
+/// The limit on the total size of the states in one replay, in bytes.
 const COPIED_BYTES_MAX: usize = 1 << 30;
 
-/// Takes the calls of the history in this order: each completed one once, one of unknown outcome at
-/// most once, none before one that had ended when it began.
+/// Replays the calls in `order`. It must contain each completed call once and each open call at
+/// most once, and must respect real-time order.
 pub(crate) fn replay<M: Model>(
     model: &M,
     initial: &M::State,
@@ -32,7 +32,7 @@ pub(crate) fn replay<M: Model>(
             return Replayed::DoesNot;
         };
         placed[call] = true;
-        // Later ones in the order begin before this one ends, if none has begun after its end.
+        // No call earlier in the order may begin after this one ends.
         began = began.max(interval.begins);
         if interval.ends.is_some_and(|ends| ends < began) {
             return Replayed::DoesNot;

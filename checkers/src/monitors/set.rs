@@ -1,30 +1,34 @@
-//! Sets to which elements are only added, and which are read whole.
+//! A monitor for grow-only sets with full reads.
 //!
-//! An element that is never removed is in from one moment on. That moment is in a span `[b, c]`:
-//! after the first of its additions begins, and after the beginning of every look that did not
-//! find it, and of an addition that says it was new; before the end of every look that found it,
-//! and of every addition that certainly happened (`c = ∞` where there is none of these). Within its
-//! span it can be at any time: the addition that begins first then makes it, or the one that says
-//! it was new, and the looks happen close to it.
+//! An element that is never removed is present from one *moment* on, in a span `[b, c]`:
 //!
-//! A read of the whole set comes after the moments of all elements it shows, and before those of
-//! all others. So two reads of different sets must show one inside the other, and then the
-//! different sets `S₀ ⊂ S₁ ⊂ …` put everything into layers: the elements of `S₀`, the reads of `S₀`,
-//! the elements that are new in `S₁`, the reads of `S₁`, and so on; last come the elements that no
-//! read shows. Whatever is in one layer must come before whatever is in a later one (there is no read between
-//! an element and the reads after it in the same set, and there is one between any two layers of
-//! elements), and nothing else is asked. The history has an order exactly when
+//! - `b` is the latest start among its earliest add, the membership tests that missed it, and an
+//!   add that reported it as new.
+//! - `c` is the earliest end among the membership tests that found it and its completed adds, or
+//!   `∞` if there are none.
 //!
-//! 1. no read shows an element twice, no two additions of an element say it was new, and of any two
-//!    reads one shows all that the other shows,
-//! 2. every element's span is one (`b < c`),
-//! 3. nothing ends before something of an earlier layer begins (the span of an element that was
-//!    never added begins at `∞`).
+//! Any time in the span is possible. The earliest add, or the one that reported it as new, takes
+//! effect then, and the membership tests are placed close to it.
 //!
-//! Why this is enough: go through the layers, and let each happen at the latest beginning in it and
-//! all earlier ones; by 3 no end is missed. Linear in all that was read, sorting apart. This is
-//! our own; that whole reads of a growing set must form a chain is what Jepsen's `set-full` and
-//! lattice agreement rest on too.
+//! A full read follows the moments of the elements that it shows and precedes all others. So the
+//! distinct results must form a chain `S₀ ⊂ S₁ ⊂ …`. The chain defines layers: the elements of
+//! `S₀`, the reads of `S₀`, the new elements of `S₁`, the reads of `S₁`, and so on. Elements that
+//! no read shows come last. Each layer must precede all later ones, because layers of elements and
+//! layers of reads alternate. There are no other constraints.
+//!
+//! The history is linearizable if and only if:
+//!
+//! 1. No read shows an element twice, no two adds report the same element as new, and the reads
+//!    form a chain.
+//! 2. Every element has a nonempty span (`b < c`).
+//! 3. No span ends before a span in an earlier layer begins. The span of an element that was never
+//!    added begins at `∞`.
+//!
+//! These conditions are sufficient: go through the layers, and place each member at the latest
+//! start among itself and all earlier layers. By 3, that is not after its end.
+//!
+//! Apart from sorting, the time is linear in the total size of the reads. The algorithm is our own.
+//! Jepsen's `set-full` and lattice agreement also rely on reads of a growing set forming a chain.
 
 use histories::Value;
 use rustc_hash::FxHashMap;
@@ -34,8 +38,8 @@ use crate::Monitored;
 use crate::models::{Element, SetOp};
 use crate::oracle::Interval;
 
-/// Decides the history of sets that all start with the elements `initial`, which `starts_in` is
-/// true for; `None` where elements are removed.
+/// Decides the history of sets that all start with the elements `initial`. `starts_in` tests for
+/// those elements. Returns `None` if the history has removals.
 pub(crate) fn decide(
     initial: &[Value],
     starts_in: impl Fn(&Element) -> bool,
@@ -56,22 +60,22 @@ pub(crate) fn decide(
     Some(found.map_or(Monitored::Linearizable, Monitored::Violated))
 }
 
-/// A bound in time, and the call that sets it; where none does it is the beginning of an
-/// addition that need not have happened, the start, or [`NEVER`].
+/// A time bound and the call that sets it. Without a call, the time is the start of an add that
+/// need not have completed, the start of the history, or [`NEVER`].
 #[derive(Debug, Clone, Copy)]
 struct Bound {
     time: u64,
     call: Option<usize>,
 }
 
-/// When an element comes in.
+/// The bounds on the time at which an element enters the set.
 #[derive(Debug, Clone, Copy)]
 struct Moment {
     after: Bound,
     before: Bound,
-    /// The beginning of the first addition.
+    /// The start time of the earliest add.
     added: u64,
-    /// The addition that found it new.
+    /// The add that reported the element as new.
     new: Option<usize>,
 }
 
@@ -94,7 +98,7 @@ impl Moment {
         }
     }
 
-    /// Of an element that is in from the start, or of which nothing is known.
+    /// Creates the bounds of an initial element, or of one with no known operations.
     fn new(starts_in: bool) -> Self {
         let none = |time| Bound { time, call: None };
         Moment {
@@ -106,7 +110,7 @@ impl Moment {
     }
 }
 
-/// A read of a whole set, by its call.
+/// A completed full read.
 struct Read<'a> {
     call: usize,
     shown: &'a [Value],
@@ -114,14 +118,14 @@ struct Read<'a> {
     ends: u64,
 }
 
-/// The history, by elements and sets. All times are above 0, which is the start.
+/// The history, grouped by element and by set. Time 0 is the start, and all events come later.
 struct Moments<'a> {
     elements: FxHashMap<(&'a Value, &'a Value), Moment>,
     reads: FxHashMap<&'a Value, Vec<Read<'a>>>,
 }
 
 impl<'a> Moments<'a> {
-    /// What is known of each element by itself; or calls that contradict each other.
+    /// Computes the bounds of each element separately, or returns conflicting calls.
     fn of(
         starts_in: impl Fn(&Element) -> bool,
         history: &'a [Interval<SetOp>],
@@ -169,7 +173,7 @@ impl<'a> Moments<'a> {
 }
 
 impl Moment {
-    /// What one call tells of it.
+    /// Updates the bounds with one call.
     fn learn(
         &mut self,
         call: usize,
@@ -199,18 +203,18 @@ impl Moment {
     }
 }
 
-/// Something in a layer.
+/// An element or a read in a layer.
 #[derive(Clone, Copy)]
 struct Node {
     after: Bound,
     before: Bound,
-    /// Of an element, a read that shows it and nothing that comes later.
+    /// For an element, a read that shows it but no element of a later layer.
     link: Option<usize>,
     is_element: bool,
 }
 
 impl Moments<'_> {
-    /// Calls that contradict each other, if there are some.
+    /// Returns conflicting calls, if there are any.
     fn contradiction(&self, initial: &[Value], history: &[Interval<SetOp>]) -> Option<Vec<usize>> {
         let mut unseen: FxHashMap<&Value, Vec<(&Value, Moment)>> = FxHashMap::default();
         for ((set, value), moment) in &self.elements {
@@ -222,7 +226,7 @@ impl Moments<'_> {
             .iter()
             .map(|(set, reads)| (*set, reads))
             .collect();
-        // Sets are told of in the order in which they were read first.
+        // Check the sets in the order of their first reads.
         sets.sort_unstable_by_key(|(_, reads)| reads.first().map(|read| history[read.call].begins));
         sets.into_iter().find_map(|(set, reads)| {
             let told = unseen.get(set).unwrap_or(&nobody);
@@ -231,13 +235,13 @@ impl Moments<'_> {
     }
 }
 
-/// What must happen one after the other in one set.
+/// The elements and reads of one set, in layers that must take effect in order.
 struct Layers {
     layers: Vec<Vec<Node>>,
 }
 
 impl Layers {
-    /// The layers; or two reads of which neither shows all that the other does.
+    /// Builds the layers, or returns two reads such that neither contains the other.
     fn of(
         initial: &[Value],
         told: &[(&Value, Moment)],
@@ -297,7 +301,7 @@ impl Layers {
             }
             last = Some(read);
         }
-        // Nothing comes after these, so nothing need be said of when they begin.
+        // No layer follows these elements, so their start times need no evidence.
         layers.push(
             unseen
                 .into_values()
@@ -312,8 +316,8 @@ impl Layers {
         Ok(Layers { layers })
     }
 
-    /// Something that ends before something of an earlier layer begins, and what shows that it
-    /// must come later.
+    /// Finds a node that ends before a node of an earlier layer begins. Returns the calls that set
+    /// those bounds and force that order.
     fn missed(&self) -> Option<Vec<usize>> {
         let mut latest: Option<Node> = None;
         for layer in &self.layers {

@@ -1,33 +1,39 @@
-//! Stacks whose values are unique.
+//! A monitor for stacks with unique values.
 //!
-//! An element is there from its push to its pop, and of two elements one is there only while the
-//! other is, or they are never there together: their stays do not cross. Where push and pop can
-//! take effect at one moment, they do, and nothing else notices. Every other element is there for
-//! certain from the end of its push to the beginning of its pop, its *core*; what is never popped,
-//! to the end of time.
+//! An element's *lifetime* runs from its push to its pop. Any two lifetimes are nested or disjoint.
+//! If a push and its pop can take effect at the same moment, they do, and they affect no other
+//! operation. Every other element has a *core*, in which it is certainly present: from the end of
+//! its push to the start of its pop, or forever if it is never popped.
 //!
-//! Take a longest stretch of time, from `l` to `r`, covered by cores. In any order some element is
-//! there all the time from `l` to `r`, for stays that do not cross and cover a stretch together
-//! have one that covers it alone: its push begins before `l`, its pop ends after `r`. And whichever
-//! element could, may be it: put its ends just outside of `l` and `r`, and all others of that
-//! stretch into it, where their ends can be without crossing anew. So take any, leave it out, and go
-//! on with what its core no longer joins together; where there is none, there is no order.
+//! Take a maximal stretch of time, from `l` to `r`, that is covered by cores. If nested or disjoint
+//! lifetimes cover a stretch together, one of them covers it alone. So in any linearization some
+//! element is present throughout: its push begins before `l` and its pop ends after `r`. Any such
+//! element can be the outermost. Place its operations just outside `l` and `r`, and move those of
+//! the stretch's other elements inside, which makes no lifetimes cross. So the monitor removes any
+//! such element and continues with the remaining stretches. If there is no such element, the
+//! history is not linearizable.
 //!
-//! A pop that found nothing needs a moment outside of all cores, as all stays can be put as close
-//! to them as one likes.
+//! An empty pop needs only a moment outside all cores, because the lifetimes can be placed
+//! arbitrarily close to the covered stretches.
 //!
-//! A pop of a value that may or may not have happened is as if it may happen at the end of time.
-//! Pops of which nobody knows what they took need not have happened. When there is no order without
-//! them, and none either where from the first of them on everything that nobody else takes may be
-//! gone, there is none. Else they take, one after another, what nobody else takes and is in the way: an
-//! order in which they do is one. Where none is found so, it is left open.
+//! With `k` concurrent pushes, the algorithm takes `O(n k log n)`.
 //!
-//! That some element must cover the whole is from Lee and Mathur, "Efficient decrease-and-conquer
-//! linearizability monitoring" (2024), who also say how published monitors of stacks went wrong:
-//! this one is compared with the [`oracle`](crate::oracle). The proof, the rule for open operations
-//! and the search for who covers are our own.
+//! # Open pops
 //!
-//! With `k` pushes under way at once everything takes `O(n k log n)`.
+//! An open pop of a known value may take effect as late as the end of time.
+//!
+//! A pop with an unknown result may never have taken effect, so the monitor first ignores them all.
+//! If that fails, it lets every element without a known pop vanish once the first of them begins.
+//! If that fails too, the history is not linearizable. Otherwise it assigns them one by one to
+//! blocking elements without a known pop. A linearization found this way is valid. If none is
+//! found, the history stays undecided.
+//!
+//! # Sources
+//!
+//! The condition that one element covers the stretch is from Lee and Mathur, "Efficient
+//! decrease-and-conquer linearizability monitoring" (2024). They also describe errors in published
+//! stack monitors, so this one is tested against the [`oracle`](crate::oracle). The proof, the rule
+//! for open operations and the search for the covering element are our own.
 
 use histories::Value;
 use rustc_hash::FxHashMap;
@@ -39,9 +45,8 @@ use crate::Monitored;
 use crate::models::StackOp;
 use crate::oracle::Interval;
 
-/// Decides the history of a stack that holds `initial` at the start, the bottom first; `None` when
-/// a value that comes up more than once, or a pop of which nobody knows what it took, leaves it
-/// open.
+/// Decides the history of a stack that starts with `initial`, bottom first. Returns `None` if a
+/// repeated value or a pop with an unknown result prevents a decision.
 pub(crate) fn decide(initial: &[Value], history: &[Interval<StackOp>]) -> Option<Monitored> {
     let gaps = Gaps::of(history);
     let told = told(initial, history);
@@ -90,7 +95,7 @@ pub(crate) fn decide(initial: &[Value], history: &[Interval<StackOp>]) -> Option
     taken_by(takers, items, stuck, judge).map(Monitored::Ordered)
 }
 
-/// An order in which pops of unknown answer take what is in the way of others.
+/// Searches for a linearization in which pops with an unknown result remove the blocking elements.
 fn taken_by(
     mut takers: Takers,
     mut items: Vec<Item>,
@@ -118,16 +123,16 @@ fn taken_by(
     None
 }
 
-/// What the history says of one value.
+/// A summary of the operations on one value.
 #[derive(Debug, Default)]
 struct Told {
-    /// Pushes, what was there at the start included.
+    /// The number of pushes, including initial elements.
     pushes: usize,
-    /// Those of them that certainly happened.
+    /// The number of pushes that certainly took effect.
     certain: usize,
-    /// Pops that certainly happened.
+    /// The completed pops.
     pops: Vec<usize>,
-    /// The first pop that may have happened.
+    /// The earliest open pop.
     open_pop: Option<usize>,
 }
 
@@ -162,45 +167,44 @@ fn told<'a>(initial: &'a [Value], history: &'a [Interval<StackOp>]) -> FxHashMap
     values
 }
 
-/// Why elements cannot be put into each other.
+/// The reason why the lifetimes cannot be nested.
 struct Stuck {
     /// Calls that contradict each other.
     calls: Vec<usize>,
-    /// Elements that nobody is known to take, by their places in the list, and the gap by which they
-    /// must be gone.
+    /// The indexes of blocking elements without a known pop. They must be gone by gap `gone_by`.
     in_the_way: Vec<usize>,
     gone_by: usize,
 }
 
-/// An element on its way through the stack.
+/// An element with the gaps of its push and pop.
 #[derive(Debug, Clone, Copy)]
 struct Item {
-    /// Which one it is.
+    /// Its index in the list of items.
     place: usize,
     comes: Room,
-    /// What may never be popped, may be in the gap after the last.
+    /// Includes an extra gap after the last one if the element may never be popped.
     leaves: Room,
     push: Option<usize>,
     pop: Option<usize>,
-    /// Whether a pop that may have happened could stand in for the one that did.
+    /// Whether an open pop could replace the completed one.
     contested: bool,
 }
 
 impl Item {
-    /// Whether it is there for certain at some time.
+    /// Returns whether the element is certainly present throughout some gap.
     fn has_core(&self) -> bool {
         self.comes.end < self.leaves.first
     }
 }
 
-/// Everything that must go through the stack.
+/// Returns the elements that were certainly pushed.
 fn items(
     initial: &[Value],
     history: &[Interval<StackOp>],
     told: &FxHashMap<&Value, Told>,
     gaps: &Gaps,
 ) -> Vec<Item> {
-    // What is there at the start came one after the other before everything else.
+    // The initial elements are pushed in sequence before the history starts.
     let depth = 2 * initial.len();
     let later = |room: Room| shifted(room, depth);
     let item = |value: &Value, comes: Room, push: Option<usize>, open: bool| {
@@ -253,7 +257,7 @@ fn shifted(room: Room, depth: usize) -> Room {
     }
 }
 
-/// Pops that found nothing, and when.
+/// Returns the gaps and the call of each completed empty pop.
 fn empties(history: &[Interval<StackOp>], gaps: &Gaps, depth: usize) -> Vec<(Room, usize)> {
     let all = history.iter().enumerate();
     all.filter(|(_, interval)| interval.op == StackOp::PopEmpty && interval.ends.is_some())
@@ -261,8 +265,7 @@ fn empties(history: &[Interval<StackOp>], gaps: &Gaps, depth: usize) -> Vec<(Roo
         .collect()
 }
 
-/// Where an operation takes effect: in which gap, in which of its four parts, and which comes there
-/// first.
+/// The sort key of an operation: its gap, the phase within the gap, and its rank in that phase.
 type Place = (usize, Part, i64);
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -273,11 +276,11 @@ enum Part {
     Pushes,
 }
 
-/// The elements, while they are put into each other from the outermost on.
+/// The state of nesting the elements, outermost first.
 struct Nesting {
-    /// Those with cores, by where these begin.
+    /// The elements with a core, sorted by its start.
     items: Vec<Item>,
-    /// Those without.
+    /// The elements without a core.
     pairs: Vec<Item>,
     left_out: Vec<bool>,
     /// For each of `items` the first gap of its push.
@@ -306,7 +309,7 @@ impl Nesting {
         }
     }
 
-    /// An order, or calls that contradict each other.
+    /// Returns a linearization, or conflicting calls.
     fn all(mut self, empties: &[(Room, usize)]) -> Result<Vec<usize>, Stuck> {
         let early = |item: &&Item| item.leaves.end <= item.comes.first;
         let late = self.pairs.iter().find(early);
@@ -347,7 +350,7 @@ impl Nesting {
         Ok(self.placed.into_iter().map(|(_, call)| call).collect())
     }
 
-    /// Takes one after another the element that covers a whole stretch.
+    /// Repeatedly places and removes an element that covers a whole stretch.
     fn nest(&mut self) -> Result<(), Stuck> {
         let mut stretches = Vec::new();
         self.split(0, self.cores.len(), &mut stretches);
@@ -367,7 +370,7 @@ impl Nesting {
             turn += 1;
             let push = (first - 1, Part::Pushes, turn);
             self.placed.extend(item.push.map(|call| (push, call)));
-            // At the very end it need not be popped.
+            // If the stretch reaches the end of the history, the pop is not needed.
             let pop = (end, Part::Pops, -turn);
             let popped = item.pop.filter(|_| end < self.cores.len());
             self.placed.extend(popped.map(|call| (pop, call)));
@@ -377,7 +380,7 @@ impl Nesting {
         Ok(())
     }
 
-    /// The stretches that cores cover from a gap up to but not with the end.
+    /// Appends the maximal covered stretches within `from..end`.
     fn split(&mut self, from: usize, end: usize, stretches: &mut Vec<(usize, usize)>) {
         let mut first = self.cores.covered(from);
         while first < end {
@@ -387,7 +390,7 @@ impl Nesting {
         }
     }
 
-    /// An element of the stretch that can be there all through it.
+    /// Finds an element of the stretch that can be present throughout it.
     fn outermost(&self, first: usize, end: usize) -> Option<usize> {
         let from = self.items.partition_point(|item| item.comes.end < first);
         let upto = self.items.partition_point(|item| item.comes.end < end);
@@ -396,27 +399,29 @@ impl Nesting {
         })
     }
 
-    /// Calls because of which none can be there all through the stretch.
+    /// Returns calls that prove that no element can be present throughout the stretch.
     fn contradiction(&self, first: usize, end: usize) -> Vec<usize> {
         let mut calls = Vec::new();
         for item in self.chain(first, end) {
             calls.extend(item.push);
-            // What was pushed too late may be popped whenever it was.
+            // If the push is too late to cover the stretch, the end of its pop is irrelevant.
             let matters = item.comes.first < first || self.counts_as_contested(&item);
             calls.extend(item.pop.filter(|_| matters));
         }
         calls
     }
 
-    /// Whether nobody is known to take it.
+    /// Returns whether the element has no known pop.
     fn may_stay(&self, item: &Item) -> bool {
         item.leaves.end > self.cores.len() && !item.contested
     }
 
-    /// Elements that nobody is known to take, and that are in the way of the one that could be there
-    /// longest of those that may be there from the first gap on; and when that must be gone.
+    /// Returns the elements without a known pop that block the best candidate for the outermost
+    /// element, and the gap by which the candidate must be popped. The candidate is the element
+    /// that can be present from `first` on and can stay longest.
     ///
-    /// Whatever is known to be taken and joins on, is put into that one; so is what comes up to there.
+    /// Elements with a known pop and connected cores must nest inside the candidate. So must every
+    /// element that is pushed before those cores end.
     fn in_the_way(&self, first: usize, end: usize) -> (Vec<usize>, usize) {
         let from = self.items.partition_point(|item| item.comes.end < first);
         let upto = self.items.partition_point(|item| item.comes.end < end);
@@ -443,8 +448,7 @@ impl Nesting {
         item.contested
     }
 
-    /// Few elements, of those not left out, whose cores cover everything from a gap up to but not
-    /// with the end.
+    /// Greedily selects remaining elements whose cores cover `first..end`.
     fn chain(&self, first: usize, end: usize) -> Vec<Item> {
         let mut chosen: Vec<Item> = Vec::new();
         let (mut reached, mut best) = (first, None::<Item>);

@@ -1,29 +1,28 @@
-//! Objects that updates only add to: the balances of a bank, a counter changed by different amounts.
+//! A monitor for objects whose updates are additions: banks, and counters with mixed amounts.
 //!
-//! Whether there is an order is as hard to say as whether some numbers have a given sum. This looks
-//! for one; where it finds none it mostly says nothing.
+//! Deciding these is as hard as subset sum. The monitor searches for a linearization and usually
+//! leaves the history undecided if it finds none. Here a *read* is any call that observes the sum.
 //!
-//! Updates that add can be exchanged, so which are placed counts and not in what order. An update is
-//! therefore placed when it returns, or because somebody under way looked: then some of those under
-//! way that together add what is missing, and the look after them. Any order can be brought into this
-//! form, by moving every update behind what is next to it, unless that looks. What the updates under
-//! way can add is put into two tables, one for each half of them, so that of a missing
-//! amount only one has to be gone through (Horowitz and Sahni, "Computing partitions with applications to
-//! the knapsack problem", 1974).
+//! Additions commute, so only the set of placed updates matters. An update is placed when it
+//! returns, or when a pending read needs it. In that case the monitor places pending updates that
+//! add up to the missing amount, and then the read. Any linearization can be brought into this form
+//! by moving each update past its successor, unless that is a read. The subset sums of each half of
+//! the pending updates go into a table, so a lookup scans only one of the two tables (Horowitz and
+//! Sahni, "Computing partitions with applications to the knapsack problem", 1974).
 //!
-//! Balances of many accounts are added up as one number, in which each account has a factor of its
-//! own. Two that differ may by bad luck be alike there; and whether an account
-//! would be overdrawn on the way only the model knows. So whoever asked takes the steps of an order that was found.
+//! The balances of a bank are hashed to one sum, with a separate factor for each account. Hashes
+//! may collide, and only the model detects an overdraft. So the caller replays any linearization
+//! found.
 //!
-//! Where every update that may have happened, and every sum, was in the tables, no update was ever
-//! impossible and no way was left out, all ways were looked at: then there is no order, and none of what
-//! came until there, if none goes on. (Sums that differ as one number differ; so luck does not come into
-//! it.)
+//! The search is exhaustive if the tables held every possible update and every sum, the model
+//! rejected no step, and no configuration was dropped. If no configuration then survives a return,
+//! the prefix up to that return is not linearizable. Collisions do not affect this, because
+//! different hashes imply different balances.
 //!
-//! Ways that are all alike so far go on side by side. Of updates of unknown outcome there may be many
-//! that never happened, so they are left out of the tables until a look finds no place: then it goes
-//! back to before that look began, and on with them. So with them nothing is said of histories in which
-//! no order is found. A short history is then looked at once more, with all of them in large tables.
+//! Configurations (`Way`) advance in lockstep. Many open updates may never have taken effect, so
+//! the tables omit them until a read cannot be placed. The search then backtracks to before that
+//! read and includes them. This pass cannot prove a violation in a history with open updates. A
+//! short undecided history gets a second pass, with all open updates in large tables.
 
 mod missing;
 
@@ -33,29 +32,29 @@ use crate::oracle::Interval;
 use crate::{Model, Monitored};
 use missing::{Missing, Tables};
 
-/// Histories of as many calls are looked at once more.
+/// Histories with at most this many calls get the second pass.
 const THOROUGH_CALLS_MAX: usize = 256;
-/// How many events lie between two places to go back to.
+/// The number of events between checkpoints.
 const CHECKPOINT_EVENTS: usize = 64;
-/// How often it goes back from about the same place.
+/// How often the search may backtrack without getting further.
 const ATTEMPTS_MAX: u32 = 16;
-/// After so many of them with more of everything.
+/// The larger limits apply after this many attempts.
 const ATTEMPTS_PLAIN: u32 = 3;
-/// Updates of unknown outcome that a look may need: so many of the last ones, then of all.
+/// How many of the latest open updates a read may use: at first, and under the larger limits.
 const OPEN_LATEST: usize = 16;
 const OPEN_MAX: usize = 128;
 
-/// How much is done for an order.
+/// The limits of one pass.
 #[derive(Debug, Clone, Copy)]
 struct Effort {
-    /// How many ways go on side by side, and how many after some fruitless attempts.
+    /// How many configurations are kept: at first, and after several failed attempts.
     ways_max: usize,
     ways_more_max: usize,
-    /// How many ways are looked at for one return.
+    /// How many configurations are expanded for one return.
     tried_max: usize,
-    /// How large the tables are, and how many choices from them are named.
+    /// The limits of the subset-sum tables.
     tables: Tables,
-    /// How many sums may be looked at, per event and at least.
+    /// The budget of sums to examine: per event, and the minimum for a history.
     sums_per_event: u64,
     sums_min: u64,
     /// Whether updates of unknown outcome are in the tables from the start.
@@ -89,17 +88,17 @@ impl Effort {
     };
 }
 
-/// What a call adds, and what was there when it looked.
+/// The amount that a call adds, and the sum that it observed.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct Sum {
-    /// 0 for one that only observes.
+    /// 0 for an observer.
     pub adds: u64,
-    /// What it found before it added anything; `None` when it does not say.
+    /// The sum before the call's own addition, or `None` if the call does not report it.
     pub finds: Option<u64>,
 }
 
-/// An odd number for each number: those of others have nothing to do with each other (the mixing of
-/// Steele, Lea and Flood, "Fast splittable pseudorandom number generators", 2014).
+/// Hashes a number to a pseudorandom odd number, with the mixing function of Steele, Lea and Flood,
+/// "Fast splittable pseudorandom number generators" (2014).
 pub(crate) fn scattered(number: u64) -> u64 {
     let number = number.wrapping_add(0x9e37_79b9_7f4a_7c15);
     let number = (number ^ number >> 30).wrapping_mul(0xbf58_476d_1ce4_e5b9);
@@ -107,8 +106,7 @@ pub(crate) fn scattered(number: u64) -> u64 {
     (number ^ number >> 31) | 1
 }
 
-/// An order of the history that starts with this state and this sum, or that there is none, if that
-/// is found out.
+/// Decides the history from this initial state and sum. Returns `None` if it stays undecided.
 pub(crate) fn decide<M: Model>(
     model: &M,
     initial: (&M::State, u64),
@@ -172,16 +170,16 @@ fn decide_with<M: Model>(
 /// The end of the trail.
 const NOTHING: u32 = u32::MAX;
 
-/// One way to have placed the calls so far.
+/// A configuration: one way to linearize the calls so far.
 #[derive(Debug, Clone)]
 struct Way<S> {
     state: S,
     total: u64,
-    /// Of the calls under way and those of unknown outcome those that are placed, sorted.
+    /// The pending and open calls that are placed, sorted.
     placed: Vec<u32>,
-    /// How many of unknown outcome are placed.
+    /// The number of open calls that are placed.
     open: u32,
-    /// The call placed last, by its place in the trail.
+    /// The trail index of the last placed call.
     last: u32,
 }
 
@@ -197,23 +195,23 @@ impl<S> Way<S> {
     }
 }
 
-/// What is known between two events.
+/// The state of the search between two events.
 #[derive(Debug, Clone)]
 struct Moment<S> {
     position: usize,
-    /// The calls that will return, in order of beginning.
+    /// The pending calls that will return, in invocation order.
     under_way: Vec<u32>,
-    /// The updates of unknown outcome that are not placed on every way, likewise.
+    /// The open updates that some configuration has not placed, in invocation order.
     open: Vec<u32>,
     ways: Vec<Way<S>>,
 }
 
-/// Where no way went on.
+/// The furthest event that no configuration survived.
 #[derive(Debug, Default)]
 struct Trouble {
     position: usize,
     attempts: u32,
-    /// The calls that found no place, there or before.
+    /// The calls that could not be placed, there or earlier.
     calls: FxHashSet<u32>,
 }
 
@@ -227,10 +225,10 @@ struct Orders<'a, M: Model> {
     now: Moment<M::State>,
     checkpoints: Vec<Moment<M::State>>,
     trouble: Trouble,
-    /// Calls placed, each with the place of the one before it.
+    /// The placed calls, each with the trail index of its predecessor.
     trail: Vec<(u32, u32)>,
     sums_left: u64,
-    /// Whether all ways there are have been looked at so far.
+    /// Whether the search has been exhaustive so far.
     exact: bool,
     effort: Effort,
 }
@@ -265,7 +263,7 @@ impl<M: Model> Orders<'_, M> {
         if self.now.position < next {
             return;
         }
-        // What is placed on every way is over.
+        // Stop tracking open updates that every configuration has placed.
         let Moment { open, ways, .. } = &mut self.now;
         open.retain(|&call| {
             let everywhere = ways.iter().all(|way| way.has(call));
@@ -277,7 +275,7 @@ impl<M: Model> Orders<'_, M> {
         self.checkpoints.push(self.now.clone());
     }
 
-    /// Goes back to before the call that has no place began, or further.
+    /// Backtracks to a checkpoint before `call` began, and further after repeated failures.
     fn go_back(&mut self, call: u32) -> Option<()> {
         let trouble = &mut self.trouble;
         if self.now.position > trouble.position {
@@ -318,7 +316,7 @@ impl<M: Model> Orders<'_, M> {
         true
     }
 
-    /// Whether some way goes on past the end of this call; `None` when that took too long.
+    /// Returns whether a configuration survives this call's return, or `None` if out of budget.
     fn end(&mut self, call: u32) -> Option<bool> {
         let mut after: Vec<Way<M::State>> = Vec::new();
         let mut seen: FxHashSet<Vec<u32>> = FxHashSet::default();
@@ -356,8 +354,8 @@ impl<M: Model> Orders<'_, M> {
         Some(!self.now.ways.is_empty())
     }
 
-    /// All ways that place some updates under way and then a look, without the call that ends; or
-    /// that let it happen where it cannot as things are. `None` when it took too long.
+    /// Pushes the successors of `way` that place pending updates other than `ending` and then a
+    /// read, and those that make `ending` legal. Returns `None` if out of budget.
     fn lead_on(
         &mut self,
         way: &Way<M::State>,
@@ -388,7 +386,7 @@ impl<M: Model> Orders<'_, M> {
             .into_iter()
             .partition(|look| self.trouble.calls.contains(look));
         self.look(way, &easy, &updates, &[], stack)?;
-        // Of several of unknown outcome any one more, or some of the last together.
+        // Allow any one open update. Later attempts also allow any subset of the latest ones.
         if self.trouble.attempts > 1 {
             let latest = open.len().min(OPEN_LATEST);
             let with = [&updates[..], &open[..latest]].concat();
@@ -401,7 +399,7 @@ impl<M: Model> Orders<'_, M> {
         Some(())
     }
 
-    /// The same for all calls that had no place.
+    /// Calls `make_room` for `ending` and for each call that failed before, except for reads.
     fn make_room_for(
         &mut self,
         way: &Way<M::State>,
@@ -419,8 +417,8 @@ impl<M: Model> Orders<'_, M> {
         }
     }
 
-    /// Ways on which one of these looks is next, after some of these updates and perhaps one that is
-    /// additional. `None` when it took too long.
+    /// Pushes the successors that place a subset of `updates`, at most one of `additional`, and
+    /// then one of `looks`. Returns `None` if out of budget.
     fn look(
         &mut self,
         way: &Way<M::State>,
@@ -459,8 +457,8 @@ impl<M: Model> Orders<'_, M> {
         Some(())
     }
 
-    /// Ways on which a call happens that had no place: at once, where it is not the one that ends, or
-    /// after one or two of these updates, where it cannot happen before.
+    /// Pushes successors for a blocked call. If the call is legal now, places it, unless it is
+    /// `ending`. Otherwise places one or two of `updates` that make it legal.
     fn make_room(
         &mut self,
         way: &Way<M::State>,
@@ -502,7 +500,7 @@ impl<M: Model> Orders<'_, M> {
         stack.extend(found);
     }
 
-    /// The updates of unknown outcome that this way may still need, the last ones first.
+    /// Returns the open updates that this configuration may still need, latest first.
     fn open_left(&self, way: &Way<M::State>) -> Vec<u32> {
         let most = match self.trouble.attempts <= ATTEMPTS_PLAIN {
             _ if self.effort.with_open => usize::MAX,
@@ -520,7 +518,7 @@ impl<M: Model> Orders<'_, M> {
             .collect()
     }
 
-    /// Places all of these, in some order in which they can happen; or says that it found none.
+    /// Places all `calls` in a legal order. Returns `false` if it finds none.
     fn place_all(&mut self, way: &mut Way<M::State>, mut calls: Vec<u32>) -> bool {
         while !calls.is_empty() {
             let Some(at) = calls.iter().position(|&call| self.place(way, call)) else {
@@ -531,7 +529,7 @@ impl<M: Model> Orders<'_, M> {
         true
     }
 
-    /// Places the call next, if it can happen, and the observers under way that can happen then.
+    /// Places the call if it is legal, followed by the pending observers that become legal.
     fn place(&mut self, way: &mut Way<M::State>, call: u32) -> bool {
         if !self.place_one(way, call) {
             return false;
@@ -557,7 +555,7 @@ impl<M: Model> Orders<'_, M> {
             return false;
         };
         let Some(state) = self.model.step(&way.state, &interval.op) else {
-            // Had something else been placed before, it might be possible.
+            // The call might be legal after other placements.
             self.exact = false;
             return false;
         };

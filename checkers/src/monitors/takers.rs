@@ -1,22 +1,22 @@
-//! Takes of unknown outcome, each of which may have taken any element: who takes which.
+//! Assigns takes with an unknown result to the elements that they may have removed.
 
-/// So often is it tried for each of them, and all attempts look at so many events at most.
+/// The budget: attempts per take, and total events over all attempts.
 const ATTEMPTS_PER_TAKER: usize = 4;
 const EVENTS_LOOKED_AT_MAX: usize = 10_000_000;
 
-/// Takes of which nobody knows what they took.
+/// A pool of takes with an unknown result.
 ///
-/// Who must be gone by some time is taken by the last that begins before: those that begin earlier are
-/// wanted no less by others.
+/// An element that must be gone by a deadline gets the last take that begins in time, because
+/// earlier takes are at least as useful to other elements.
 #[derive(Debug)]
 pub(crate) struct Takers {
-    /// When those begin that have taken nothing, and which calls they are, sorted.
+    /// The first gap and the call of each unassigned take, sorted.
     left: Vec<(usize, usize)>,
     attempts: usize,
 }
 
 impl Takers {
-    /// They begin in these gaps of so many, and are these calls.
+    /// Creates the pool from each take's first gap and call. The history has `gaps` gaps.
     pub(crate) fn of(all: impl Iterator<Item = (usize, usize)>, gaps: usize) -> Self {
         let mut left: Vec<(usize, usize)> = all.collect();
         left.sort_unstable();
@@ -26,24 +26,23 @@ impl Takers {
         }
     }
 
-    /// When the first of them begins.
+    /// Returns the gap in which the earliest unassigned take begins.
     pub(crate) fn first(&self) -> Option<usize> {
         self.left.first().map(|(begins, _)| *begins)
     }
 
-    /// How often elements may be given to others before that is given up.
+    /// Returns how many rounds of reassignment to try before giving up.
     pub(crate) fn attempts(&self) -> usize {
         self.attempts
     }
 
-    /// One to take something so that it is gone by then: when that begins, and which call it is. `None` when
-    /// there is none left.
+    /// Removes the last take that begins before `gone_by`, if any. Returns its first gap and call.
     pub(crate) fn take(&mut self, gone_by: usize) -> Option<(usize, usize)> {
         let last = self.left.partition_point(|(begins, _)| *begins < gone_by);
         Some(self.left.remove(last.checked_sub(1)?))
     }
 
-    /// It takes nothing after all.
+    /// Returns a take to the pool.
     pub(crate) fn put_back(&mut self, begins: usize, call: usize) {
         let place = self.left.partition_point(|other| *other < (begins, call));
         self.left.insert(place, (begins, call));

@@ -49,8 +49,8 @@ fn all_small_histories() {
     tally.assert_right();
 }
 
-/// A history of a counter: each operation happens at a moment between its ends, and now and then
-/// one finds something a little wrong.
+/// Simulates a counter that sometimes returns a slightly wrong count. Each operation takes effect
+/// at a random point in its interval.
 fn simulated(
     chance: &mut Stream,
     initial: i64,
@@ -107,8 +107,7 @@ fn simulate(seed: u64, amounts: &[i64], answers_percent: u64) -> Comparison {
 
 const SEEDS: u64 = 2_500;
 
-/// Goal: the same for longer histories. Method: counters that are right, and counters that
-/// sometimes answer wrongly.
+/// Goal: long histories get correct verdicts. Method: simulate correct and faulty counters.
 #[test]
 fn random_histories() {
     for amounts in [&[1][..], &[-1], &[3]] {
@@ -123,7 +122,7 @@ fn random_histories() {
     assert!(mixed.violated > 0 && mixed.not_applicable > 0, "{mixed:?}");
 }
 
-/// Goal: the calls named are the few that matter. Method: one history for each contradiction.
+/// Goal: only the relevant calls are blamed. Method: one history for each kind of violation.
 #[test]
 fn what_contradicts_each_other_is_named() {
     let at = |op, begins, ends| Interval {
@@ -147,7 +146,7 @@ fn what_contradicts_each_other_is_named() {
             ],
             vec![0, 1],
         ),
-        // Between the reads there is room for one, but two happened.
+        // The reads allow one addition between them, but two happened.
         (
             vec![
                 at(Add(1), 0, 99),
@@ -158,7 +157,7 @@ fn what_contradicts_each_other_is_named() {
             ],
             vec![1, 2, 3, 4],
         ),
-        // Five were taken away, but of at most six.
+        // At most 6 was added, so subtracting 4 already rules out a read of 3.
         (
             vec![
                 at(Add(6), 0, 1),

@@ -1,5 +1,4 @@
-//! An order of the operations of a queue whose items do not contradict each other: what the proof
-//! says that there is, made.
+//! Builds the linearization of a conflict-free queue history, following the parent module's proof.
 
 use std::cmp::Reverse;
 use std::collections::BinaryHeap;
@@ -7,8 +6,8 @@ use std::collections::BinaryHeap;
 use super::{Empty, Item};
 use crate::monitors::{NEVER, Span};
 
-/// Where an operation takes effect: in which of the times between two at which the queue was found
-/// empty, after which event, and there by kind and by the place of its item in the line.
+/// The sort key of an operation: its period between empty dequeues, the event that it follows, its
+/// kind, and the position of its item in the queue order.
 type Place = (usize, u64, Kind, usize);
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -18,13 +17,13 @@ enum Kind {
     Empty,
 }
 
-/// An order of all calls. Each of the dequeues that found nothing does so right after one of these
-/// events, at which no item is certainly there.
+/// Returns a linearization. Each empty dequeue takes effect right after its event in `points`, when
+/// no item is certainly present.
 pub(super) fn order(items: &[Item], empties: &[Empty], points: &[u64]) -> Option<Vec<usize>> {
     let mut ends = points.to_vec();
     ends.sort_unstable();
     ends.dedup();
-    // The first that ends after both have begun.
+    // An item belongs to the first period that ends after both of its operations have begun.
     let part = |item: &Item| {
         let begun = item.comes.begins.max(item.leaves.begins);
         ends.partition_point(|end| *end < begun)
@@ -52,7 +51,7 @@ pub(super) fn order(items: &[Item], empties: &[Empty], points: &[u64]) -> Option
     Some(placed.into_iter().map(|(_, call)| call).collect())
 }
 
-/// The items in a line in which none is behind one that certainly came or left after it.
+/// Orders the items consistently with the real-time order of both their enqueues and dequeues.
 fn line(items: &[Item]) -> Option<Vec<usize>> {
     let mut sides = [
         Side::of(items.iter().map(|item| item.comes)),
@@ -104,7 +103,7 @@ impl Side {
         }
     }
 
-    /// Tells of those that begin before any ends that is not placed.
+    /// Calls `tell` once for each item that begins no later than the first unplaced item ends.
     fn pass(&mut self, placed: &[bool], mut tell: impl FnMut(usize)) {
         while self
             .by_end

@@ -20,7 +20,7 @@ fn judge(queue: &FifoQueue, history: &[Interval<FifoQueueOp>]) -> Comparison {
     compare(queue, history, decide(&queue.initial(None), history))
 }
 
-/// Enqueues and dequeues of so many values, and the two dequeues of none.
+/// Returns an enqueue and a dequeue for each value, plus the empty and the unknown dequeue.
 fn ops(values: i64) -> Vec<FifoQueueOp> {
     let mut ops = vec![DequeueEmpty, DequeueUnknown];
     for value in (1..=values).map(Value::Int) {
@@ -36,7 +36,7 @@ fn mentioned(op: &FifoQueueOp) -> Option<i64> {
     }
 }
 
-/// Values come up in order, and no more than two dequeues are unknown.
+/// Requires that values first appear in order and at most two dequeues are unknown.
 fn chosen(ops: &[FifoQueueOp]) -> bool {
     let unknown = ops.iter().filter(|op| **op == DequeueUnknown).count();
     unknown <= 2 && in_order(ops.iter().filter_map(mentioned))
@@ -54,17 +54,17 @@ fn all_small_histories() {
     }
 }
 
-/// What happens by chance to a real queue, now and then with something wrong.
+/// The parameters of a simulated queue that is sometimes wrong.
 struct Faulty {
     operations: usize,
     width: usize,
     unknown_percent: u64,
     wrong_percent: u64,
-    /// Of how many values the next one enqueued is drawn; 0 for a new one each time.
+    /// The number of values to draw from, or 0 for unique values.
     repeated: u64,
 }
 
-/// A history of a queue: each operation happens at a moment between its ends.
+/// Simulates a queue. Each operation takes effect at a random point in its interval.
 fn simulated(
     chance: &mut Stream,
     queue: &FifoQueue,
@@ -80,10 +80,10 @@ fn simulated(
         };
         (chance.chance(1, 2)).then_some(Value::Int(new))
     });
-    // Where in its span each operation happens; some of those that never end do not.
+    // The linearization points. Some open operations have none.
     let mut moments: Vec<(u64, usize)> = Vec::new();
     for (call, interval) in history.iter_mut().enumerate() {
-        // Room for the ends that come in: no two times are the same.
+        // Double the times, so that the added end times are distinct from the others.
         interval.begins *= 2;
         interval.ends = interval.ends.map(|ends| 2 * ends);
         let ends = interval.ends.unwrap_or(interval.begins + 7);
@@ -149,8 +149,8 @@ fn jumbled(seed: u64) -> Comparison {
 
 const SEEDS: u64 = 2_500;
 
-/// Goal: the same for longer histories. Method: queues that are right, and queues that sometimes
-/// take the wrong item; and operations without any sense.
+/// Goal: long histories get correct verdicts. Method: correct queues, queues that sometimes dequeue
+/// the wrong item, and arbitrary operations.
 #[test]
 fn random_histories() {
     let known = random(SEEDS, |seed| simulate(seed, 0, 0));
@@ -174,7 +174,7 @@ fn at(op: FifoQueueOp, begins: u64, ends: u64) -> Interval<FifoQueueOp> {
     }
 }
 
-/// Goal: the calls named are the few that matter. Method: one history for each contradiction.
+/// Goal: only the relevant calls are blamed. Method: one history for each kind of violation.
 #[test]
 fn what_contradicts_each_other_is_named() {
     let enqueue = |value: i64, begins, ends| at(Enqueue(Value::Int(value)), begins, ends);

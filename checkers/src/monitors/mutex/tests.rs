@@ -27,7 +27,7 @@ fn ops(owners: u64) -> Vec<MutexOp> {
         .collect()
 }
 
-/// Which owner is which does not matter.
+/// Skips histories that only rename the owners.
 fn chosen(ops: &[MutexOp]) -> bool {
     in_order(ops.iter().filter_map(|op| match op {
         Acquire(Owner::Process(owner)) | Release(Owner::Process(owner)) => Some(*owner as i64),
@@ -41,7 +41,7 @@ fn all_small_histories() {
     for (count, owners) in [(3, 3), (4, 2)] {
         let tally = every(count, &ops(owners), chosen, judge);
         tally.assert_right();
-        // In most of these an owner does two things at a time.
+        // In most of these histories an owner has concurrent operations.
         assert!(tally.applicable_percent() >= 20, "{tally:?}");
     }
     let mut refused = ops(2);
@@ -49,7 +49,7 @@ fn all_small_histories() {
     every(3, &refused, chosen, judge).assert_right();
 }
 
-/// Goal: the lock is the register it is said to be. Method: every small history as both.
+/// Goal: the register view has the same verdict as the lock. Method: every small history.
 #[test]
 fn the_register_of_a_lock_has_the_same_verdict() {
     let register = Register::with_cas(Value::Int(0), NilReads::Observe);
@@ -86,9 +86,8 @@ fn the_register_of_a_lock_has_the_same_verdict() {
     tally.assert_right();
 }
 
-/// What clients do to a lock, each one thing after the other: they take it when it is free and
-/// give it back. Now and then the lock is given to a second one, or an outcome is unknown, after
-/// which the client goes on under the same name or another.
+/// Simulates sequential clients that acquire and release a lock. Sometimes the lock is granted
+/// twice. Sometimes an outcome is unknown, and the client continues under the same or a new name.
 fn simulated(chance: &mut Stream) -> Vec<Interval<MutexOp>> {
     let clients = 2 + chance.below(2);
     let wrong_percent = 8 * chance.below(3);
@@ -96,7 +95,7 @@ fn simulated(chance: &mut Stream) -> Vec<Interval<MutexOp>> {
     let renames = chance.chance(1, 2);
     let mut names: Vec<u64> = (0..clients).collect();
     let mut holds: Vec<bool> = vec![false; clients as usize];
-    // What a client has under way: the call, whether it acquires, and whether it happened.
+    // Each client's pending operation: the call, whether it acquires, and whether it took effect.
     let mut busy: Vec<Option<(usize, bool, bool)>> = vec![None; clients as usize];
     let mut history: Vec<Interval<MutexOp>> = Vec::new();
     let (mut time, mut operations) = (0, 4 + chance.below(8));
@@ -167,8 +166,8 @@ fn jumbled(seed: u64) -> Comparison {
 
 const SEEDS: u64 = 6_000;
 
-/// Goal: the same for longer histories. Method: locks that are right, locks that sometimes let two
-/// in, and operations without any sense.
+/// Goal: long histories get correct verdicts. Method: correct locks, locks that are sometimes
+/// granted twice, and arbitrary operations.
 #[test]
 fn random_histories() {
     let simulated = random(SEEDS, simulate);
@@ -178,7 +177,7 @@ fn random_histories() {
     jumbled.assert_right();
 }
 
-/// Goal: the calls named are the few that matter. Method: one history for each contradiction.
+/// Goal: only the relevant calls are blamed. Method: one history for each kind of violation.
 #[test]
 fn what_contradicts_each_other_is_named() {
     let at = |op, begins, ends| Interval {
@@ -204,7 +203,7 @@ fn what_contradicts_each_other_is_named() {
         ),
         (vec![at(acquire(1), 0, 1), at(release(2), 2, 3)], vec![1]),
         (vec![at(acquire(1), 0, 1), at(acquire(1), 2, 3)], vec![0, 1]),
-        // It was given back once too often, by somebody.
+        // The lock was released once too often.
         (
             vec![
                 at(acquire(1), 0, 1),
@@ -213,7 +212,7 @@ fn what_contradicts_each_other_is_named() {
             ],
             vec![1, 2],
         ),
-        // Process 1 may have given it back when process 2 gave up asking, not before.
+        // The open release by process 1 begins only after process 2 has acquired the lock.
         (
             vec![
                 at(acquire(1), 0, 1),

@@ -1,4 +1,4 @@
-//! Queues and stacks whose values come up again, against the oracle.
+//! Tests queues and stacks with repeated values against the oracle.
 
 use std::collections::VecDeque;
 
@@ -13,8 +13,8 @@ use crate::testing::{chance, random_intervals};
 
 const SEEDS: u64 = 2_000;
 
-/// What clients of a container of few values asked and found: `Some` for a put; what was found where
-/// that is known, `None` for nothing.
+/// An operation on a container: the value of a put (`None` for a take), and the result if it is
+/// known (`Some(None)` for an empty container).
 type Told = (Option<Value>, Option<Option<Value>>);
 
 fn simulate(seed: u64, gives: Gives, unknown_percent: u64, values: u64) -> Vec<Interval<Told>> {
@@ -101,8 +101,8 @@ fn both(unknown_percent: u64, values: u64) -> [Tally; 2] {
     [queues, stacks]
 }
 
-/// Goal: an order is found where there is one, mostly, and none where there is none. Method: queues and
-/// stacks of few values, right ones and such that sometimes take what they cannot.
+/// Goal: a linearization is usually found if one exists, and never otherwise. Method: correct and
+/// faulty queues and stacks with few distinct values.
 #[test]
 fn values_that_come_up_again_are_told_apart() {
     for values in [1, 2, 4] {
@@ -117,7 +117,7 @@ fn values_that_come_up_again_are_told_apart() {
     }
 }
 
-/// Goal: the same for all small histories. Method: all of three operations on two values.
+/// Goal: no small history is judged wrongly. Method: all with four operations on two values.
 #[test]
 fn all_small_histories() {
     let told: Vec<Told> = [0, 1]

@@ -43,7 +43,7 @@ fn all_small_histories() {
     }
 }
 
-/// A queue that now and then takes the wrong number, which is drawn of so many.
+/// Simulates a queue of values below `numbers` that sometimes pops the wrong one.
 fn simulate(seed: u64, unknown_percent: u64, numbers: u64) -> Comparison {
     let mut chance = chance(seed);
     let start = (0..chance.below(3)).map(|_| Value::Int(chance.below(numbers) as i64));
@@ -80,7 +80,7 @@ fn simulate(seed: u64, unknown_percent: u64, numbers: u64) -> Comparison {
     judge(&queue, &history)
 }
 
-/// Operations without any sense.
+/// Judges a history of arbitrary operations.
 fn jumbled(seed: u64) -> Comparison {
     let mut chance = chance(seed);
     let (count, width) = (4 + chance.below(7) as usize, 1 + chance.below(5) as usize);
@@ -93,8 +93,8 @@ fn jumbled(seed: u64) -> Comparison {
 
 const SEEDS: u64 = 2_000;
 
-/// Goal: the same for longer histories. Method: queues that are right, and queues that sometimes
-/// take the wrong number; and operations without any sense.
+/// Goal: long histories get correct verdicts. Method: correct queues, queues that sometimes pop the
+/// wrong number, and arbitrary operations.
 #[test]
 fn random_histories() {
     for numbers in [2, 4, 1_000] {

@@ -72,7 +72,7 @@ fn all_small_histories() {
         look(2, false),
         add_new(2),
     ];
-    // Which element is which does not matter.
+    // Skip histories that only rename the elements.
     let first = |ops: &[SetOp]| {
         let elements = ops.iter().filter_map(SetOp::element);
         in_order(elements.filter_map(|element| element.value.as_int()))
@@ -85,8 +85,8 @@ fn all_small_histories() {
     every(3, &plain, |_| true, |history| judge(&[1], history)).assert_right();
 }
 
-/// A history of a set: each operation happens at a moment between its ends, and now and then one
-/// finds something a little wrong.
+/// Simulates a set that sometimes returns a slightly wrong result. Each operation takes effect at a
+/// random point in its interval.
 fn simulated(chance: &mut Stream, initial: &[i64], removals: bool) -> Vec<Interval<SetOp>> {
     let (operations, width) = (4 + chance.below(9) as usize, 1 + chance.below(6) as usize);
     let elements = 2 + chance.below(4);
@@ -164,8 +164,7 @@ fn simulate(seed: u64, removals: bool) -> Comparison {
 
 const SEEDS: u64 = 2_500;
 
-/// Goal: the same for longer histories. Method: sets that are right, and sets that sometimes
-/// answer wrongly.
+/// Goal: long histories get correct verdicts. Method: simulate correct and faulty sets.
 #[test]
 fn random_histories() {
     let tally = random(SEEDS, |seed| simulate(seed, false));
@@ -176,7 +175,7 @@ fn random_histories() {
     assert!(removals.not_applicable > 0, "{removals:?}");
 }
 
-/// Goal: the calls named are the few that matter. Method: one history for each contradiction.
+/// Goal: only the relevant calls are blamed. Method: one history for each kind of violation.
 #[test]
 fn what_contradicts_each_other_is_named() {
     let at = |op, begins, ends| Interval {
@@ -201,7 +200,7 @@ fn what_contradicts_each_other_is_named() {
             vec![at(add(1), 0, 9), at(read(&[1]), 2, 4), at(read(&[]), 5, 6)],
             vec![1, 2],
         ),
-        // 1 was not in when 2 had been added, but a read shows 1 and not 2.
+        // 1 was still absent after 2 was added, but a read shows 1 and not 2.
         (
             vec![
                 at(add(1), 0, 20),

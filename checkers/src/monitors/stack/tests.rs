@@ -27,7 +27,7 @@ fn ops(values: i64) -> Vec<StackOp> {
     [PopEmpty, PopAny].into_iter().chain(known).collect()
 }
 
-/// Values come up in order, and at most one pop is unknown.
+/// Requires that values first appear in order and at most one pop is unknown.
 fn chosen(ops: &[StackOp]) -> bool {
     let mentioned = ops.iter().filter_map(|op| match op {
         Push(value) | Pop(value) => value.as_int(),
@@ -48,8 +48,8 @@ fn all_small_histories() {
     }
 }
 
-/// A stack that now and then takes something else than the top. `repeated` says of how many values
-/// the next one is drawn; 0 for a new one each time.
+/// Simulates a stack that sometimes pops an element other than the top. `repeated` is the number of
+/// values to draw from, or 0 for unique values.
 fn simulate(seed: u64, unknown_percent: u64, repeated: u64) -> Comparison {
     let mut chance = chance(seed);
     let start = (0..chance.below(3) as i64).map(Value::Int).collect();
@@ -93,7 +93,7 @@ fn simulate(seed: u64, unknown_percent: u64, repeated: u64) -> Comparison {
     judge(&stack, &history)
 }
 
-/// Operations without any sense: each value is pushed and popped once at most.
+/// Judges a history of arbitrary operations. Each value is pushed and popped at most once.
 fn jumbled(seed: u64, values: i64) -> Comparison {
     let mut chance = chance(seed);
     let (count, width) = (4 + chance.below(7) as usize, 1 + chance.below(6) as usize);
@@ -108,8 +108,8 @@ fn jumbled(seed: u64, values: i64) -> Comparison {
 
 const SEEDS: u64 = 2_000;
 
-/// Goal: the same for longer histories. Method: stacks that are right, and stacks that sometimes
-/// take something else; and operations without any sense.
+/// Goal: long histories get correct verdicts. Method: correct stacks, stacks that sometimes pop the
+/// wrong element, and arbitrary operations.
 #[test]
 fn random_histories() {
     let known = random(SEEDS, |seed| simulate(seed, 0, 0));

@@ -1,54 +1,54 @@
-//! Which of some numbers have a given sum.
+//! Subset sum by meet in the middle.
 
-/// How many sums may be looked at for one sum asked for.
+/// How many sums one query may examine.
 const TRIED_MAX: u64 = 1 << 20;
-/// How many numbers there can be.
+/// How many numbers fit in a subset's bit mask.
 const NUMBERS_MAX: usize = 64;
 
-/// How much is looked at.
+/// The limits on tables and results.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Tables {
-    /// How many sums a table has at most.
+    /// The maximum number of sums in a table.
     pub sums_max: usize,
-    /// How many choices are named.
+    /// The maximum number of subsets returned.
     pub choices_max: usize,
 }
 
-/// Numbers, and the sums of all choices of each half of them; of many numbers only the sums of few.
+/// The subset sums of each half of some numbers. A full table omits the larger subsets.
 #[derive(Debug)]
 pub(super) struct Missing {
-    /// In order of sum.
+    /// Sorted by sum.
     first: Vec<(u64, u64)>,
     second: Vec<(u64, u64)>,
-    /// For each number the equal ones before it: they are chosen first.
+    /// For each number, a mask of the earlier equal numbers, which must be chosen first.
     equal_before: Vec<u64>,
-    /// Whether all choices are in the tables.
+    /// Whether the tables hold all subsets.
     pub complete: bool,
     choices_max: usize,
 }
 
-/// What was found.
+/// The result of a query.
 #[derive(Debug, Default)]
 pub(super) struct Found {
-    /// Choices that have the sum, smaller ones first.
+    /// The subsets with the wanted sum, smallest first.
     pub choices: Vec<Choice>,
     /// How many sums were looked at.
     pub tried: u64,
-    /// Whether there were more than are named.
+    /// Whether a limit cut the result short.
     pub truncated: bool,
 }
 
-/// Numbers that together have the sum asked for.
+/// A subset with the wanted sum.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) struct Choice {
     /// One bit for each number.
     numbers: u64,
-    /// The place of the additional number, if it is one of them.
+    /// The index of the additional number, if the subset has one.
     pub additional: Option<usize>,
 }
 
 impl Choice {
-    /// The places of the numbers.
+    /// Returns the indexes of the chosen numbers.
     pub(super) fn numbers(self) -> impl Iterator<Item = usize> {
         (0..NUMBERS_MAX).filter(move |number| self.numbers >> number & 1 == 1)
     }
@@ -59,8 +59,8 @@ impl Choice {
 }
 
 impl Missing {
-    /// Of more numbers than there can be the last ones are left out. `are_equal` says of two of them
-    /// by their places, the first one first, whether they stand for the same.
+    /// Builds the tables from the first `NUMBERS_MAX` numbers. `are_equal` takes two indexes, the
+    /// lower one first, and returns whether they are interchangeable.
     pub(super) fn new(
         numbers: &[u64],
         are_equal: impl Fn(usize, usize) -> bool,
@@ -103,7 +103,7 @@ impl Missing {
         (self.first.len() + self.second.len()) as u64
     }
 
-    /// Choices that have this sum, with or without one of the additional numbers.
+    /// Finds subsets with the sum `wanted`, each using at most one of the additional numbers.
     pub(super) fn find(&self, wanted: u64, additional: impl Iterator<Item = u64>) -> Found {
         let mut found = Found::default();
         let with = additional
@@ -140,18 +140,18 @@ impl Missing {
         found
     }
 
-    /// Of equal numbers it has the first.
+    /// Returns whether the subset is canonical: among equal numbers it uses the earliest.
     fn is_first(&self, choice: Choice) -> bool {
         let mut numbers = choice.numbers();
         numbers.all(|number| self.equal_before[number] & !choice.numbers == 0)
     }
 }
 
-/// The sums of all choices of these that have the first of equal ones, or of those of few, and which
-/// they are; and whether it is all.
+/// Returns the sum and mask of up to `most` canonical subsets, smallest subsets first, and whether
+/// the list is complete.
 fn sums(numbers: &[(u64, u64)], equal_before: &[u64], most: usize) -> (Vec<(u64, u64)>, bool) {
     let mut sums = vec![(0, 0)];
-    // Those of one more than before.
+    // Each round extends the previous round's subsets by one number.
     let mut last = 0;
     while last < sums.len() {
         let end = sums.len();
@@ -182,8 +182,7 @@ mod tests {
         choices_max: 32,
     };
 
-    /// Goal: every choice is found, of equal numbers the first, and no other. Method: all of them
-    /// tried.
+    /// Goal: exactly the canonical subsets with the sum are found. Method: brute force.
     #[test]
     fn choices_have_the_sum() {
         let mut chance = chance(1);

@@ -1,4 +1,4 @@
-//! The orders of sums against the oracle.
+//! The sums monitor against the oracle.
 
 use seeds::Stream;
 
@@ -16,7 +16,7 @@ fn bank(initial: &str) -> Bank {
     Bank::new(Some(&initial), NilReads::Observe).unwrap()
 }
 
-/// What is found is an order, or the first place where there is none; and no order is missed.
+/// Compares the monitor with the oracle. Missing a linearization counts as wrong.
 fn judge<M: Model>(model: &M, history: &[Interval<M::Op>]) -> Comparison {
     let initial = model.initial(None);
     let said = model.monitor(&initial, history);
@@ -37,8 +37,7 @@ fn bank_ops(rows: &str) -> Vec<BankOp> {
         .collect()
 }
 
-/// Goal: an order is found of every small history that has one, and of no other. Method: all of
-/// them.
+/// Goal: a linearization is found if and only if one exists. Method: every small history.
 #[test]
 fn all_small_histories() {
     let ops = bank_ops(
@@ -76,7 +75,7 @@ fn all_small_histories() {
     }
 }
 
-/// What a model of sums is asked, and what one that now and then looks back finds.
+/// Simulates an object that sometimes answers from its previous state.
 fn simulated<M: Model>(
     seed: u64,
     model: &M,
@@ -105,7 +104,7 @@ fn simulated<M: Model>(
         },
         |asked, found, _| found.unwrap_or(asked),
     );
-    // Nobody knows what an open one found.
+    // Drop the open observers, whose results are unknown.
     history
         .into_iter()
         .filter(|interval| interval.ends.is_some() || !model.is_observer(&interval.op))
@@ -114,8 +113,8 @@ fn simulated<M: Model>(
 
 const SEEDS: u64 = 2_000;
 
-/// Goal: the same for longer histories, with balances that run short and calls of unknown outcome.
-/// Method: banks and counters that are right, and such that now and then are behind.
+/// Goal: the same for longer histories, with insufficient funds and unknown outcomes. Method:
+/// correct banks and counters, and ones that sometimes return stale results.
 #[test]
 fn random_histories() {
     let bank = bank("{0 3, 1 3, 2 3}");
@@ -164,7 +163,7 @@ fn random_histories() {
     );
 }
 
-/// A counter, some amounts of which are equal, judged by what it finds.
+/// Judges a simulated counter history in which some amounts are equal.
 fn counted(seed: u64, effort: Effort) -> Comparison {
     let counter = Counter::new(None, NilReads::Observe).unwrap();
     let ask = |chance: &mut Stream| match chance.below(3) {
@@ -198,7 +197,7 @@ fn judge_counter(history: &[Interval<CounterOp>], effort: Effort) -> Comparison 
     compare(&counter, history, said)
 }
 
-/// Two choices add what the first read found, and only the larger one goes on.
+/// Two subsets explain the first read, but only the larger one leads to a linearization.
 fn two_choices() -> Vec<Interval<CounterOp>> {
     let call = |op, begins, ends| Interval {
         op,
@@ -215,7 +214,7 @@ fn two_choices() -> Vec<Interval<CounterOp>> {
     ]
 }
 
-/// A bank whose balances often run short, likewise.
+/// Judges a simulated bank history in which funds are often insufficient.
 fn moved(seed: u64, effort: Effort) -> Comparison {
     let bank = bank("{0 1, 1 1, 2 1}");
     let transfers = bank_ops(
@@ -259,8 +258,8 @@ fn three_before(effort: Effort) -> Comparison {
     judge_bank(&bank("{1 1, 2 1, 3 1}"), &history, effort)
 }
 
-/// Goal: what an effort leaves out makes the monitor say nothing, never something wrong. Method: so
-/// little of each that it counts, against the oracle.
+/// Goal: reaching a limit never causes a wrong verdict. Method: set each limit low enough to
+/// matter, and compare with the oracle.
 #[test]
 fn with_little_effort_no_verdict_is_wrong() {
     let all = Effort::THOROUGH;
