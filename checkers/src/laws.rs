@@ -1,10 +1,11 @@
-//! A test of models: whether what a model says of itself is so.
+//! Property tests for models and their hints.
 //!
-//! The checker believes a model's hints. A wrong hint would be a wrong verdict, so [`check`] tries
-//! every one: on states reached by chance from the initial state, and on small histories made by
-//! chance, judged by the brute-force [`oracle`](crate::oracle). It takes sample operations, as they
-//! were recorded (a history, or a few lines of one), from which it makes up its own histories; what
-//! the samples do not show is not tried, and [`Report::untried`] says so.
+//! The checker trusts a model's hints, so a wrong hint can cause a wrong verdict. [`check`] tests
+//! them on states reached by random steps from the initial state, and on small random histories
+//! that the brute-force [`oracle`](crate::oracle) decides.
+//!
+//! The histories are generated from recorded sample operations: a history, or a few lines of one.
+//! Only behaviour that occurs in the samples is tested. [`Report::untried`] lists untested laws.
 //!
 //! ```
 //! use checkers::laws::{self, Effort};
@@ -37,58 +38,58 @@ use seeds::{Purpose, Stream};
 use crate::Model;
 use samples::Group;
 
-/// What must hold of a model.
+/// A property that every model must have.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub enum Law {
-    /// The samples mean something to the model.
+    /// The model parses all samples, and at least one yields an operation.
     Samples,
     /// No method panics.
     NoPanic,
-    /// [`Model::step`] gives the same whenever it is asked the same, and so does
-    /// [`Model::parse`].
+    /// [`Model::step`] and [`Model::parse`] return the same result for the same arguments.
     Deterministic,
-    /// Operations that are equal do the same in every state, and states that are equal cannot be
-    /// told apart; what is equal has equal hashes.
+    /// Equal operations behave the same in every state, and no operation distinguishes equal
+    /// states. Equal operations and equal states have equal hashes.
     Equality,
-    /// An operation of unknown outcome may have done what it would have done with any answer, and
-    /// it is of the same part: [`Model::parse`], [`Model::part`] and [`Model::joins`].
+    /// An operation with an unknown outcome allows every effect that it could have with a known
+    /// result, and stays in the same part: [`Model::parse`], [`Model::part`] and [`Model::joins`].
     UnknownOutcome,
-    /// Operations that touch different parts do not influence each other: [`Model::part`],
-    /// [`Model::joins`]; and what is judged together is of one realm: [`Model::realm`]. Tried on
-    /// parts that are joined or of one realm, and so have one state.
+    /// Operations on different parts are independent ([`Model::part`], [`Model::joins`]), and
+    /// operations that are checked together share a realm ([`Model::realm`]). This is tested on
+    /// parts that share a state because they are joined or in the same realm.
     Parts,
-    /// [`Model::is_observer`]: it never changes a state.
+    /// [`Model::is_observer`]: an observer never changes the state.
     IsObserver,
-    /// [`Model::states_after`] names every state that the updates can leave.
+    /// [`Model::states_after`] represents every state that the updates can produce.
     StatesAfter,
-    /// [`Model::leaves`]: there is no other state after the operation.
+    /// [`Model::leaves`] returns the only possible state after the operation.
     Leaves,
-    /// [`Model::observed`] and [`Model::written`]: what is observed was written last.
+    /// [`Model::observed`] and [`Model::written`]: the observed value is the last one written.
     Observed,
-    /// [`Model::lacks`]: what an observation lacks it cannot have seen.
+    /// [`Model::lacks`]: an observation that lacks an update is illegal after that update, until it
+    /// is overwritten.
     Lacks,
-    /// [`Model::marks`]: what an operation left or found, later observations show.
+    /// [`Model::marks`]: later observations show the effects that an operation had or observed.
     Marks,
-    /// [`Model::touches`]: what an operation left at a place stays there until another leaves something.
+    /// [`Model::touches`]: a location keeps its value until another operation writes to it.
     Touches,
-    /// [`Model::moves`] and [`Model::contents`]: what is moved is in the contents afterwards, or before.
+    /// [`Model::moves`] and [`Model::contents`]: the contents change by exactly the moved value.
     Moves,
-    /// [`Model::things`] and [`Model::aspect`]: where operations can happen, what they do to one thing can.
+    /// [`Model::things`] and [`Model::aspect`]: the projection of a legal sequence is legal.
     Aspect,
-    /// [`Model::unobserved`]: what is left out changes no verdict.
+    /// [`Model::unobserved`]: dropping the unobserved operations changes no verdict.
     Unobserved,
-    /// [`Model::register_view`] has an order exactly when the history has one; or always then, if it says that it
-    /// allows more.
+    /// [`Model::register_view`]: the view is linearizable if the history is. The converse holds
+    /// too, unless the view declares that it allows more.
     RegisterView,
     /// [`Model::monitor`] decides as the oracle does, and blames operations that contradict each
     /// other.
     Monitor,
-    /// The whole check, which believes all hints, decides as the oracle does.
+    /// The full check, which trusts all hints, agrees with the oracle.
     Verdict,
 }
 
 impl Law {
-    /// All of them, in the order in which they are tried.
+    /// All laws, in the order in which they are tested.
     pub const ALL: [Law; 19] = [
         Law::Samples,
         Law::NoPanic,
@@ -111,7 +112,7 @@ impl Law {
         Law::Verdict,
     ];
 
-    /// Its name.
+    /// Returns the name of the law.
     pub fn as_str(self) -> &'static str {
         match self {
             Law::Samples => "samples",
@@ -143,20 +144,20 @@ impl fmt::Display for Law {
     }
 }
 
-/// How much is tried, and by which chance.
+/// The seed and the size limits of a test.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Effort {
-    /// The same seed tries the same.
+    /// The random seed. The same seed gives the same cases.
     pub seed: u64,
-    /// How many parts of the system are looked at, of those that the samples are of.
+    /// The maximum number of parts to test, among those in the samples.
     pub parts_max: usize,
-    /// How many different operations of a part are tried.
+    /// The maximum number of operations to test per part.
     pub operations_max: usize,
-    /// How many states of a part are reached.
+    /// The maximum number of states to generate per part.
     pub states_max: usize,
-    /// How many histories of a part are made up for each law that is about histories.
+    /// The number of histories to generate per part, for the laws about histories.
     pub histories: u64,
-    /// How many operations such a history has at most; no more than the oracle can take.
+    /// The maximum number of operations in such a history. The oracle's limit also applies.
     pub history_operations_max: usize,
 }
 
@@ -173,13 +174,13 @@ impl Default for Effort {
     }
 }
 
-/// What was tried, when no law was found broken.
+/// The coverage of a test that found no broken law.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Report {
     cases: [u64; Law::ALL.len()],
-    /// How many of the histories made up for the laws had an order.
+    /// The number of generated histories that were linearizable.
     pub linearizable: u64,
-    /// How many had none.
+    /// The number that were not.
     pub contradictory: u64,
 }
 
@@ -192,13 +193,12 @@ impl Report {
         }
     }
 
-    /// How many cases of a law were tried.
+    /// Returns how many cases of a law were tested.
     pub fn cases(&self, law: Law) -> u64 {
         self.cases[law as usize]
     }
 
-    /// The laws of which no case came up: the model does not give the hint, or not for anything
-    /// that the samples show.
+    /// Returns the laws with no tested case. The model lacks the hint, or no sample exercises it.
     pub fn untried(&self) -> Vec<Law> {
         let none = |law: &Law| self.cases(*law) == 0;
         Law::ALL.into_iter().filter(none).collect()
@@ -233,11 +233,11 @@ pub struct LawViolation {
     pub model: &'static str,
     /// The law.
     pub law: Law,
-    /// What the model says, and what is so instead.
+    /// The model's claim and the actual behaviour.
     pub what: String,
-    /// The state it is about, or that the history starts from.
+    /// The state involved, or the initial state of the history.
     pub state: Option<String>,
-    /// The operations it is about; those of a history with beginning and end. As few as possible.
+    /// The operations involved, as few as possible. Those of a history include their times.
     pub operations: Vec<String>,
 }
 
@@ -260,14 +260,14 @@ impl fmt::Display for LawViolation {
 
 impl std::error::Error for LawViolation {}
 
-/// Tries to catch a model breaking a law, on histories of operations like the samples.
+/// Tests a model against the laws, on histories generated from the samples.
 ///
-/// Samples that completed are tried as of unknown outcome too; those that failed are not used.
+/// Completed samples are also tested with an unknown outcome. Failed samples are ignored.
 ///
 /// # Errors
 ///
-/// The first law found broken, with the smallest case found of it; also when there are no samples
-/// that mean something to the model, or one that it refuses.
+/// Returns the first broken law, with the smallest counterexample found. Also fails if the model
+/// rejects a sample, or if no sample yields an operation.
 pub fn check<M: Model>(
     model: &M,
     samples: &[Operation],
@@ -293,7 +293,7 @@ pub fn check<M: Model>(
     Ok(report)
 }
 
-/// The laws being tried on one part of the system.
+/// A test of the laws on one part of the system.
 struct Trial<'a, M: Model> {
     model: &'a M,
     group: &'a Group<M::Op>,

@@ -1,4 +1,4 @@
-//! Calling a model that may panic.
+//! Catches panics in a model.
 
 use std::any::Any;
 use std::panic::{AssertUnwindSafe, catch_unwind};
@@ -6,7 +6,7 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 use super::{Law, LawViolation};
 use crate::Model;
 
-/// What `call` gives, or the violation that it panicked.
+/// Runs `call` and converts a panic into a law violation.
 pub(super) fn guarded<M: Model, T>(
     model: &M,
     what: &str,
@@ -21,9 +21,9 @@ pub(super) fn guarded<M: Model, T>(
     })
 }
 
-/// What `call` gives, or the message with which it panicked.
+/// Runs `call` and returns the message of a panic as the error.
 pub(super) fn caught<T>(call: impl FnOnce() -> T) -> Result<T, String> {
-    // Nothing that a panic may have left half done is used afterwards: the laws end there.
+    // Unwind safety: the test stops after a panic, so no half-updated state is used.
     catch_unwind(AssertUnwindSafe(call)).map_err(|payload| message(&*payload))
 }
 

@@ -1,4 +1,4 @@
-//! From sample operations to what each part of the system can be asked to do.
+//! Parses sample operations and groups them by part.
 
 use histories::{Operation, Outcome, Value};
 use seeds::Stream;
@@ -7,31 +7,31 @@ use super::{Effort, Law, LawViolation, Report};
 use crate::Model;
 use crate::normalise::Keys;
 
-/// What the operations on one part of the system can be.
+/// The sample operations on one part of the system.
 pub(super) struct Group<Op> {
-    /// The part, as [`Model::initial`] is given it.
+    /// The part, as passed to [`Model::initial`].
     pub key: Option<Value>,
     /// Different entries may be equal as operations.
     pub entries: Vec<Entry<Op>>,
-    /// Whether it is of several parts: their operations act on one state.
+    /// Whether the group spans several parts that share one state.
     pub mixed: bool,
 }
 
-/// An operation that a history can have.
+/// An operation for use in generated histories.
 #[derive(Clone)]
 pub(super) struct Entry<Op> {
     pub op: Op,
-    /// Whether it is of unknown outcome wherever it is.
+    /// Whether its outcome is unknown in every history.
     pub open: bool,
-    /// What the same operation is when its outcome is unknown; `None` when it then means nothing.
+    /// The same operation with an unknown outcome, or `None` if that constrains nothing.
     pub unknown: Option<Op>,
     /// The parts that it touches; `None` when it touches all.
     pub touches: Option<Vec<Value>>,
-    /// What [`Model::realm`] says of it.
+    /// Its [`Model::realm`].
     pub realm: Option<Value>,
 }
 
-/// The operations of each part, and of all together where some touch more than one.
+/// Groups the samples by part. Parts that an operation touches together share a group.
 pub(super) fn groups<M: Model>(
     model: &M,
     samples: &[Operation],
@@ -52,7 +52,7 @@ pub(super) fn groups<M: Model>(
     }
     let mut groups = divide(model, &entries)?;
     chance.shuffle(&mut groups);
-    // Where parts act on one state, that is always looked at.
+    // Prefer groups of several parts when truncating.
     groups.sort_by_key(|group| !group.mixed);
     groups.truncate(effort.parts_max);
     for group in &mut groups {
@@ -62,7 +62,7 @@ pub(super) fn groups<M: Model>(
     Ok(groups)
 }
 
-/// What a sample is, with its outcome and with an unknown one.
+/// Parses a sample with its recorded outcome and with an unknown outcome.
 fn parse<M: Model>(
     model: &M,
     sample: &Operation,
@@ -106,7 +106,7 @@ fn parse<M: Model>(
         return Ok(vec![known]);
     };
     let twin = entry(model, &twin, unknown.clone());
-    // With reads that found nothing it may touch fewer parts, and with a choice more.
+    // An open operation may touch fewer parts (no read results) or more (an unknown choice).
     let are_related = match (&twin.touches, &known.touches) {
         (Some(twin), Some(known)) => {
             let within = |a: &[Value], b: &[Value]| a.iter().all(|part| b.contains(part));
@@ -142,8 +142,7 @@ fn touches<M: Model>(model: &M, operation: &Operation, op: &M::Op) -> Option<Vec
     Some(parts)
 }
 
-/// Puts together what the parts of the system, as the operations tell of them, can be asked; and
-/// what several parts can that make a realm of their own.
+/// Groups the entries by joined parts, and adds a group for each realm that spans several groups.
 fn divide<M: Model>(
     model: &M,
     entries: &[Entry<M::Op>],
@@ -203,7 +202,7 @@ fn divide<M: Model>(
     Ok(divided)
 }
 
-/// An operation as it was recorded.
+/// Formats an operation as it was recorded.
 fn show(operation: &Operation) -> String {
     let key = operation.key.as_ref().map(|key| format!(" on {key}"));
     let result = match operation.outcome {

@@ -1,4 +1,4 @@
-//! The laws that can be seen on states and single steps.
+//! The laws about states and steps.
 
 use std::hash::{BuildHasher, Hash};
 
@@ -13,16 +13,16 @@ use crate::{Marks, Model, Moves, Touches};
 const TRIES_PER_STATE: usize = 16;
 /// How often a law about several steps is tried, for each state.
 const WALKS_PER_STATE: usize = 8;
-/// How many steps are taken one after the other.
+/// The number of steps in a random walk.
 const STEPS_MAX: usize = 6;
-/// How many operations are tried one after the other to see what they do to one thing.
+/// The number of steps in a walk that tests a projection.
 const ASPECT_STEPS: usize = 24;
-/// Fewer operations than this follow what states are named for.
+/// The exclusive limit on the length of `rest` when testing `states_after`.
 const REST_MAX: u64 = 7;
 
 impl<M: Model> Trial<'_, M> {
-    /// States reached by chance from the initial one, which is the first; some of them twice, by
-    /// different ways. No step on the way panics or depends on anything but its arguments.
+    /// Returns the initial state, followed by states reached by random steps. A state may appear
+    /// twice, reached by different paths. Checks that steps are deterministic and do not panic.
     pub(super) fn reach_states(&mut self) -> Result<Vec<M::State>, LawViolation> {
         let mut states = vec![self.model.initial(self.group.key.as_ref())];
         let mut last = states[0].clone();
@@ -49,7 +49,7 @@ impl<M: Model> Trial<'_, M> {
         Ok(states)
     }
 
-    /// One step, watched.
+    /// Takes one step, checking for panics and nondeterminism.
     fn step(&mut self, state: &M::State, entry: usize) -> Result<Option<M::State>, LawViolation> {
         let op = &self.group.entries[entry].op;
         let first = caught(|| self.model.step(state, op));
@@ -87,7 +87,7 @@ impl<M: Model> Trial<'_, M> {
         self.moves(states)
     }
 
-    /// What describes, and what counts bytes, does not panic.
+    /// Checks that `describe`, `describe_state` and `state_bytes` do not panic.
     fn size_and_words(&mut self, states: &[M::State]) {
         for state in states {
             let _ = (
@@ -140,8 +140,8 @@ impl<M: Model> Trial<'_, M> {
         Ok(())
     }
 
-    /// On a state of several parts, operations that touch different ones commute, and neither makes
-    /// the other possible or impossible.
+    /// Checks that operations on different parts of one state commute, and that neither affects
+    /// whether the other is legal.
     fn parts(&mut self, states: &[M::State]) -> Result<(), LawViolation> {
         if !self.group.mixed {
             return Ok(());
@@ -200,7 +200,7 @@ impl<M: Model> Trial<'_, M> {
         Ok(())
     }
 
-    /// After an operation that leaves one state there is no other.
+    /// Checks that the state from `leaves` is the only possible one after the operation.
     fn leaves(&mut self, states: &[M::State]) -> Result<(), LawViolation> {
         let among: Vec<&M::Op> = self.group.entries.iter().map(|entry| &entry.op).collect();
         for op in &among {
@@ -225,13 +225,13 @@ impl<M: Model> Trial<'_, M> {
         Ok(())
     }
 
-    /// Some updates, from some state, in some order.
+    /// Checks `states_after` with random updates, applied in random order from a random state.
     fn states_after(&mut self, states: &[M::State]) -> Result<(), LawViolation> {
         let count = 1 + self.chance.below(3);
         let mut updates = Vec::new();
         for _ in 0..count {
             let op = &self.any_entry().op;
-            // A check asks with every operation once.
+            // The checker passes each distinct update only once.
             if !updates.contains(&op) {
                 updates.push(op);
             }
@@ -243,7 +243,7 @@ impl<M: Model> Trial<'_, M> {
             return Ok(());
         };
         let start = self.any(states);
-        // A check knows what it starts with.
+        // The checker also includes its own start state.
         named.push(start.clone());
         let mut state = start.clone();
         let mut done: Vec<&M::Op> = Vec::new();
@@ -283,7 +283,7 @@ impl<M: Model> Trial<'_, M> {
         Ok(())
     }
 
-    /// Takes one of them that is possible in the state, if there is one.
+    /// Removes and returns a random operation that is legal in `state`, if any.
     fn take_possible<'o>(
         &mut self,
         ops: &mut Vec<&'o M::Op>,
@@ -295,8 +295,8 @@ impl<M: Model> Trial<'_, M> {
         Some(ops.swap_remove(place))
     }
 
-    /// From some state, updates that name what they write: what is observed after the last of them
-    /// is what it wrote.
+    /// Applies updates with a `written` value from a random state. Checks that only the last value
+    /// written can be observed.
     fn observed(&mut self, states: &[M::State]) -> Result<(), LawViolation> {
         let mut state = self.any(states).clone();
         let start = state.clone();
@@ -333,8 +333,8 @@ impl<M: Model> Trial<'_, M> {
         Ok(())
     }
 
-    /// After an operation, and others that remove nothing: an observation that is behind it is
-    /// impossible.
+    /// Checks that an observation that misses an operation's marks is illegal after that operation,
+    /// as long as nothing is removed.
     fn marks(&mut self, states: &[M::State]) -> Result<(), LawViolation> {
         let entries = &self.group.entries;
         let marks: Vec<Option<(Value, Marks)>> = entries
@@ -385,7 +385,7 @@ impl<M: Model> Trial<'_, M> {
         Ok(())
     }
 
-    /// After an update, and others that do not overwrite: what lacks it is impossible.
+    /// Checks that an observation that lacks an update is illegal until the update is overwritten.
     fn lacks(&mut self, states: &[M::State]) -> Result<(), LawViolation> {
         let entries = &self.group.entries;
         for update in entries {
@@ -428,7 +428,7 @@ impl<M: Model> Trial<'_, M> {
         Ok(())
     }
 
-    /// After operations that leave values at places: what finds another value there is impossible.
+    /// Checks that after a write to a location, no operation can find a different value there.
     fn touches(&mut self, states: &[M::State]) -> Result<(), LawViolation> {
         let entries = &self.group.entries;
         let all = entries.iter().map(|entry| self.model.touches(&entry.op));
@@ -469,7 +469,7 @@ impl<M: Model> Trial<'_, M> {
         Ok(())
     }
 
-    /// What an operation moves, and nothing else, goes into the contents or out of them.
+    /// Checks that the contents change by exactly the value that the operation moves.
     fn moves(&mut self, states: &[M::State]) -> Result<(), LawViolation> {
         for state in states {
             let Some(before) = self.model.contents(state) else {
@@ -501,7 +501,7 @@ impl<M: Model> Trial<'_, M> {
         Ok(())
     }
 
-    /// Some operations one after the other from the initial state, and what they do to one thing.
+    /// Checks that the projection of a random legal sequence from the initial state is legal.
     fn aspect(&mut self, initial: &M::State) -> Result<(), LawViolation> {
         let entries = self.group.entries.iter();
         let ops: Vec<&M::Op> = entries.map(|entry| &entry.op).collect();
@@ -540,7 +540,7 @@ impl<M: Model> Trial<'_, M> {
         Ok(())
     }
 
-    /// One of them.
+    /// Picks a random element.
     pub(super) fn any<'s, T>(&mut self, all: &'s [T]) -> &'s T {
         &all[self.chance.below(all.len() as u64) as usize]
     }
@@ -557,7 +557,7 @@ impl<'a, M: Model> Trial<'a, M> {
     }
 }
 
-/// The values that are in the first more often than in the second.
+/// Returns the multiset difference `these - those`.
 fn beyond<'v>(these: &'v [Value], those: &'v [Value]) -> Vec<&'v Value> {
     let mut left: FxHashMap<&Value, usize> = FxHashMap::default();
     for value in those {

@@ -1,4 +1,4 @@
-//! Every model that comes with the crate keeps every law, and every law catches a wrong model.
+//! Tests that every built-in model obeys every law, and that every law catches a wrong model.
 
 use rayon::prelude::*;
 
@@ -8,8 +8,8 @@ use crate::testing::samples;
 
 mod wrong;
 
-/// Operations of each model, one set of them or several (`|`), and the value it starts from: few
-/// values, so that operations have to do with each other.
+/// Returns a model's sample operations, in sets separated by `|`, and its initial value. The
+/// samples use few values, so that the operations interact.
 fn vocabulary(kind: ModelKind) -> (&'static str, &'static str) {
     match kind {
         ModelKind::Register => (
@@ -99,7 +99,7 @@ fn vocabulary(kind: ModelKind) -> (&'static str, &'static str) {
              cas [1 b] -> false; cas [2 a] -> true; cas [1 a] -> [3 a]",
             "nil",
         ),
-        // Apart, and with reads of all elements.
+        // Independent elements first, then samples with full reads.
         ModelKind::Set => (
             "add 1 -> nil; add 1 -> true; add 1 -> false; remove 1 -> nil; remove 1 -> true; \
              remove 1 -> false; contains 1 -> true; contains 1 -> false; add 2 -> nil; \
@@ -144,10 +144,10 @@ fn every_model_that_comes_with_the_crate_keeps_every_law() {
         for row in rows.split('|') {
             let report = check(&options.model().unwrap(), &samples(row), &effort);
             let report = report.unwrap_or_else(|violation| panic!("{violation}"));
-            // Both verdicts come up, often.
+            // Both verdicts must occur often.
             let (good, bad) = (report.linearizable, report.contradictory);
             assert!(good > 1_000 && bad > 400, "{kind}:\n{report}");
-            // And what every model must do.
+            // These laws apply to every model.
             let untried = report.untried();
             for law in [Law::NoPanic, Law::Equality, Law::UnknownOutcome] {
                 assert!(!untried.contains(&law), "{kind}: {law} was not tried");

@@ -1,4 +1,4 @@
-//! The laws that are about histories: small ones made up by chance, judged by the oracle.
+//! The laws about histories, tested on small random histories against the oracle.
 
 use histories::{History, Operation, Value};
 use seeds::Stream;
@@ -14,11 +14,11 @@ use crate::{Access, Cancel, Limits, Model, ModelError, Monitored};
 
 /// Sets of placed operations the oracle may look at for one history.
 const NODES_MAX: u64 = 100_000;
-/// How many different operations a history is made of at most.
+/// The maximum size of the palette, the operations that a history is drawn from.
 const PALETTE_MAX: u64 = 6;
-/// How many operations are under way together at most.
+/// The maximum number of concurrent operations.
 const WIDTH_MAX: u64 = 4;
-/// How many operations are looked at to find one that is possible.
+/// The number of attempts to pick a legal operation.
 const PICKS: usize = 3;
 
 /// The laws tried on every history.
@@ -29,15 +29,15 @@ const LAWS: [Law; 5] = [
     Law::Monitor,
     Law::Verdict,
 ];
-/// The whole check is made of one history of so many.
+/// The full check runs on one history in this many.
 const HISTORIES_PER_VERDICT: u64 = 4;
 
-/// A history: operations, by their places in the group, and their times.
+/// A history whose operations are indexes into the group's entries.
 type Timed = Vec<Interval<usize>>;
 
-/// What came of a law and a history.
+/// The result of testing a law on a history.
 enum Tried {
-    /// The model says nothing about it.
+    /// The law could not be tested on this history.
     Nothing,
     Held,
     Broken(String),
@@ -81,7 +81,7 @@ impl<M: Model> Trial<'_, M> {
         }
     }
 
-    /// An answer lost leaves an order for what had one.
+    /// Checks that a linearizable history stays linearizable when one response is lost.
     fn unknown_outcome(&self, start: &M::State, history: &Timed) -> Tried {
         let intervals = self.intervals(history);
         if self.truth(start, &intervals) != Some(true) {
@@ -113,10 +113,10 @@ impl<M: Model> Trial<'_, M> {
         Tried::Held
     }
 
-    /// What nobody could tell of makes no difference.
+    /// Checks that dropping unobserved operations keeps the verdict.
     ///
-    /// It is asked of histories that start from the initial state, or from others where the model
-    /// can name them.
+    /// The history must start from the initial state, unless the model can provide other start
+    /// states.
     fn unobserved(&self, start: &M::State, history: &Timed) -> Tried {
         let is_initial = *start == self.model.initial(self.group.key.as_ref());
         let intervals = self.intervals(history);
@@ -187,14 +187,14 @@ impl<M: Model> Trial<'_, M> {
         }
     }
 
-    /// The view has an order when the history has one, and so for every prefix; and no other time, unless
-    /// it says so.
+    /// Checks that the view of the history, and of each prefix, is linearizable if the original is.
+    /// Checks the converse too, unless the view allows more.
     fn register_view(&self, start: &M::State, history: &Timed) -> Tried {
         let intervals = self.intervals(history);
         let Some(view) = self.model.register_view(start, &intervals) else {
             return Tried::Nothing;
         };
-        // With its place in the view.
+        // Tag each operation with its index in the view.
         let intervals: Vec<Interval<(usize, M::Op)>> = (0..)
             .zip(intervals)
             .map(|(place, interval)| Interval {
@@ -217,7 +217,7 @@ impl<M: Model> Trial<'_, M> {
             let values = view.values;
             return Tried::Broken(format!("a value in the view is not below {values}"));
         }
-        // The whole; and unless it looks ahead every prefix, and each operation made open.
+        // Unless the view looks ahead, also test every prefix and each operation made open.
         let mut weakened = vec![intervals.clone()];
         if !view.looks_ahead {
             let ends = intervals.iter().filter_map(|interval| interval.ends);
@@ -263,7 +263,7 @@ impl<M: Model> Trial<'_, M> {
         Tried::Held
     }
 
-    /// The monitor is right, and so is whom it blames.
+    /// Checks the monitor's verdict and the operations that it blames.
     fn monitor(&self, start: &M::State, history: &Timed) -> Tried {
         let intervals = self.intervals(history);
         let Some(found) = self.model.monitor(start, &intervals) else {
@@ -319,7 +319,7 @@ impl<M: Model> Trial<'_, M> {
         }
     }
 
-    /// Up to the return of the operation there is no order, and before it there is one.
+    /// Checks that the history first becomes non-linearizable when this operation returns.
     fn violated_at(&self, start: &M::State, intervals: &[Interval<M::Op>], place: usize) -> Tried {
         let Some(end) = intervals.get(place).and_then(|interval| interval.ends) else {
             return Tried::Broken(format!(
@@ -346,7 +346,7 @@ impl<M: Model> Trial<'_, M> {
         }
     }
 
-    /// The engines, as a check asks them, decide as the oracle does.
+    /// Checks that the engines, dispatched as in a real check, agree with the oracle.
     fn verdict(&self, start: &M::State, history: &Timed) -> Tried {
         if *start != self.model.initial(self.group.key.as_ref()) {
             return Tried::Nothing;
@@ -387,8 +387,8 @@ impl<M: Model> Trial<'_, M> {
             .collect()
     }
 
-    /// Some operations that overlap: of a few kinds, so that they have to do with each other, and
-    /// mostly such as are possible one after the other.
+    /// Generates a concurrent history. It uses few distinct operations, so that they interact, and
+    /// most of them are legal in sequence.
     fn make(&mut self, start: &M::State) -> Timed {
         let entries = &self.group.entries;
         let kinds = 1 + self.chance.below(PALETTE_MAX);
@@ -421,7 +421,7 @@ impl<M: Model> Trial<'_, M> {
             }
             time += 1;
         }
-        // Half of them with something else in the place of one: that may have no order.
+        // In half of the histories, replace one operation. This may create a violation.
         if self.chance.chance(1, 2) {
             let item = below(self.chance, history.len());
             let op = palette[below(self.chance, palette.len())];
@@ -432,8 +432,8 @@ impl<M: Model> Trial<'_, M> {
         history
     }
 
-    /// The next operation: sometimes any that the last one made possible, so that one leads to
-    /// another; else one of the palette, mostly a possible one.
+    /// Picks the next operation. To form chains, it sometimes picks one that the previous operation
+    /// made legal. Otherwise it picks from the palette, preferring a legal one.
     fn next(&mut self, palette: &[usize], states: &mut [M::State; 2]) -> usize {
         let entries = &self.group.entries;
         let [before, now] = &*states;
@@ -455,7 +455,7 @@ impl<M: Model> Trial<'_, M> {
         op
     }
 
-    /// The violation, by as few of the operations as possible.
+    /// Shrinks the history to a minimal one that breaks the law, and returns the violation.
     fn shrunk(&self, law: Law, start: &M::State, mut history: Timed) -> LawViolation {
         let mut place = 0;
         while place < history.len() {
@@ -495,7 +495,7 @@ fn highest(access: &Access<u32>) -> u32 {
     }
 }
 
-/// What has begun by `end`; what returns later is open.
+/// Returns the operations that have begun by `end`. Those that return later become open.
 fn prefix<Op: Clone>(intervals: &[Interval<Op>], end: u64) -> Vec<Interval<Op>> {
     intervals
         .iter()
@@ -507,14 +507,14 @@ fn prefix<Op: Clone>(intervals: &[Interval<Op>], end: u64) -> Vec<Interval<Op>> 
         .collect()
 }
 
-/// One of them made open.
+/// Returns a copy in which the operation at `place` is open.
 fn opened<Op: Clone>(intervals: &[Interval<Op>], place: usize) -> Vec<Interval<Op>> {
     let mut intervals = intervals.to_vec();
     intervals[place].ends = None;
     intervals
 }
 
-/// A register, for the oracle to judge views by: nothing but the steps.
+/// A register without hints, which the oracle uses to judge views.
 struct Plain;
 
 impl Model for Plain {

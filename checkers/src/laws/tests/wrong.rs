@@ -1,4 +1,4 @@
-//! Models that break one law each: every one is caught, and by the law that it breaks.
+//! Models that each break one law, which must catch them.
 
 use std::hash::{Hash, Hasher};
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -21,7 +21,7 @@ use RegisterOp::{Cas, Mismatch, Read, Write};
 mod askew;
 mod misplaced;
 
-/// What is wrong with a [`Wrong`].
+/// The defect of a [`Wrong`].
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Fault {
     Nothing,
@@ -60,7 +60,7 @@ enum Fault {
     StartWavers,
 }
 
-/// A cas-register with every hint there is, all of them right but one.
+/// A cas-register whose hints are correct except for one fault.
 struct Wrong {
     right: Register,
     fault: Fault,
@@ -305,8 +305,8 @@ fn try_fault(fault: Fault) -> Result<Report, LawViolation> {
     try_laws(&model, vocabulary(ModelKind::CasRegister).0)
 }
 
-/// Goal: a wrong hint fails, and is named. Method: one fault at a time, in a model that passes
-/// without any.
+/// Goal: a wrong hint fails the matching law. Method: inject one fault at a time into a model that
+/// otherwise passes.
 #[test]
 fn every_wrong_hint_is_caught() {
     let report = try_fault(Fault::Nothing).unwrap();
@@ -371,7 +371,7 @@ fn a_violation_is_told_with_state_and_few_operations() {
     assert_eq!(violation.what, "step panicked: two is too many");
 }
 
-/// Two registers, of which transactions are not always said to touch both.
+/// A multi-register whose `joins` omits the other registers of a write.
 struct Unjoined(MultiRegister);
 
 impl Model for Unjoined {
@@ -446,7 +446,7 @@ struct Add {
 #[derive(Debug, Clone, Eq)]
 struct Sum {
     sum: i64,
-    /// How the sum came about, which is part of the state where it is compared.
+    /// The last amount added. It affects steps, but a careless comparison ignores it.
     last: i64,
     careless: bool,
 }

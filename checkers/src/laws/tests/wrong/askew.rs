@@ -1,4 +1,4 @@
-//! A set of which something else is said to happen to one element than does.
+//! Tests that a wrong projection onto a set element is caught.
 
 use histories::{Operation, Value};
 
@@ -9,7 +9,7 @@ use crate::{Model, ModelError, NilReads};
 
 type Seen = fn(&SetOp, &Value) -> Option<SetOp>;
 
-/// A set that says something else of its elements than happens to them.
+/// A set with a replaceable `aspect` hint.
 struct Askew {
     right: Set,
     seen: Seen,
@@ -60,12 +60,12 @@ fn what_does_not_happen_to_an_element_is_caught() {
     let set = Set::new(Some(&initial), NilReads::Observe).unwrap();
     let said: [Seen; 4] = [
         right,
-        // Additions, and removals, are forgotten.
+        // These projections drop adds and removes, respectively.
         |op, thing| {
             right(op, thing).filter(|seen| !matches!(seen, SetOp::Add(_) | SetOp::AddNew(_)))
         },
         |op, thing| right(op, thing).filter(|seen| !matches!(seen, SetOp::Remove(_))),
-        // A read of all finds what it does not find.
+        // This projection inverts the result of a full read.
         |op, thing| match (op, right(op, thing)?) {
             (SetOp::ReadAll(..), SetOp::Contains(element, found)) => {
                 Some(SetOp::Contains(element, !found))

@@ -1,4 +1,4 @@
-//! A container of which something else is said to move than does.
+//! Tests that wrong `moves` and `contents` hints are caught.
 
 use histories::{Operation, Value};
 
@@ -9,7 +9,7 @@ use crate::{Model, ModelError, Moves};
 
 type Said = fn(&FifoQueueOp) -> Option<Moves>;
 
-/// A queue that says something else of what it moves than it does.
+/// A queue that can misreport its moves or its contents.
 struct Misplaced {
     right: FifoQueue,
     said: Said,
