@@ -63,6 +63,12 @@ impl Adapter {
         act(&mut self.enter()?.files)
     }
 
+    fn count_open<T>(&self, opened: Result<T, Errno>) -> Result<T, Errno> {
+        let mut state = self.shared.lock();
+        state.open_files += u64::from(opened.is_ok() && state.is_life(self.life));
+        opened
+    }
+
     /// Does something that takes space.
     fn growing<T>(
         &self,
@@ -336,7 +342,7 @@ impl Filesystem for Adapter {
     }
 
     fn open(&self, _: &Request, ino: INodeNo, _: OpenFlags, reply: ReplyOpen) {
-        match self.plainly(|files| files.open(ino.0)) {
+        match self.count_open(self.plainly(|files| files.open(ino.0))) {
             Ok(()) => reply.opened(FileHandle(0), FopenFlags::empty()),
             Err(error) => reply.error(failure(error)),
         }
@@ -358,7 +364,7 @@ impl Filesystem for Adapter {
             files.open(made.ino)?;
             Ok(made)
         });
-        match made {
+        match self.count_open(made) {
             Ok(made) => reply.created(
                 &TTL,
                 &attributes(made),
@@ -398,7 +404,7 @@ impl Filesystem for Adapter {
         _: FileHandle,
         offset: u64,
         data: &[u8],
-        _: WriteFlags,
+        flags: WriteFlags,
         _: OpenFlags,
         _: Option<LockOwner>,
         reply: ReplyWrite,
@@ -406,7 +412,14 @@ impl Filesystem for Adapter {
         let ino = ino.0;
         let grows = |files: &Files| Ok(offset + data.len() as u64 > files.size(ino)?);
         // A file that is open for synchronous writes gets an fsync from the kernel after each.
-        let done = self.write_to(ino, grows, |files| files.write(ino, offset, data));
+        let mut done = self.write_to(ino, grows, |files| files.write(ino, offset, data));
+        if done.is_err() && flags.contains(WriteFlags::FUSE_WRITE_CACHE) {
+            // A mapped page was written before the kill, and a real page cache would keep it.
+            let mut state = self.shared.lock();
+            if state.is_being_killed(self.life) {
+                done = state.files.write(ino, offset, data);
+            }
+        }
         match done {
             // The kernel never sends more than fits.
             Ok(()) => reply.written(data.len() as u32),
@@ -429,11 +442,7 @@ impl Filesystem for Adapter {
         _: bool,
         reply: ReplyEmpty,
     ) {
-        let mut state = self.shared.lock();
-        if state.is_life(self.life) {
-            state.files.release(ino.0);
-        }
-        drop(state);
+        self.shared.release(self.life, ino.0);
         reply.ok();
     }
 

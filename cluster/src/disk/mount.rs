@@ -1,6 +1,6 @@
 //! Mounting: a file system is made in the controller and put into the mount namespace of a node.
 //!
-//! The mount belongs to that namespace alone. It ends with the node's last process, and a fresh one
+//! The mount belongs to that namespace alone. It ends once the node is dead, and a fresh one
 //! is made for the node's next life: so nothing that the kernel remembers of the files outlives a
 //! power failure.
 

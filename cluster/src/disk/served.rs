@@ -33,10 +33,16 @@ use crate::sandbox::namespaces::make_mounts_private;
 /// Within how long a crash that has begun must be complete.
 const CRASH_LIMIT: Duration = Duration::from_secs(15);
 
+/// How long the kernel may take to write back the mapped pages of a dead node.
+const WRITEBACK_LIMIT: Duration = Duration::from_secs(10);
+
 /// One node's disk. Mounted anew for each life of the node.
 #[derive(Debug)]
 pub(crate) struct NodeDisk {
     shared: Arc<Shared>,
+    /// Keeps the file system alive after the node's last process. Up to Linux 6.15, an unmount
+    /// discards mapped pages that are still being written back.
+    mount: Mutex<Option<OwnedFd>>,
 }
 
 /// What the threads that serve a disk share.
@@ -52,6 +58,8 @@ pub(super) struct Shared {
 pub(super) struct State {
     pub files: Files,
     pub rules: Rules,
+    /// Files that the kernel has not released yet. It releases one after its last writeback.
+    pub open_files: u64,
     /// The number of the node's life; requests of an earlier one are refused.
     life: u64,
     /// What is happening to the node, from its moment until it is complete.
@@ -131,6 +139,7 @@ impl NodeDisk {
         let state = State {
             files: Files::load(data, kept)?,
             rules: Rules::default(),
+            open_files: 0,
             life: 0,
             crash: None,
             is_armed: false,
@@ -147,7 +156,10 @@ impl NodeDisk {
         let timer = Arc::clone(&shared);
         let named = thread::Builder::new().name("slow fsync".into());
         named.spawn(move || timer.answer_held())?;
-        Ok(Self { shared })
+        Ok(Self {
+            shared,
+            mount: Mutex::default(),
+        })
     }
 
     /// From now on the fsync of a file makes names durable too. What happened to them by now is.
@@ -160,8 +172,10 @@ impl NodeDisk {
     /// A mount of the disk for a new life of the node, to be put into its mount namespace, and
     /// served until that ends.
     pub fn mount(&self) -> Result<OwnedFd, SystemCall> {
+        let _previous = self.await_writeback();
         let mut state = self.shared.lock();
         state.begin_life();
+        self.shared.changed.notify_all();
         let life = state.life;
         drop(state);
         let device = mount::open_device()?;
@@ -175,7 +189,28 @@ impl NodeDisk {
         named
             .spawn(move || drop(session.run()))
             .map_err(|error| SystemCall::from_io("start a thread", &error))?;
+        let kept = mount.try_clone().call("keep the disk mounted")?;
+        *self.mount.lock().unwrap_or_else(PoisonError::into_inner) = Some(kept);
         Ok(mount)
+    }
+
+    /// Waits until the kernel has written back the dead node's mapped pages, unless its power failed.
+    /// Returns the mount. Dropping it may send requests, so the state must not be locked then.
+    fn await_writeback(&self) -> Option<OwnedFd> {
+        let mount = self
+            .mount
+            .lock()
+            .unwrap_or_else(PoisonError::into_inner)
+            .take()?;
+        let is_writing = |state: &mut State| {
+            state.open_files > 0 && state.crash.is_none_or(|crash| crash.what == Crash::Kill)
+        };
+        drop(self.shared.changed.wait_timeout_while(
+            self.shared.lock(),
+            WRITEBACK_LIMIT,
+            is_writing,
+        ));
+        Some(mount)
     }
 
     /// From the moment in which something is not durable, nothing is answered any more.
@@ -217,6 +252,7 @@ impl NodeDisk {
 
     /// The node is dead. Returns what it lost, if its power failed.
     pub fn settle(&self) -> Result<Option<Loss>, Errno> {
+        let _mount = self.await_writeback();
         let mut state = self.shared.lock();
         state.end_life();
         let crash = state.crash;
@@ -364,6 +400,18 @@ impl Shared {
         self.enter(life).err().unwrap_or(Errno::EIO)
     }
 
+    /// Handles the kernel's release of an open file.
+    pub(super) fn release(&self, life: u64, ino: Ino) {
+        let mut state = self.lock();
+        if state.is_life(life) {
+            state.files.release(ino);
+            state.open_files = state.open_files.saturating_sub(1);
+            if state.open_files == 0 {
+                self.changed.notify_all();
+            }
+        }
+    }
+
     /// Answers fsyncs that take their time, when it is over. They take effect only then.
     fn answer_held(&self) {
         let mut state = self.lock();
@@ -435,6 +483,11 @@ impl State {
         self.life == life
     }
 
+    /// Whether a crash point is killing this life of the node, without a power loss.
+    pub(super) fn is_being_killed(&self, life: u64) -> bool {
+        self.is_life(life) && self.crash.is_some_and(|crash| crash.what == Crash::Kill)
+    }
+
     fn begin_life(&mut self) {
         self.end_life();
         self.is_dying = false;
@@ -442,6 +495,7 @@ impl State {
 
     fn end_life(&mut self) {
         self.life += 1;
+        self.open_files = 0;
         self.notifier = None;
         for held in std::mem::take(&mut self.held) {
             held.reply.error(fuser::Errno::EIO);
