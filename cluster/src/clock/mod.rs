@@ -36,6 +36,8 @@ mod ptrace;
 #[cfg(target_arch = "x86_64")]
 mod remote;
 #[cfg(target_arch = "x86_64")]
+mod rseq;
+#[cfg(target_arch = "x86_64")]
 mod session;
 #[cfg(target_arch = "x86_64")]
 mod vdso;

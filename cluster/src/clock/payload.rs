@@ -17,6 +17,9 @@
 //! shown = max(shown, floor)
 //! ```
 //!
+//! `CLOCK_BOOTTIME` and `CLOCK_MONOTONIC_RAW` have other bases than `CLOCK_MONOTONIC`. Their lead is
+//! subtracted first and added again last.
+//!
 //! We write the page only while every thread of the target is stopped; a thread may have been
 //! stopped while it computed, so it begins again if the page's sequence number has changed.
 
@@ -26,6 +29,9 @@ use super::standing::Course;
 
 /// The size of a page.
 pub(super) const PAGE_BYTES: u64 = 4096;
+
+/// The length to which the code is padded. The assembler refuses longer code.
+const CODE_BYTES: usize = 512;
 
 /// The whole mapping.
 pub(super) const MAPPING_BYTES: u64 = 3 * PAGE_BYTES;
@@ -62,7 +68,8 @@ pub(super) struct Page {
     /// What stood at the beginning of each function; a few bytes more than are replaced, to be
     /// written in words.
     pub originals: [[u8; 16]; 3],
-    reserved: [u64; 6],
+    /// How far the clocks with ids 4 to 9 are ahead of `CLOCK_MONOTONIC`.
+    pub leads_ns: [i64; 6],
     /// How the clocks of class real time, and those of class monotonic, run.
     pub courses: [Course; 2],
 }
@@ -78,7 +85,7 @@ impl Page {
             generation: 0,
             magic: MAGIC,
             originals,
-            reserved: [0; 6],
+            leads_ns: [0; 6],
             courses: [Course::TRUE; 2],
         }
     }
@@ -105,16 +112,10 @@ const _: () = assert!(size_of::<Page>() == 128 + 2 * 64);
 pub(super) fn code() -> &'static [u8] {
     unsafe extern "C" {
         #[link_name = "whitewater_clock_payload"]
-        static BEGIN: u8;
-        #[link_name = "whitewater_clock_payload_end"]
-        static END: u8;
+        static CODE: [u8; CODE_BYTES];
     }
-    // SAFETY: the assembly below defines both symbols, the second behind the first in one section,
-    // and everything between them is initialised, read-only and there for as long as the program.
-    unsafe {
-        let (begin, end) = (&raw const BEGIN, &raw const END);
-        std::slice::from_raw_parts(begin, end.offset_from(begin).unsigned_abs())
-    }
+    // SAFETY: the assembly below defines the symbol with exactly this many read-only bytes.
+    unsafe { &CODE }
 }
 
 /// Where the function of this number begins, in a mapping that begins here.
@@ -148,7 +149,7 @@ pub(super) fn target_of(patch: &[u8]) -> Option<u64> {
 
 // Register use, besides arguments and results as the psABI (AMD64, section 3.2) has them:
 //   r8 the page    r9 the true time    r10 the page's sequence number    r11 what will be shown
-//   rcx the course of the clock's class    rbx half the strobe's period
+//   rcx the course of the clock's class    rbx half the strobe's period    rdi the clock's lead
 core::arch::global_asm!(
     r#"
     .pushsection .rodata.whitewater_clock, "a", @progbits
@@ -188,10 +189,16 @@ whitewater_clock_payload:
 31: push rbx
     lea r8, [rip + whitewater_clock_payload + {page}]
     lea rcx, [r8 + rdx + {courses}]
-    imul r9, [rsi], 1000000000
+    lea eax, [rdi - 4]
+    lea rdi, [rcx + 56]             // no lead: the course's reserved zero
+    cmp eax, 5
+    ja 35f
+    lea rdi, [r8 + rax * 8 + {leads}]
+35: imul r9, [rsi], 1000000000
     add r9, [rsi + 8]
 32: mov r10, [r8]
     mov rax, r9
+    sub rax, [rdi]
     sub rax, [rcx]                  // real_base
     imul qword ptr [rcx + 16]       // rate: rdx:rax
     shrd rax, rdx, 32
@@ -201,6 +208,7 @@ whitewater_clock_payload:
     test rbx, rbx
     jz 33f
     mov rax, r9
+    sub rax, [rdi]
     sub rax, [rcx + 24]             // strobe_base
     cqo
     idiv rbx
@@ -209,6 +217,7 @@ whitewater_clock_payload:
     add r11, [rcx + 40]             // strobe_amplitude
 33: cmp r11, [rcx + 48]             // floor
     cmovl r11, [rcx + 48]
+    add r11, [rdi]
     cmp r10, [r8]
     jne 32b
     pop rbx
@@ -265,13 +274,13 @@ whitewater_clock_payload:
     jz 71f
     mov [rdi], rax
 71: ret
-    .globl whitewater_clock_payload_end
-    .hidden whitewater_clock_payload_end
-whitewater_clock_payload_end:
+    .org whitewater_clock_payload + {code}, 0xcc
     .popsection
     "#,
     entry = const ENTRY_BYTES,
     page = const PAGE_BYTES,
+    code = const CODE_BYTES,
+    leads = const offset_of!(Page, leads_ns),
     courses = const COURSES_AT,
     back_call = const BACK_CALL,
     sys_clock_gettime = const libc::SYS_clock_gettime,

@@ -186,6 +186,7 @@ impl Clocks<'_> {
             self.shown_ns(Clock::Monotonic)?
         };
         page.sequence += 1;
+        page.leads_ns = standing.leads_ns();
         page.generation = standing.generation;
         page.courses =
             [(Clock::Realtime, i64::MIN), (Clock::Monotonic, floor_ns)].map(|(clock, floor_ns)| {

@@ -12,9 +12,9 @@ use std::time::{Duration, Instant};
 use nix::errno::Errno;
 use nix::unistd::{Pid, getpid};
 
-use super::LIMIT;
 use super::error::ClockError;
 use super::ptrace::{self, State};
+use super::{LIMIT, rseq};
 
 /// After how long without an answer a thread is looked at: it may hang in the kernel.
 const LOOK_AFTER: Duration = Duration::from_millis(1);
@@ -425,20 +425,11 @@ impl Session {
 
     /// Whether a thread that goes on at this place is inside of a restartable sequence (rseq(2)).
     fn is_in_sequence(&self, thread: Pid, place: u64) -> bool {
-        let number = |address: u64| {
-            let mut bytes = [0; 8];
-            let read = self.memory.read_exact_at(&mut bytes, address);
-            read.map(|()| u64::from_le_bytes(bytes)).unwrap_or(0)
-        };
-        // A kernel that cannot tell is older than every C library that uses them.
-        let area = ptrace::rseq_area(thread).unwrap_or(0);
-        if area == 0 {
-            return false;
+        match ptrace::rseq_area(thread) {
+            Ok(area) => rseq::covers(&self.memory, area, place),
+            Err(_) => ptrace::registers(thread)
+                .is_ok_and(|it| rseq::may_cover(&self.memory, it.fs_base, place)),
         }
-        // struct rseq: two numbers of the CPU, then a pointer to struct rseq_cs: version and flags,
-        // where the sequence begins, its length.
-        let sequence = number(area + 8);
-        sequence != 0 && place.wrapping_sub(number(sequence + 8)) < number(sequence + 16)
     }
 }
 

@@ -1,13 +1,12 @@
 //! How the clocks of one node are to run: the distortions in force, and the course they add up to.
 
 use faults::{Clock, Distortion};
-use nix::time::{ClockId, clock_gettime};
+use nix::time::ClockId;
 
-use crate::node::uptime::Uptime;
+use crate::node::uptime::{Uptime, now_ns};
 
 const NS_PER_MS: i64 = 1_000_000;
 const NS_PER_US: i64 = 1_000;
-const NS_PER_S: i64 = 1_000_000_000;
 const PARTS_PER_MILLION: i64 = 1_000_000;
 
 /// A rate of 1, as the payload has it: 32 bits behind the point.
@@ -32,7 +31,7 @@ pub(super) struct Course {
     pub strobe_amplitude_ns: i64,
     /// Less than this is never shown.
     pub floor_ns: i64,
-    /// So that two of them are a power of two apart.
+    /// Zero. Pads the course to 64 bytes, and serves the payload as "no lead".
     pub reserved: i64,
 }
 
@@ -58,6 +57,10 @@ pub(crate) struct Standing {
     /// Counts the changes. 0 before the first.
     pub generation: u64,
     clocks: [Vec<Entry>; 2],
+    /// How far this machine's raw and boot clocks are ahead of its monotonic one. Fixed during a
+    /// distortion, so that an error of measurement cannot move them back.
+    raw_lead_ns: i64,
+    boot_lead_ns: i64,
 }
 
 #[derive(Debug, Clone, Copy)]
@@ -75,9 +78,14 @@ impl Standing {
             Clock::Realtime => (ClockId::CLOCK_REALTIME, 0),
             Clock::Monotonic => (ClockId::CLOCK_MONOTONIC, self.uptime.monotonic_ns),
         };
-        // Both exist on every Linux.
-        let now_ns = clock_gettime(id).map_or(0, |time| time.tv_sec() * NS_PER_S + time.tv_nsec());
-        now_ns.saturating_add(ahead_ns)
+        now_ns(id).saturating_add(ahead_ns)
+    }
+
+    /// Returns how far the node's clocks with ids 4 to 9 are ahead of its monotonic clock.
+    pub(super) fn leads_ns(&self) -> [i64; 6] {
+        let boot_ns = self.boot_lead_ns + self.uptime.boottime_ns - self.uptime.monotonic_ns;
+        // MONOTONIC_RAW, the two coarse clocks, BOOTTIME, REALTIME_ALARM, BOOTTIME_ALARM.
+        [self.raw_lead_ns, 0, 0, boot_ns, 0, boot_ns]
     }
 
     /// What the node sees of elapsed time, where that is true.
@@ -99,6 +107,10 @@ impl Standing {
     /// From now on these distortions of this clock are in force and no others. Those that were in
     /// force already go on.
     pub fn set(&mut self, clock: Clock, distortions: &[(u64, Distortion)]) {
+        if self.is_true_of(Clock::Monotonic) {
+            self.raw_lead_ns = lead_ns(ClockId::CLOCK_MONOTONIC_RAW);
+            self.boot_lead_ns = lead_ns(ClockId::CLOCK_BOOTTIME);
+        }
         let entries = &mut self.clocks[clock as usize];
         let since = |id: u64| entries.iter().find(|entry| entry.id == id)?.since_ns;
         *entries = distortions
@@ -187,6 +199,15 @@ impl Standing {
     }
 }
 
+/// Measures a clock's lead over the monotonic one. A delay between the readings only adds to it.
+fn lead_ns(clock: ClockId) -> i64 {
+    let measure = |_| {
+        let monotonic_ns = now_ns(ClockId::CLOCK_MONOTONIC);
+        now_ns(clock) - monotonic_ns
+    };
+    (0..8).map(measure).min().unwrap_or(0)
+}
+
 fn saturate(number: u64) -> i64 {
     i64::try_from(number).unwrap_or(i64::MAX / NS_PER_MS)
 }
@@ -199,6 +220,7 @@ fn clamp(number: i128) -> i64 {
 mod tests {
     use super::*;
 
+    const NS_PER_S: i64 = 1_000_000_000;
     const START_NS: i64 = 1_000 * NS_PER_S;
 
     /// What the payload shows, in its own words.

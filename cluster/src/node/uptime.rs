@@ -21,7 +21,7 @@ pub(crate) struct Uptime {
     /// What `CLOCK_MONOTONIC` and its relatives are ahead, in nanoseconds.
     pub monotonic_ns: i64,
     /// What `CLOCK_BOOTTIME` and its relatives are ahead, in nanoseconds.
-    boottime_ns: i64,
+    pub boottime_ns: i64,
 }
 
 impl Uptime {
@@ -43,7 +43,16 @@ impl Uptime {
 
     /// What a process is shown, as the kernel has it.
     pub fn shown_to(pid: Pid) -> io::Result<Self> {
-        let text = fs::read_to_string(format!("/proc/{pid}/timens_offsets"))?;
+        let (theirs, ours) = (Uptime::offsets(pid)?, Uptime::offsets("self")?);
+        Ok(Uptime {
+            monotonic_ns: theirs.monotonic_ns - ours.monotonic_ns,
+            boottime_ns: theirs.boottime_ns - ours.boottime_ns,
+        })
+    }
+
+    /// The kernel's offsets are from the initial time namespace, which need not be ours.
+    fn offsets(process: impl std::fmt::Display) -> io::Result<Self> {
+        let text = fs::read_to_string(format!("/proc/{process}/timens_offsets"))?;
         let ahead_ns = |clock: &str| {
             let mut lines = text.lines().map(str::split_ascii_whitespace);
             let mut fields =
@@ -71,7 +80,14 @@ impl Uptime {
             let (seconds, ns) = (ahead_ns.div_euclid(NS_PER_S), ahead_ns.rem_euclid(NS_PER_S));
             format!("{name} {seconds} {ns}\n")
         };
-        let offsets = line("monotonic", self.monotonic_ns) + &line("boottime", self.boottime_ns);
+        let ours = Uptime::offsets("self").call("read the clocks of a time namespace")?;
+        let offsets = line(
+            "monotonic",
+            self.monotonic_ns.saturating_add(ours.monotonic_ns),
+        ) + &line(
+            "boottime",
+            self.boottime_ns.saturating_add(ours.boottime_ns),
+        );
         fs::write("/proc/self/timens_offsets", offsets)
             .call("set the clocks of a time namespace")?;
         let namespace = File::open("/proc/self/ns/time_for_children");
@@ -94,8 +110,9 @@ impl Uptime {
     }
 }
 
-fn now_ns(clock: ClockId) -> i64 {
-    // Both clocks exist on every Linux since 2.6.39.
+/// Reads a clock of this process.
+pub(crate) fn now_ns(clock: ClockId) -> i64 {
+    // These clocks exist on every Linux since 2.6.39.
     clock_gettime(clock).map_or(0, |time| time.tv_sec() * NS_PER_S + time.tv_nsec())
 }
 
