@@ -32,6 +32,8 @@ pub(super) struct Facts {
     pub exhausted: Vec<&'static str>,
     /// kernel.yama.ptrace_scope, where there is Yama.
     pub ptrace_scope: Option<i64>,
+    /// Whether the processor is one for which there is no clock payload.
+    pub lacks_payload: bool,
 }
 
 /// Which namespaces can be forbidden by a limit of 0.
@@ -64,6 +66,7 @@ impl Facts {
             clone_is_off: number("kernel/unprivileged_userns_clone") == Some(0),
             exhausted: LIMITS.into_iter().filter(is_zero).collect(),
             ptrace_scope: number("kernel/yama/ptrace_scope"),
+            lacks_payload: !cfg!(target_arch = "x86_64"),
         }
     }
 }
@@ -103,7 +106,7 @@ fn namespaces(facts: &Facts) -> String {
     for limit in &facts.exhausted {
         fixes.push(format!("`sudo sysctl -w user.{limit}=10000`"));
     }
-    if facts.apparmor_restricts && !facts.is_root {
+    if facts.apparmor_restricts && !facts.is_root && !facts.is_contained {
         let setting = "kernel.apparmor_restrict_unprivileged_userns";
         fixes.push(format!(
             "`sudo sysctl -w {setting}=0`, or an AppArmor profile with `userns,` for this program"
@@ -113,12 +116,17 @@ fn namespaces(facts: &Facts) -> String {
         fixes.push("`sudo sysctl -w kernel.unprivileged_userns_clone=1`".into());
     }
     if facts.is_contained {
-        fixes.push(
+        let on_host = match facts.apparmor_restricts {
+            true => {
+                " and `sudo sysctl -w kernel.apparmor_restrict_unprivileged_userns=0` on the host"
+            }
+            false => "",
+        };
+        fixes.push(format!(
             "start the container with `--cap-add SYS_ADMIN --cap-add NET_ADMIN`, or with \
-             `--security-opt seccomp=unconfined` (on an Ubuntu host also `--security-opt \
-             apparmor=unconfined`)"
-                .into(),
-        );
+             `--security-opt seccomp=unconfined`{on_host}; on a host with AppArmor (Ubuntu, \
+             Debian), either way also `--security-opt apparmor=unconfined`"
+        ));
     }
     if fixes.is_empty() && facts.is_root {
         return "run with the capabilities SYS_ADMIN and NET_ADMIN, and without a seccomp filter \
@@ -135,6 +143,7 @@ fn namespaces(facts: &Facts) -> String {
 
 fn ptrace(facts: &Facts) -> String {
     match facts.ptrace_scope {
+        _ if facts.lacks_payload => "clock faults need an x86-64 machine".into(),
         Some(2) => "`sudo sysctl -w kernel.yama.ptrace_scope=1`, or run as root".into(),
         Some(3) => "boot with kernel.yama.ptrace_scope at 1 (3 cannot be lowered before)".into(),
         _ if facts.is_contained => "start the container with `--cap-add SYS_PTRACE`".into(),
@@ -254,6 +263,27 @@ mod tests {
                 Topic::SockDiag,
                 none.clone(),
                 vec!["CONFIG_INET_DIAG_DESTROY", "tcp_diag"],
+            ),
+            (
+                Topic::Ptrace,
+                Facts {
+                    lacks_payload: true,
+                    ..none.clone()
+                },
+                vec!["x86-64"],
+            ),
+            (
+                Topic::Namespaces,
+                Facts {
+                    is_contained: true,
+                    is_root: true,
+                    apparmor_restricts: true,
+                    ..none.clone()
+                },
+                vec![
+                    "either way also `--security-opt apparmor=unconfined`",
+                    "userns=0` on the host",
+                ],
             ),
             (Topic::Nft, none.clone(), vec!["package nftables"]),
             (Topic::Cgroup, none, vec!["Delegate=yes"]),

@@ -1,6 +1,6 @@
 //! Interfaces, addresses and neighbours, by netlink.
 
-use std::net::IpAddr;
+use std::net::{IpAddr, Ipv4Addr};
 use std::os::fd::{AsRawFd, OwnedFd};
 use std::pin::pin;
 use std::sync::Arc;
@@ -10,13 +10,17 @@ use futures_util::TryStreamExt;
 use nix::errno::Errno;
 use nix::net::if_::if_nametoindex;
 use rtnetlink::packet_route::link::{InfoData, InfoKind, InfoVeth, LinkAttribute, State};
-use rtnetlink::{Handle, LinkBridge, LinkMessageBuilder, LinkUnspec, LinkVeth, new_connection};
+use rtnetlink::packet_route::route::{RouteAttribute, RouteMetric, RouteScope};
+use rtnetlink::{
+    Handle, LinkBridge, LinkMessageBuilder, LinkUnspec, LinkVeth, RouteMessageBuilder,
+    new_connection,
+};
 use tokio::runtime::{Builder, Runtime};
 use tokio::task::JoinHandle;
 use tokio::time::sleep;
 
 use crate::error::{ClusterError, For, SystemCall};
-use crate::network::{Entrance, Host};
+use crate::network::{Entrance, Host, offload};
 
 /// What a host calls its one interface.
 const HOST_INTERFACE: &str = "eth0";
@@ -28,6 +32,15 @@ const BRIDGE_INTERFACE: &str = "bridge";
 const LOOPBACK_INDEX: u32 = 1;
 
 const PREFIX_BITS: u8 = 24;
+
+/// The windows of this many connections of one host fit into the switch's buffer.
+const WINDOWS_PER_BUFFER: usize = 16;
+/// A full segment's share of that buffer, with the kernel's bookkeeping.
+const SEGMENT_BYTES: usize = 2304;
+/// The least limit of a congestion window, in segments.
+const WINDOW_SEGMENTS_MIN: usize = 24;
+/// The congestion window among a route's metrics (linux/rtnetlink.h).
+const RTAX_CWND: u32 = 7;
 
 /// How long a cable may take to be in service.
 const RUNNING_LIMIT: Duration = Duration::from_secs(10);
@@ -107,6 +120,37 @@ pub(crate) fn segment_on_hosts(hosts: &[Host]) -> Result<(), ClusterError> {
                     .build();
                 let set = netlink.handle.link().set(one).execute().await;
                 set.map_err(|error| failed(format!("switch offloads off on {}", host.name), error))
+            })
+        })??;
+    }
+    Ok(())
+}
+
+/// Keeps the hosts from sending frames that the switch would lose.
+///
+/// A virtual cable has no speed limit, so TCP grows its window until the switch's buffer overflows.
+/// Without root that buffer is small. A limit on the window prevents the loss.
+pub(crate) fn fit_to_switch(hosts: &[Host], buffer_bytes: usize) -> Result<(), ClusterError> {
+    let segments =
+        (buffer_bytes / WINDOWS_PER_BUFFER / SEGMENT_BYTES).max(WINDOW_SEGMENTS_MIN) as u32;
+    for host in hosts {
+        Entrance::to(Arc::clone(&host.namespace)).run(|| {
+            offload::switch_off(HOST_INTERFACE).call("switch off UDP segmentation offload")?;
+            let subnet = Ipv4Addr::from_bits(host.address.to_bits() & !(u32::MAX >> PREFIX_BITS));
+            let mut route = RouteMessageBuilder::<Ipv4Addr>::new()
+                .destination_prefix(subnet, PREFIX_BITS)
+                .output_interface(if_nametoindex(HOST_INTERFACE).call("find a host's interface")?)
+                .pref_source(host.address)
+                .scope(RouteScope::Link)
+                .build();
+            route.attributes.push(RouteAttribute::Metrics(vec![
+                RouteMetric::Lock(1 << RTAX_CWND),
+                RouteMetric::Cwnd(segments),
+            ]));
+            runtime()?.block_on(async {
+                let netlink = Netlink::open()?;
+                let set = netlink.handle.route().add(route).replace().execute().await;
+                set.map_err(|error| failed(format!("limit the TCP window of {}", host.name), error))
             })
         })??;
     }

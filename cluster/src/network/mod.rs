@@ -27,6 +27,7 @@ pub(crate) mod connections;
 mod entrance;
 pub(crate) mod links;
 pub(crate) mod namespace;
+mod offload;
 
 /// What a network is to be like.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
@@ -101,12 +102,9 @@ impl Network {
                 let ports = hosts.iter().map(|host| (&*host.name, host.number));
                 let ports: Vec<(&str, u8)> = ports.collect();
                 let capture = spec.capture.as_ref();
-                Fabric::Switch(Switch::start(
-                    &switch_namespace,
-                    &ports,
-                    spec.seed,
-                    capture,
-                )?)
+                let switch = Switch::start(&switch_namespace, &ports, spec.seed, capture)?;
+                links::fit_to_switch(&hosts, switch.buffer_bytes())?;
+                Fabric::Switch(switch)
             }
             Backend::Bridge => {
                 let nft = bridge::Nft::find().map_err(ClusterError::Unavailable)?;

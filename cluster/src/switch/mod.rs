@@ -137,6 +137,14 @@ impl Switch {
         self.shared.lock().table.rule_counts(fault)
     }
 
+    /// Returns how many bytes of one port's frames can wait for the switch.
+    pub(crate) fn buffer_bytes(&self) -> usize {
+        self.shared
+            .sockets
+            .first()
+            .map_or(0, PortSocket::buffer_bytes)
+    }
+
     /// How many packets were lost so far because the switch did not keep up. Those of a socket that
     /// cannot be asked count from the next time.
     pub(crate) fn missed(&self) -> u64 {

@@ -2,9 +2,11 @@
 
 use std::os::fd::{AsFd, AsRawFd, BorrowedFd, FromRawFd, OwnedFd};
 use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
 
 use nix::errno::Errno;
 use nix::net::if_::if_nametoindex;
+use nix::sys::socket::{getsockopt, sockopt};
 use nix::unistd::{read, write};
 
 use crate::error::{For, SystemCall};
@@ -28,6 +30,8 @@ const RECEIVE_BUFFER_BYTES: libc::c_int = 16 << 20;
 pub(super) struct PortSocket {
     pub number: u8,
     socket: OwnedFd,
+    /// Frames that the kernel discarded in a failed read.
+    unreadable: AtomicU64,
 }
 
 /// Opens a socket for each port number, in the namespace where the cables end.
@@ -63,7 +67,16 @@ impl PortSocket {
             .or_else(|_| set_option(&socket, libc::SOL_SOCKET, libc::SO_RCVBUF, room))
             .call("enlarge a packet socket's buffer")?;
         bind(&socket, index).call(format_args!("bind a packet socket to {interface}"))?;
-        Ok(Self { number, socket })
+        Ok(Self {
+            number,
+            socket,
+            unreadable: AtomicU64::new(0),
+        })
+    }
+
+    /// Returns the size of the receive buffer that the kernel granted.
+    pub fn buffer_bytes(&self) -> usize {
+        getsockopt(&self.socket, sockopt::RcvBuf).unwrap_or(0)
     }
 
     /// The next frame with its offload header; `None` if there is none now.
@@ -73,7 +86,11 @@ impl PortSocket {
                 Ok(length) => return buffer.get(..length),
                 Err(Errno::EINTR) => {}
                 // Nothing there, or the cable is being taken down.
-                Err(_) => return None,
+                Err(Errno::EAGAIN | Errno::ENETDOWN) => return None,
+                Err(_) => {
+                    self.unreadable.fetch_add(1, Ordering::Relaxed);
+                    return None;
+                }
             }
         }
     }
@@ -91,7 +108,7 @@ impl PortSocket {
 }
 
 impl PortSocket {
-    /// How many frames found this socket's buffer full since this was last asked.
+    /// How many frames found the buffer full or could not be read since this was last asked.
     pub fn take_missed(&self) -> nix::Result<u64> {
         let mut statistics = libc::tpacket_stats {
             tp_packets: 0,
@@ -109,7 +126,8 @@ impl PortSocket {
                 &raw mut length,
             )
         };
-        Errno::result(outcome).map(|_| u64::from(statistics.tp_drops))
+        Errno::result(outcome)
+            .map(|_| u64::from(statistics.tp_drops) + self.unreadable.swap(0, Ordering::Relaxed))
     }
 }
 

@@ -212,7 +212,9 @@ impl SoftLimit {
                 Some(Use {
                     used: open.len() as u64,
                     next: nth_free(&open, 0) + 1,
-                    wanted: nth_free(&open, spare),
+                    // poll(2) fails with EINVAL on more descriptors than the limit. No real shortage
+                    // does that, so gaps below this count stay usable.
+                    wanted: nth_free(&open, spare).max(open.len() as u64),
                 })
             }
         }
