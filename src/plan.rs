@@ -494,6 +494,9 @@ impl Plan {
         make::complete(&mut plan);
         versions::settle(&mut plan).map_err(|error| error.in_file(file, None))?;
         plan.validate().map_err(|error| error.in_file(file, None))?;
+        if !parse::has_field(&text, "schedule") {
+            make::draw_for_file(&mut plan, &text).map_err(|error| error.in_file(file, None))?;
+        }
         Ok(plan)
     }
 

@@ -296,7 +296,7 @@ impl ClientLoop {
             outcome,
             value,
             node: completion.node,
-            error: completion.error,
+            error: completion.error.clone(),
             path: completion.path,
         };
         let position = self.client.position();
@@ -304,6 +304,9 @@ impl ClientLoop {
         count.fetch_add(1, Ordering::Relaxed);
         self.note_doubt(drive, invocation, outcome);
         self.generator.observe(invocation, &completion.outcome);
+        if let Some(error) = &completion.error {
+            self.generator.observe_error(invocation, error);
+        }
         if outcome == Outcome::Info {
             self.process.set(process + u64::from(drive.clients));
             self.client.open(self.process.get());

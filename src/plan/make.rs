@@ -118,6 +118,16 @@ pub(super) fn follow_system(plan: &mut Plan, text: &str, file: &Path) -> Result<
     Ok(())
 }
 
+/// Draws the schedule of a plan file that has none. Its faults would otherwise be skipped silently.
+pub(super) fn draw_for_file(plan: &mut Plan, text: &str) -> Result<(), PlanError> {
+    if !parse::has_field(text, "faults.kinds") {
+        plan.faults.kinds = plan.faults.profile.kinds();
+    }
+    scenarios::narrow_explored(plan);
+    exclude_kinds(plan)?;
+    draw(plan)
+}
+
 /// Fills in what a schedule written by hand leaves open, and what kinds of faults it has.
 pub(super) fn complete(plan: &mut Plan) {
     plan.schedule.complete(plan.seed, &plan.system.nodes);

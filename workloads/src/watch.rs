@@ -24,6 +24,19 @@ pub struct Watch;
 /// The revision before which there is none.
 const FIRST_REVISION: i64 = 1;
 
+/// How a client's error starts when the requested revision is gone. The oldest one left follows.
+pub(crate) const COMPACTED: &str = "the watch begins before revision ";
+
+fn compacted_at(error: &str) -> Option<i64> {
+    error
+        .split_once(COMPACTED)?
+        .1
+        .split(',')
+        .next()?
+        .parse()
+        .ok()
+}
+
 impl Workload for Watch {
     fn name(&self) -> &'static str {
         "watch"
@@ -102,6 +115,12 @@ impl Generator for Follower {
             f: f.clone(),
             key: Some(key),
             value,
+        }
+    }
+
+    fn observe_error(&mut self, invocation: &Invocation, error: &str) {
+        if let (Some(key), Some(oldest)) = (&invocation.key, compacted_at(error)) {
+            self.next.insert(key.clone(), oldest);
         }
     }
 

@@ -112,6 +112,9 @@ pub trait Generator: Send {
     /// What came of the operation drawn last, so that a compare-and-set can expect what was seen.
     fn observe(&mut self, invocation: &Invocation, outcome: &Outcome);
 
+    /// Receives the error of the last operation, if it had one.
+    fn observe_error(&mut self, _invocation: &Invocation, _error: &str) {}
+
     /// The next operation that this very client makes at the end of a run, besides the workload's final reads.
     fn next_final(&mut self, _context: &Context) -> Option<Invocation> {
         None

@@ -196,7 +196,7 @@ pub(super) fn events(line: &[u8]) -> Result<Vec<(i64, Value)>, Class> {
     {
         return Err(Class::Unknown(
             match number(result.get("compact_revision")) {
-                Some(revision) => format!("the watch begins before revision {revision}, compacted"),
+                Some(revision) => format!("{}{revision}, compacted", crate::watch::COMPACTED),
                 None => format!("the watch was canceled: {}", result["cancel_reason"]),
             },
         ));
