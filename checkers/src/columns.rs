@@ -1,5 +1,6 @@
-//! Histories of plain registers, straight from the columns: no operation is put together, no value
-//! copied, so that reading the file stays the greater part of the work.
+//! Reads plain register histories directly from the event columns.
+//!
+//! This avoids building operations and copying values, so reading the file remains the main cost.
 
 use std::ops::Range;
 
@@ -10,19 +11,19 @@ use crate::normalise::{Stamped, order_moments};
 use crate::registers::{Access, OPEN, RegisterCall, RegisterHistory};
 use crate::{NilReads, Register};
 
-/// What the columns have to be read by.
+/// The register settings needed to interpret the columns.
 #[derive(Debug, Clone)]
 pub(crate) struct PlainRegister {
-    /// The value at the start.
+    /// The initial value.
     pub initial: Value,
-    /// What a read of nil means.
+    /// How to interpret a read of nil.
     pub nil_reads: NilReads,
-    /// Whether there is compare-and-set.
+    /// Whether the register supports compare-and-set.
     pub with_cas: bool,
 }
 
 impl PlainRegister {
-    /// The same as a model.
+    /// Returns the equivalent model.
     pub(crate) fn model(&self) -> Register {
         match self.with_cas {
             true => Register::with_cas(self.initial.clone(), self.nil_reads),
@@ -34,16 +35,18 @@ impl PlainRegister {
 /// The operations on one register.
 #[derive(Debug)]
 pub(crate) struct RegisterPart {
-    /// Its key.
+    /// The register's key.
     pub key: Option<Value>,
-    /// For each call its operation, by its place in the caller's list.
+    /// For each call, the index of its operation in the caller's list.
     pub sources: Vec<u32>,
-    /// What they do.
+    /// The calls and their real-time order.
     pub history: RegisterHistory,
 }
 
-/// The parts of a history; `None` where something in it needs a closer look (an operation the model
-/// does not know, an interval that ends before it begins): the model then says what is wrong.
+/// Splits a history into one part per key.
+///
+/// Returns `None` on irregular input, such as an unknown operation or an interval that ends before
+/// it begins. The caller then falls back to the model, which reports any error.
 pub(crate) fn register_parts(
     operations: &Operations<'_>,
     register: &PlainRegister,
@@ -75,7 +78,7 @@ pub(crate) fn register_parts(
         reordered |= part.number_by_beginning();
     }
     if let ([part], false) = (&mut parts[..], reordered) {
-        // Numbered as they came, the initial one first.
+        // The values are already numbered in order of appearance, with the initial value first.
         part.history.values = numbers.count;
         part.history.starts = vec![initial];
         return Some(parts);
@@ -88,8 +91,8 @@ pub(crate) fn register_parts(
 }
 
 impl RegisterPart {
-    /// Takes of two events of one time and different processes the beginning as the first, as
-    /// [`order_moments`] says: all moments in `tied` have the same time.
+    /// Moves invocations before the returns of other processes, as [`order_moments`] describes.
+    /// All moments in `tied` have the same timestamp.
     fn widen_at_tie(&mut self, tied: Range<usize>, operations: &Operations<'_>) {
         let from = tied.start;
         let stamped = (0..).zip(&self.history.moments[tied.clone()]);
@@ -113,7 +116,7 @@ impl RegisterPart {
         self.history.moments[tied].copy_from_slice(&moments);
     }
 
-    /// Numbers the calls in order of beginning again, if ties changed that, and says whether.
+    /// Renumbers the calls in invocation order if ties changed it. Returns whether they did.
     fn number_by_beginning(&mut self) -> bool {
         let RegisterHistory { calls, moments, .. } = &mut self.history;
         if calls.is_sorted_by_key(|call| call.begins) {
@@ -135,7 +138,7 @@ impl RegisterPart {
     }
 }
 
-/// What an operation of some name does.
+/// The meaning of an operation name.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Role {
     Read,
@@ -144,7 +147,7 @@ enum Role {
     Unknown,
 }
 
-/// The role of every name in the history.
+/// Returns the role of every name in the history.
 fn roles(operations: &Operations<'_>, with_cas: bool) -> Vec<Role> {
     let events = operations.events();
     let mut roles = vec![Role::Unknown; events.symbols_len()];
@@ -171,12 +174,12 @@ struct Reader<'a> {
     roles: Vec<Role>,
     numbers: Numbers<'a>,
     parts: Vec<RegisterPart>,
-    /// For each part its last moment.
+    /// The last moment of each part.
     lasts: Vec<Last>,
     part_of_key: FxHashMap<Packed, u32>,
-    /// The key asked for last, and its part.
+    /// The most recently looked-up key and its part.
     last: (Packed, u32),
-    /// Where moments of a part that follow each other have the same time.
+    /// Runs of consecutive moments with the same timestamp, each with its part.
     tied: Vec<(u32, Range<usize>)>,
 }
 
@@ -184,15 +187,15 @@ struct Reader<'a> {
 #[derive(Debug, Clone, Copy)]
 struct Last {
     time_ns: u64,
-    /// The place in `tied` of the part's last tie.
+    /// The index in `tied` of the part's last tie.
     tie: usize,
 }
 
-/// Where an operation went: its part and its call there.
+/// The `(part, call)` pair of an operation that belongs to no part.
 const NOWHERE: (u32, u32) = (u32::MAX, u32::MAX);
 
 impl Reader<'_> {
-    /// Fills the parts, in one walk along the events.
+    /// Fills the parts in one pass over the events.
     fn read(&mut self) -> Option<()> {
         let operations = self.operations;
         let times_ns = operations.events().times_ns();
@@ -235,13 +238,13 @@ impl Reader<'_> {
         history.calls.push(RegisterCall {
             access,
             begins: 0,
-            // Whether it returns at all; where is known when it does.
+            // 0 is a placeholder until `add_moment` sees the return.
             returns: if outcome == Outcome::Ok { 0 } else { OPEN },
         });
         Some((part, call))
     }
 
-    /// Adds the beginning or the end of a call.
+    /// Adds the invocation or the return of a call.
     #[inline]
     fn add_moment(&mut self, (part, number): (u32, u32), ends: bool, time_ns: u64) {
         let RegisterHistory { calls, moments, .. } = &mut self.parts[part as usize].history;
@@ -269,7 +272,8 @@ impl Reader<'_> {
         last.time_ns = time_ns;
     }
 
-    /// What the operation invoked at a position does, if it constrains anything.
+    /// Parses the operation invoked at position `invoked`. Returns `Some(None)` if it constrains
+    /// nothing, and `None` if it is irregular.
     fn access(
         &mut self,
         invoked: usize,
@@ -282,7 +286,7 @@ impl Reader<'_> {
         let numbers = &mut self.numbers;
         Some(match self.roles[events.fs()[invoked].number()] {
             Role::Read if !known => None,
-            // What may mean something, the model refuses with words.
+            // An unexpected argument or result may be meaningful, so leave it to the model.
             Role::Read if !(input.is_nil() || input == output) => return None,
             Role::Write if known && !(is_done(output) || input == output) => return None,
             Role::Read if output.is_nil() && self.register.nil_reads == NilReads::Any => None,
@@ -317,13 +321,13 @@ impl Reader<'_> {
         })
     }
 
-    /// The part of a key.
+    /// Returns the part for `key`, creating it if needed.
     fn part(&mut self, key: Packed) -> u32 {
         if self.last.1 != u32::MAX && self.last.0 == key {
             return self.last.1;
         }
         let (parts, lasts) = (&mut self.parts, &mut self.lasts);
-        // Without keys all is one part; with keys nobody knows how much each gets.
+        // Preallocate only for a keyless history. With keys, the size of each part is unknown.
         let keyless = key.is_nil() && parts.is_empty();
         let room = if keyless { self.operations.len() } else { 0 };
         let number = *self.part_of_key.entry(key).or_insert_with(|| {
@@ -348,7 +352,7 @@ impl Reader<'_> {
     }
 }
 
-/// Whether the result of a change only says that it was made.
+/// Returns whether an update's result is a plain acknowledgement.
 fn is_done(output: Packed) -> bool {
     output.is_nil() || output == Packed::TRUE
 }
@@ -385,15 +389,15 @@ fn renumber_values(
     history.starts = vec![start];
 }
 
-/// Numbers for all values of a history.
+/// Interns the values of a history as numbers.
 struct Numbers<'a> {
     operations: &'a Operations<'a>,
     count: u32,
-    /// For whole numbers from 0 that are not large, as most are, one more; 0 for none yet, so that
-    /// what is never looked up takes no memory.
+    /// The number plus one of each small non-negative integer, the common case. Zero means
+    /// unassigned, so untouched entries use no memory.
     small: Vec<u32>,
     others: FxHashMap<Packed, u32>,
-    /// Values that are parts of others, and nowhere by themselves.
+    /// Values that occur only inside other values.
     unpacked: FxHashMap<Value, u32>,
 }
 

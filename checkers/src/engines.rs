@@ -1,4 +1,4 @@
-//! The engines for registers one by one, for whoever wants to compare or to time them.
+//! Runs the register engines individually, for comparisons and benchmarks.
 //! [`linearizability`](crate::linearizability) uses them all.
 
 mod agree;
@@ -23,19 +23,19 @@ pub enum Engine {
     Set,
 }
 
-/// The histories of plain registers, one for each key, as the engines take them.
+/// Plain register histories, one per key, in the engines' input format.
 #[derive(Debug)]
 pub struct Registers(Vec<RegisterPart>);
 
 impl Registers {
-    /// Reads the operations. `None` when the model is no plain register (`register`,
-    /// `cas-register`), or does not know an operation.
+    /// Reads the operations. Returns `None` if the model is not a plain register (`register`,
+    /// `cas-register`) or does not recognize an operation.
     pub fn read(operations: &Operations<'_>, options: &ModelOptions) -> Option<Self> {
         let register = options.plain_register()?;
         columns::register_parts(operations, &register).map(Registers)
     }
 
-    /// Decides by one engine alone, one key after another. `None` where the engine does not apply.
+    /// Decides each key in turn with a single engine. Returns `None` if the engine does not apply.
     pub fn decide(&self, engine: Engine, limits: &Limits, cancel: &Cancel) -> Option<Verdict> {
         let budget = Budget::new(limits, cancel);
         let mut worst = Verdict::Valid;
@@ -53,7 +53,7 @@ impl Registers {
     }
 }
 
-/// The set, with a bounded beam where that is not enough.
+/// Runs the exact configuration set engine, then a widening beam if that runs out of nodes.
 fn by_set(part: &RegisterPart, budget: &Budget) -> Verdict {
     let first = budget.with_nodes(part.history.moments.len() as u64 * 64 + 100_000);
     let verdict = |decision| match decision {

@@ -1,9 +1,9 @@
-//! Histories of one register, in numbers: what the fast engines decide.
+//! Single-register histories with numbered values, the input of the fast engines.
 //!
-//! Many systems are registers in disguise: a key of a store, a lock (free or held by somebody), an
-//! element of a set, a list whose content shows what was appended before. A model says so with
-//! [`Model::register_view`](crate::Model::register_view), and engines made for registers then
-//! decide what a search of the model itself would take far longer for.
+//! Many objects reduce to a register: a key in a store, a lock (free or held by an owner), an
+//! element of a set, or a list whose contents reveal earlier appends. A model gives the reduction
+//! in [`Model::register_view`](crate::Model::register_view). The register engines then decide the
+//! history much faster than the general search could.
 
 mod decide;
 pub(crate) mod overwrite;
@@ -21,41 +21,41 @@ pub(crate) use weaken::Excerpt;
 
 use crate::oracle::Interval;
 
-/// What one operation does to a register that holds values of type `V`.
+/// An access to a register that holds values of type `V`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub enum Access<V> {
-    /// Finds this value.
+    /// Reads this value.
     Read(V),
-    /// Leaves this value, whatever was there.
+    /// Writes this value unconditionally.
     Write(V),
-    /// Finds the first value and leaves the second.
+    /// Reads the first value and writes the second.
     Cas(V, V),
-    /// Finds another value than this one, and changes nothing.
+    /// Observes any value other than this one, and changes nothing.
     Not(V),
 }
 
-/// A part of a history as accesses to one register: equivalent to the part, access by access.
+/// A part of a history, translated operation by operation into equivalent register accesses.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct RegisterView {
-    /// For each operation, in the order given, what it does. Values are numbered from 0, which is
-    /// the value at the start.
+    /// The access of each operation, in input order. Values are numbered, and 0 is the initial one.
     pub accesses: Vec<Access<u32>>,
     /// How many values there are; every number in `accesses` is below it.
     pub values: u32,
-    /// Whether what an operation does was found out from what others observed later. Then the view
-    /// is of the whole history only: a prefix of it, or the same history with operations made of
-    /// unknown outcome, has another view, for which the model has to be asked anew. Otherwise it
-    /// has the same view, cut off or made open likewise.
+    /// Whether some accesses were inferred from later observations.
+    ///
+    /// If so, the view is valid only for the whole history. The model must build a new view for a
+    /// prefix, or after operations are given an unknown outcome. Otherwise the view can be
+    /// truncated or weakened along with the history.
     pub looks_ahead: bool,
-    /// Whether the view may have an order where the history has none: it leaves out what a register does
-    /// not know of. (Where the history has an order, the view always has that one.) An order of the view is then
-    /// tried on the model.
+    /// Whether the view may be linearizable when the history is not, because it omits constraints
+    /// that a register cannot express. If so, a linearization of the view is verified against the
+    /// model. A linearization of the history is always one of the view.
     pub allows_more: bool,
 }
 
 impl RegisterView {
-    /// The view in which `access` says of each operation what it does, `start` being the value at
-    /// the start; `None` when it says `None` of one.
+    /// Builds a view with the initial value `start` by mapping each operation through `access`.
+    /// Returns `None` if `access` returns `None` for any operation.
     pub fn of<'a, Op: 'a, V: Eq + std::hash::Hash + 'a>(
         start: V,
         operations: impl IntoIterator<Item = &'a Op>,
@@ -95,29 +95,28 @@ pub(crate) const OPEN: u32 = u32::MAX;
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct RegisterCall {
     pub access: Access<u32>,
-    /// Where in `moments` it begins.
+    /// The index of the invocation in `moments`.
     pub begins: u32,
-    /// Where in `moments` it returns, or [`OPEN`].
+    /// The index of the return in `moments`, or [`OPEN`].
     pub returns: u32,
 }
 
 /// A history of one register.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct RegisterHistory {
-    /// In order of beginning.
+    /// The calls in invocation order.
     pub calls: Vec<RegisterCall>,
-    /// Beginnings and returns in order of time: the call's number, times two, plus one if it
-    /// returns there. Open calls have no return.
+    /// Invocations and returns in time order, encoded as `call << 1 | is_return`. Open calls have
+    /// no return.
     pub moments: Vec<u32>,
     /// All values are below this number.
     pub values: u32,
-    /// The values that may be there at the start: `[0]`, or more where what came before was left
-    /// out.
+    /// The possible start values: `[0]`, or several if a prefix was dropped.
     pub starts: Vec<u32>,
 }
 
 impl RegisterHistory {
-    /// The history of these intervals, as the view of them says.
+    /// Builds a history from intervals and their register view.
     pub(crate) fn from_view<Op>(view: &RegisterView, intervals: &[Interval<Op>]) -> Self {
         let accesses: Vec<Interval<Access<u32>>> = intervals
             .iter()
@@ -131,9 +130,9 @@ impl RegisterHistory {
         RegisterHistory::from_intervals(&accesses, view.values).0
     }
 
-    /// The history of these intervals, of which only the order of times counts (no two are the
-    /// same), and which need not be sorted. The second part of the result says for each call which
-    /// interval it is.
+    /// Builds a history from intervals, and also returns the interval index of each call.
+    ///
+    /// The intervals need not be sorted. Their times must be distinct, and only the order matters.
     pub(crate) fn from_intervals(
         intervals: &[Interval<Access<u32>>],
         values: u32,

@@ -1,4 +1,4 @@
-//! The columns say what the model says.
+//! Compares the column reader with the model's parser.
 
 use histories::{History, Operation, Outcome, Point, Value};
 use seeds::Stream;
@@ -7,7 +7,7 @@ use super::{PlainRegister, register_parts};
 use crate::testing::{chance, operations};
 use crate::{Model, NilReads, normalise};
 
-/// Both ways of reading give the same parts, value by value and moment by moment.
+/// Asserts that both readers produce identical parts.
 fn same(operations: &[Operation], register: &PlainRegister) {
     let history = History::from_operations(operations);
     let operations = history.operations();
@@ -52,7 +52,7 @@ fn some_value(chance: &mut Stream) -> Value {
     }
 }
 
-/// Operations of some processes on two keys, with few distinct times.
+/// Generates concurrent operations on two keys, with many tied timestamps.
 fn history(chance: &mut Stream) -> Vec<Operation> {
     let mut made: Vec<Operation> = Vec::new();
     let mut open: Vec<usize> = Vec::new();
@@ -122,7 +122,7 @@ fn random_histories_read_the_same_both_ways() {
     }
 }
 
-/// Goal: what the model has to say something about is left to it.
+/// Goal: irregular operations fall back to the model.
 #[test]
 fn odd_operations_are_left_to_the_model() {
     let plain = PlainRegister {

@@ -1,4 +1,4 @@
-//! Whether all engines agree about a small history made of bytes: what the fuzzer and the tests call.
+//! Compares all engines on a small history decoded from bytes. The fuzzer and the tests use this.
 
 use histories::Value;
 
@@ -12,14 +12,16 @@ use crate::registers::{Access, OPEN, RegisterHistory, zones};
 use crate::search::{self, Decision};
 use crate::{Cancel, Limits, NilReads, Register, RegisterOp, Verdict};
 
-/// How many operations a history has at most.
+/// The maximum number of operations in a history.
 const OPERATIONS_MAX: usize = 14;
-/// How many are under way at a time at most.
+/// The maximum number of operations pending at once.
 const WIDTH_MAX: usize = 7;
 
-/// Makes a history of one register out of bytes (reads, writes, compare-and-sets and such that found
-/// another value, some of unknown outcome, values repeated or unique), and has every engine decide
-/// it and the oracle too. Says who disagrees, if anybody does.
+/// Decodes a register history from `bytes` and checks every engine against the oracle. Returns a
+/// description of the first disagreement, if any.
+///
+/// The history has reads, writes, and successful and mismatched compare-and-sets. Some outcomes are
+/// unknown, and values are either repeated or unique.
 pub fn disagreement(bytes: &[u8]) -> Option<String> {
     let intervals = intervals(bytes);
     let values = 2 * OPERATIONS_MAX as u32 + 4;
@@ -81,7 +83,8 @@ fn known(decision: Decision) -> Option<bool> {
     }
 }
 
-/// Each byte begins an operation, with another byte for its values, or ends one.
+/// Decodes a history. Each byte invokes or completes an operation. An invocation takes its values
+/// from the next byte.
 fn intervals(bytes: &[u8]) -> Vec<Interval<Access<u32>>> {
     let mut bytes = bytes.iter().copied();
     let how = bytes.next().unwrap_or(0);
@@ -143,8 +146,7 @@ fn named(interval: &Interval<Access<u32>>) -> Interval<RegisterOp> {
     }
 }
 
-/// Whether the calls, one after another, are legal, in the order of those that do not overlap, and
-/// all that returned are there.
+/// Checks that `order` is legal, respects real-time order and contains every completed call.
 fn is_order(history: &RegisterHistory, order: &[u32]) -> bool {
     let mut placed = vec![false; history.calls.len()];
     let (mut value, mut begun) = (0, 0);
@@ -173,7 +175,7 @@ mod tests {
     use super::*;
     use crate::testing::chance;
 
-    /// What the fuzzer kept.
+    /// Replays the fuzzer's corpus.
     #[test]
     fn the_corpus_is_decided_alike() {
         let folder = concat!(env!("CARGO_MANIFEST_DIR"), "/../fuzz/corpus/engines");
@@ -187,11 +189,11 @@ mod tests {
         assert!(inputs >= 3);
     }
 
-    /// So many histories are compared where nobody asks for more.
+    /// The default number of histories to compare.
     const HISTORIES: u64 = 30_000;
 
-    /// `CHECKERS_HISTORIES=10000000 cargo test --release -p checkers all_engines_agree` compares ten
-    /// million; `CHECKERS_SEED` begins elsewhere.
+    /// `CHECKERS_HISTORIES=10000000 cargo test --release -p checkers all_engines_agree` compares
+    /// ten million histories. `CHECKERS_SEED` selects another range of seeds.
     #[test]
     fn all_engines_agree() {
         let number = |name: &str| std::env::var(name).ok()?.parse::<u64>().ok();

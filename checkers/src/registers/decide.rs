@@ -1,5 +1,7 @@
-//! How a register history is decided: by its zones where its values are unique, else at once where one
-//! is found that nobody can have written; by the set of configurations in any case.
+//! Runs the register engines and compares their results.
+//!
+//! The configuration set engine always runs. The zone engine also runs if values are unique.
+//! Otherwise a single pass looks for reads of values that no call can have written.
 
 use super::overwrite::{self, Options};
 use super::unwritten;
@@ -10,39 +12,39 @@ use crate::search::Decision;
 
 /// Histories of more calls are worth a second thread.
 const CALLS_ALONE_MAX: usize = 20_000;
-/// What the set of configurations may do at first, per moment: enough for all but the hard ones.
+/// The initial budget of the configuration set engine. It suffices for all but hard histories.
 const SET_NODES_PER_MOMENT: u64 = 64;
 const SET_NODES_MIN: u64 = 100_000;
-/// The same where it is likely to be hopeless.
+/// The initial budget when that engine is unlikely to finish.
 const SET_NODES_HARD: u64 = 10_000;
-/// Of more values than so many for each open compare-and-set there are not few.
+/// A history is hard if it has fewer values than this per open compare-and-set.
 const VALUES_PER_OPEN_CAS: usize = 4;
-/// Of shorter excerpts the set of configurations tells at which moment they go wrong; of longer ones
-/// only whether they do, which is faster.
+/// Excerpts up to this length get the exact position of a violation. Longer ones get only a
+/// verdict, which is faster.
 const EXACT_MOMENTS_MAX: usize = 4_096;
 
-/// What may be done to find out where a history goes wrong, per moment.
+/// The budget for locating a violation.
 const PREFIX_NODES_PER_MOMENT: u64 = 32;
 
-/// What the set of configurations may do to find an order, per moment: it must leave a general
-/// search time to try.
+/// The budget for building a linearization with the configuration set engine. It must leave time
+/// for the general search.
 const ORDER_NODES_PER_MOMENT: u64 = 1_000;
 const ORDER_NODES_MIN: u64 = 1_000_000;
 
-/// What is known of a register history.
+/// The combined result of the register engines.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) enum Opinion {
-    /// It has an order.
+    /// The history is linearizable.
     Linearizable,
-    /// It has none; and perhaps calls that contradict each other.
+    /// The history is not linearizable. Holds the conflicting calls, if known.
     Violated(Option<Vec<u32>>),
-    /// Not known: the first moments, so many, have an order.
+    /// A limit was reached. The prefix with this many moments is linearizable.
     Undecided(Exhausted, usize),
     /// The two engines contradict each other.
     Disagreement,
 }
 
-/// Decides a history, and says what work it took. With `side_by_side` the engines run at once.
+/// Returns the result and the nodes spent. If `side_by_side` is set, engines may run in parallel.
 pub(crate) fn decide(
     history: &RegisterHistory,
     budget: &Budget,
@@ -77,7 +79,7 @@ pub(crate) fn decide(
     (opinion, set.nodes)
 }
 
-/// An order of a history, by the numbers of the calls, if one is found in time.
+/// Returns a linearization as call numbers, if one is found within the budget.
 pub(crate) fn order(history: &RegisterHistory, budget: &Budget) -> Option<Vec<u32>> {
     zones::order(history).or_else(|| {
         let nodes = ORDER_NODES_PER_MOMENT.saturating_mul(history.moments.len() as u64);
@@ -86,14 +88,14 @@ pub(crate) fn order(history: &RegisterHistory, budget: &Budget) -> Option<Vec<u3
     })
 }
 
-/// What is plain to see where the zones do not apply: a value that nobody can have written.
+/// Looks for a read of a value that no call can have written. Used when zones do not apply.
 fn out_of_thin_air(history: &RegisterHistory) -> Option<Zones> {
     let call = unwritten::unwritten(history)?;
     Some(Zones::Violated { calls: vec![call] })
 }
 
-/// Whether there are open compare-and-sets over few values: they are what the set alone has most
-/// trouble with. Of many values hardly any lead from one to another.
+/// Returns whether there are open compare-and-sets over few values, the hardest case for the
+/// configuration set engine. With many values, they rarely form chains.
 pub(crate) fn has_open_cas(history: &RegisterHistory) -> bool {
     let is_one =
         |call: &&RegisterCall| call.returns == OPEN && matches!(call.access, Access::Cas(..));
@@ -101,7 +103,7 @@ pub(crate) fn has_open_cas(history: &RegisterHistory) -> bool {
     open.saturating_mul(VALUES_PER_OPEN_CAS) > history.values as usize
 }
 
-/// Whether an excerpt has an order. The event of a violation is one at which it shows.
+/// Decides an excerpt. A violation's event ends a non-linearizable prefix.
 pub(crate) fn decide_excerpt(excerpt: &Excerpt, budget: &Budget) -> Decision {
     let history = &excerpt.history;
     let last = history.moments.len().saturating_sub(1);
@@ -118,8 +120,7 @@ pub(crate) fn decide_excerpt(excerpt: &Excerpt, budget: &Budget) -> Decision {
     }
 }
 
-/// The moment with which the shortest prefix that has no order ends, if that can be found out in
-/// time.
+/// Returns the last moment of the shortest non-linearizable prefix, if found within the budget.
 pub(crate) fn shortest_bad_prefix(history: &RegisterHistory, budget: &Budget) -> Option<usize> {
     if has_open_cas(history) {
         return None;

@@ -1,23 +1,27 @@
-//! One register, values written more than once: sets of configurations with covered writes.
+//! The configuration set engine, for a register whose values may be written more than once.
 //!
-//! A write hides whatever came before it. So when a write is placed, every other write under way
-//! may later be declared to have happened just before it, and so may the reads that such a write
-//! serves. One configuration stands for all these choices: it remembers the calls placed, the
-//! value, and when the last write was placed (its cover); a call that returns unplaced and began
-//! before the cover can be hidden behind it. Since later covers are better, one suffices for each
-//! set of calls and value, and few configurations are left where a search through all orders sees
-//! exponentially many.
+//! A write hides the previous value. So once a write is placed, any other pending write can later
+//! be linearized just before it, along with the reads of that other write. One configuration
+//! represents all these choices. It stores the placed calls, the value, and its *cover*: the moment
+//! at which the last write was placed. A call that returns unplaced can be hidden behind that write
+//! if it was invoked before the cover. A later cover dominates an earlier one, so one cover is
+//! enough for each set of calls and value. This leaves few configurations where a search over all
+//! orders would visit exponentially many.
 //!
-//! Calls are placed only when a return forces one (Lowe, "Testing for linearizability", 2017).
-//! The rules R1 to R6 and R9 with their proofs are in the design of the checker, sections 2 and
-//! 2.1; the names used here: *placed* (linearized), *cover* (tau), *hide* (insert just before the
-//! last write), *dead* (R5), *doomed* (R6), *open* (crashed, outcome unknown).
+//! Calls are placed only when a return forces it (Lowe, "Testing for linearizability", 2017). Rules
+//! R1 to R6 and R9 are proved in the checker's design, sections 2 and 2.1. The terms used here are:
 //!
-//! With look-ahead, configurations that cannot be completed with what is still to come are dropped
-//! (R6): faster, but a violation is noticed before the return that makes it one. Without, the
-//! return at which the set becomes empty is the end of the shortest prefix that has no order. That
-//! nobody will ever see a value (R4, R5) may be used in both cases: what is not seen in the whole
-//! history is not seen in any prefix.
+//! - *placed*: linearized.
+//! - *cover*: tau in the design.
+//! - *hide*: insert just before the last write.
+//! - *dead*: a value that no remaining call observes (R5).
+//! - *doomed*: a configuration that the rest of the history cannot complete (R6).
+//! - *open*: a crashed call, whose outcome is unknown.
+//!
+//! Look-ahead drops doomed configurations. This is faster, but detects a violation before the
+//! return that causes it. Without look-ahead, the set becomes empty at the end of the shortest
+//! non-linearizable prefix. R4 and R5 are valid in both modes, because a value that is unobserved
+//! in the whole history is unobserved in every prefix.
 
 mod closure;
 mod config;
@@ -38,19 +42,19 @@ use super::RegisterHistory;
 use crate::limits::Budget;
 use crate::search::{Decision, Fixed, Mask, Progress, Search, Spilled};
 
-/// How to decide.
+/// Engine options.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Options {
-    /// Whether configurations that cannot be completed are dropped: faster, but the event of a
-    /// violation is then where it was noticed, before the return that makes it one.
+    /// Whether to drop doomed configurations. This is faster, but a violation is then reported
+    /// where it was detected, before the return that causes it.
     pub look_ahead: bool,
-    /// At most so many configurations are kept, the most promising ones: a history found
-    /// linearizable is, one that is not may stay undecided.
+    /// Keeps only this many of the most promising configurations. A `Linearizable` result is still
+    /// sound, but the history may stay undecided.
     pub beam: Option<usize>,
 }
 
 impl Options {
-    /// Exact, with or without look-ahead.
+    /// Returns the options for an exact search, without a beam.
     pub(crate) fn exact(look_ahead: bool) -> Self {
         Options {
             look_ahead,
@@ -59,14 +63,14 @@ impl Options {
     }
 }
 
-/// What was found, and what it took.
+/// The decision and its cost.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct Outcome {
     /// Events are positions in `moments`.
     pub decision: Decision,
     /// Work units.
     pub nodes: u64,
-    /// The most configurations there were at a time.
+    /// The peak number of configurations.
     pub configs_max: usize,
 }
 
@@ -81,8 +85,9 @@ pub(crate) fn decide(history: &RegisterHistory, options: &Options, budget: &Budg
     }
 }
 
-/// The search with a beam that widens where it dies, exact in the end, to be raced against others:
-/// quick where many configurations are equally good, as with many open calls of few values.
+/// Returns a beam search to race against other searches. The beam widens whenever it runs empty,
+/// until the search is exact. It is fast when many configurations are equally good, as with many
+/// open calls over few values.
 pub(crate) fn widening<'h>(history: &'h RegisterHistory, budget: &Budget) -> Box<dyn Search + 'h> {
     let options = Options::exact(true);
     let width = run::width(history);
@@ -97,14 +102,13 @@ pub(crate) fn widening<'h>(history: &'h RegisterHistory, budget: &Budget) -> Box
     }
 }
 
-/// The decision without look-ahead: the event of a violation is the return at which the shortest
-/// prefix without an order ends.
+/// Decides without look-ahead, so a violation's event ends the shortest non-linearizable prefix.
 pub(crate) fn shortest_bad_prefix(history: &RegisterHistory, budget: &Budget) -> Outcome {
     decide(history, &Options::exact(false), budget)
 }
 
-/// An order of the calls, by their numbers, that explains the history: every call that returns and
-/// the open calls that happened. `None` when there is none, or when the budget is used up.
+/// Returns a linearization as call numbers: all completed calls and the open calls that took
+/// effect. Returns `None` if there is none or the budget runs out.
 pub(crate) fn order(history: &RegisterHistory, budget: &Budget) -> Option<Vec<u32>> {
     let width = run::width(history);
     match width {

@@ -1,39 +1,39 @@
-//! States that show how they came about: sequences to which something is appended.
+//! Builds a register view of a sequence with appends, whose states reveal how they were produced.
 //!
-//! Whoever finds the state `abc`, where `c` was appended once and `abc` was never put as a whole,
-//! knows that this append found `ab`. So it is a compare-and-set from `ab` to `abc`, and somebody
-//! certainly found `ab` as well. [`view`] follows this back from everything that was found, and
-//! says what each operation does to a register whose values are the states, as numbers.
+//! Suppose that a read returns `abc`, `c` was appended once, and `abc` was never written whole.
+//! Then that append observed `ab`. It acts as a compare-and-set from `ab` to `abc`, and `ab` must
+//! have occurred too. [`view`] traces every observed state back in this way, and maps each
+//! operation to an access to a register of numbered states.
 //!
-//! It is exact, or says that it is not. A state is *required* if a completed operation found it, or an append
-//! or an open swap that has to have happened because of what is required. In every order of the
-//! history, then, every required state is there at some time, so one of its *sources* left it: the
-//! start, an operation that left exactly it, or an append of its last symbols that found the rest.
-//! The view is given only if each required state has either no append among its sources, or just
-//! one source, an append. (An append that leaves nothing out of reach counts as a source, so what
-//! is no source certainly did not leave the state.) Then
+//! The view is exact unless it says otherwise. A state is *required* if a completed operation
+//! observed it, or if an append or open swap that a required state depends on did. Every required
+//! state occurs in every linearization, so one of its *sources* produced it: the start, a write of
+//! exactly that state, or an append of a suffix to the remaining prefix. An append counts as a
+//! source unless it is ruled out, so a non-source certainly did not produce the state. The view
+//! exists only if each required state has no append among its sources, or one append as its only
+//! source. Then:
 //!
-//! - such an append found the rest in every order: a compare-and-set. If it is the source of two
-//!   required states there is no order, and the register has none, since nothing leaves the second;
-//! - every other append leaves, whatever it found, a state that is not required. Neither is it one
-//!   that an operation may have found or says it did not find (but see below). So it is a write of a
-//!   value of its own. What follows it up to the next operation that overwrites
-//!   can only be more of such appends and mismatches, which it does not hinder in either history;
-//! - writes of states that nobody names are writes of values of their own too, for the same reason;
-//! - all other operations do to the state what they do to its number.
+//! - Such an append observed the prefix in every linearization, so it is a compare-and-set. If it
+//!   is the source of two required states, the history is not linearizable. Neither is the view,
+//!   because nothing writes the second state.
+//! - Any other append produces a state that is not required, and that no operation may have
+//!   observed or names in a mismatch (but see below). So it is a write of a fresh value. Until the
+//!   next overwrite only mismatches and more such appends can follow, and it blocks them in neither
+//!   history.
+//! - For the same reason, a write of a state that no operation names is a write of a fresh value.
+//! - All other operations act on the state's number as they do on the state.
 //!
-//! By induction along an order of either history, the same order is one of the other: the register
-//! holds the number of the state, or a value of its own where the state was left by an append (or
-//! a write) that nobody needs.
+//! By induction over its steps, a linearization of either history is one of the other. The register
+//! holds the state's number, or a fresh value if an unneeded append or write produced the state.
 //!
-//! Where an open swap or a mismatch names a state that is not required and that an append may have
-//! left, the swap is a write in the view, and the mismatch finds another value than one that never is
-//! there. Either can only happen more often than before: an order of the history is still one of the
-//! view, but the view may have others ([`RegisterView::allows_more`]).
+//! An open swap or a mismatch may name a state that is not required but that an append may have
+//! produced. The view then turns the swap into a write, and the mismatch into a mismatch with a
+//! value that never occurs. Both changes only relax the operation. A linearization of the history
+//! is still one of the view, but the view may have others ([`RegisterView::allows_more`]).
 //!
-//! The view looks ahead. In a prefix of the history, and where calls were made open, less is
-//! required: there it has to be made anew, and is again exact (or is not there: a state that an open
-//! swap or a mismatch names may not be required any more). See [`RegisterView::looks_ahead`].
+//! The view looks ahead ([`RegisterView::looks_ahead`]). A prefix or a weakened history requires
+//! fewer states, so its view must be rebuilt. The new view is exact again, unless a state that an
+//! open swap or a mismatch names is no longer required.
 
 use std::hash::{Hash, Hasher};
 
@@ -44,7 +44,7 @@ use super::{Access, RegisterView};
 #[cfg(test)]
 mod tests;
 
-/// How many symbols may be looked at before the view is given up.
+/// The maximum number of symbols to process before giving up on the view.
 const SYMBOLS_MAX: u64 = 1 << 31;
 /// An odd number, so that it has an inverse modulo 2^64.
 const BASE: u64 = 0x9e37_79b9_7f4a_7c15;
@@ -52,31 +52,33 @@ const BASE_INVERSE: u64 = inverse(BASE);
 const BASE_SQUARED: u64 = BASE.wrapping_mul(BASE);
 const BASE_CUBED: u64 = BASE_SQUARED.wrapping_mul(BASE);
 
-/// A state: nothing, or a sequence.
+/// A sequence, or `None` if the value is absent.
 pub(crate) type State<'a, T> = Option<&'a [T]>;
 
-/// What an operation does to the state.
+/// An operation's effect on the state.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub(crate) enum Step<'a, T> {
-    /// Finds it.
+    /// Reads this state.
     Find(State<'a, T>),
-    /// Leaves it, whatever was there.
+    /// Writes this state unconditionally.
     Leave(State<'a, T>),
-    /// Puts this behind what is there; where nothing is, it leaves just this.
+    /// Appends these symbols, treating an absent value as empty.
     Append(&'a [T]),
-    /// Finds the first and leaves the second.
+    /// Reads the first state and writes the second.
     Swap(State<'a, T>, State<'a, T>),
-    /// Finds something else, and changes nothing.
+    /// Observes any other state, and changes nothing.
     Miss(State<'a, T>),
 }
 
-/// What sequences are made of.
+/// An element of a sequence.
 pub(crate) trait Symbol: Copy + Eq + Hash + Into<u64> {}
 impl<T: Copy + Eq + Hash + Into<u64>> Symbol for T {}
 
-/// The history of a sequence that begins as `start` as one of a register. Each step comes with
-/// whether the operation is open. `None` where what was found does not say which append left it
-/// (see above), where something empty is appended, or where that would be too much work.
+/// Builds the register view of a sequence that starts as `start`. Each step is paired with whether
+/// its operation is open.
+///
+/// Returns `None` if a required state has ambiguous sources (see the module docs), if an append is
+/// empty, or if the work limit is reached.
 pub(crate) fn view<'a, T: Symbol>(
     start: State<'a, T>,
     steps: impl Iterator<Item = (Step<'a, T>, bool)> + Clone,
@@ -84,14 +86,14 @@ pub(crate) fn view<'a, T: Symbol>(
     view_without(start, steps, None)
 }
 
-/// A condition for there to be a view. Tests leave one out, to see that it is needed.
+/// A precondition of the view. Tests disable each one to show that it is needed.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Condition {
-    /// No required state has several sources, one of them an append.
+    /// If an append is a source of a required state, it is the only source.
     OneSource,
-    /// What an append found that left just what it appended was either nothing or empty.
+    /// If an append produced just its own symbols, it is known whether it saw absent or empty.
     NothingOrEmpty,
-    /// No state that a mismatch or an open swap names was perhaps left by an append.
+    /// No append can have produced a state that a mismatch or an open swap names.
     NamedIsClear,
 }
 
@@ -116,12 +118,12 @@ fn view_without<'a, T: Symbol>(
     Some(sources.accesses(steps, &vague))
 }
 
-/// A sequence with its hash, a polynomial in [`BASE`]: what is left when symbols are taken off its
-/// end is hashed in time that depends only on how many they are.
+/// A sequence with its rolling hash, a polynomial in [`BASE`]. Removing a suffix updates the hash
+/// in time proportional to the length of the suffix.
 #[derive(Debug, Clone, Copy)]
 struct Name<'a, T> {
     hash: u64,
-    /// Whether it is nothing, and not a sequence.
+    /// Whether the value is absent.
     is_nothing: bool,
     symbols: &'a [T],
 }
@@ -152,7 +154,7 @@ impl<'a, T: Symbol> Name<'a, T> {
         }
     }
 
-    /// Without its last symbols.
+    /// Returns the sequence without its last `count` symbols.
     fn without_last(&self, count: usize) -> Self {
         let (rest, last) = self.symbols.split_at(self.symbols.len() - count);
         let hash = last.iter().rev().fold(self.hash, |hash, &symbol| {
@@ -184,7 +186,7 @@ fn hash<T: Symbol>(symbols: &[T]) -> u64 {
     })
 }
 
-/// Not zero, so that sequences of different lengths have different hashes.
+/// Maps a symbol to a nonzero digit, so that the length of a sequence affects its hash.
 fn digit<T: Symbol>(symbol: T) -> u64 {
     let symbol: u64 = symbol.into();
     symbol.wrapping_add(1)
@@ -201,43 +203,43 @@ const fn inverse(odd: u64) -> u64 {
     inverse
 }
 
-/// A state that somebody names, or that is required.
+/// A state that an operation names or that is required.
 #[derive(Debug, Clone, Copy, Default)]
 struct Named {
     required: bool,
-    /// Whether an operation may have found it, or says that it did not.
+    /// Whether an operation may have observed the state or names it in a mismatch.
     seen: bool,
-    /// How many sources it has that are no appends.
+    /// The number of sources that are not appends.
     plain: u32,
-    /// The open swap (its place among the steps) that is the last of them.
+    /// The step index of the last such source, if it is an open swap.
     swap: Option<u32>,
 }
 
 /// The appends of one sequence of symbols.
 #[derive(Debug, Clone, Copy)]
 struct Token {
-    /// The place of one of them among the steps.
+    /// The step index of one of these appends.
     step: u32,
     count: u32,
 }
 
-/// What left which state.
+/// The possible sources of each state.
 struct Sources<'a, T> {
     numbers: FxHashMap<Name<'a, T>, u32>,
     names: Vec<Name<'a, T>>,
     named: Vec<Named>,
-    /// For each step the number of the state it names, of a swap the first; 0 for appends.
+    /// The state that each step names: the expected state for a swap, and 0 for an append.
     first: Vec<u32>,
     tokens: FxHashMap<&'a [T], Token>,
-    /// The lengths of tokens, each once.
+    /// The distinct token lengths.
     lengths: Vec<usize>,
-    /// For appends that are needed, by their place: what they found and what they left.
+    /// The states before and after each needed append, by step index.
     needed: FxHashMap<u32, (u32, u32)>,
-    /// Whether nothing, and the empty sequence, can be there.
+    /// Whether the value can be absent. `empty` says whether it can be the empty sequence.
     nothing: bool,
     empty: bool,
     symbols_left: u64,
-    /// What is known of sequences: whether they may have been there.
+    /// Cached results of `is_possible`.
     possible: FxHashMap<Name<'a, T>, bool>,
 }
 
@@ -256,7 +258,7 @@ impl<'a, T: Symbol> Sources<'a, T> {
             symbols_left: SYMBOLS_MAX,
             possible: FxHashMap::default(),
         };
-        // Half of the operations or so name a state of their own.
+        // About half of the operations name a new state.
         let (least, _) = steps.size_hint();
         sources.numbers.reserve(least / 2);
         sources.names.reserve(least / 2);
@@ -309,7 +311,7 @@ impl<'a, T: Symbol> Sources<'a, T> {
         Some(0)
     }
 
-    /// Counts the work; `None` when it is too much.
+    /// Charges `symbols` to the work limit. Returns `None` if the limit is exceeded.
     fn look_at(&mut self, symbols: usize) -> Option<()> {
         self.symbols_left = self.symbols_left.checked_sub(symbols as u64 + 1)?;
         Some(())
@@ -321,7 +323,7 @@ impl<'a, T: Symbol> Sources<'a, T> {
     }
 
     fn number(&mut self, name: Name<'a, T>) -> Option<u32> {
-        // Finding it means comparing it.
+        // The lookup compares the whole sequence.
         self.look_at(name.symbols.len())?;
         let next = self.names.len() as u32;
         let number = *self.numbers.entry(name).or_insert(next);
@@ -332,7 +334,7 @@ impl<'a, T: Symbol> Sources<'a, T> {
         Some(number)
     }
 
-    /// Finds out what is required, and by which appends it was left.
+    /// Finds the required states and the appends that produced them.
     fn require_all(
         &mut self,
         steps: impl Iterator<Item = (Step<'a, T>, bool)>,
@@ -362,8 +364,8 @@ impl<'a, T: Symbol> Sources<'a, T> {
         Some(())
     }
 
-    /// What was certainly there before this required state, if that can be said. `None` where
-    /// several sources, one of them an append, may have left the state.
+    /// Returns the state that must precede this required state, or `Some(None)` if it is unknown.
+    /// Returns `None` if the state has several possible sources and one of them is an append.
     fn before(&mut self, number: u32, without: Option<Condition>) -> Option<Option<u32>> {
         let name = self.names[number as usize];
         let Named { plain, swap, .. } = self.named[number as usize];
@@ -396,7 +398,7 @@ impl<'a, T: Symbol> Sources<'a, T> {
         }
     }
 
-    /// The appends that may have left a state, with what they found then.
+    /// Returns the appends that may have produced a state, each with the prefix it would extend.
     fn appends_to(&mut self, name: &Name<'a, T>) -> Option<Vec<(Name<'a, T>, Token)>> {
         let mut found = Vec::new();
         let length = name.symbols.len();
@@ -413,8 +415,8 @@ impl<'a, T: Symbol> Sources<'a, T> {
         Some(found)
     }
 
-    /// Those of which what they found was left by something else, or ends with what was appended:
-    /// most of what cannot have been there does not.
+    /// Keeps the appends whose prefix is empty, was written whole, or ends with an appended token.
+    /// This removes most impossible prefixes.
     fn only_likely(
         &mut self,
         appends: Vec<(Name<'a, T>, Token)>,
@@ -429,7 +431,7 @@ impl<'a, T: Symbol> Sources<'a, T> {
         Some(likely)
     }
 
-    /// Those of which what they found may have been there.
+    /// Keeps the appends whose prefix may have occurred.
     fn only_possible(
         &mut self,
         appends: Vec<(Name<'a, T>, Token)>,
@@ -443,16 +445,15 @@ impl<'a, T: Symbol> Sources<'a, T> {
         Some(possible)
     }
 
-    /// Whether the sequence was left by something else than an append.
+    /// Returns whether the sequence has a source other than an append.
     fn is_left(&self, name: &Name<'a, T>) -> bool {
         let number = self.numbers.get(name);
         number.is_some_and(|number| self.named[*number as usize].plain > 0)
     }
 
-    /// Whether the sequence may have been there, if every append could have happened any number of
-    /// times.
+    /// Returns whether the sequence is reachable if each append may be applied any number of times.
     fn is_possible(&mut self, name: Name<'a, T>) -> Option<bool> {
-        // Sequences met, each with the place of the one it is the beginning of.
+        // The visited prefixes, each with the index of the sequence that it was cut from.
         let mut met: Vec<(Name<'a, T>, usize)> = vec![(name, 0)];
         let mut lengths: FxHashSet<usize> = FxHashSet::default();
         let mut open: Vec<usize> = vec![0];
@@ -485,7 +486,7 @@ impl<'a, T: Symbol> Sources<'a, T> {
         Some(false)
     }
 
-    /// Notes that the sequence at `place` may have been there, and so all that it begins.
+    /// Marks the prefix at `place` as possible, along with the sequences that it was cut from.
     fn are_possible(&mut self, met: &[(Name<'a, T>, usize)], mut place: usize) {
         loop {
             let (name, whole) = met[place];
@@ -497,7 +498,7 @@ impl<'a, T: Symbol> Sources<'a, T> {
         }
     }
 
-    /// Whether the state is required, or certainly not left by an append.
+    /// Returns whether the state is required or cannot have been produced by an append.
     fn is_clear(&mut self, state: State<'a, T>) -> Option<bool> {
         let number = self.number_of(state)?;
         if self.named[number as usize].required {
@@ -507,7 +508,7 @@ impl<'a, T: Symbol> Sources<'a, T> {
         Some(self.only_possible(appends)?.is_empty())
     }
 
-    /// What each step does to the register.
+    /// Maps each step to a register access.
     fn accesses(
         &self,
         steps: impl Iterator<Item = (Step<'a, T>, bool)>,

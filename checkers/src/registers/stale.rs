@@ -1,18 +1,18 @@
-//! Observations of a value that was certainly overwritten: contradictions that show without any
-//! search, and with all that came before left out.
+//! Finds observations of a value that was certainly overwritten. These violations need no search,
+//! and hold without the earlier history.
 
 use super::{Access, OPEN, RegisterHistory};
 
-/// A call that shows that a value was gone, and one that found it later all the same.
+/// A call that proves that a value was overwritten, and a later call that still observed it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct Stale {
-    /// Leaves another value. Whatever left the value that is found was over before this began.
+    /// A call that leaves another value, invoked after all writers of the stale value returned.
     pub overwriter: u32,
-    /// Begins after that is over.
+    /// The stale observer, invoked after `overwriter` returned.
     pub observer: u32,
 }
 
-/// A call that is over, and what was there after it.
+/// A completed call and the register's value after it.
 #[derive(Debug, Clone, Copy)]
 struct Over {
     call: u32,
@@ -20,7 +20,7 @@ struct Over {
     value: u32,
 }
 
-/// Of the calls that are over the one that began last, and of those with another value likewise.
+/// The most recently invoked completed call, and the most recent one with a different value.
 #[derive(Debug, Clone, Copy, Default)]
 struct Latest([Option<Over>; 2]);
 
@@ -44,29 +44,29 @@ impl Latest {
     }
 }
 
-/// What may leave a value.
+/// The writers of one value.
 #[derive(Debug, Clone, Copy, Default)]
 struct Sources {
     under_way: u32,
-    /// Where the last one returned.
+    /// The position of the latest return.
     last_end: u32,
 }
 
-/// A condition for a value to be gone. Tests leave one out, to see that it is needed.
+/// A condition for a value to be stale. Tests disable each one to show that it is needed.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Condition {
-    /// Nothing that leaves it is under way.
+    /// No writer of the value is pending.
     NothingUnderWay,
-    /// What left it was over before the other value came.
+    /// All writers of the value returned before the overwriter was invoked.
     OverBefore,
-    /// The other value is another one.
+    /// The overwriter leaves a different value.
     Other,
-    /// It was there before the observation began.
+    /// The overwriter returned before the observer was invoked.
     Before,
 }
 
-/// An observation of a value that was certainly overwritten: the first one by a write, which needs
-/// nothing to be there; else the first one.
+/// Finds the first observation of a value that was certainly overwritten. Prefers one whose
+/// overwriter is a plain write, because a write does not depend on the earlier state.
 pub(crate) fn stale(history: &RegisterHistory) -> Option<Stale> {
     let by_write = |access| matches!(access, Access::Write(_));
     stale_without(history, by_write, None).or_else(|| stale_without(history, |_| true, None))
@@ -80,7 +80,7 @@ fn stale_without(
     let needs = |condition| without != Some(condition);
     let mut sources = vec![Sources::default(); history.values as usize];
     let mut latest = Latest::default();
-    // What was over when each call under way began.
+    // The value of `latest` at the invocation of each pending call.
     let mut before: Vec<(u32, Latest)> = Vec::new();
     for (position, &moment) in (0_u32..).zip(&history.moments) {
         let number = moment >> 1;
@@ -152,7 +152,7 @@ mod tests {
     use crate::testing::{chance, random_intervals};
     use crate::{Cancel, Limits};
 
-    /// How often something is said to be stale, and how often in a history that has an order.
+    /// Counts the histories reported as stale, and the linearizable ones among them.
     fn found(without: Option<Condition>) -> (u64, u64) {
         (0..20_000_u64)
             .into_par_iter()
@@ -181,8 +181,8 @@ mod tests {
             .reduce(|| (0, 0), |a, b| (a.0 + b.0, a.1 + b.1))
     }
 
-    /// Goal: what is stale is a contradiction, by every condition. Method: random histories,
-    /// decided by the engine; without any one condition some of them have an order.
+    /// Goal: every reported stale read is a violation, and every condition is needed. Method:
+    /// compare with the engine on random histories, then disable each condition in turn.
     #[test]
     fn what_is_stale_has_no_order() {
         let (stale, wrong) = found(None);

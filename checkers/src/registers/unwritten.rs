@@ -1,9 +1,9 @@
-//! Values found that nothing can have left by then: contradictions of one call, seen in one pass.
+//! Finds, in one pass, a call that observed a value before any call could have written it.
 
 use super::{Access, RegisterHistory};
 
-/// The first call to return with a value that was not there at the start, and that no call leaves which began
-/// before that.
+/// Returns the first call to complete with a value that is not a start value and has no writer
+/// invoked by then.
 pub(crate) fn unwritten(history: &RegisterHistory) -> Option<u32> {
     let mut known = vec![false; history.values as usize];
     for &start in &history.starts {
@@ -56,8 +56,8 @@ mod tests {
         every(3, &accesses, |_| true, judge)
     }
 
-    /// Goal: what nobody wrote is a contradiction of one call. Method: all small histories, against
-    /// the oracle.
+    /// Goal: a read of an unwritten value is a violation by itself. Method: compare with the oracle
+    /// on all small histories.
     #[test]
     fn what_nobody_wrote_has_no_order() {
         let right = tally();

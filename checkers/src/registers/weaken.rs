@@ -1,7 +1,7 @@
-//! Register histories with less to explain: what a counterexample is cut out of.
+//! Reduces register histories to extract a counterexample.
 //!
-//! Each of these turns a history that has an order into one that has an order (`checker.md` R7),
-//! so that a violation in what is left is a violation of the whole.
+//! Every reduction preserves linearizability (`checker.md` R7), so a violation in the result is a
+//! violation of the whole history.
 
 use std::collections::hash_map::Entry;
 
@@ -13,18 +13,18 @@ use super::{Access, OPEN, RegisterCall, RegisterHistory};
 #[derive(Debug, Clone)]
 pub(crate) struct Excerpt {
     pub history: RegisterHistory,
-    /// For each call, its number in the history it all began with.
+    /// The number of each call in the original history.
     pub sources: Vec<u32>,
-    /// For each start value, the call (likewise) that may have left it; `None` for the value at
-    /// the start of everything.
+    /// For each start value, the original call that may have written it, or `None` for the initial
+    /// value.
     pub start_sources: Vec<Option<u32>>,
-    /// Whether what came before may be left out: only where it can be said which states of the
-    /// model the start values stand for.
+    /// Whether a prefix may be dropped. This requires that start values can be mapped back to
+    /// states of the model.
     pub may_begin_anywhere: bool,
 }
 
 impl Excerpt {
-    /// All of it.
+    /// Wraps a whole history.
     pub(crate) fn whole(history: RegisterHistory, may_begin_anywhere: bool) -> Self {
         Excerpt {
             may_begin_anywhere,
@@ -34,9 +34,8 @@ impl Excerpt {
         }
     }
 
-    /// Only the moments before `end`; of the calls that return by then only those in `bounded` (by
-    /// their number) still do, all others are open. Open calls that nobody could tell of are left
-    /// out (`checker.md` R4).
+    /// Returns the prefix before `end`. Calls become open unless they match `bounded` and return
+    /// within the prefix. Unobserved open calls are dropped (`checker.md` R4).
     pub(crate) fn weakened(&self, end: usize, bounded: impl Fn(u32) -> bool) -> Self {
         let history = &self.history;
         let end = end.min(history.moments.len());
@@ -70,25 +69,23 @@ impl Excerpt {
         excerpt
     }
 
-    /// Without what returned before the moment `cut`, starting from any value that may have been
-    /// left by then. Updates under way there may or may not have happened: they become open, and
-    /// observers go.
+    /// Drops the calls that returned before `cut`, and starts from any value possible by then.
     ///
-    /// Values that nobody after the cut can tell apart are one and the same start.
+    /// Updates pending at the cut may already have taken effect, so they become open. Pending
+    /// observers are dropped. Start values that no later call can distinguish are merged.
     pub(crate) fn without_before(&self, cut: usize) -> Self {
         let mut past = Past::new(self);
         past.advance(cut);
         past.rest(self.history.moments.len())
     }
 
-    /// Excerpts of so many moments each, in order of time, overlapping by half: each without what
-    /// came before it and after it.
+    /// Returns self-contained windows of length `moments`, in time order, overlapping by half.
     pub(crate) fn windows(&self, moments: usize) -> impl Iterator<Item = Excerpt> {
         let all = &self.history.moments;
         let step = (moments / 2).max(1);
         let mut past = Past::new(self);
         (0..all.len()).step_by(step).map(move |from| {
-            // Right after a return the fewest calls are under way.
+            // Cut right after a return, where the fewest calls are pending.
             let returns = |moment: &u32| moment & 1 == 1;
             let later = all[from..].iter().take(step).position(returns);
             let from = if from == 0 {
@@ -115,7 +112,7 @@ impl Excerpt {
         }
     }
 
-    /// Adds a call of `from`, and says its number here.
+    /// Copies a call of `from` and returns its new number.
     fn add(&mut self, from: &Excerpt, call: u32) -> u32 {
         self.history.calls.push(RegisterCall {
             begins: 0,
@@ -137,7 +134,7 @@ impl Excerpt {
         self.history.moments.push(number << 1 | u32::from(returns));
     }
 
-    /// Numbers the values that occur from 0, the start first.
+    /// Renumbers the values in use from 0, with the start values first.
     fn renumber_values(&mut self) {
         let mut numbers: FxHashMap<u32, u32> = FxHashMap::default();
         let mut renumber = |value: &mut u32| {
@@ -158,18 +155,18 @@ impl Excerpt {
     }
 }
 
-/// What an excerpt comes to up to a moment: all that the moments after it need to know.
+/// A summary of a prefix, with everything needed to check the moments after it.
 struct Past<'a> {
     whole: &'a Excerpt,
-    /// The moments before this one are over.
+    /// The length of the prefix, in moments.
     at: usize,
-    /// Updates under way that never return, in order of beginning.
+    /// The open updates, in invocation order.
     open: Vec<u32>,
-    /// Those that will.
+    /// The pending updates that will return.
     under_way: Vec<u32>,
-    /// Every value that may have been left, with the call that left it first.
+    /// Every value that may have been written, with its first writer.
     left: FxHashMap<u32, Option<u32>>,
-    /// The same values, in the order in which they were left.
+    /// The keys of `left`, in insertion order.
     values: Vec<u32>,
 }
 
@@ -196,7 +193,7 @@ impl<'a> Past<'a> {
         }
     }
 
-    /// The moments before `to` are over too.
+    /// Extends the prefix to the moments before `to`.
     fn advance(&mut self, to: usize) {
         let history = &self.whole.history;
         let to = to.clamp(self.at, history.moments.len());
@@ -220,7 +217,7 @@ impl<'a> Past<'a> {
         self.at = to;
     }
 
-    /// The moments from here to before `end`, from whatever may be there.
+    /// Returns the moments between the prefix and `end`, starting from any possible value.
     fn rest(&self, end: usize) -> Excerpt {
         let whole = self.whole;
         let end = end.min(whole.history.moments.len());
@@ -248,13 +245,13 @@ impl<'a> Past<'a> {
         excerpt.weakened(everything, |_| true)
     }
 
-    /// Of the values that may be there, those that somebody can tell from others, and one other.
+    /// Starts the excerpt from the possible values that it observes, plus one that it does not.
     fn choose_starts(&self, excerpt: &mut Excerpt) {
         let mut observed: Vec<u32> = excerpt.history.calls.iter().filter_map(observed).collect();
         observed.sort_unstable();
         observed.dedup();
         let is_left = |value: &&u32| self.left.contains_key(value);
-        // The first is what was there at the start of everything.
+        // The initial value comes first, so it is preferred.
         let mut other = self
             .values
             .iter()
@@ -270,7 +267,7 @@ impl<'a> Past<'a> {
     }
 }
 
-/// The value that the call says is there, or is not.
+/// Returns the value that the call observes or rules out.
 fn observed(call: &RegisterCall) -> Option<u32> {
     match call.access {
         Access::Read(value) | Access::Cas(value, _) | Access::Not(value) => Some(value),
@@ -278,7 +275,7 @@ fn observed(call: &RegisterCall) -> Option<u32> {
     }
 }
 
-/// The value that the access leaves when it changes something.
+/// Returns the value that the access writes, if any.
 fn written(access: Access<u32>) -> Option<u32> {
     match access {
         Access::Write(value) | Access::Cas(_, value) => Some(value),
@@ -286,7 +283,7 @@ fn written(access: Access<u32>) -> Option<u32> {
     }
 }
 
-/// Which calls matter: all that return, and of the others the updates that somebody could tell of.
+/// Marks the calls to keep: those that return, and the open updates that may be observed.
 fn alive(accesses: impl Iterator<Item = (Access<u32>, bool)> + Clone, values: u32) -> Vec<bool> {
     let mut observed = vec![false; values as usize];
     let mut anything = false;
@@ -295,7 +292,7 @@ fn alive(accesses: impl Iterator<Item = (Access<u32>, bool)> + Clone, values: u3
     for (access, returns) in accesses.clone() {
         match (access, returns) {
             (Access::Read(value) | Access::Cas(value, _), true) => seen.push(value),
-            // "Not this" may have been anything else.
+            // A `Not` call may have observed any other value.
             (Access::Not(_), true) => anything = true,
             (Access::Cas(old, new), false) => open_cas.entry(new).or_default().push(old),
             _ => {}

@@ -1,35 +1,34 @@
-//! Registers whose written values are all different, decided from the zones of the values.
+//! The zone engine, for a register whose written values are unique.
 //!
-//! When every value is written once, what is read says which write it saw. So all operations on a
-//! value (its write and its reads) form a *cluster*, and clusters that compare-and-sets link (from
-//! 1 to 2, from 2 to 3) form a *block*: in any order of the whole, the operations of a block come
-//! one after another with nothing between them, first those on its first value.
+//! When every value is written once, each read identifies its write. A value's write and reads form
+//! a *cluster*. Clusters linked by compare-and-sets (1 to 2, 2 to 3) form a *block*. In any
+//! linearization the operations of a block are contiguous, starting with those on its first value.
 //!
-//! The zone of a block lies between the first return and the last beginning among its operations.
-//! If the first return comes before the last beginning, the block is certainly there from the one
-//! to the other: a *forward* zone. Otherwise all its operations overlap each other, and all of the
-//! block fits in at any one moment from the last beginning to the first return: a *backward* zone.
-//! There is an order if and only if (Gibbons and Korach, "Testing shared memories", SIAM Journal on
-//! Computing 26(4), 1997; there for reads and writes, here for blocks)
+//! A block's *zone* lies between its first return and its last invocation. If the return comes
+//! first, the block must span the whole zone, which is a *forward* zone. Otherwise all its
+//! operations overlap and the block fits at any single moment of the zone, which is a *backward*
+//! zone. The history is linearizable if and only if:
 //!
-//! 1. every value read is written, and every block begins with a plain write or the start;
-//! 2. no two compare-and-sets find the same value;
-//! 3. within a block, no operation returns before one begins that is on an earlier value, or that
-//!    wrote the value;
+//! 1. every value read is written, and every block starts with a plain write or the initial value;
+//! 2. no two compare-and-sets replace the same value;
+//! 3. within a block, no operation returns before the invocation of its value's write or of an
+//!    operation on an earlier value;
 //! 4. no two forward zones overlap;
 //! 5. no backward zone lies within a forward zone.
 //!
-//! Each is necessary. That they suffice: forward blocks are put in the order of their zones, each
-//! of their operations at the later of the zone's beginning and its own (by 3 it has not returned
-//! then, and the order within the block is kept); a backward block goes where its zone begins, or,
-//! if that is within a forward zone, right behind that one (by 5 its own zone goes on there).
-//! [`order`] builds exactly this.
+//! This extends to blocks the result for reads and writes in Gibbons and Korach, "Testing shared
+//! memories", SIAM Journal on Computing 26(4), 1997.
 //!
-//! Of the operations of unknown outcome, those count whose effect was observed: an open write if
-//! its value is read or found; an open compare-and-set if its value is read, or found by a
-//! compare-and-set that counts. Without the others an order stays an order, since nothing between
-//! them and the next change observed what they left. One that counts never returns. The value at
-//! the start has a write that returned before everything.
+//! Each condition is necessary. To see that they suffice, order the forward blocks by zone.
+//! Linearize each of their operations at the later of the zone's start and its own invocation. By 3
+//! it has not yet returned, and the order within the block is kept. Put a backward block at the
+//! start of its zone or, if that lies within a forward zone, right after that zone. By 5 its own
+//! zone extends that far. [`order`] builds exactly this linearization.
+//!
+//! An open write or compare-and-set *counts* only if its value is observed, by a read or by a
+//! compare-and-set that counts. Removing the other open calls keeps a linearization valid, because
+//! nothing observes their values before the next update. An open call that counts never returns.
+//! The initial value has a virtual write that returned before all other moments.
 
 mod clusters;
 mod conflict;
@@ -42,38 +41,39 @@ use clusters::{Chains, Cluster, NEVER};
 
 pub(crate) use order::order;
 
-/// What the zones say.
+/// The result of the zone engine.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) enum Zones {
-    /// The history has an order.
+    /// The history is linearizable.
     Linearizable,
-    /// It has none.
+    /// The history is not linearizable.
     Violated {
-        /// Calls that contradict each other, in order of beginning: with every other call open
-        /// (observers left out) there is still no order.
+        /// The conflicting calls, in invocation order. The violation remains if all other updates
+        /// are made open and all other observers are dropped.
         calls: Vec<u32>,
     },
 }
 
-/// Why there is no order. Places are positions of moments plus one.
+/// The reason why a history is not linearizable. Times are *places*: moment indexes plus one.
 #[derive(Debug, Clone, Copy)]
 enum Conflict {
     /// This value is read and nothing writes it.
     Unwritten { value: u32 },
-    /// This value was left by a compare-and-set whose chain, followed back, ends at a value that
-    /// nothing writes or comes back to itself.
+    /// A compare-and-set wrote this value, and its chain leads back to an unwritten value or forms
+    /// a cycle.
     WithoutFirst { left: u32 },
-    /// Two compare-and-sets found one value and left these.
+    /// Two compare-and-sets replaced the same value with these values.
     Forked { left: [u32; 2] },
-    /// The call that returns here has to come after the call that begins there.
+    /// The call that returns at `returns` must follow the call invoked later, at `begins`.
     Early { returns: u32, begins: u32 },
     /// The zone of another block overlaps a forward zone, or is backward and within it.
     Zones { forward: Zone, other: Zone },
 }
 
-/// Decides the history, in time linear in its length. `None` where the zones say nothing: a value
-/// may have been written twice (writes of the value at the start included), a call found "another
-/// value than this one", or more than one value may have been there at the start.
+/// Decides the history in linear time.
+///
+/// Returns `None` if zones do not apply: a value may be written twice (the initial value counts as
+/// written), a `Not` call completed, or there are several start values.
 pub(crate) fn decide(history: &RegisterHistory) -> Option<Zones> {
     decide_without(history, None)
 }
@@ -88,8 +88,8 @@ fn decide_without(history: &RegisterHistory, without: Option<Rule>) -> Option<Zo
     })
 }
 
-/// Adds to `calls`, for each compare-and-set among them, a completed call that is none and that
-/// shows that it happened as it did: what it left, or what was made from that.
+/// Adds a witness for each compare-and-set in `calls`. The witness is a completed call, not itself
+/// a compare-and-set, that observed the new value or a later value in its chain.
 pub(crate) fn add_witnesses(history: &RegisterHistory, calls: &mut Vec<u32>) {
     let Some(blocks) = Blocks::of(history, None) else {
         return;
@@ -103,32 +103,32 @@ pub(crate) fn add_witnesses(history: &RegisterHistory, calls: &mut Vec<u32>) {
     calls.dedup();
 }
 
-/// A condition of the rules. Tests leave one out, to see that it is needed.
+/// A rule of the algorithm. Tests disable each one to show that it is needed.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Rule {
-    /// What is read was written.
+    /// Every value read was written.
     ReadIsWritten,
-    /// A block begins with a plain write or the start.
+    /// A block starts with a plain write or the initial value.
     BlockHasFirst,
-    /// No two compare-and-sets find the same value.
+    /// No two compare-and-sets replace the same value.
     OneSuccessor,
     /// A write does not return before an operation on an earlier value of its block begins.
     WriteAfterEarlier,
-    /// Nor does a read, nor before the write of its value begins.
+    /// A read does not return before its write, or an operation on an earlier value, begins.
     ReadAfterEarlier,
     /// Forward zones do not overlap.
     ForwardApart,
     /// No backward zone lies within a forward zone.
     BackwardOutside,
-    /// The value at the start is there before everything.
+    /// The initial value precedes all operations.
     StartIsFirst,
     /// An open compare-and-set counts only if its value was observed.
     OpenIfObserved,
-    /// What a compare-and-set that counts has found was observed.
+    /// A compare-and-set that counts observes its expected value.
     ObservedByChain,
 }
 
-/// The zone of a block: when the first of its operations returns and when the last one begins.
+/// The zone of a block, bounded by its first return and its last invocation.
 #[derive(Debug, Clone, Copy)]
 struct Zone {
     first_return: u32,
@@ -147,8 +147,8 @@ struct Blocks {
     chains: Chains,
     /// A conflict within a block.
     contradicts_itself: Option<Conflict>,
-    /// Where zones begin: [`NONE`], or the end of a forward zone, or [`BACKWARD`] with the end of
-    /// a backward zone. A place is a moment's position plus one; 0 is before everything.
+    /// The zone that starts at each place: [`NONE`], the end of a forward zone, or [`BACKWARD`]
+    /// plus the end of a backward zone. A place is a moment index plus one, and 0 precedes all.
     marks: Vec<u32>,
 }
 
@@ -156,9 +156,9 @@ const NONE: u32 = 0;
 const BACKWARD: u32 = 1 << 31;
 
 impl Blocks {
-    /// `None` where the rules do not apply.
+    /// Groups a history into blocks. Returns `None` if zones do not apply.
     fn of(history: &RegisterHistory, without: Option<Rule>) -> Option<Self> {
-        // The high bit of a mark says something else.
+        // The high bit of a mark is reserved for `BACKWARD`.
         if history.moments.len() >= BACKWARD as usize - 1 {
             return None;
         }
@@ -176,7 +176,7 @@ impl Blocks {
         Some(blocks)
     }
 
-    /// Why there is no order.
+    /// Returns a conflict if the history is not linearizable.
     fn conflict(&self, without: Option<Rule>) -> Option<Conflict> {
         self.contradicts_itself.or_else(|| self.clash(without))
     }
@@ -200,8 +200,8 @@ impl Blocks {
         Ok(())
     }
 
-    /// The zone of the block that begins with this value, by one walk along it; `links` counts the
-    /// compare-and-sets met.
+    /// Computes the zone of the block that starts with the value `first`, in one pass. Adds the
+    /// number of compare-and-sets in the block to `links`.
     fn zone(&self, first: u32, links: &mut u32, without: Option<Rule>) -> Result<Zone, Conflict> {
         let mut zone = Zone {
             first_return: NEVER,
@@ -242,10 +242,10 @@ impl Blocks {
         } else if zone.first_return != NEVER && zone.last_begin > 0 {
             self.marks[zone.last_begin as usize] = BACKWARD | zone.first_return;
         }
-        // Else nothing that counts is in the block, or nothing but the start.
+        // Otherwise the block has no call that counts, or only the initial value.
     }
 
-    /// The first place where two zones contradict each other.
+    /// Returns the first conflict between two zones.
     fn clash(&self, without: Option<Rule>) -> Option<Conflict> {
         let (mut begun, mut ends) = (0, 0);
         for (place, &mark) in (0_u32..).zip(&self.marks) {

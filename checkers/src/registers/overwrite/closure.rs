@@ -1,5 +1,5 @@
-//! What can happen before a call is placed where there are cas: these do not cover what was there
-//! before, so that every order of them counts.
+//! Explores the sequences of compare-and-sets (CAS) that can precede a returning call. Unlike a
+//! write, a CAS does not hide the previous value, so every order matters.
 
 use super::config::{Config, ConfigSet};
 use super::engine::{ConfigOf, Engine, Returning, Stopped};
@@ -8,22 +8,21 @@ use super::trail::Trail;
 use crate::registers::Access;
 use crate::search::Mask;
 
-/// With a beam of so many configurations, one return may look at so many times more.
+/// The number of configurations that one return may visit, as a multiple of the beam width.
 const CLOSURE_PER_BEAM: usize = 16;
 
-/// What came last on the way to a place in the closure: what may come next depends on it.
+/// The last step that led to a configuration. It restricts the next step.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Last {
     /// Anything may follow.
     Free = 0,
-    /// A write placed only because a cas from its value follows.
+    /// A write that was placed only to enable a CAS from its value.
     Enabling = 1,
-    /// An open cas whose value nobody has seen yet: it happened for no reason, unless something
-    /// that sees its value follows.
+    /// An open CAS whose value is not yet observed. It is useful only if the next step observes it.
     Unseen = 2,
 }
 
-/// What has to be looked at, by what came last.
+/// The configurations to visit, grouped by their last step.
 #[derive(Debug)]
 pub(super) struct Closure<M, K> {
     sets: [ConfigSet<M, K>; 3],
@@ -31,8 +30,8 @@ pub(super) struct Closure<M, K> {
 }
 
 impl<M: Mask, T: Trail> Engine<M, T> {
-    /// All ways to place the call that returns after everything placed so far, cas and the writes
-    /// that enable them before it.
+    /// Emits every way to place the returning call after all placed calls. CAS calls and the writes
+    /// that enable them may come in between.
     pub(super) fn close(
         &mut self,
         config: &ConfigOf<M, T>,
@@ -61,7 +60,7 @@ impl<M: Mask, T: Trail> Engine<M, T> {
         Ok(())
     }
 
-    /// A cas under way that is possible happens.
+    /// Tries each pending CAS that is legal in the configuration.
     fn move_pending_cas(
         &mut self,
         config: &ConfigOf<M, T>,
@@ -71,7 +70,7 @@ impl<M: Mask, T: Trail> Engine<M, T> {
             return Ok(());
         };
         let mut left = of.from.without(&config.placed);
-        // R2: of its class the call that returns goes first.
+        // R2: the returning call goes first in its class.
         left = left.without(&returning.mates);
         while let Some(slot) = left.slots().next() {
             let Access::Cas(_, to) = self.window.slot(slot).access else {
@@ -96,7 +95,7 @@ impl<M: Mask, T: Trail> Engine<M, T> {
         Ok(())
     }
 
-    /// An open cas that is possible happens.
+    /// Tries each open CAS that is legal in the configuration.
     fn move_open_cas(
         &mut self,
         config: &ConfigOf<M, T>,
@@ -117,7 +116,7 @@ impl<M: Mask, T: Trail> Engine<M, T> {
             let Some((_, call)) = self.supply.next(config.used, class) else {
                 continue;
             };
-            // R2: one that must return goes first.
+            // R2: an equal CAS that must return goes first.
             let closed = self.window.cas_value(to).map(|of| from.and(&of.to));
             if closed.is_some_and(|closed| !config.placed.contains_all(&closed)) {
                 continue;
@@ -135,14 +134,14 @@ impl<M: Mask, T: Trail> Engine<M, T> {
         Ok(())
     }
 
-    /// A write happens after which a cas is possible.
+    /// Tries each write that enables a CAS.
     fn move_enabling(
         &mut self,
         config: &ConfigOf<M, T>,
         returning: &Returning<M>,
     ) -> Result<(), Stopped> {
         for value in self.enabling(config) {
-            // The call that returns goes first of its class, and then all is done.
+            // The returning call goes first in its class, and placing it finishes the sequence.
             if returning.access == Access::Write(value) {
                 continue;
             }
@@ -156,7 +155,7 @@ impl<M: Mask, T: Trail> Engine<M, T> {
         Ok(())
     }
 
-    /// The values from which a cas that is not placed could go on, if there were a write of them.
+    /// Returns the values that would enable an unplaced CAS if they were written.
     fn enabling(&self, config: &ConfigOf<M, T>) -> Vec<u32> {
         let window = &self.window;
         let is_open = |value: u32| window.has_open_from(value, config.used, &self.supply);
@@ -182,7 +181,7 @@ impl<M: Mask, T: Trail> Engine<M, T> {
         values
     }
 
-    /// A place in the closure is reached, or the call that returns is placed.
+    /// Emits the configuration if it has placed the returning call, and queues it otherwise.
     fn reach(
         &mut self,
         config: ConfigOf<M, T>,
@@ -216,7 +215,7 @@ impl<M: Mask, K: Copy> Closure<M, K> {
         self.done = [0; 3];
     }
 
-    /// The next configuration to look at.
+    /// Returns the next configuration to visit.
     fn next(&mut self) -> Option<(Config<M, K>, Last)> {
         for last in [Last::Free, Last::Enabling, Last::Unseen] {
             let (set, done) = (&self.sets[last as usize], &mut self.done[last as usize]);

@@ -1,9 +1,9 @@
-//! Configurations, and sets of them in which dominated ones are not kept.
+//! Configurations, and a set that drops dominated ones.
 
 use super::supply::{Supply, Used};
 use crate::search::Mask;
 
-/// The state that nobody will ever tell from another (R5).
+/// The state that represents all values that no remaining call can distinguish (R5).
 pub(super) const DEAD: u32 = u32::MAX;
 
 /// Marks a configuration that another one replaced.
@@ -12,12 +12,12 @@ const REPLACED: Used = Used::MAX;
 const SCANNED_MAX: usize = 12;
 const NO_NEXT: u32 = u32::MAX;
 
-/// One way to have explained the history so far. It stands for many: every write under way that
-/// is not placed and began before `cover` may be declared to have happened just before the write
-/// placed then, as may every observer that such a write serves.
+/// A family of linearizations of the history so far. Any unplaced pending write invoked before
+/// `cover` can still be linearized just before the last write, along with the observers that it
+/// satisfies.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) struct Config<M, K> {
-    /// Slots of the calls under way that are placed.
+    /// The slots of the pending calls that are placed.
     pub placed: M,
     /// The moment at which the last write was placed; 0 if there was none.
     pub cover: u64,
@@ -25,18 +25,19 @@ pub(super) struct Config<M, K> {
     pub state: u32,
     /// Open calls that are placed.
     pub used: Used,
-    /// How it came about.
+    /// The trail of decisions that led here.
     pub mark: K,
 }
 
-/// A set of configurations. Of those with the same calls placed and the same state it keeps the
-/// ones that are not dominated: a later cover and fewer used open calls are better (R3).
+/// A set of configurations. Among those with equal placed calls and state, it drops the dominated
+/// ones: a later cover and fewer used open calls are better (R3).
 #[derive(Debug)]
 pub(super) struct ConfigSet<M, K> {
     configs: Vec<Config<M, K>>,
     /// The next configuration with the same calls placed and the same state.
     next: Vec<u32>,
-    /// Generation and first configuration; empty in every other generation.
+    /// Hash buckets of `(generation, first configuration)`. A bucket from another generation is
+    /// empty.
     heads: Vec<(u32, u32)>,
     generation: u32,
     /// Whether `heads` is in use.
@@ -60,19 +61,19 @@ impl<M: Mask, K: Copy> ConfigSet<M, K> {
         self.hashed = false;
     }
 
-    /// How many were put in since it was cleared, replaced ones included.
+    /// Returns the number of insertions since the last `clear`, including replaced configurations.
     pub(super) fn inserted(&self) -> usize {
         self.configs.len()
     }
 
-    /// The configuration put in as the `number`th, unless it was replaced.
+    /// Returns the configuration with this insertion index, unless it was replaced.
     pub(super) fn get(&self, number: usize) -> Option<&Config<M, K>> {
         self.configs
             .get(number)
             .filter(|config| config.used != REPLACED)
     }
 
-    /// Puts one in, unless one that is at least as good is there.
+    /// Inserts a configuration unless the set has one that is at least as good.
     #[inline]
     pub(super) fn insert(&mut self, config: Config<M, K>, supply: &Supply) {
         if !self.hashed {
@@ -107,7 +108,7 @@ impl<M: Mask, K: Copy> ConfigSet<M, K> {
         }
     }
 
-    /// The configurations left, in exchange for a buffer.
+    /// Moves the surviving configurations into `other` and reuses its buffer.
     pub(super) fn swap(&mut self, other: &mut Vec<Config<M, K>>) {
         self.configs.retain(|config| config.used != REPLACED);
         std::mem::swap(&mut self.configs, other);
@@ -125,8 +126,8 @@ impl<M: Mask, K: Copy> ConfigSet<M, K> {
             + self.heads.capacity() * 8
     }
 
-    /// Compares with the configuration at a place: true when that is at least as good, and marks
-    /// it when it is worse.
+    /// Returns whether the entry at `at` is at least as good as `config`. Marks the entry as
+    /// replaced if it is worse.
     #[inline]
     fn settle(&mut self, at: usize, config: &Config<M, K>, supply: &Supply) -> bool {
         let old = &mut self.configs[at];
@@ -142,7 +143,7 @@ impl<M: Mask, K: Copy> ConfigSet<M, K> {
         false
     }
 
-    /// Makes the table anew.
+    /// Rebuilds the hash table.
     fn index(&mut self) {
         self.hashed = true;
         let wanted = (self.configs.len() * 4).next_power_of_two();
@@ -167,8 +168,7 @@ impl<M: Mask, K: Copy> ConfigSet<M, K> {
         }
     }
 
-    /// Where in the table the configuration's list begins: an entry of its own, or the first that
-    /// is empty.
+    /// Probes for the bucket that holds the configuration's list, or for the first empty bucket.
     fn head(&self, config: &Config<M, K>) -> usize {
         let last = self.heads.len() - 1;
         let mut at = hash(config) as usize & last;
@@ -212,7 +212,7 @@ mod tests {
         }
     }
 
-    /// Small and large sets keep the same: for each calls and state the best.
+    /// Scanned and hashed sets both keep only the best entries for given placed calls and state.
     #[test]
     fn only_the_best_of_a_kind_is_kept() {
         let mut supply = Supply::new();
@@ -224,7 +224,7 @@ mod tests {
                     let (slot, state) = (kind % 64, kind / 64);
                     set.insert(config(slot, state, round, 0), &supply);
                     set.insert(config(slot, state, round, one), &supply);
-                    // Better cover, worse use: kept beside the other.
+                    // This has a later cover but uses more open calls, so neither dominates.
                     set.insert(config(slot, state, 9, one), &supply);
                 }
             }

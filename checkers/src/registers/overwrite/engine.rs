@@ -1,4 +1,4 @@
-//! One step of the set of configurations: a call begins, or a call returns.
+//! Advances the configuration set by one invocation or return.
 
 use super::closure::Closure;
 use super::config::{Config, ConfigSet};
@@ -10,13 +10,13 @@ use crate::limits::{Account, Budget, Exhausted};
 use crate::registers::Access;
 use crate::search::Mask;
 
-/// How many units of work pass between two looks at the clock.
+/// The number of nodes between budget checks.
 const NODES_PER_LOOK: u64 = 2048;
 
-/// Why a return was not worked out: it can be tried again.
+/// The reason why processing a return was interrupted. The return can be retried.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Stopped {
-    /// The work asked for is done.
+    /// This turn's nodes are used up.
     TurnOver,
     /// A limit is reached.
     Exhausted(Exhausted),
@@ -25,29 +25,29 @@ pub(super) enum Stopped {
 /// The set of configurations after some moments of a history.
 #[derive(Debug)]
 pub(super) struct Engine<M: Mask, T: Trail> {
-    /// R6: configurations that cannot be completed are dropped, so that violations are noticed early.
+    /// Whether to drop doomed configurations (R6), which detects violations early.
     pub dooms: bool,
-    /// The moment being worked on.
+    /// The current moment.
     pub now: u64,
     pub window: Window<M>,
     pub supply: Supply,
     pub current: Vec<Config<M, T::Mark>>,
     pub trail: T,
-    /// At most so many configurations are kept.
+    /// The maximum number of configurations to keep.
     pub beam: Option<usize>,
-    /// Whether some were left out because of that.
+    /// Whether the beam has dropped any configurations.
     pub truncated: bool,
-    /// Work done, and when this turn ends.
+    /// The nodes spent so far. The turn is over when this exceeds `nodes_turn`.
     pub nodes: u64,
     pub nodes_turn: u64,
-    /// The most configurations there were.
+    /// The peak number of configurations.
     pub configs_max: usize,
     pub after: ConfigSet<M, T::Mark>,
     pub closure: Closure<M, T::Mark>,
     budget: Budget,
     account: Account,
     nodes_look: u64,
-    /// Memory of whoever uses it, for the account.
+    /// Memory held by the caller, which also counts against the budget.
     pub bytes_besides: usize,
 }
 
@@ -57,7 +57,7 @@ pub(super) struct Returning<M> {
     pub slot: u32,
     pub access: Access<u32>,
     pub begins: u64,
-    /// The slots of all calls that do the same.
+    /// The slots of all calls with the same access.
     pub mates: M,
 }
 
@@ -65,8 +65,7 @@ pub(super) struct Returning<M> {
 pub(super) type ConfigOf<M, T> = Config<M, <T as Trail>::Mark>;
 
 impl<M: Mask, T: Trail> Engine<M, T> {
-    /// An engine for up to `width` calls under way and values below `values`, before the first
-    /// moment.
+    /// Creates an engine for up to `width` pending calls and for values below `values`.
     pub(super) fn new(width: usize, values: usize, dooms: bool, budget: &Budget) -> Self {
         let mut window = Window::new(width);
         window.make_room(values);
@@ -91,7 +90,7 @@ impl<M: Mask, T: Trail> Engine<M, T> {
         }
     }
 
-    /// Adds a value that may be there at the start.
+    /// Adds a possible start value.
     pub(super) fn start(&mut self, value: u32, width: usize) {
         let mut config = Config {
             placed: M::empty(width),
@@ -107,8 +106,7 @@ impl<M: Mask, T: Trail> Engine<M, T> {
         self.configs_max = self.current.len();
     }
 
-    /// A call begins that will return, before those with a later deadline. It must find a free
-    /// slot. Returns the slot.
+    /// Handles the invocation of a call that returns at `deadline`. `slot` must be free.
     pub(super) fn begin(&mut self, slot: u32, call: u32, access: Access<u32>, deadline: u64) {
         let access = plain(access);
         self.window.came(access, false);
@@ -144,8 +142,8 @@ impl<M: Mask, T: Trail> Engine<M, T> {
         self.current = current;
     }
 
-    /// A call begins that may happen at any time from now on, or never. Open observers say
-    /// nothing.
+    /// Handles the invocation of an open call, which may take effect at any later time or never.
+    /// Open observers constrain nothing and are ignored.
     pub(super) fn begin_open(&mut self, call: u32, access: Access<u32>) {
         let access = plain(access);
         if let Access::Write(_) | Access::Cas(..) = access {
@@ -155,14 +153,13 @@ impl<M: Mask, T: Trail> Engine<M, T> {
         }
     }
 
-    /// The call in the slot returns: keeps the configurations in which it is placed, placing what
-    /// is needed for it. False when there is none; when stopped, nothing has changed.
+    /// Handles the return of the call in `slot` by placing it, and any calls it needs, in every
+    /// configuration. Returns `false` if no configuration survives. On error the set is unchanged.
     pub(super) fn end(&mut self, slot: u32) -> Result<bool, Stopped> {
         self.count()?;
         let call = *self.window.slot(slot);
         if self.current.iter().all(|config| config.placed.has(slot)) {
-            // Nothing else changes: what can be told apart, and what dominates what, was settled
-            // when the call was placed.
+            // Dead values and dominance were already handled when the call was placed.
             for config in &mut self.current {
                 config.placed.remove(slot);
             }
@@ -187,17 +184,17 @@ impl<M: Mask, T: Trail> Engine<M, T> {
         Ok(!self.current.is_empty())
     }
 
-    /// Whether some configurations were left out: then an empty set proves nothing.
+    /// Returns whether the beam has dropped configurations. If so, an empty set proves nothing.
     pub(super) fn is_truncated(&self) -> bool {
         self.truncated
     }
 
-    /// Whether it is time to forget what is no longer needed.
+    /// Returns whether enough garbage has built up to call `compact`.
     pub(super) fn wants_compaction(&self) -> bool {
         self.supply.wants_compaction() || self.trail.wants_compaction()
     }
 
-    /// Forgets what is behind neither the current configurations nor these.
+    /// Frees supply and trail entries that neither the current configurations nor `others` use.
     pub(super) fn compact<'c>(&mut self, others: impl Iterator<Item = &'c mut ConfigOf<M, T>>)
     where
         M: 'c,
@@ -205,7 +202,7 @@ impl<M: Mask, T: Trail> Engine<M, T> {
     {
         let mut alive: Vec<&mut ConfigOf<M, T>> = Vec::new();
         alive.extend(&mut self.current);
-        // One by one, since these live longer.
+        // Push one by one, because these references have a longer lifetime.
         for other in others {
             alive.push(other);
         }
@@ -223,7 +220,7 @@ impl<M: Mask, T: Trail> Engine<M, T> {
         self.trail.compact(&mut marks);
     }
 
-    /// Memory held.
+    /// Estimates the memory in use.
     pub(super) fn bytes(&self) -> usize {
         let heap = self
             .current
@@ -238,7 +235,7 @@ impl<M: Mask, T: Trail> Engine<M, T> {
             + self.bytes_besides
     }
 
-    /// What came out of a return becomes the set.
+    /// Makes `after` the current set, prunes it and applies the beam.
     fn settle(&mut self) {
         self.after.swap(&mut self.current);
         if self.current.len() > 1 {
@@ -256,7 +253,7 @@ impl<M: Mask, T: Trail> Engine<M, T> {
         self.configs_max = self.configs_max.max(self.current.len());
     }
 
-    /// The slots of the calls that do this.
+    /// Returns the slots of the updates with this access.
     fn mates(&self, access: Access<u32>) -> M {
         let none = || self.window.writes.without(&self.window.writes);
         match access {
@@ -272,7 +269,7 @@ impl<M: Mask, T: Trail> Engine<M, T> {
         }
     }
 
-    /// One more unit of work.
+    /// Counts one node and enforces the limits.
     #[inline]
     pub(super) fn count(&mut self) -> Result<(), Stopped> {
         self.nodes += 1;
@@ -285,7 +282,7 @@ impl<M: Mask, T: Trail> Engine<M, T> {
         }
     }
 
-    /// Looks at the clock, the memory account and the flags.
+    /// Updates the memory account and checks the budget.
     #[cold]
     fn look(&mut self) -> Result<(), Stopped> {
         self.nodes_look = self.nodes + NODES_PER_LOOK;

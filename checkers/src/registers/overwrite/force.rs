@@ -1,4 +1,4 @@
-//! The ways to place a call that returns: behind the last write, or after everything so far.
+//! Places a returning call, either just before the last write or after all placed calls.
 
 use super::closure::Last;
 use super::config::DEAD;
@@ -8,7 +8,7 @@ use super::trail::{Step, Trail};
 use crate::registers::Access;
 use crate::search::Mask;
 
-/// Where a value comes from.
+/// The write that supplies a value.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Source {
     /// The write in this slot.
@@ -36,7 +36,7 @@ impl<M: Mask, T: Trail> Engine<M, T> {
         Ok(())
     }
 
-    /// All ways to place the call that returns, which the configuration has not placed.
+    /// Emits every way to place the returning call, which `config` has not yet placed.
     fn force(&mut self, config: &ConfigOf<M, T>, returning: &Returning<M>) -> Result<(), Stopped> {
         let has_begun = returning.begins < config.cover;
         if has_begun && self.hide(config, returning)? {
@@ -51,11 +51,11 @@ impl<M: Mask, T: Trail> Engine<M, T> {
         }
     }
 
-    /// Places the call that returns just before the last write. True when nothing is gained by
-    /// placing it later.
+    /// Places the returning call just before the last write. Returns `true` if placing it later
+    /// would gain nothing.
     fn hide(&mut self, config: &ConfigOf<M, T>, returning: &Returning<M>) -> Result<bool, Stopped> {
         match returning.access {
-            // Placing it again is at least as good.
+            // Writing the current value again at the end is at least as good.
             Access::Write(value) if value == config.state => Ok(false),
             Access::Write(value) => {
                 let mut hidden = config.clone();
@@ -83,13 +83,13 @@ impl<M: Mask, T: Trail> Engine<M, T> {
         }
     }
 
-    /// R5: whether a write of the value, once hidden, need not be tried in the open. Nobody will
-    /// see the value; and a call that must still find "not this value" might be served by it.
+    /// R5: returns whether it is enough to hide a write of `value`. The value must be dead, and no
+    /// `Not` call may remain, because a visible write could satisfy it.
     fn is_never_seen(&self, value: u32, placed: &M) -> bool {
         self.window.is_dead(value, placed) && !self.window.wants_another(placed)
     }
 
-    /// Serves the observer that returns by a write placed just before the last one.
+    /// Satisfies the returning observer with a write placed just before the last write.
     fn hide_source(
         &mut self,
         config: &ConfigOf<M, T>,
@@ -107,22 +107,22 @@ impl<M: Mask, T: Trail> Engine<M, T> {
         Ok(())
     }
 
-    /// Places the observers under way that a hidden write serves.
+    /// Places the pending observers that a hidden write satisfies.
     fn serve_hidden(&self, config: &mut ConfigOf<M, T>, value: u32) {
         let served = self.window.served(value).without(&config.placed);
         let served = self.window.begun_before(&served, config.cover);
         config.placed.add_all(&served);
     }
 
-    /// Places the call that returns, or for an observer a write that serves it, after everything
-    /// placed so far.
+    /// Places the returning call after all placed calls. For an observer, this places a write that
+    /// satisfies it.
     pub(super) fn place(
         &mut self,
         config: ConfigOf<M, T>,
         last: Last,
         returning: &Returning<M>,
     ) -> Result<(), Stopped> {
-        // A write covers what came just before it: then that was for nothing.
+        // A write would hide an `Enabling` or `Unseen` step and make it pointless.
         let may_cover = last == Last::Free;
         match returning.access {
             Access::Write(value) if may_cover => {
@@ -155,7 +155,7 @@ impl<M: Mask, T: Trail> Engine<M, T> {
         }
     }
 
-    /// Places a write after everything placed so far, by which the call that returns is placed.
+    /// Appends a write that is, or satisfies, the returning call, and emits the result.
     fn place_write(
         &mut self,
         mut config: ConfigOf<M, T>,
@@ -169,7 +169,7 @@ impl<M: Mask, T: Trail> Engine<M, T> {
         }
     }
 
-    /// Places a write after everything placed so far; false when the configuration is doomed.
+    /// Places a write after all placed calls. Returns `false` if that dooms the configuration.
     pub(super) fn cover_with(
         &mut self,
         config: &mut ConfigOf<M, T>,
@@ -183,8 +183,8 @@ impl<M: Mask, T: Trail> Engine<M, T> {
         left == value || !self.is_doomed(left, config)
     }
 
-    /// The values other than this one of which there is a write that is not placed. Of the dead
-    /// ones (R5) all are equal, so that R2 goes for their writes together: the one to use first.
+    /// Returns the values other than `value` that have an unplaced write. Dead values are all
+    /// equivalent (R5), so R2 treats their writes as one class and only the first is kept.
     fn sources_but(&self, value: u32, config: &ConfigOf<M, T>, cover: Option<u64>) -> Vec<u32> {
         let mut values = Vec::new();
         for slot in self.window.writes.without(&config.placed).slots() {
@@ -230,7 +230,7 @@ impl<M: Mask, T: Trail> Engine<M, T> {
         values.extend(best.map(|(_, value)| value));
     }
 
-    /// R2: the write of the value to use first. With a `cover`, one that began before it.
+    /// R2: returns the write of `value` to use first. It must be invoked before `cover`, if given.
     pub(super) fn source(
         &self,
         value: u32,
@@ -249,11 +249,11 @@ impl<M: Mask, T: Trail> Engine<M, T> {
             has_begun.then_some(Source::Open(of.open_writes))
         };
         let bounded = self.window.earliest(&left).map(Source::Slot);
-        // R2: an open call only where none of its class that returns is at hand.
+        // R2: use an open write only if no equal write that returns is available.
         bounded.or_else(open)
     }
 
-    /// Places the write, without saying where.
+    /// Marks the write as placed, without updating the state or the cover.
     pub(super) fn take(&mut self, config: &mut ConfigOf<M, T>, source: Source, hidden: bool) {
         let call = match source {
             Source::Slot(slot) => {
@@ -269,14 +269,14 @@ impl<M: Mask, T: Trail> Engine<M, T> {
         config.mark = self.record(config.mark, call, hidden);
     }
 
-    /// The register holds the value from now on; observers of it are served.
+    /// Sets the register's value and places the observers that it satisfies.
     pub(super) fn enter(&self, config: &mut ConfigOf<M, T>, value: u32) {
         config.state = value;
         config.placed.add_all(&self.window.served(value));
     }
 
-    /// One more open call of the class is used. The counts of writes of dead values are dropped
-    /// (R4: nobody will ever need one again), so that configurations do not differ by them.
+    /// Uses one more open call of `class`. Writes of dead values are never needed again (R4), so
+    /// their counts are dropped to let more configurations merge.
     pub(super) fn use_one(&mut self, config: &ConfigOf<M, T>, class: u32) -> Used {
         let Engine { supply, window, .. } = self;
         supply.plus_one(config.used, class, |supply, class| {
@@ -287,7 +287,7 @@ impl<M: Mask, T: Trail> Engine<M, T> {
         })
     }
 
-    /// A configuration in which the call that returns is placed.
+    /// Adds a configuration that has placed the returning call to the next set.
     pub(super) fn emit(
         &mut self,
         mut config: ConfigOf<M, T>,
@@ -299,7 +299,7 @@ impl<M: Mask, T: Trail> Engine<M, T> {
         self.count()
     }
 
-    /// R5: values that nobody will ever tell apart become one.
+    /// R5: replaces a dead value with `DEAD`.
     #[inline]
     pub(super) fn canonicalise(&self, config: &mut ConfigOf<M, T>) {
         if config.state != DEAD && self.window.is_dead(config.state, &config.placed) {
@@ -307,7 +307,7 @@ impl<M: Mask, T: Trail> Engine<M, T> {
         }
     }
 
-    /// R6: whether the value cannot be left, or used up, in this way.
+    /// R6: returns whether overwriting or using up `value` has doomed the configuration.
     #[inline]
     pub(super) fn is_doomed(&self, value: u32, config: &ConfigOf<M, T>) -> bool {
         self.dooms

@@ -1,26 +1,25 @@
-//! The order of the calls that a configuration stands for.
+//! Reconstructs a linearization from a configuration's trail.
 
 use super::trail::Step;
 use super::window::plain;
 use crate::registers::{Access, OPEN, RegisterHistory};
 
-/// Calls are put in order by going through the history once more with the decisions known.
+/// The state of a second pass over the history, which applies the recorded decisions.
 struct Replay<'h> {
     history: &'h RegisterHistory,
-    /// Calls before the last write: what is hidden goes to its end.
+    /// The calls before the last write. Hidden calls are appended here.
     covered: Vec<u32>,
-    /// The last write and what came after it.
+    /// The last write and the calls after it.
     rest: Vec<u32>,
     state: u32,
     /// The moment of the last write.
     cover: u64,
-    /// Observers under way that nothing has served yet.
+    /// Pending observers that are not yet satisfied.
     waiting: Vec<u32>,
 }
 
-/// The order, by call numbers, in which the calls happened if these decisions are taken; open
-/// calls that did not happen are left out. `None` if some call that returns found no place: the
-/// decisions are not those of a whole history.
+/// Returns the linearization that `steps` describe, as call numbers, without unused open calls.
+/// Returns `None` if a completed call stays unplaced, which means that the steps are incomplete.
 pub(super) fn replay(history: &RegisterHistory, start: u32, steps: &[Step]) -> Option<Vec<u32>> {
     let mut replay = Replay {
         history,
@@ -88,7 +87,7 @@ impl Replay<'_> {
         self.serve(value, u64::MAX, |replay| &mut replay.rest);
     }
 
-    /// Places the observers that find the value, of those that began before the moment.
+    /// Places the waiting observers that `value` satisfies and that were invoked before `moment`.
     fn serve(&mut self, value: u32, moment: u64, to: impl Fn(&mut Self) -> &mut Vec<u32>) {
         for call in std::mem::take(&mut self.waiting) {
             let begins = u64::from(self.history.calls[call as usize].begins);
@@ -100,7 +99,7 @@ impl Replay<'_> {
     }
 }
 
-/// Whether the observer finds what it must when the register holds the value.
+/// Returns whether the observer is legal when the register holds `value`.
 fn serves(value: u32, observer: Access<u32>) -> bool {
     match observer {
         Access::Read(wanted) => wanted == value,

@@ -1,4 +1,4 @@
-//! R9: configurations that differ only in what could be hidden.
+//! R9: prunes configurations that differ only in calls that can be hidden.
 
 use std::cmp::Reverse;
 
@@ -7,22 +7,27 @@ use super::supply::Supply;
 use super::window::Window;
 use crate::search::Mask;
 
-/// One configuration is compared with so many better ones at most, so that the time for large
-/// sets does not grow with the square.
+/// The maximum number of comparisons per configuration. It avoids quadratic time on large sets.
 const COMPARED_MAX: usize = 512;
 
-/// Removes the configurations that another one dominates: the same value and the same cas placed,
-/// no later a cover, no fewer open calls used, no more observers placed, and of the writes placed
-/// all that the other has placed (`checker.md` section 2.1, R9). Whatever can be completed from the
-/// one can be completed from the other: it does without the observers it has more, and hides the
-/// writes it has fewer when they return. That it can: a write is placed either as a cover or
-/// behind one, so it began before the cover of every configuration that has placed it.
+/// Removes dominated configurations (`checker.md` section 2.1, R9).
+///
+/// A dominates B if they have the same value and the same placed CAS calls, and:
+///
+/// - A's cover is no earlier than B's;
+/// - A has used no more open calls than B;
+/// - A has placed every observer that B has;
+/// - B has placed every write that A has.
+///
+/// A can then follow any completion of B. It skips the observers that it has already placed, and
+/// hides B's extra writes when they return. Hiding is possible because a write is placed as a cover
+/// or behind one, so it was invoked before the cover of every configuration that has placed it.
 pub(super) fn prune<M: Mask, K: Copy>(
     configs: &mut Vec<Config<M, K>>,
     window: &Window<M>,
     supply: &Supply,
 ) {
-    // Whoever dominates comes first.
+    // Sort each configuration before those that it dominates.
     configs.sort_unstable_by_key(|config| {
         (
             config.state,

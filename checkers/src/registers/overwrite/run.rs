@@ -1,4 +1,4 @@
-//! The set of configurations along a whole history.
+//! Drives the configuration set engine through a whole history.
 
 use super::config::Config;
 use super::engine::{Engine, Stopped};
@@ -10,17 +10,17 @@ use crate::limits::{Budget, Exhausted};
 use crate::registers::{Access, OPEN, RegisterHistory};
 use crate::search::{Decision, Mask, Progress, Search};
 
-/// The slot of a call that has none: it is open, or left out.
+/// Sentinel slots for calls that are open or dropped.
 const OPEN_SLOT: u32 = u32::MAX;
 const LEFT_OUT: u32 = u32::MAX - 1;
 
 /// How many moments lie between two checkpoints.
 const CHECKPOINT_MOMENTS: usize = 1000;
-/// The first beam, by how much each is wider than the last, and the widest that is one.
+/// The initial beam width, its growth factor, and the width beyond which the search is exact.
 const BEAM_FIRST: usize = 4;
 const BEAM_GROWTH: usize = 8;
 const BEAM_LAST: usize = 1 << 14;
-/// By how many times more checkpoints each attempt goes back than the last.
+/// The growth factor for the number of checkpoints that each retry rewinds.
 const BACK_GROWTH: usize = 4;
 
 /// A run along a history, resumable between turns.
@@ -28,20 +28,20 @@ const BACK_GROWTH: usize = 4;
 pub(super) struct Run<'h, M: Mask, T: Trail> {
     history: &'h RegisterHistory,
     pub engine: Engine<M, T>,
-    /// For each call its slot while it is under way.
+    /// The slot that each call holds while it is pending.
     slots: Vec<u32>,
     position: usize,
     widening: Option<Widening<M, T::Mark>>,
 }
 
-/// The state of a beam that widens where it dies.
+/// The state of a beam that widens whenever it runs empty.
 #[derive(Debug)]
 struct Widening<M, K> {
     /// In order of position; the first is at 0.
     checkpoints: Vec<Checkpoint<M, K>>,
-    /// How often it died without passing `trouble`.
+    /// How often the beam has run empty without passing `trouble`.
     attempts: u32,
-    /// Where it died last, and some moments more.
+    /// A position shortly after the furthest point where the beam ran empty.
     trouble: usize,
 }
 
@@ -50,7 +50,7 @@ struct Widening<M, K> {
 struct Checkpoint<M, K> {
     position: usize,
     configs: Vec<Config<M, K>>,
-    /// Whether none had been left out.
+    /// Whether the beam had dropped no configurations up to here.
     exact: bool,
 }
 
@@ -121,7 +121,7 @@ impl<'h, M: Mask, T: Trail> Run<'h, M, T> {
         }
     }
 
-    /// From now on with a beam that widens where it dies.
+    /// Switches to a beam that widens whenever it runs empty.
     pub(super) fn widening(mut self) -> Self {
         self.engine.beam = Some(BEAM_FIRST);
         self.widening = Some(Widening {
@@ -151,7 +151,7 @@ impl<'h, M: Mask, T: Trail> Run<'h, M, T> {
         }
     }
 
-    /// What happens at this moment: false when no configuration is left.
+    /// Processes the current moment. Returns `false` if no configuration is left.
     fn step(&mut self) -> Result<bool, Stopped> {
         let moment = self.history.moments[self.position];
         let call = moment >> 1;
@@ -175,7 +175,7 @@ impl<'h, M: Mask, T: Trail> Run<'h, M, T> {
         Ok(!self.engine.current.is_empty())
     }
 
-    /// Goes back to a moment, without the configurations.
+    /// Rewinds the window and the supply to `position`. The caller restores the configurations.
     fn rewind(&mut self, position: usize) {
         while self.position > position {
             self.position -= 1;
@@ -210,7 +210,7 @@ impl<'h, M: Mask, T: Trail> Run<'h, M, T> {
         }
     }
 
-    /// Remembers the configurations, if it is time.
+    /// Saves a checkpoint if one is due, and narrows the beam again once it is past `trouble`.
     fn save(&mut self) {
         let Some(widening) = &mut self.widening else {
             return;
@@ -231,8 +231,8 @@ impl<'h, M: Mask, T: Trail> Run<'h, M, T> {
         }
     }
 
-    /// The beam died though there were other configurations: goes back, and on with a wider one;
-    /// when even a very wide one dies, with all configurations from where none is missing.
+    /// Rewinds and retries with a wider beam after a truncated set has run empty. If the widest
+    /// beam fails too, resumes without a beam from the last exact checkpoint.
     fn widen(&mut self) {
         let Some(widening) = &mut self.widening else {
             return;
@@ -259,13 +259,13 @@ impl<'h, M: Mask, T: Trail> Run<'h, M, T> {
         self.engine.current = last.configs.clone();
         self.engine.truncated = !last.exact;
         let position = last.position;
-        // The return at which it died has taken place.
+        // The return that emptied the set was already applied, so rewind it too.
         self.position += 1;
         self.rewind(position);
     }
 }
 
-/// How many calls that return are under way at most.
+/// Returns the peak number of pending calls, not counting open ones.
 pub(super) fn width(history: &RegisterHistory) -> usize {
     let (mut width, mut most) = (0_usize, 0);
     for moment in &history.moments {

@@ -6,7 +6,7 @@ use rustc_hash::FxHashMap;
 
 use crate::registers::Access;
 
-/// The number by which an interned set of used calls is known.
+/// The ID of an interned set of used calls.
 pub(super) type Used = u32;
 
 /// The set in which nothing is used.
@@ -15,31 +15,31 @@ pub(super) const NONE_USED: Used = 0;
 /// No class.
 pub(super) const NO_CLASS: u32 = u32::MAX;
 
-/// Open calls that do the same.
+/// Open calls with the same access.
 #[derive(Debug)]
 pub(super) struct Class {
     /// A write or a cas.
     pub access: Access<u32>,
-    /// The moments at which they began and their call numbers, without those that every
-    /// configuration has used.
+    /// The invocation moment and number of each call, except those that every configuration has
+    /// used.
     begun: VecDeque<(u64, u32)>,
     /// The next class of cas from the same value, and to the same value.
     pub next_from: u32,
     pub next_to: u32,
 }
 
-/// Classes of open calls, and interned counts of used ones: pairs of class and count, sorted,
-/// counts above zero. The used ones of a class are always those that began first.
+/// The classes of open calls, and interned sets of used calls. A set is a sorted list of
+/// `(class, count)` pairs with positive counts. Calls of a class are used in invocation order.
 #[derive(Debug)]
 pub(super) struct Supply {
     classes: Vec<Class>,
     sets: Vec<Box<[(u32, u32)]>>,
     numbers: FxHashMap<Box<[(u32, u32)]>, Used>,
-    /// How many classes are cas.
+    /// The number of CAS classes.
     cas_classes: usize,
-    /// The values that both an open write leaves and an open cas finds.
+    /// The values that an open write writes and an open CAS expects.
     pub joints: Vec<u32>,
-    /// By how many sets it is time to [`compact`](Supply::compact).
+    /// The number of sets above which it is time to [`compact`](Supply::compact).
     sets_wanted: usize,
     bytes: usize,
 }
@@ -50,7 +50,7 @@ impl Default for Supply {
     }
 }
 
-/// So many sets are kept without looking for ones no longer in use.
+/// The minimum number of sets before compaction.
 const SETS_MIN: usize = 64;
 
 impl Supply {
@@ -71,7 +71,7 @@ impl Supply {
         &self.classes
     }
 
-    /// Whether there are classes of cas.
+    /// Returns whether any class is a CAS.
     pub(super) fn has_cas(&self) -> bool {
         self.cas_classes > 0
     }
@@ -93,19 +93,19 @@ impl Supply {
         (class.next_from, class.next_to) = (next_from, next_to);
     }
 
-    /// A call of the class begins.
+    /// Records the invocation of a call in `class`.
     pub(super) fn begin(&mut self, class: u32, moment: u64, call: u32) {
         self.classes[class as usize].begun.push_back((moment, call));
         self.bytes += 16;
     }
 
-    /// Takes back the last [`begin`](Supply::begin) of the class.
+    /// Undoes the last [`begin`](Supply::begin) of the class.
     pub(super) fn unbegin(&mut self, class: u32) {
         self.classes[class as usize].begun.pop_back();
         self.bytes -= 16;
     }
 
-    /// How many calls of the class are used.
+    /// Returns the number of used calls in `class`.
     #[inline]
     pub(super) fn count(&self, used: Used, class: u32) -> u32 {
         if used == NONE_USED {
@@ -116,19 +116,19 @@ impl Supply {
             .map_or(0, |at| set[at].1)
     }
 
-    /// How many calls are used.
+    /// Returns the total number of used calls.
     pub(super) fn total(&self, used: Used) -> u32 {
         self.sets[used as usize].iter().map(|pair| pair.1).sum()
     }
 
-    /// The call of the class that is used next, if there is one, and when it began.
+    /// Returns the invocation moment and number of the next unused call in `class`, if any.
     #[inline]
     pub(super) fn next(&self, used: Used, class: u32) -> Option<(u64, u32)> {
         let begun = &self.classes[class as usize].begun;
         begun.get(self.count(used, class) as usize).copied()
     }
 
-    /// The set with one more call of the class, and without the classes that are forgotten.
+    /// Returns the set with one more call of `class`, minus other classes that match `forget`.
     pub(super) fn plus_one(
         &mut self,
         used: Used,
@@ -148,7 +148,7 @@ impl Supply {
         self.intern(set.into())
     }
 
-    /// Whether `a` used no more than `b` of any class.
+    /// Returns whether `a` uses no more calls than `b` in every class.
     #[inline]
     pub(super) fn is_within(&self, a: Used, b: Used) -> bool {
         a == b || a == NONE_USED || (b != NONE_USED && self.counts_are_within(a, b))
@@ -173,14 +173,15 @@ impl Supply {
         number
     }
 
-    /// Whether enough sets were made since the last time that a look for unused ones pays.
+    /// Returns whether enough sets were added to make compaction worthwhile.
     pub(super) fn wants_compaction(&self) -> bool {
         self.sets.len() > self.sets_wanted
     }
 
-    /// Forgets the sets not in `alive`, and of each class the calls that all of `alive` use;
-    /// classes without calls go. Returns for each set of `alive` its new number. The numbers of
-    /// classes change, and with them the links between them: whoever knows some makes them anew.
+    /// Drops the sets not in `alive`, the calls that every set in `alive` uses, and empty classes.
+    /// Returns the new ID of each set in `alive`.
+    ///
+    /// This renumbers the classes, so the caller must rebuild all links to and between them.
     pub(super) fn compact(&mut self, alive: &[Used]) -> Vec<Used> {
         let common = self.common(alive);
         let mut numbers = vec![NO_CLASS; self.classes.len()];
@@ -207,7 +208,7 @@ impl Supply {
         moved
     }
 
-    /// For classes of which all these sets use some calls, how many.
+    /// Returns the minimum count of each class that every set in `alive` uses.
     fn common(&self, alive: &[Used]) -> FxHashMap<u32, u32> {
         let mut sets = alive.iter().map(|&used| &self.sets[used as usize]);
         let mut common: FxHashMap<u32, u32> = match sets.next() {

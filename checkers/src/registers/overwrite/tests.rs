@@ -1,4 +1,4 @@
-//! The engine against the oracle, with everything on and off.
+//! Compares the engine with the oracle in every mode.
 
 use histories::Value;
 use rayon::prelude::*;
@@ -31,7 +31,7 @@ fn register_op(access: Access<u32>) -> RegisterOp {
     }
 }
 
-/// What the oracle says of a history that starts with one of these values.
+/// Returns whether the oracle linearizes the history from any of `starts`.
 fn truth(intervals: &[Interval<Access<u32>>], starts: &[u32]) -> bool {
     let model = Register::with_cas(Value::Int(0), NilReads::Observe);
     let ops: Vec<_> = intervals
@@ -47,7 +47,7 @@ fn truth(intervals: &[Interval<Access<u32>>], starts: &[u32]) -> bool {
     })
 }
 
-/// The history up to (and without) a moment: calls under way there are open, later ones left out.
+/// Returns the prefix before the moment `end`. Calls that are pending there become open.
 fn prefix(intervals: &[Interval<Access<u32>>], history: &RegisterHistory, end: usize) -> Accesses {
     let mut times: Vec<u64> = intervals.iter().map(|interval| interval.begins).collect();
     times.extend(intervals.iter().filter_map(|interval| interval.ends));
@@ -72,7 +72,7 @@ fn history_of(intervals: &[Interval<Access<u32>>], starts: &[u32]) -> RegisterHi
 
 const VALUES_MAX: u32 = 8;
 
-/// What the engine says, true for linearizable.
+/// Returns `true` for linearizable, and panics if undecided.
 fn verdict(decision: Decision) -> bool {
     match decision {
         Decision::Linearizable => true,
@@ -81,12 +81,12 @@ fn verdict(decision: Decision) -> bool {
     }
 }
 
-/// Independent of the engine: the order keeps real time, has every call that returns, and each
-/// call finds what it must.
+/// Asserts, independently of the engine, that `order` is legal, respects real time and contains
+/// every completed call.
 fn assert_explains(history: &RegisterHistory, order: &[u32]) {
     let mut seen = vec![false; history.calls.len()];
     let mut states = history.starts.clone();
-    // The latest beginning so far: nothing that returned before it may come later.
+    // The latest invocation so far. No call that returned before it may follow.
     let mut begun = 0;
     for &number in order {
         let call = &history.calls[number as usize];
@@ -111,7 +111,7 @@ fn assert_explains(history: &RegisterHistory, order: &[u32]) {
     assert!(all.clone().all(|(call, seen)| seen || call.returns == OPEN));
 }
 
-/// Every way to run it says what the oracle says, and without look-ahead the event is exact.
+/// Asserts that every mode agrees with the oracle, and that the event is exact without look-ahead.
 fn agrees(intervals: &[Interval<Access<u32>>], starts: &[u32]) -> bool {
     let expected = truth(intervals, starts);
     let history = history_of(intervals, starts);
@@ -147,7 +147,7 @@ fn agrees(intervals: &[Interval<Access<u32>>], starts: &[u32]) -> bool {
     expected
 }
 
-/// All accesses to so many values.
+/// Returns all accesses to values below `values`.
 fn accesses(values: u32, with_cas: bool) -> Vec<Access<u32>> {
     let mut found = Vec::new();
     for a in 0..values {
@@ -160,7 +160,7 @@ fn accesses(values: u32, with_cas: bool) -> Vec<Access<u32>> {
     found
 }
 
-/// Whether no permutation of the values other than 0 makes it smaller: enough to look at.
+/// Returns whether `chosen` is minimal under renaming of nonzero values. Other cases are symmetric.
 fn is_first_of_its_kind(chosen: &[Access<u32>]) -> bool {
     let mut known = 1;
     let mut in_order = |value: u32| {
@@ -173,7 +173,7 @@ fn is_first_of_its_kind(chosen: &[Access<u32>]) -> bool {
     })
 }
 
-/// Every combination of accesses and overlaps: how many are linearizable, and how many not.
+/// Checks every combination of accesses and overlaps. Returns the valid and invalid counts.
 fn enumerate(count: usize, ops: &[Access<u32>]) -> (u64, u64) {
     let shapes = shapes(count);
     let combinations = ops.len().pow(count as u32);
@@ -217,16 +217,16 @@ fn every_history_of_four_reads_and_writes() {
     assert!(good > 10_000 && bad > 10_000, "{good} {bad}");
 }
 
-/// What small histories are made of.
+/// The parameters of small random histories.
 struct Mix {
     calls_max: u64,
     width_max: u64,
     values: u32,
-    /// How often an access is of each kind; what is left are writes.
+    /// The share of each kind of access. The remainder are writes.
     reads_percent: u64,
     cas_percent: u64,
     nots_percent: u64,
-    /// How often a call stays open, besides one in six.
+    /// The share of calls made open, on top of the default of one in six.
     open_percent: u64,
 }
 
@@ -258,7 +258,7 @@ const fn mix(
     }
 }
 
-/// A small history by chance, and the values that may be there at its start.
+/// Generates a small random history and its start values.
 fn small(chance: &mut Chance) -> (Accesses, Vec<u32>) {
     let mix = &MIXES[chance.below(MIXES.len() as u64) as usize];
     let count = 2 + chance.below(mix.calls_max - 1) as usize;
@@ -285,7 +285,7 @@ fn small(chance: &mut Chance) -> (Accesses, Vec<u32>) {
     (intervals, starts)
 }
 
-/// A larger history that a register has made.
+/// Generates a larger history from a simulated register.
 fn made(chance: &mut Chance) -> RegisterHistory {
     let load = simulate::Load {
         calls: 20 + chance.below(120) as usize,

@@ -1,4 +1,4 @@
-//! How a configuration came about, kept only when asked for.
+//! Optionally records the decisions that led to each configuration.
 
 /// One decision.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -11,24 +11,24 @@ pub(super) struct Step {
     pub moment: u64,
 }
 
-/// Keeps the decisions behind every configuration, or nothing.
+/// A store for the decisions that led to each configuration.
 pub(super) trait Trail: Default + std::fmt::Debug {
-    /// Stands for all decisions behind a configuration.
+    /// A handle to one configuration's decisions.
     type Mark: Copy + std::fmt::Debug;
 
-    /// No decisions yet, from this value on.
+    /// Starts an empty trail at a start value.
     fn start(&mut self, value: u32) -> Self::Mark;
-    /// One more decision.
+    /// Appends a decision.
     fn add(&mut self, before: Self::Mark, step: Step) -> Self::Mark;
-    /// Whether enough was added since the last time that [`compact`](Trail::compact) pays.
+    /// Returns whether enough was added to make [`compact`](Trail::compact) worthwhile.
     fn wants_compaction(&self) -> bool;
-    /// Forgets the decisions that are behind none of these marks, which change.
+    /// Drops the decisions that are unreachable from `marks`, and updates the marks.
     fn compact(&mut self, marks: &mut [&mut Self::Mark]);
-    /// Memory held.
+    /// Returns the memory in use.
     fn bytes(&self) -> usize;
 }
 
-/// Keeps nothing.
+/// A trail that records nothing.
 #[derive(Debug, Default)]
 pub(super) struct Untold;
 
@@ -51,16 +51,16 @@ impl Trail for Untold {
     }
 }
 
-/// Stands before the first decision.
+/// The parent of a root.
 const NONE: u32 = u32::MAX;
-/// Up to so many decisions are kept without looking for ones no longer needed.
+/// The minimum number of decisions before compaction.
 const KEPT_MIN: usize = 1 << 16;
 
-/// Keeps the decisions as a tree, of which only the branches still in use are kept.
+/// A trail that stores decisions as a tree. Compaction drops the unused branches.
 #[derive(Debug, Default)]
 pub(super) struct Told {
     decisions: Vec<Decided>,
-    /// How many were in use when last looked.
+    /// The number of decisions that survived the last compaction.
     in_use: usize,
 }
 
@@ -68,7 +68,7 @@ pub(super) struct Told {
 #[derive(Debug, Clone, Copy)]
 struct Decided {
     before: u32,
-    /// The call's number, times two, plus one if it is hidden; of a start the value.
+    /// `call << 1 | hidden`, or the start value for a root.
     call: u32,
     moment: u32,
 }
@@ -101,7 +101,7 @@ impl Trail for Told {
         for mark in marks.iter() {
             numbers[**mark as usize] = 0;
         }
-        // What is before comes earlier in the list.
+        // Parents precede their children, so one backward pass marks all ancestors.
         for at in (0..self.decisions.len()).rev() {
             let before = self.decisions[at].before;
             if numbers[at] != NONE && before != NONE {
@@ -138,7 +138,7 @@ impl Told {
         self.decisions.len() as u32 - 1
     }
 
-    /// The value at the start, and the decisions in order of time.
+    /// Returns the start value and the decisions in time order.
     pub(super) fn steps(&self, mark: u32) -> (u32, Vec<Step>) {
         let mut steps = Vec::new();
         let mut at = self.decisions[mark as usize];

@@ -1,12 +1,13 @@
-//! R4: open calls that nobody could tell of.
+//! R4: finds open calls whose effect cannot be observed.
 
 use super::window::plain;
 use crate::registers::{Access, OPEN, RegisterHistory};
 
-/// The open calls that can be left out (`checker.md` section 2, R4): observers, and updates whose
-/// value nobody finds. An open cas whose value somebody
-/// finds counts as somebody who finds the value it needs. Somebody who finds "not this value" may
-/// find any other.
+/// Returns the open calls that can be dropped: observers, and updates whose value no call observes
+/// (`checker.md` section 2, R4).
+///
+/// An open CAS observes its expected value if its new value is observed. A `Not` call may observe
+/// any value except the one it names.
 pub(super) fn unobserved(history: &RegisterHistory) -> Vec<u32> {
     let mut found = Vec::new();
     let mut open = Vec::new();
@@ -30,7 +31,7 @@ pub(super) fn unobserved(history: &RegisterHistory) -> Vec<u32> {
     found
 }
 
-/// For each value whether somebody may find it.
+/// Returns, for each value, whether some call may observe it.
 fn seen(history: &RegisterHistory, open: &[(u32, Access<u32>)]) -> Vec<bool> {
     let values = history.values as usize;
     let mut seen = vec![false; values];
@@ -51,7 +52,7 @@ fn seen(history: &RegisterHistory, open: &[(u32, Access<u32>)]) -> Vec<bool> {
             *seen |= refused_two || value != refused;
         }
     }
-    // From every value found on to those that an open cas to it needs.
+    // Propagate backward through open CAS calls, from the new value to the expected value.
     let mut by_new: Vec<(u32, u32)> = open
         .iter()
         .filter_map(|&(_, update)| match update {

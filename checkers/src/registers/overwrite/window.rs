@@ -1,55 +1,55 @@
-//! What is under way at a moment, by slot and by value, and how much of each value is to come.
+//! Indexes the pending calls by slot and by value, and counts the future calls on each value.
 
 use super::supply::{NO_CLASS, Supply, Used};
 use crate::registers::Access;
 use crate::search::Mask;
 
-/// A call under way.
+/// A pending call.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Slot {
     pub access: Access<u32>,
     pub begins: u64,
-    /// When it returns: only the order counts.
+    /// The return time. Only the relative order matters.
     pub deadline: u64,
     pub call: u32,
 }
 
-/// What concerns one value.
+/// The calls on one value.
 #[derive(Debug, Clone)]
 pub(super) struct OfValue<M> {
-    /// Slots of reads that find it.
+    /// The slots of reads of the value.
     pub reads: M,
-    /// Slots of writes that leave it.
+    /// The slots of writes of the value.
     pub writes: M,
-    /// The class of open writes that leave it.
+    /// The class of open writes of the value.
     pub open_writes: u32,
-    /// Calls to come that find it. Open cas count as to come for ever.
+    /// The number of future calls that observe the value. An open CAS counts forever.
     observers: u32,
-    /// Those of them that must happen.
+    /// The number of those calls that must take effect.
     required: u32,
-    /// Calls to come that leave it.
+    /// The number of future calls that write the value.
     sources: u32,
 }
 
-/// What concerns one value where there are cas.
+/// The CAS calls on one value.
 #[derive(Debug, Clone)]
 pub(super) struct CasOfValue<M> {
-    /// Slots of cas that find it, and that leave it.
+    /// The slots of CAS calls that expect the value. `to` has those that write it.
     pub from: M,
     pub to: M,
-    /// The first class of open cas that find it, and that leave it.
+    /// The first class of open CAS calls that expect the value. `open_to` is the first to write it.
     pub open_from: u32,
     pub open_to: u32,
 }
 
-/// What concerns one value where there are calls that found another value.
+/// The `Not` calls on one value.
 #[derive(Debug, Clone)]
 struct NotOfValue<M> {
     under_way: M,
     ahead: u32,
 }
 
-/// The calls under way.
+/// The pending calls.
 #[derive(Debug)]
 pub(super) struct Window<M> {
     /// How many slots the masks are made for.
@@ -63,13 +63,13 @@ pub(super) struct Window<M> {
     values: Vec<OfValue<M>>,
     /// Empty before the first cas.
     cas_values: Vec<CasOfValue<M>>,
-    /// Empty before the first such call.
+    /// Empty before the first `Not` call.
     not_values: Vec<NotOfValue<M>>,
-    /// Calls that find another value: to come and under way.
+    /// The number of future and pending `Not` calls.
     nots_left: u32,
 }
 
-/// A cas that changes nothing is a read.
+/// Turns a CAS that changes nothing into a read.
 pub(super) fn plain(access: Access<u32>) -> Access<u32> {
     match access {
         Access::Cas(old, new) if old == new => Access::Read(old),
@@ -95,7 +95,7 @@ impl<M: Mask> Window<M> {
         }
     }
 
-    /// Makes room for the values below a number.
+    /// Makes room for all values below `values`.
     pub(super) fn make_room(&mut self, values: usize) {
         if self.values.len() < values {
             let empty = M::empty(self.width);
@@ -134,7 +134,7 @@ impl<M: Mask> Window<M> {
         }
     }
 
-    /// Says that a call is to come.
+    /// Registers a future call.
     pub(super) fn expect(&mut self, access: Access<u32>, open: bool) {
         match access {
             Access::Cas(old, _) if open => self.values[old as usize].observers += 1,
@@ -147,13 +147,13 @@ impl<M: Mask> Window<M> {
         self.shift_ahead(access, open, 1);
     }
 
-    /// A call that was to come is there. Open cas go on counting as observers, and observers of
-    /// another value are counted until they are [over](Window::shift_nots).
+    /// Removes an invoked call from the future counts. An open CAS still counts as an observer, and
+    /// a `Not` call counts until it is [over](Window::shift_nots).
     pub(super) fn came(&mut self, access: Access<u32>, open: bool) {
         self.shift_ahead(access, open, -1);
     }
 
-    /// Takes back [`came`](Window::came).
+    /// Undoes [`came`](Window::came).
     pub(super) fn uncame(&mut self, access: Access<u32>, open: bool) {
         self.shift_ahead(access, open, 1);
     }
@@ -180,12 +180,12 @@ impl<M: Mask> Window<M> {
         }
     }
 
-    /// A call that found another value has returned, or (`by` 1) has not after all.
+    /// Records the return of a `Not` call if `by` is -1, or undoes it if `by` is 1.
     pub(super) fn shift_nots(&mut self, by: i32) {
         self.nots_left = self.nots_left.wrapping_add_signed(by);
     }
 
-    /// The lowest slot that is free; `None` when the width is used up.
+    /// Returns the lowest free slot, or `None` if all are occupied.
     pub(super) fn free_slot(&self) -> Option<u32> {
         self.occupied
             .words()
@@ -194,7 +194,7 @@ impl<M: Mask> Window<M> {
             .map(|at| at as u32 * 64 + self.occupied.words()[at].trailing_ones())
     }
 
-    /// A call takes a slot.
+    /// Puts a call in a slot.
     pub(super) fn occupy(&mut self, slot: u32, call: Slot) {
         if self.slots.len() <= slot as usize {
             self.slots.resize(slot as usize + 1, call);
@@ -224,7 +224,7 @@ impl<M: Mask> Window<M> {
         }
     }
 
-    /// The call in a slot is over.
+    /// Frees a slot.
     pub(super) fn vacate(&mut self, slot: u32) {
         self.occupied.remove(slot);
         match self.slots[slot as usize].access {
@@ -258,13 +258,13 @@ impl<M: Mask> Window<M> {
         &self.values[value as usize]
     }
 
-    /// What concerns the value, if there ever was a cas.
+    /// Returns the CAS calls on `value`, or `None` before the first CAS.
     #[inline]
     pub(super) fn cas_value(&self, value: u32) -> Option<&CasOfValue<M>> {
         self.cas_values.get(value as usize)
     }
 
-    /// The observers that are served when the register holds the value.
+    /// Returns the pending observers that `value` satisfies.
     #[inline]
     pub(super) fn served(&self, value: u32) -> M {
         let mut served = self.values[value as usize].reads.clone();
@@ -277,7 +277,7 @@ impl<M: Mask> Window<M> {
         served
     }
 
-    /// Those of the slots whose calls began before the moment.
+    /// Returns the subset of `slots` whose calls were invoked before `moment`.
     #[inline]
     pub(super) fn begun_before(&self, slots: &M, moment: u64) -> M {
         let mut begun = slots.clone();
@@ -289,26 +289,26 @@ impl<M: Mask> Window<M> {
         begun
     }
 
-    /// R2: the one that must return first.
+    /// R2: returns the slot whose call must return first.
     #[inline]
     pub(super) fn earliest(&self, slots: &M) -> Option<u32> {
         let deadline = |slot: &u32| self.slots[*slot as usize].deadline;
         slots.slots().min_by_key(deadline)
     }
 
-    /// Whether some observer that finds another value is to come, or under way and not placed.
+    /// Returns whether any future or unplaced `Not` call remains.
     pub(super) fn wants_another(&self, placed: &M) -> bool {
         self.nots_left > 0 && (self.nots_left > self.nots.len() || !placed.contains_all(&self.nots))
     }
 
-    /// R5: whether no call could ever tell this value from any other that nobody looks for.
+    /// R5: returns whether no remaining call can distinguish `value` from other unobserved values.
     #[inline]
     pub(super) fn is_dead(&self, value: u32, placed: &M) -> bool {
         let of = &self.values[value as usize];
         of.observers == 0 && !self.is_observed_now(value, placed) && !self.is_refused(value, placed)
     }
 
-    /// R6: whether some call must still find this value and nothing is left to bring it.
+    /// R6: returns whether a call must still observe `value` but no remaining call can write it.
     #[inline]
     pub(super) fn is_doomed(&self, value: u32, placed: &M, used: Used, supply: &Supply) -> bool {
         let of = &self.values[value as usize];
@@ -316,7 +316,7 @@ impl<M: Mask> Window<M> {
             && !self.has_source(value, placed, used, supply)
     }
 
-    /// Whether a call under way and not placed finds the value.
+    /// Returns whether an unplaced pending call observes `value`.
     fn is_observed_now(&self, value: u32, placed: &M) -> bool {
         !placed.contains_all(&self.values[value as usize].reads)
             || self
@@ -324,7 +324,7 @@ impl<M: Mask> Window<M> {
                 .is_some_and(|of| !placed.contains_all(&of.from))
     }
 
-    /// Whether a call to come, or one under way and not placed, finds another value than this.
+    /// Returns whether a future or unplaced `Not(value)` call remains.
     fn is_refused(&self, value: u32, placed: &M) -> bool {
         self.not_values
             .get(value as usize)
@@ -354,7 +354,7 @@ impl<M: Mask> Window<M> {
         is_left(&cas.to)
     }
 
-    /// The class of open calls that do this.
+    /// Returns the class of open calls with this access.
     pub(super) fn class(&self, access: Access<u32>, supply: &Supply) -> Option<u32> {
         match access {
             Access::Write(value) => {
@@ -376,7 +376,7 @@ impl<M: Mask> Window<M> {
         }
     }
 
-    /// The class of open calls that do this, made if need be; `access` is a write or a cas.
+    /// Returns the class for `access`, creating it if needed. `access` must be a write or a CAS.
     pub(super) fn class_or_new(&mut self, access: Access<u32>, supply: &mut Supply) -> u32 {
         if let Some(class) = self.class(access, supply) {
             return class;
@@ -386,7 +386,7 @@ impl<M: Mask> Window<M> {
         class
     }
 
-    /// Lets every class of open calls be found by its values: after they were numbered anew.
+    /// Rebuilds the links from values to classes after compaction has renumbered the classes.
     pub(super) fn link_anew(&mut self, before: &[Access<u32>], supply: &mut Supply) {
         for access in before {
             match *access {
@@ -427,7 +427,7 @@ impl<M: Mask> Window<M> {
         }
     }
 
-    /// Whether there is an open cas that finds the value and is not used.
+    /// Returns whether an unused open CAS expects `value`.
     pub(super) fn has_open_from(&self, value: u32, used: Used, supply: &Supply) -> bool {
         let mut class = self.cas_value(value).map_or(NO_CLASS, |of| of.open_from);
         while class != NO_CLASS {

@@ -1,4 +1,4 @@
-//! The view against every order tried, of all prefixes and with operations made open.
+//! Compares the view with the oracle on whole histories, prefixes and weakened histories.
 
 use std::sync::Arc;
 
@@ -13,8 +13,8 @@ use crate::{Kv, KvOp, Model, NilReads};
 
 const NODES_MAX: u64 = 10_000_000;
 
-/// How many histories were compared, how many of them have an order, of how many there was no
-/// view; and of how many the view allows more, and has an order where they have none.
+/// Counts histories that are valid, are invalid, have no view, have an inexact view, or are invalid
+/// with a linearizable view.
 #[derive(Debug, Default, Clone, Copy)]
 struct Seen {
     valid: u32,
@@ -25,8 +25,8 @@ struct Seen {
 }
 
 impl Seen {
-    /// The view of the history, if there is one, has an order exactly when the history has one; or always
-    /// then, if it allows more.
+    /// Asserts that the view, if any, has the history's verdict. An inexact view may also accept an
+    /// invalid history.
     fn compare<M: Model>(&mut self, model: &M, intervals: &[Interval<M::Op>]) {
         let initial = model.initial(None);
         let Some(view) = model.register_view(&initial, intervals) else {
@@ -49,7 +49,7 @@ impl Seen {
         }
     }
 
-    /// The same for each of its prefixes.
+    /// Runs `compare` on every prefix.
     fn compare_prefixes<M: Model>(&mut self, model: &M, intervals: &[Interval<M::Op>]) {
         let end = intervals.iter().filter_map(|interval| interval.ends).max();
         for end in 0..=end.unwrap_or(0) + 1 {
@@ -58,7 +58,7 @@ impl Seen {
     }
 }
 
-/// The history as the register sees it.
+/// Replaces each operation with its access in the view.
 fn as_seen<Op>(intervals: &[Interval<Op>], view: &RegisterView) -> Vec<Interval<Access<u32>>> {
     intervals
         .iter()
@@ -71,7 +71,7 @@ fn as_seen<Op>(intervals: &[Interval<Op>], view: &RegisterView) -> Vec<Interval<
         .collect()
 }
 
-/// What happens before `end`, with only the operations `kept` bounded.
+/// Returns the prefix before `end`, in which all but the `kept` operations are open.
 fn cut<M: Model>(
     model: &M,
     intervals: &[Interval<M::Op>],
@@ -94,9 +94,9 @@ fn text(text: &str) -> Option<Arc<str>> {
     (text != "-").then(|| text.into())
 }
 
-/// Operations from words as `g-`, `pab`, `ab`: what (get, put, append, compare-and-set, mismatch,
-/// delete, Delete that found something, delete that found nothing), and strings (`-` for a missing
-/// key).
+/// Parses words such as `g-`, `pab` and `ab`. The first letter is `g` (get), `p` (put), `a`
+/// (append), `c` (compare-and-set), `m` (mismatch), `d` (delete), `D` (delete of an existing key)
+/// or `n` (delete of a missing key). The rest is the string, or `-` for a missing key.
 fn ops(row: &str) -> Vec<KvOp> {
     row.split(' ')
         .map(|word| {
@@ -147,7 +147,7 @@ fn every_history_of_few_operations_has_the_verdict_of_its_view() {
     assert!(all.allows_more > 400 && all.has_more > 50, "{all:?}");
 }
 
-/// Strings of few symbols that were appended lately, so that they are often what is there.
+/// Generates a history whose reads return recently appended symbols, so that many are valid.
 fn random_history(chance: &mut Stream, plain: bool) -> Vec<Interval<KvOp>> {
     let count = 3 + chance.below(8) as usize;
     let width = 1 + chance.below(4) as usize;
@@ -216,7 +216,7 @@ fn random_histories_have_the_verdicts_of_their_views() {
     }
 }
 
-/// What view there is.
+/// The kind of view that a history has.
 #[derive(Debug, PartialEq)]
 enum Given {
     Nothing,
@@ -224,7 +224,7 @@ enum Given {
     Exact,
 }
 
-/// What is read shows the order of appends, so that there is a view; or it does not.
+/// A view exists only if the reads identify the appends that they contain.
 #[test]
 fn there_is_a_view_where_what_was_found_says_which_append_left_it() {
     use Given::{Exact, More, Nothing};
@@ -239,7 +239,7 @@ fn there_is_a_view_where_what_was_found_says_which_append_left_it() {
         ("-", "aa pa ga", Nothing),
         ("-", "ab pa cab:c", Exact),
         ("-", "a ga", Nothing),
-        // Nobody found what was appended twice.
+        // No read observed the duplicate append.
         ("-", "aa aa g-", Exact),
         // It may have been "a", or not.
         ("-", "aa ma", More),
@@ -282,8 +282,7 @@ fn names_without_their_end_are_the_names_of_what_is_left() {
     assert_ne!(Name::<u8>::of(None), Name::of(Some(&[])));
 }
 
-/// Verdicts of whole histories, with violations that are explained although what the appends did
-/// was found out from what was read later.
+/// Checks whole histories. Violations must be explained even though the view looks ahead.
 #[test]
 fn histories_with_appends_are_judged_and_violations_confirmed() {
     let options = crate::ModelOptions::new(crate::ModelKind::Kv);
@@ -319,7 +318,7 @@ fn histories_with_appends_are_judged_and_violations_confirmed() {
     );
 }
 
-/// Leaving out any one of the conditions gives a view with another verdict than the history.
+/// Disabling any one condition gives some view a different verdict from its history.
 #[test]
 fn every_condition_is_needed() {
     let conditions = [

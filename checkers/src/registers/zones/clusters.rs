@@ -1,21 +1,21 @@
-//! The operations on each value, and the chains that compare-and-sets make of values.
+//! Groups operations by value, and links values into compare-and-set chains.
 
 use super::{Conflict, Rule};
 use crate::registers::{Access, OPEN, RegisterCall, RegisterHistory};
 
-/// A place that nothing has: of a write that is not there, of a return that never comes.
+/// The place of a missing write, or of a return that never happens.
 pub(super) const NEVER: u32 = OPEN;
 
-/// When the operations on one value happen. Places are positions of moments plus one.
+/// The time bounds of the operations on one value, as places (moment indexes plus one).
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Cluster {
-    /// [`NEVER`] where nothing leaves the value; 0 for the value at the start.
+    /// [`NEVER`] if the value is never written, and 0 for the initial value.
     pub write_begins: u32,
     /// [`NEVER`] for an open write.
     pub write_returns: u32,
-    /// [`NEVER`] where nobody read it.
+    /// [`NEVER`] if the value is never read.
     pub first_read_returns: u32,
-    /// 0 where nobody read it.
+    /// 0 if the value is never read.
     pub last_read_begins: u32,
 }
 
@@ -25,12 +25,12 @@ impl Cluster {
     }
 }
 
-/// The place of a moment.
+/// Converts a moment index to a place.
 pub(super) fn place(moment: u32) -> u32 {
     moment.saturating_add(1)
 }
 
-/// What a call does, with a compare-and-set that changes nothing as the read that it is.
+/// Returns the call's access, treating a compare-and-set that changes nothing as a read.
 pub(super) fn access(call: &RegisterCall) -> Access<u32> {
     match call.access {
         Access::Cas(old, new) if old == new => Access::Read(old),
@@ -38,8 +38,8 @@ pub(super) fn access(call: &RegisterCall) -> Access<u32> {
     }
 }
 
-/// The clusters, and the calls that are compare-and-sets; `None` where values repeat or an
-/// operation is none of read, write and compare-and-set.
+/// Returns the clusters and the compare-and-set calls. Returns `None` if values repeat or an
+/// operation is not a read, write or compare-and-set.
 pub(super) fn gather(
     history: &RegisterHistory,
     without: Option<Rule>,
@@ -88,15 +88,16 @@ pub(super) fn gather(
     Some((clusters, cas))
 }
 
-/// Which value the compare-and-sets that count found, and what they left.
+/// The links between the expected and new values of the compare-and-sets that count.
 #[derive(Default)]
 pub(super) struct Chains {
     /// How many compare-and-sets count.
     pub links: u32,
-    /// For each value left by a compare-and-set (also by one that does not count), what it found;
-    /// else [`NEVER`]. Empty where there are no compare-and-sets.
+    /// Maps the new value of every compare-and-set, even one that does not count, to its expected
+    /// value. Other entries are [`NEVER`]. Empty if there are no compare-and-sets.
     previous: Vec<u32>,
-    /// For each value, what the compare-and-set that counts and found it has left; else [`NEVER`].
+    /// Maps the expected value of each compare-and-set that counts to its new value. Other entries
+    /// are [`NEVER`].
     next: Vec<u32>,
 }
 
@@ -154,18 +155,18 @@ impl Chains {
         self.previous(value).is_some()
     }
 
-    /// What the compare-and-set that left `value` found.
+    /// Returns the expected value of the compare-and-set that wrote `value`.
     pub(super) fn previous(&self, value: u32) -> Option<u32> {
         known(&self.previous, value)
     }
 
-    /// What the compare-and-set that found `value` left, if it counts.
+    /// Returns the new value of the compare-and-set that replaced `value`, if it counts.
     pub(super) fn next(&self, value: u32) -> Option<u32> {
         known(&self.next, value)
     }
 
-    /// The conflict of a block that begins with no write: it has values that cannot be reached
-    /// from one that was plainly written.
+    /// Returns the conflict for a block that does not start with a write. Its values are
+    /// unreachable from any plain write.
     pub(super) fn without_first(&self, clusters: &[Cluster]) -> Conflict {
         let mut reached = vec![false; clusters.len()];
         for first in 0..clusters.len() as u32 {
@@ -178,8 +179,8 @@ impl Chains {
         }
         let links = (0..clusters.len() as u32).filter_map(|old| self.next(old));
         let last = links.into_iter().find(|new| !reached[*new as usize]);
-        // There is one whenever this is asked; if not, the first value contradicts nothing, and
-        // whoever confirms the calls will say so.
+        // The caller guarantees an unreached value. If there were none, the fallback would name no
+        // real conflict, and confirming the calls would reveal that.
         Conflict::WithoutFirst {
             left: last.unwrap_or(0),
         }

@@ -1,17 +1,17 @@
-//! Which few calls contradict each other.
+//! Turns a zone conflict into a small set of conflicting calls.
 //!
-//! A call of the conflict that is open itself (its write was observed) stays open when all others
-//! are made open too. So that it still counts then, a completed call that shows its value, or one
-//! that was made from it, is given with it: its *witness*.
+//! A conflict can involve an open call whose write was observed. That call would stop counting once
+//! all calls outside the set are made open. So the set also includes a *witness*: a completed call
+//! that observed its value or a later value in its chain.
 
 use super::clusters::{self, Cluster};
 use super::{Conflict, NEVER};
 use crate::registers::{Access, OPEN, RegisterHistory};
 
-/// At most so many compare-and-sets of a chain without a first write are named.
+/// The maximum number of compare-and-sets reported for a chain that has no first write.
 const CHAIN_SHOWN_MAX: usize = 4;
 
-/// The calls of the conflict, in order of beginning.
+/// Returns the calls of the conflict, in invocation order.
 pub(super) fn calls(
     history: &RegisterHistory,
     clusters: &[Cluster],
@@ -33,7 +33,7 @@ pub(super) fn calls(
             }
         }
         Conflict::Early { returns, begins } => {
-            // The one that returns shows that the other counts.
+            // The returning call is already a witness for the other.
             search.found.extend(search.call_at(returns));
             search.found.extend(search.call_at(begins));
         }
@@ -49,8 +49,7 @@ pub(super) fn calls(
     search.found
 }
 
-/// A completed call other than a compare-and-set that shows what this one left, or what was made
-/// from it.
+/// Returns a witness for `call` that is not a compare-and-set.
 pub(super) fn plain_witness(
     history: &RegisterHistory,
     clusters: &[Cluster],
@@ -72,7 +71,7 @@ struct Search<'a> {
 }
 
 impl Search<'_> {
-    /// The call that begins or returns at this place; the start of everything is none.
+    /// Returns the call that is invoked or returns at `place`. Place 0 has no call.
     fn call_at(&self, place: u32) -> Option<u32> {
         let moment = place.checked_sub(1)?;
         self.history
@@ -81,7 +80,7 @@ impl Search<'_> {
             .map(|call| call >> 1)
     }
 
-    /// The call at this place, with its witness if it is open.
+    /// Adds the call at `place`, and its witness if it is open.
     fn add_at(&mut self, place: u32) {
         let Some(call) = self.call_at(place) else {
             return;
@@ -92,7 +91,7 @@ impl Search<'_> {
         }
     }
 
-    /// Compare-and-sets back along the chain, with the witness of the last.
+    /// Adds the compare-and-set that wrote `left`, its witness and its predecessors in the chain.
     fn add_chain(&mut self, left: u32) {
         self.add_at(self.clusters[left as usize].write_begins);
         let mut value = left;
@@ -106,7 +105,7 @@ impl Search<'_> {
         }
     }
 
-    /// A completed call that shows this value or one whose chain came through it.
+    /// Returns a completed call that shows `target` or a later value in its chain.
     fn witness(&self, target: u32) -> Option<u32> {
         self.witness_among(target, |_| true)
     }
@@ -128,7 +127,7 @@ impl Search<'_> {
         None
     }
 
-    /// The value that is there once the call has happened.
+    /// Returns the register's value after the call.
     fn shown(&self, call: u32) -> u32 {
         match clusters::access(&self.history.calls[call as usize]) {
             Access::Read(value) | Access::Write(value) | Access::Not(value) => value,
@@ -136,7 +135,7 @@ impl Search<'_> {
         }
     }
 
-    /// What the compare-and-set that left the value found.
+    /// Returns the expected value of the compare-and-set that wrote `value`.
     fn previous(&self, value: u32) -> Option<u32> {
         let write = self.clusters[value as usize].write_begins;
         let call = self.call_at(write).filter(|_| write != NEVER)?;

@@ -1,12 +1,11 @@
-//! An order of the whole history, built from the zones.
+//! Builds a linearization from the zones.
 
 use super::clusters::{self, Cluster};
 use super::{BACKWARD, Blocks, NEVER, NONE};
 use crate::registers::{Access, OPEN, RegisterHistory};
 
-/// A linearization: the numbers of all completed calls and of the open writes and
-/// compare-and-sets that were observed, each once. `None` where there is none or where
-/// [`decide`](super::decide) says nothing. Takes time `n log n` in the length.
+/// Returns a linearization of all completed calls and observed open updates, as call numbers, in
+/// `O(n log n)` time. Returns `None` if there is none or [`decide`](super::decide) does not apply.
 pub(crate) fn order(history: &RegisterHistory) -> Option<Vec<u32>> {
     let blocks = Blocks::of(history, None)?;
     if blocks.conflict(None).is_some() {
@@ -41,7 +40,7 @@ pub(crate) fn order(history: &RegisterHistory) -> Option<Vec<u32>> {
     Some(order)
 }
 
-/// For each place, itself, or the end of the forward zone it is in.
+/// Maps each place to the end of the forward zone that contains it, or else to itself.
 fn anchors(marks: &[u32]) -> Vec<u32> {
     let mut ends = 0;
     (0_u32..)
@@ -56,15 +55,15 @@ fn anchors(marks: &[u32]) -> Vec<u32> {
         .collect()
 }
 
-/// The call that wrote the cluster's value; the start is none.
+/// Returns the call that wrote the cluster's value, or `None` for the initial value.
 fn write(history: &RegisterHistory, cluster: &Cluster) -> Option<u32> {
     let moment = cluster.write_begins.checked_sub(1)?;
     history.moments.get(moment as usize).map(|call| call >> 1)
 }
 
-/// The completed reads of each value, in order of beginning.
+/// The completed reads of each value, in invocation order.
 struct Reads {
-    /// Where those of each value begin in `calls`; one more at the end.
+    /// The offset in `calls` of each value's reads, followed by the total length.
     begins: Vec<u32>,
     calls: Vec<u32>,
 }

@@ -1,4 +1,4 @@
-//! The zones against every order tried, exhaustively for few operations and by chance for more.
+//! Compares the zone engine with the oracle on all small histories and on larger random ones.
 
 use rustc_hash::FxHashSet;
 use seeds::Stream;
@@ -25,8 +25,8 @@ fn history(intervals: &[Interval<Access<u32>>]) -> (RegisterHistory, Vec<u32>) {
     RegisterHistory::from_intervals(intervals, largest.max().unwrap_or(0) + 1)
 }
 
-/// The zones say what is true, the calls they name contradict each other, and the order they give
-/// is one. Says whether there is one.
+/// Asserts that the verdict, the conflicting calls and the linearization are correct. Returns
+/// whether the history is linearizable.
 fn agrees(intervals: &[Interval<Access<u32>>]) -> bool {
     let (history, sources) = history(intervals);
     let expected = truth(intervals, 0);
@@ -48,7 +48,7 @@ fn agrees(intervals: &[Interval<Access<u32>>]) -> bool {
     expected
 }
 
-/// All but the `kept` made open; their observers left out.
+/// Weakens all calls outside `kept`: updates become open and observers are dropped.
 fn weakened(intervals: &[Interval<Access<u32>>], kept: &FxHashSet<u32>) -> Intervals {
     let mut weak = Vec::new();
     for (number, interval) in (0..).zip(intervals) {
@@ -65,8 +65,7 @@ fn weakened(intervals: &[Interval<Access<u32>>], kept: &FxHashSet<u32>) -> Inter
     weak
 }
 
-/// Every completed call is there once, nothing that observes nothing, the times are kept and
-/// every call finds what it found.
+/// Asserts that `order` is legal, respects real time and contains every completed call once.
 fn assert_is_order(history: &RegisterHistory, order: &[u32]) {
     let placed: FxHashSet<u32> = order.iter().copied().collect();
     assert_eq!(placed.len(), order.len(), "{order:?} {history:?}");
@@ -85,8 +84,8 @@ fn assert_is_order(history: &RegisterHistory, order: &[u32]) {
     }
 }
 
-/// All ways to choose operations, the written values counted 1, 2, … in order of beginning and
-/// what is found any of them, the start, or (if `unwritten`) one that nobody writes.
+/// Enumerates sequences of accesses that write 1, 2, … in invocation order. Reads return any of
+/// these, the initial value or, if `unwritten` is set, a value that is never written.
 fn choices(count: usize, with_cas: bool, unwritten: bool) -> Vec<Vec<Access<u32>>> {
     let mut found = Vec::new();
     for updates in 0..=count as u32 {
@@ -141,8 +140,7 @@ fn with_shape(ops: &[Access<u32>], shape: &[(u64, Option<u64>)]) -> Intervals {
         .collect()
 }
 
-/// How many histories of these there are, and how many have an order; each `stride`-th is looked
-/// at.
+/// Checks every `stride`-th history. Returns the number checked and the number that are valid.
 fn exhaust(count: usize, with_cas: bool, unwritten: bool, stride: usize) -> (u64, u64) {
     let shapes = shapes(count);
     let (mut all, mut valid) = (0, 0);
@@ -182,8 +180,8 @@ fn every_history_of_few_operations_is_judged_as_by_trying_every_order() {
     );
 }
 
-/// Operations of which each new value is written once. What is found leans to what was written
-/// lately, so that there are histories that have an order.
+/// Generates a history with unique writes. Reads favour recent values, so that some histories are
+/// linearizable.
 fn random_history(chance: &mut Stream) -> Intervals {
     let count = 4 + chance.below(11) as usize;
     let width = 1 + chance.below(7) as usize;
@@ -331,7 +329,7 @@ fn what_the_zones_cannot_judge_is_left_to_others() {
     for ops in unclear {
         assert_eq!(check(&ops), None, "{ops:?}");
     }
-    // What says nothing hinders nothing; a compare-and-set of a value with itself is a read.
+    // Open observers are ignored. A compare-and-set from a value to itself is a read.
     let clear = [
         (Read(5), 0, None),
         (Not(0), 1, None),
@@ -368,7 +366,7 @@ fn the_calls_named_are_the_ones_that_contradict() {
     use Access::{Cas, Read, Write};
     let long = |from: u64, to: u64| (from, Some(to));
     let rows = [
-        // A stale read: 1 is read after 2 is, and again after that.
+        // A stale read: 1 is read again after 2 is written.
         (
             vec![
                 (Write(1), long(0, 1)),
@@ -390,7 +388,7 @@ fn the_calls_named_are_the_ones_that_contradict() {
             ],
             vec![2, 3, 4, 5],
         ),
-        // Lost update: two compare-and-sets found the start.
+        // A lost update: two compare-and-sets replaced the initial value.
         (
             vec![
                 (Cas(0, 1), long(0, 1)),
@@ -399,7 +397,7 @@ fn the_calls_named_are_the_ones_that_contradict() {
             ],
             vec![0, 1],
         ),
-        // The same with one of unknown outcome that was seen.
+        // A lost update where one compare-and-set is open but observed.
         (
             vec![
                 (Cas(0, 1), (0, None)),
@@ -408,7 +406,7 @@ fn the_calls_named_are_the_ones_that_contradict() {
             ],
             vec![0, 1, 2],
         ),
-        // A circle: each found what the other left.
+        // A cycle: each compare-and-set expects the other's new value.
         (
             vec![(Cas(2, 1), long(0, 4)), (Cas(1, 2), long(1, 3))],
             vec![0, 1],

@@ -1,4 +1,4 @@
-//! Linearizable histories of any size, made by clients of a register that never rest.
+//! Generates linearizable register histories of any size from closed-loop clients.
 
 use std::cmp::Reverse;
 use std::collections::BinaryHeap;
@@ -9,7 +9,7 @@ use crate::registers::{Access, OPEN, RegisterCall, RegisterHistory};
 
 const LATENCY_MEAN: u64 = 1_000_000;
 
-/// A history to make: half of the calls read, but for those that are cas.
+/// The parameters of a history. Half of the calls other than CAS are reads.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Load {
     pub calls: usize,
@@ -17,11 +17,11 @@ pub(crate) struct Load {
     /// How many values are written; 0 for a new one each time.
     pub values: u32,
     pub cas_percent: u64,
-    /// Calls that never return; half of them take effect all the same, late.
+    /// The share of calls that never return. Half of them still take effect later.
     pub open_percent: u64,
 }
 
-/// What happens next to a call.
+/// A stage of a call.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Step {
     Begin,
@@ -41,7 +41,7 @@ struct Simulation<'c> {
     moments: Vec<u32>,
 }
 
-/// A linearizable history.
+/// Generates a linearizable history.
 pub(crate) fn simulate(load: &Load, chance: &mut Stream) -> RegisterHistory {
     let mut simulation = Simulation {
         load: *load,
@@ -111,7 +111,7 @@ impl Simulation<'_> {
         self.moments.push(call << 1);
         let delay = 1 + self.chance.exponential(LATENCY_MEAN);
         if !self.chance.chance(self.load.open_percent, 100) {
-            // Until it returns it is marked as one that will.
+            // This placeholder marks a call that will return.
             self.calls[call as usize].returns = 0;
             self.plan(time + delay, Step::Effect, call);
             return;

@@ -5,7 +5,7 @@ use crate::limits::Exhausted;
 use crate::registers::RegisterCall;
 use crate::testing::problem;
 
-/// A read is changed, so that most such histories have no order.
+/// Changes one read, which usually makes the history non-linearizable.
 fn spoil(history: &mut RegisterHistory, chance: &mut Chance) {
     let reads: Vec<usize> = (0..history.calls.len())
         .filter(|&at| matches!(history.calls[at].access, Access::Read(_)))
@@ -16,7 +16,7 @@ fn spoil(history: &mut RegisterHistory, chance: &mut Chance) {
     }
 }
 
-/// The same calls for the engines that know nothing of registers.
+/// Converts the calls to intervals for the general search.
 fn intervals_of(history: &RegisterHistory) -> Vec<Interval<RegisterOp>> {
     let interval = |call: &RegisterCall| Interval {
         op: register_op(call.access),
@@ -57,8 +57,8 @@ fn middling_histories_agree_with_the_search() {
     assert!((50..130).contains(&good), "{good}");
 }
 
-/// So many writes of a value each under way together, then reads of them one after another, and if
-/// `again` one of the first value once more.
+/// Builds `width` concurrent writes of distinct values, and sequential reads of each value. If
+/// `again` is set, a final read returns the first value again.
 fn wide(width: u32, again: bool) -> RegisterHistory {
     let mut intervals: Accesses = (0..width)
         .map(|number| Interval {
@@ -131,7 +131,7 @@ fn no_calls_one_call_and_open_ones_only() {
     assert!(agrees(&all_open, &[0]));
 }
 
-/// A beam too narrow to prove a violation is not believed, and goes on until it is.
+/// An empty truncated beam proves no violation, so the search widens until it can decide.
 #[test]
 fn a_beam_widens_until_it_knows() {
     let load = simulate::Load {
@@ -171,7 +171,7 @@ fn a_beam_widens_until_it_knows() {
     assert!(good >= 3 && truncated >= 1, "{good} {truncated}");
 }
 
-/// Turns of any length end in the same decision, and limits in none.
+/// The turn length does not affect the decision, and reaching a limit gives no decision.
 #[test]
 fn work_can_be_done_in_turns() {
     let load = simulate::Load {
