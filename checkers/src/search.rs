@@ -1,12 +1,14 @@
-//! The general search: depth first, by the steps of a model. It uses these rules (`checker.md` section 2):
+//! The general search: a depth-first search over the steps of any model.
+//!
+//! To *place* a call is to linearize it. The search uses these rules (`checker.md` section 2):
 //!
 //! - R1: an observer is placed as soon as it is legal.
-//! - R2: of equal operations the one that must end first is placed first.
-//! - R3, and R1 across configurations: one that has used up no more open operations and placed no fewer
-//!   observers replaces the other.
-//! - R4: open operations that nothing could tell of are left out.
-//! - R6: configurations that cannot be completed with what is still to come are dropped, by the depth-first
-//!   search where the model says what operations find and leave.
+//! - R2: among equal operations, the one that returns first is placed first.
+//! - R3, and R1 across configurations: a configuration replaces another if it has used no more open
+//!   operations and placed no fewer observers.
+//! - R4: open operations that cannot be observed are dropped.
+//! - R6: configurations that the rest of the history cannot complete are dropped. This needs the
+//!   model's `touches` hint.
 
 mod depth;
 mod facts;
@@ -26,20 +28,19 @@ pub(crate) use race::{Search, race};
 
 use crate::limits::Exhausted;
 
-/// What a search found.
+/// The result of a search.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Decision {
     /// Some order of the operations explains everything observed.
     Linearizable,
-    /// No order does. The events before `event` have one, those up to and with it have none: it is
-    /// the return of an operation that cannot be placed. Where that was noticed by what is still to
-    /// come (R6) it is the last of all, and those before it need not have one.
+    /// No order does. `event` is the return that ends the shortest non-linearizable prefix. With
+    /// look-ahead (R6) it is the last moment instead, and a shorter such prefix may exist.
     NotLinearizable { event: usize },
-    /// Not known. The events before `event` have an order.
+    /// A limit was reached. The prefix before `event` is linearizable.
     Undecided { limit: Exhausted, event: usize },
 }
 
-/// How far one turn of a search came.
+/// The result of one turn of a search.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Progress {
     Done(Decision),

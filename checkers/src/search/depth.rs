@@ -1,8 +1,8 @@
-//! The depth-first search: one way to explain the history after another, most likely first.
+//! A depth-first search over configurations, which tries the most likely order first.
 //!
-//! It walks the graph of configurations with a memory of those it has seen. Where there are many orders
-//! it finds one soon; where there is none it must see all configurations. Along the way it keeps the order
-//! that led to where it stands, so that it can say not only that there is one, but which.
+//! The search remembers visited configurations. It finishes quickly if there are many
+//! linearizations, but must visit every configuration if there is none. It tracks the current path,
+//! so it can also return the linearization.
 
 use rustc_hash::FxHashSet;
 
@@ -16,26 +16,25 @@ use super::{Decision, Problem, Progress, Timeline};
 use crate::Model;
 use crate::limits::{Account, Budget, Exhausted};
 
-/// How many nodes pass between two looks at the clock.
+/// The number of nodes between budget checks.
 const NODES_PER_LOOK: u64 = 256;
-/// As much work as a node are so many classes of open calls, each of which is tried.
+/// Trying this many classes of open calls costs as much as one node.
 const OPEN_PER_NODE: u64 = 16;
 /// No call.
 const NOTHING: u32 = u32::MAX;
 
-/// Whether there is an order of the calls that explains everything observed, and how much work it took
-/// to find out.
+/// Decides whether the problem is linearizable. Also returns the nodes spent.
 pub(crate) fn decide<M: Model>(problem: &Problem<'_, M>, budget: &Budget) -> (Decision, u64) {
     finish(search(problem, Ahead::Looks, budget), budget)
 }
 
-/// The same without a look at what is to come (R6): slower, but the event of a violation is where the
-/// shortest prefix without an order ends.
+/// Decides without look-ahead (R6). This is slower, but a violation's event ends the shortest
+/// non-linearizable prefix.
 pub(crate) fn decide_in_order<M: Model>(problem: &Problem<'_, M>, budget: &Budget) -> Decision {
     finish(search(problem, Ahead::DoesNot, budget), budget).0
 }
 
-/// The search, to take turns with others.
+/// Returns a resumable search that can take turns with others.
 pub(crate) fn search<'s, M: Model>(
     problem: &'s Problem<'_, M>,
     ahead: Ahead,
@@ -63,11 +62,11 @@ fn finish(mut search: Box<dyn Search + '_>, budget: &Budget) -> (Decision, u64) 
     (decision, search.nodes())
 }
 
-/// An order of the calls that explains everything observed: every completed call once, an open one at
-/// most once. `Ok(None)` when there is none.
+/// Returns a linearization, or `Ok(None)` if there is none. It contains every completed call once
+/// and each open call at most once.
 ///
 /// # Errors
-/// The limit reached before one was found.
+/// Returns the limit that stopped the search.
 pub(crate) fn order<M: Model>(
     problem: &Problem<'_, M>,
     budget: &Budget,
@@ -79,19 +78,19 @@ pub(crate) fn order<M: Model>(
     }
 }
 
-/// Whether a search looks at what is to come (R6).
+/// Whether a search uses look-ahead (R6).
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Ahead {
     Looks,
     DoesNot,
 }
 
-/// What has been placed so far, apart from what every order agrees on.
+/// The state and the placed calls. Calls that have returned are always placed, so they are omitted.
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
 struct Config<K> {
-    /// Slots of the updates under way that are placed.
+    /// The slots of the pending updates that are placed.
     updates: K,
-    /// Slots of the observers under way that are placed.
+    /// The slots of the pending observers that are placed.
     observers: K,
     state: StateId,
     /// Open calls that are placed.
@@ -121,13 +120,13 @@ pub(crate) struct DepthSearch<'p, K: Mask> {
     transitions: Transitions<'p>,
     supply: Supply,
     window: Window<'p>,
-    /// For each moment where the first return at or after it is.
+    /// For each moment, the position of the first return at or after it.
     next_returns: Vec<u32>,
-    /// For each class its open calls, in order of beginning.
+    /// The open calls of each class, in invocation order.
     open_calls: Vec<Vec<u32>>,
     stack: Vec<Step<K>>,
     seen: FxHashSet<Node<K>>,
-    /// What can follow, with the call that is placed thereby.
+    /// The successors of the current node, each with the call that it places.
     successors: Vec<(Node<K>, u32)>,
     /// The calls placed on the way to the node visited last.
     order: Vec<u32>,
@@ -135,7 +134,7 @@ pub(crate) struct DepthSearch<'p, K: Mask> {
     budget: Budget,
     account: Account,
     nodes: u64,
-    /// Since the last look at the clock.
+    /// The work done since the last budget check.
     work: u64,
 }
 
@@ -166,7 +165,7 @@ impl<K: Mask> Search for DepthSearch<'_, K> {
                 return Progress::Paused;
             }
         }
-        // What is to come was looked at: it may be there that it becomes impossible.
+        // With look-ahead, the violation may lie beyond the furthest position reached.
         let event = match self.window.outlook {
             Some(_) => self.timeline.moments.len().saturating_sub(1),
             None => self.furthest as usize,
@@ -240,7 +239,7 @@ impl<'p, K: Mask> DepthSearch<'p, K> {
         }
     }
 
-    /// Searches to the end: the order found, or `None` when there is none.
+    /// Runs the search to completion and returns the linearization, if there is one.
     fn order(mut self) -> Result<Option<Vec<u32>>, Exhausted> {
         match self.advance(self.budget.nodes) {
             Progress::Done(Decision::Linearizable) => Ok(Some(self.order)),
@@ -250,7 +249,7 @@ impl<'p, K: Mask> DepthSearch<'p, K> {
         }
     }
 
-    /// Pushes what can follow, the most promising last.
+    /// Pushes the node's successors, with the most promising on top.
     fn visit(&mut self, mut node: Node<K>) {
         self.window.seek(node.position as usize);
         let call = self.timeline.moments[node.position as usize].call as usize;
@@ -287,7 +286,7 @@ impl<'p, K: Mask> DepthSearch<'p, K> {
         self.successors = successors;
     }
 
-    /// R1: places every observer under way that is legal now.
+    /// R1: places every pending observer that is legal now.
     fn absorb(&mut self, config: &mut Config<K>) {
         let before = config.observers.clone();
         self.window
@@ -300,7 +299,7 @@ impl<'p, K: Mask> DepthSearch<'p, K> {
         }
     }
 
-    /// The call that is under way: the one that returns where it must.
+    /// Looks up a pending call's number by the position of its return.
     fn call_of(&self, pending: &Pending) -> u32 {
         self.timeline.moments[pending.deadline as usize].call
     }
@@ -342,7 +341,7 @@ impl<'p, K: Mask> DepthSearch<'p, K> {
     fn successors_updates(&mut self, node: &Node<K>, returning: u32, slot: u32) {
         let mut candidates = Vec::new();
         let mut class_done = None;
-        // R2: of a class the call that must return first.
+        // R2: in each class, try only the call that must return first.
         for pending in &self.window.under_way.updates {
             if pending.slot == slot || node.config.updates.has(pending.slot) {
                 continue;
@@ -370,8 +369,8 @@ impl<'p, K: Mask> DepthSearch<'p, K> {
         }
     }
 
-    /// R6: whether the configuration cannot be completed, in which a call of the class is the last that
-    /// was placed, and perhaps returns now.
+    /// R6: returns whether `config` cannot be completed after placing a call of `class`.
+    /// `returning` is that call's slot if it returns now.
     fn is_doomed(&mut self, class: u32, config: &Config<K>, returning: Option<u32>) -> bool {
         let Window {
             under_way, outlook, ..
@@ -390,7 +389,7 @@ impl<'p, K: Mask> DepthSearch<'p, K> {
         outlook.is_doomed(class, under_way, is_placed, has_open)
     }
 
-    /// Leaves for later what has not been seen yet, reached by placing this call now.
+    /// Pushes `node`, reached by placing the call `places`, unless it was seen before.
     fn push(&mut self, node: Node<K>, places: u32) {
         if self.seen.insert(node.clone()) {
             let before = self.order.len() as u32;
@@ -412,7 +411,7 @@ impl<'p, K: Mask> DepthSearch<'p, K> {
     }
 }
 
-/// For each class its open calls, in order of beginning.
+/// Returns the open calls of each class, in invocation order.
 fn open_calls(timeline: &Timeline) -> Vec<Vec<u32>> {
     let mut calls = vec![Vec::new(); timeline.observers.len()];
     for moment in timeline.moments.iter().filter(|moment| !moment.returns) {
@@ -424,7 +423,7 @@ fn open_calls(timeline: &Timeline) -> Vec<Vec<u32>> {
     calls
 }
 
-/// For each position, the end included, where the first return at or after it is.
+/// Maps each position, including the end, to the first return at or after it.
 fn next_returns(timeline: &Timeline) -> Vec<u32> {
     let end = timeline.moments.len();
     let mut next = vec![end as u32; end + 1];

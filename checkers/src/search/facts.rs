@@ -1,9 +1,8 @@
-//! R6 for models whose state is values at places: what somebody must still find, and who could
-//! bring it (`checker.md` section 2).
+//! Look-ahead (R6) for models whose state maps locations to values (`checker.md` section 2).
 //!
-//! A *fact* is a value at a place. When a call leaves another value there, the fact is gone until a
-//! call that leaves it comes after. So a configuration in which it is gone, some call must still find
-//! it and no call is left that brings it cannot be completed.
+//! A *fact* is a value at a location. Writing another value there destroys the fact until a later
+//! call writes it again. A configuration cannot be completed if some call must still read a
+//! destroyed fact and no remaining call writes it.
 
 use std::sync::Arc;
 
@@ -14,22 +13,22 @@ use super::Timeline;
 use super::under_way::UnderWay;
 use crate::Model;
 
-/// A value at a place.
+/// The ID of a `(location, value)` pair.
 type Fact = u32;
 
 /// The facts of a history, by class of operations.
 #[derive(Debug)]
 pub(crate) struct Facts {
-    /// For each class what it must find.
+    /// The facts that each class reads.
     finds: Vec<Vec<Fact>>,
-    /// For each class what it leaves.
+    /// The facts that each class writes.
     leaves: Vec<Vec<Fact>>,
-    /// For each fact its place.
+    /// The location of each fact.
     places: Vec<u32>,
 }
 
 impl Facts {
-    /// `None` when the model cannot say of every class.
+    /// Collects the facts. Returns `None` unless the model has a `touches` hint for every class.
     pub(crate) fn of<M: Model>(model: &M, classes: &[M::Op]) -> Option<Self> {
         let mut places: FxHashMap<Value, u32> = FxHashMap::default();
         let mut numbers: FxHashMap<(u32, Value), Fact> = FxHashMap::default();
@@ -65,19 +64,20 @@ impl Facts {
     }
 }
 
-/// Up to so many calls are named that bring the same fact.
+/// A stale read is reported only if its fact has at most this many writers.
 const SOURCES_NAMED_MAX: usize = 16;
 
-/// Calls that contradict each other, all others being of unknown outcome: one that finds a fact, one that
-/// certainly came before it, left something else at that place and certainly came after all that
-/// bring the fact, and these.
+/// Finds a stale read of a fact. Returns the overwriter, the reader and the fact's writers.
+///
+/// The overwriter wrote another value to the location, strictly after those writers and strictly
+/// before the reader. These calls contradict each other even if all others are open.
 pub(crate) fn stale(timeline: &Timeline) -> Option<Vec<u32>> {
     let facts = timeline.facts.as_ref()?;
     let spans = spans(timeline);
     let mut sources: Vec<Vec<u32>> = vec![Vec::new(); facts.places.len()];
     let places = facts.places.iter().max().map_or(0, |last| last + 1);
-    // For each place what is left there, in order of end; and each with the one of those up to it
-    // that began last.
+    // For each location, the return times of its writes in order. Each is paired with the most
+    // recently invoked write that had returned by then.
     let mut left: Vec<Vec<(u32, u32)>> = vec![Vec::new(); places as usize];
     for (call, of) in (0..).zip(&timeline.calls) {
         for &fact in &facts.leaves[of.class as usize] {
@@ -105,7 +105,7 @@ pub(crate) fn stale(timeline: &Timeline) -> Option<Vec<u32>> {
             let before = left.partition_point(|(ended, _)| *ended < begins);
             let overwriter = left[before.checked_sub(1)?].1;
             let sources = &sources[fact as usize];
-            // In order of beginning.
+            // `sources` is in invocation order.
             let begun = sources.partition_point(|&source| spans[source as usize].0 < ends);
             let sources = &sources[..begun];
             let limit = spans[overwriter as usize].0;
@@ -118,7 +118,7 @@ pub(crate) fn stale(timeline: &Timeline) -> Option<Vec<u32>> {
     })
 }
 
-/// When each call begins and returns, by the numbers of moments; `u32::MAX` for never.
+/// Returns the invocation and return position of each call. Open calls return at `u32::MAX`.
 fn spans(timeline: &Timeline) -> Vec<(u32, u32)> {
     let mut spans = vec![(0, u32::MAX); timeline.calls.len()];
     for (position, moment) in (0..).zip(&timeline.moments) {
@@ -130,21 +130,21 @@ fn spans(timeline: &Timeline) -> Vec<(u32, u32)> {
     spans
 }
 
-/// What is to come from a moment on, moved forward and backward.
+/// Counts the future reads and writes of each fact as the search moves forward and backward.
 #[derive(Debug)]
 pub(super) struct Outlook {
     facts: Arc<Facts>,
-    /// For each fact, how many calls to come must find it, and how many may bring it.
+    /// For each fact, how many future calls must read it. `sources` counts those that may write it.
     finders: Vec<u32>,
     sources: Vec<u32>,
-    /// How many calls under way must find it.
+    /// For each fact, how many pending calls must read it.
     found_now: Vec<u32>,
-    /// For each place its facts that somebody must find and nobody to come brings.
+    /// For each location, the facts that must still be read and that no future call writes.
     scarce: Vec<Vec<Fact>>,
 }
 
 impl Outlook {
-    /// At the beginning: every call of these classes is to come, open or not.
+    /// Creates the outlook at the start of the history from the `(class, open)` pair of each call.
     pub(super) fn new(facts: &Arc<Facts>, calls: impl Iterator<Item = (u32, bool)>) -> Self {
         let count = facts.places.len();
         let places = facts.places.iter().max().map_or(0, |last| last + 1);
@@ -176,14 +176,14 @@ impl Outlook {
         }
     }
 
-    /// A call begins, or (going back) has not begun any more.
+    /// Applies an invocation, or undoes it if `forward` is false.
     pub(super) fn begin(&mut self, class: u32, open: bool, forward: bool) {
         let by = if forward { 1 } else { -1 };
         self.shift_ahead(class, open, -by);
         self.shift_found_now(class, if open { 0 } else { by });
     }
 
-    /// A call returns, or has not returned any more.
+    /// Applies a return, or undoes it if `forward` is false.
     pub(super) fn end(&mut self, class: u32, forward: bool) {
         self.shift_found_now(class, if forward { -1 } else { 1 });
     }
@@ -200,7 +200,7 @@ impl Outlook {
         }
     }
 
-    /// Puts the fact in the list of its place, or takes it out.
+    /// Updates the fact's membership in `scarce`.
     fn look_again(&mut self, fact: Fact) {
         let at = fact as usize;
         let is_scarce = self.sources[at] == 0 && self.finders[at] + self.found_now[at] > 0;
@@ -212,8 +212,8 @@ impl Outlook {
         }
     }
 
-    /// Whether what a call of the class left, being the last so far, makes it impossible to go on: of
-    /// those under way these are placed, and of these classes open calls are left.
+    /// Returns whether the call just placed, of `class`, destroyed a needed fact that cannot be
+    /// restored. `is_placed` tests a slot, and `has_open` tests a class for unused open calls.
     pub(super) fn is_doomed(
         &self,
         class: u32,

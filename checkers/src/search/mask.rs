@@ -1,15 +1,15 @@
-//! Sets of slots, one bit each: of 64, of 256, or of any number.
+//! Bit sets of slots, with a capacity of 64, 256 or any number.
 
 use std::fmt::Debug;
 use std::hash::Hash;
 
-/// A set of slots below a width fixed when it is made.
+/// A set of slots whose capacity is fixed at creation.
 pub(crate) trait Mask: Clone + Eq + Hash + Debug + Send {
-    /// The empty set, for slots below `width`.
+    /// Creates an empty set for slots below `width`.
     fn empty(width: usize) -> Self;
     fn words(&self) -> &[u64];
     fn words_mut(&mut self) -> &mut [u64];
-    /// Memory besides the mask itself.
+    /// Returns the heap memory in use.
     fn heap_bytes(&self) -> usize {
         0
     }
@@ -39,12 +39,12 @@ pub(crate) trait Mask: Clone + Eq + Hash + Debug + Send {
         self.words().iter().all(|&word| word == 0)
     }
 
-    /// How many slots are in it.
+    /// Returns the number of slots in the set.
     fn len(&self) -> u32 {
         self.words().iter().map(|word| word.count_ones()).sum()
     }
 
-    /// The slots that are in both.
+    /// Returns the intersection.
     #[inline]
     fn and(&self, other: &Self) -> Self {
         let mut both = self.clone();
@@ -54,7 +54,7 @@ pub(crate) trait Mask: Clone + Eq + Hash + Debug + Send {
         both
     }
 
-    /// The slots that are in it and not in `other`.
+    /// Returns the slots that are in `self` but not in `other`.
     #[inline]
     fn without(&self, other: &Self) -> Self {
         let mut left = self.clone();
@@ -71,7 +71,7 @@ pub(crate) trait Mask: Clone + Eq + Hash + Debug + Send {
         }
     }
 
-    /// The slots in it, in ascending order.
+    /// Iterates over the slots in ascending order.
     #[inline]
     fn slots(&self) -> Slots<'_> {
         let words = self.words();
@@ -82,7 +82,7 @@ pub(crate) trait Mask: Clone + Eq + Hash + Debug + Send {
         }
     }
 
-    /// Whether every slot of `other` is in it.
+    /// Returns whether `other` is a subset of `self`.
     #[inline]
     fn contains_all(&self, other: &Self) -> bool {
         self.words()
@@ -92,12 +92,12 @@ pub(crate) trait Mask: Clone + Eq + Hash + Debug + Send {
     }
 }
 
-/// The slots of a mask, one after another.
+/// An iterator over the slots of a mask.
 #[derive(Debug)]
 pub(crate) struct Slots<'m> {
     words: &'m [u64],
     at: usize,
-    /// What is left of the word at `at`.
+    /// The unvisited bits of the word at `at`.
     rest: u64,
 }
 

@@ -1,4 +1,4 @@
-//! One part of a history as the engines see it: classes, calls, and the order of their ends.
+//! The input of the general search: the classes, calls and moments of one part.
 
 use std::cmp::Reverse;
 use std::collections::BinaryHeap;
@@ -17,44 +17,43 @@ const NO_SLOT: u32 = u32::MAX;
 /// How many states a problem may start from.
 const STARTS_MAX: usize = 4096;
 
-/// How far back a call is looked for after which the state is known, in moments.
+/// How many moments to search backward for a call that determines the state.
 const PINNED_MOMENTS_MAX: usize = 512;
 
 /// One operation.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct Call {
-    /// What it does: calls of one class are interchangeable but for their times.
+    /// The call's class. Calls of one class differ only in their times.
     pub class: u32,
-    /// Which operation it is, by its place in the caller's list.
+    /// The operation's index in the caller's list.
     pub source: u32,
     /// Whether it never returns (its outcome is unknown).
     pub open: bool,
 }
 
-/// A call begins or returns.
+/// The invocation or return of a call.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct Moment {
     pub call: u32,
     pub returns: bool,
 }
 
-/// What to decide.
+/// A history to decide, with its model and start states.
 #[derive(Debug)]
 pub(crate) struct Problem<'m, M: Model> {
     pub model: &'m M,
     /// The state at the start of the history.
     pub initial: M::State,
-    /// The states that may be there at the start of this problem: more than one when what came
-    /// before is left out.
+    /// The possible start states of this problem. There can be several if a prefix was dropped.
     pub starts: Vec<M::State>,
     pub classes: Arc<[M::Op]>,
     pub timeline: Timeline,
-    /// The source of a call that is never weakened: what comes before it is left out because of
-    /// the state that it leaves.
+    /// The source of the pinned call. It is never weakened, because the state that it determines
+    /// justifies dropping the prefix.
     pub pinned: Option<u32>,
 }
 
-/// The calls of a problem and their order: all that the engines know of it, besides the steps.
+/// The calls of a problem and their order. The engines need only this and the model's steps.
 #[derive(Debug)]
 pub(crate) struct Timeline {
     /// For each class, whether it only observes.
@@ -62,13 +61,13 @@ pub(crate) struct Timeline {
     pub calls: Vec<Call>,
     /// In order of time; open calls have no return.
     pub moments: Vec<Moment>,
-    /// For each call where in `moments` it returns; past the end when it is open.
+    /// The index in `moments` of each call's return. It is past the end for open calls.
     pub returns: Vec<u32>,
-    /// For each call the slot it holds while under way.
+    /// The slot that each call holds while it is pending.
     pub slots: Vec<u32>,
-    /// How many slots it takes.
+    /// The number of slots needed.
     pub width: usize,
-    /// What calls find and leave, where the model can say.
+    /// The reads and writes of each class, if the model provides them.
     pub facts: Option<Arc<Facts>>,
 }
 
@@ -111,7 +110,7 @@ impl<'m, M: Model> Problem<'m, M> {
         whole.finished(drop_unobserved)
     }
 
-    /// The same calls, with any of these states at the start.
+    /// Replaces the start states.
     pub(crate) fn starting_from(self, starts: Vec<M::State>) -> Self {
         Problem { starts, ..self }.finished(true)
     }
@@ -124,11 +123,10 @@ impl<'m, M: Model> Problem<'m, M> {
         self
     }
 
-    /// The same with only the moments before `end`, and of the calls that return by then only
-    /// those in `bounded` (by their number), and the one that is pinned, still returning: all others
-    /// are open.
+    /// Returns the prefix before `end`. A call becomes open unless it returns within the prefix and
+    /// either matches `bounded` or is pinned.
     ///
-    /// This only ever gives calls more freedom: if the result is not linearizable, neither is this
+    /// This only removes constraints. If the result is not linearizable, neither is `self`
     /// (`checker.md` R7).
     pub(crate) fn weakened(&self, end: usize, bounded: impl Fn(u32) -> bool) -> Self {
         let mut numbers = vec![u32::MAX; self.calls.len()];
@@ -160,19 +158,21 @@ impl<'m, M: Model> Problem<'m, M> {
         self.with(self.starts.clone(), self.pinned, calls, moments)
     }
 
-    /// The same without what returned before the moment `cut`, starting from any state that may
-    /// have been left by then. Updates under way there may or may not have happened: they become
-    /// open, and observers go.
+    /// Drops the calls that returned before `cut`, and starts from any state possible by then.
+    /// Updates pending at the cut may already have taken effect, so they become open. Pending
+    /// observers are dropped.
     ///
-    /// If the result is not linearizable, neither is this: what is left of an order for this is an
-    /// order for it, from one of the states it starts with. `None` when the model cannot name the
-    /// states, or they are too many, and nothing shortly before leaves a state that is known.
+    /// If the result is not linearizable, neither is `self`: the remainder of any linearization of
+    /// `self` linearizes the result from one of its start states.
+    ///
+    /// If the model cannot list the states or there are too many, this starts from a recent call
+    /// that determines the state. Returns `None` if there is no such call either.
     pub(crate) fn without_before(&self, cut: usize) -> Option<Self> {
         self.beginning_anywhere(cut)
             .or_else(|| self.beginning_pinned(cut))
     }
 
-    /// Whether this call is never weakened.
+    /// Returns whether this call is exempt from weakening.
     pub(crate) fn is_pinned(&self, call: u32) -> bool {
         self.pinned == Some(self.calls[call as usize].source)
     }
@@ -194,7 +194,7 @@ impl<'m, M: Model> Problem<'m, M> {
             .calls
             .iter()
             .zip(self.returns.iter().zip(&begun))
-            // Observers under way become open, and go.
+            // Pending observers become open and are dropped.
             .filter(|(call, (returns, begun))| {
                 let observes = self.observers[call.class as usize];
                 **returns as usize >= cut && !(observes && **begun)
@@ -238,20 +238,20 @@ impl<'m, M: Model> Problem<'m, M> {
         Some(self.with(starts, None, calls, moments))
     }
 
-    /// The same without what returned before some call that itself returned before the moment
-    /// `cut`, and after which there is one state only. Updates under way beside it may have happened
-    /// before it, and are then part of that state: they become open, and observers go.
+    /// Picks a *pin*, a call that returned before `cut` and determines the state, and drops the
+    /// calls that precede it. Concurrent updates may already be part of that state, so they become
+    /// open. Concurrent observers are dropped.
     ///
-    /// What comes after that call in an order for this is an order for the rest, from that state;
-    /// and so is all that comes after it in an order from anywhere. So it stays as the first, in a
-    /// state in which it leaves that one: if the result is not linearizable, neither is this.
+    /// In a linearization of `self` from any start state, the suffix after the pin linearizes the
+    /// rest from the pin's state. The pin stays as the first call, with a start state from which it
+    /// produces that state. So if the result is not linearizable, neither is `self`.
     pub(super) fn beginning_pinned(&self, cut: usize) -> Option<Self> {
         let (call, start) = self.pins(cut).next()?;
         self.pinned_at(call, start, self.moments.len(), |_| true)
     }
 
-    /// Calls that returned shortly before the moment `cut` and determine the state, the latest first. Each comes
-    /// with a state in which it can happen.
+    /// Returns the calls that completed shortly before `cut` and determine the state, latest first.
+    /// Each is paired with a state in which it is legal.
     pub(crate) fn pins(&self, cut: usize) -> impl Iterator<Item = (u32, M::State)> {
         let among: Vec<&M::Op> = self.classes.iter().collect();
         let nearest = self.moments[..cut].iter().rev().take(PINNED_MOMENTS_MAX);
@@ -266,8 +266,8 @@ impl<'m, M: Model> Problem<'m, M> {
             })
     }
 
-    /// The problem from one of its [pins](Problem::pins) to the moment `end`. Only the pin and the `bounded` calls
-    /// return, which must be before `end`.
+    /// Returns the problem from one of its [pins](Problem::pins) to the moment `end`. Only the pin
+    /// and the `bounded` calls return, and they must do so before `end`.
     pub(crate) fn pinned_at(
         &self,
         call: u32,
@@ -308,7 +308,7 @@ impl<'m, M: Model> Problem<'m, M> {
         Some(self.with(vec![start], pinned, calls, moments))
     }
 
-    /// Other calls and moments of the same history.
+    /// Builds a problem with the same model and classes but different calls.
     fn with(
         &self,
         starts: Vec<M::State>,
@@ -335,7 +335,7 @@ impl<'m, M: Model> Problem<'m, M> {
         other.finished(true)
     }
 
-    /// R4: leaves out open calls that nobody could tell of.
+    /// R4: drops open calls whose effect cannot be observed.
     fn drop_unobserved(&mut self) {
         let mut completed = vec![false; self.classes.len()];
         let mut open = vec![false; self.classes.len()];
@@ -359,7 +359,7 @@ impl<'m, M: Model> Problem<'m, M> {
             .model
             .unobserved(&self.starts, &of(&completed), &of(&open));
         let mut dead = dead.into_iter();
-        // Open observers, which were never in `open` above, go too.
+        // This also drops open observers, which were never marked in `open`.
         let stays: Vec<bool> = open
             .iter()
             .map(|&is_open| is_open && !dead.next().unwrap_or(false))
@@ -390,7 +390,7 @@ impl<'m, M: Model> Problem<'m, M> {
 }
 
 impl Timeline {
-    /// R4: marks open calls after whose beginning nothing returns as not to be kept.
+    /// R4: clears `keep` for open calls invoked after the last return.
     fn drop_late(&self, keep: &mut [bool]) {
         let moments = self.moments.iter().rev();
         for moment in moments.take_while(|moment| !moment.returns) {
@@ -398,7 +398,7 @@ impl Timeline {
         }
     }
 
-    /// Whether a violation noticed at this moment may have been noticed by what comes later.
+    /// Returns whether a violation at `event` may come from look-ahead, making `event` inexact.
     pub(crate) fn may_be_early(&self, event: usize) -> bool {
         self.facts.is_some() && event + 1 >= self.moments.len()
     }

@@ -1,4 +1,4 @@
-//! Searches take turns, each longer than the last: whichever decides first wins.
+//! Runs searches in turns of growing length, until one of them decides.
 //!
 //! Taking turns on one thread, rather than racing on two, makes a verdict and its cost the same on
 //! every run.
@@ -6,21 +6,21 @@
 use super::{Decision, Progress};
 use crate::limits::{Budget, Exhausted};
 
-/// Each turn is so many times as long as the last.
+/// The factor by which turns grow each round.
 const TURN_GROWTH: u64 = 4;
 const TURN_NODES_MIN: u64 = 4096;
 
-/// A search at work on one history.
+/// A resumable search of one history.
 pub(crate) trait Search {
     /// Works for about `nodes` units.
     fn advance(&mut self, nodes: u64) -> Progress;
-    /// Work done so far.
+    /// Returns the nodes spent so far.
     fn nodes(&self) -> u64;
-    /// How many moments are explained.
+    /// Returns the length of the prefix linearized so far, in moments.
     fn position(&self) -> usize;
 }
 
-/// Gives each search its turn.
+/// Runs the searches in turns until one decides, all give up or the budget runs out.
 pub(crate) fn race(
     mut searches: Vec<Box<dyn Search + '_>>,
     first_turn: u64,

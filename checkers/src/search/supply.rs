@@ -2,7 +2,7 @@
 
 use rustc_hash::FxHashMap;
 
-/// The number by which an interned set of used operations is known.
+/// The ID of an interned set of used operations.
 pub(crate) type Used = u32;
 
 /// The set in which nothing was used.
@@ -27,14 +27,14 @@ impl Supply {
         }
     }
 
-    /// How many operations of the class were used.
+    /// Returns the number of used operations in `class`.
     pub(crate) fn count(&self, used: Used, class: u32) -> u32 {
         let set = &self.sets[used as usize];
         set.binary_search_by_key(&class, |pair| pair.0)
             .map_or(0, |at| set[at].1)
     }
 
-    /// The set with one more operation of the class.
+    /// Returns the set with one more operation of `class`.
     pub(crate) fn plus_one(&mut self, used: Used, class: u32) -> Used {
         let mut set = self.sets[used as usize].to_vec();
         match set.binary_search_by_key(&class, |pair| pair.0) {
@@ -44,7 +44,7 @@ impl Supply {
         self.intern(set.into())
     }
 
-    /// The number of a set: sorted pairs of class and count, count above zero.
+    /// Returns the ID of `set`, which must be sorted `(class, count)` pairs with positive counts.
     pub(crate) fn intern(&mut self, set: Box<[(u32, u32)]>) -> Used {
         if let Some(&number) = self.numbers.get(&set) {
             return number;

@@ -1,4 +1,4 @@
-//! The search against the oracle.
+//! Compares the search with the oracle.
 
 use rayon::prelude::*;
 use seeds::Stream;
@@ -23,8 +23,8 @@ fn truth<M: Model>(model: &M, intervals: &[Interval<M::Op>]) -> bool {
     oracle::is_linearizable(model, &model.initial(None), intervals, u64::MAX).unwrap()
 }
 
-/// The search agrees with the oracle, on the verdict and on the shortest prefix without an order; also where
-/// operations that nothing could tell of are left in.
+/// Asserts that the search and the oracle agree on the verdict and on the shortest non-linearizable
+/// prefix, with and without unobserved open calls.
 fn agrees<M: Model>(model: &M, intervals: &[Interval<M::Op>]) {
     let expected = truth(model, intervals);
     for without_unobserved in [true, false] {
@@ -45,7 +45,7 @@ fn agrees<M: Model>(model: &M, intervals: &[Interval<M::Op>]) {
     }
 }
 
-/// Up to `event` there is an order, with it there is none.
+/// Asserts that `event` ends the shortest non-linearizable prefix.
 fn assert_shortest<M: Model>(
     problem: &Problem<'_, M>,
     event: usize,
@@ -61,7 +61,7 @@ fn assert_shortest<M: Model>(
     }
 }
 
-/// Every combination of operations and overlaps.
+/// Checks every combination of operations and overlaps, and returns their number.
 fn enumerate(count: usize, ops: &[RegisterOp]) -> u64 {
     let shapes = shapes(count);
     let model = register();
@@ -97,7 +97,7 @@ fn enumerate(count: usize, ops: &[RegisterOp]) -> u64 {
         .sum()
 }
 
-/// Whether 1 is mentioned before 2: the other half is the same with the names exchanged.
+/// Returns whether 1 occurs before 2. The other histories are symmetric.
 fn is_first_of_its_kind(ops: &[RegisterOp]) -> bool {
     let first = ops
         .iter()
@@ -109,7 +109,7 @@ fn is_first_of_its_kind(ops: &[RegisterOp]) -> bool {
     first != Some(&Value::Int(2))
 }
 
-/// Goal: no small history is judged wrongly. Method: all of them.
+/// Goal: every small history gets the correct verdict. Method: exhaustive enumeration.
 #[test]
 fn all_histories_of_three_operations_on_three_values() {
     // 18 operations, 4 of them on the value 0 only; 37 ways for three intervals to overlap, each
@@ -160,7 +160,7 @@ fn random_kv_histories() {
                 _ => KvOp::Delete,
             }
         });
-        // What was observed is not part of an operation of unknown outcome.
+        // An open operation cannot have an observed result.
         let observed = |op: &KvOp| matches!(op, KvOp::Mismatch(_) | KvOp::DeleteFound);
         let intervals: Vec<_> = intervals
             .into_iter()
@@ -170,7 +170,7 @@ fn random_kv_histories() {
     });
 }
 
-/// Transactions that write and read some of so many values of so many registers.
+/// Generates random transactions over the given numbers of registers and values.
 fn transactions(chance: &mut Stream, registers: u64, values: u64) -> Vec<Interval<Transaction>> {
     let model = MultiRegister::new(None, NilReads::Observe).unwrap();
     let (count, width) = (2 + chance.below(6) as usize, 1 + chance.below(5) as usize);
@@ -187,7 +187,7 @@ fn transactions(chance: &mut Stream, registers: u64, values: u64) -> Vec<Interva
         let txn = vec![steps(), steps()];
         transaction(&model, txn, Outcome::Ok)
     });
-    // Of unknown outcome are only transactions that write blindly: what they read is unknown.
+    // Only blind writes may be open, because an open transaction's reads are unknown.
     intervals.retain(|interval| interval.ends.is_some() || is_blind(&interval.op));
     intervals
 }
@@ -202,7 +202,7 @@ fn random_multi_register_histories() {
     });
 }
 
-/// Puts and deletes of a key, some of which say whether they found something.
+/// Generates operations on one key, including deletes that report whether it existed.
 fn deletes(chance: &mut Stream) -> Vec<Interval<KvOp>> {
     let (count, width) = (2 + chance.below(7) as usize, 1 + chance.below(5) as usize);
     let mut intervals = random_intervals(chance, count, width, |chance| {
@@ -230,8 +230,8 @@ fn random_histories_of_deletes() {
     });
 }
 
-/// Goal: what is plain to see is so, and is seen often. Method: what is said to contradict each
-/// other, by itself, and the oracle.
+/// Goal: `stale` finds many violations and only real ones. Method: check the history and the
+/// reported calls alone with the oracle.
 #[test]
 fn what_is_stale_by_facts_is_no_order() {
     fn seen<M: Model>(model: &M, intervals: &[Interval<M::Op>]) -> u64 {
@@ -295,7 +295,7 @@ fn transaction(model: &MultiRegister, steps: Vec<Value>, outcome: Outcome) -> Tr
     model.parse(&operation).unwrap().unwrap()
 }
 
-/// A chain of swaps, all under way at once, in which only one order is possible.
+/// Builds a chain of concurrent swaps that has only one legal order.
 fn chain(width: u64, missing: Option<u64>) -> Vec<Interval<RegisterOp>> {
     let value = |n: u64| Value::Int(n as i64);
     let mut intervals: Vec<_> = (0..width)
@@ -314,7 +314,7 @@ fn chain(width: u64, missing: Option<u64>) -> Vec<Interval<RegisterOp>> {
     intervals
 }
 
-/// Goal: any number of operations may be under way at once.
+/// Goal: the search handles any number of concurrent operations.
 #[test]
 fn widths_around_and_above_the_size_of_a_word() {
     let model = register();
@@ -332,7 +332,7 @@ fn widths_around_and_above_the_size_of_a_word() {
     }
 }
 
-/// Goal: a search that cannot end says so, and how far it came, and does not say valid.
+/// Goal: a search that cannot finish is undecided and reports its progress.
 #[test]
 fn too_much_to_search_is_undecided() {
     let model = register();
@@ -400,8 +400,8 @@ fn too_much_to_search_is_undecided() {
     ));
 }
 
-/// Goal: what cannot matter does not. Method: a history is changed in ways that keep it
-/// linearizable if it is.
+/// Goal: relaxing a history preserves linearizability. Method: widen an interval, make a call open,
+/// or take a prefix.
 #[test]
 fn what_only_gives_more_freedom_keeps_a_history_linearizable() {
     let model = register();
@@ -421,7 +421,7 @@ fn what_only_gives_more_freedom_keeps_a_history_linearizable() {
         let at = chance.below(8) as usize;
         wider[at].begins = wider[at].begins.saturating_sub(chance.below(4));
         wider[at].ends = wider[at].ends.map(|end| end + chance.below(4));
-        // Of equal times beginnings come first.
+        // Invocations precede returns with the same time.
         for interval in &mut wider {
             interval.begins *= 2;
             interval.ends = interval.ends.map(|end| end * 2 + 1);

@@ -1,44 +1,44 @@
-//! The model's steps, on numbers: states and classes interned, steps remembered.
+//! Memoizes a model's steps over interned states and classes.
 //!
-//! The engines know nothing of models but this, so that they are compiled once for all of them.
+//! The engines see models only through this module, so they are compiled once for all models.
 
 use rustc_hash::FxHashMap;
 
 use crate::Model;
 
-/// A number for a state.
+/// The ID of an interned state.
 pub(crate) type StateId = u32;
 
 const ILLEGAL: u32 = u32::MAX;
 const UNTRIED: u32 = u32::MAX - 1;
-/// Up to so many classes a row of the table is kept for every state.
+/// Up to this many classes, the cache is a dense table with one row per state.
 const ROW_CLASSES_MAX: usize = 256;
 
-/// What a model does, remembered.
+/// A cache of a model's steps.
 pub(crate) struct Transitions<'p> {
     steps: Box<dyn Steps + 'p>,
-    /// How many classes there are, where they are few.
+    /// The number of classes, if the dense table is used.
     row_classes: Option<usize>,
-    /// `states × classes` when the classes are few.
+    /// The dense `states × classes` table.
     rows: Vec<u32>,
-    /// Steps already tried, when they are many.
+    /// The sparse cache, used when there are many classes.
     tried: FxHashMap<(StateId, u32), u32>,
 }
 
 /// The steps of a model whose states and classes are numbered.
 trait Steps {
-    /// The state after an operation of the class, or [`ILLEGAL`].
+    /// Returns the state after an operation of `class`, or [`ILLEGAL`].
     fn step(&mut self, state: StateId, class: u32) -> u32;
 
-    /// How many states there are.
+    /// Returns the number of interned states.
     fn states(&self) -> usize;
 
-    /// Memory held.
+    /// Estimates the memory in use.
     fn bytes(&self) -> usize;
 }
 
 impl<'p> Transitions<'p> {
-    /// The steps of operations of these classes, and the numbers of the start states.
+    /// Creates the cache for `classes`. Also returns the IDs of the start states.
     pub(crate) fn new<M: Model>(
         model: &'p M,
         classes: &'p [M::Op],
@@ -63,7 +63,7 @@ impl<'p> Transitions<'p> {
         (transitions, starts)
     }
 
-    /// The state after an operation of the class, or `None` when it cannot happen.
+    /// Returns the state after an operation of `class`, or `None` if it is illegal.
     pub(crate) fn step(&mut self, state: StateId, class: u32) -> Option<StateId> {
         let next = if let Some(classes) = self.row_classes {
             let at = state as usize * classes + class as usize;
@@ -82,7 +82,7 @@ impl<'p> Transitions<'p> {
         (next != ILLEGAL).then_some(next)
     }
 
-    /// Memory held.
+    /// Estimates the memory in use.
     pub(crate) fn bytes(&self) -> usize {
         self.rows.capacity() * 4 + self.tried.capacity() * 16 + self.steps.bytes()
     }

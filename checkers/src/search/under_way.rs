@@ -1,13 +1,13 @@
-//! The calls under way at one moment.
+//! Tracks the calls that are pending at one moment.
 
 use super::mask::Mask;
 use super::transitions::{StateId, Transitions};
 
-/// A call under way that will return.
+/// A pending call that will return.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct Pending {
     pub class: u32,
-    /// Where it returns: later ones are greater.
+    /// The position of the call's return.
     pub deadline: u64,
     pub slot: u32,
 }
@@ -19,7 +19,7 @@ pub(crate) struct Open {
     pub count: u32,
 }
 
-/// The calls under way at one moment.
+/// The calls that are pending at one moment.
 #[derive(Debug, Default)]
 pub(crate) struct UnderWay {
     /// Updates, by class, then deadline.
@@ -28,12 +28,12 @@ pub(crate) struct UnderWay {
     pub observers: Vec<Pending>,
     /// Open calls, by class in order of first appearance; counts may be zero after going back.
     pub open: Vec<Open>,
-    /// For each class its place in `open`.
+    /// The index in `open` of each class.
     places: Vec<u32>,
 }
 
 impl UnderWay {
-    /// A call that will return comes under way (`enters`) or is so no more.
+    /// Adds a pending call if `enters` is set, and removes it otherwise.
     pub(crate) fn count(&mut self, pending: Pending, observes: bool, enters: bool) {
         let list = match observes {
             true => &mut self.observers,
@@ -48,7 +48,7 @@ impl UnderWay {
         }
     }
 
-    /// An open call of the class begins, or (going back) has not begun any more.
+    /// Counts the invocation of an open call if `enters` is set, and undoes it otherwise.
     pub(crate) fn count_open(&mut self, class: u32, enters: bool) {
         if self.places.len() <= class as usize {
             self.places.resize(class as usize + 1, u32::MAX);
@@ -66,7 +66,7 @@ impl UnderWay {
         };
     }
 
-    /// R1: places every observer under way that is legal in the state.
+    /// R1: places every pending observer that is legal in `state`.
     pub(crate) fn absorb<K: Mask>(
         &self,
         transitions: &mut Transitions<'_>,

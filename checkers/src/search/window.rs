@@ -1,4 +1,4 @@
-//! Which calls are under way at a position in the history, moved forward and backward.
+//! Tracks the pending calls as the search moves forward and backward through the history.
 
 use super::facts::Outlook;
 use super::under_way::{Pending, UnderWay};
@@ -10,9 +10,9 @@ pub(crate) struct Window<'p> {
     timeline: &'p Timeline,
     /// How many moments have passed.
     pub position: usize,
-    /// What is under way there.
+    /// The calls pending at `position`.
     pub under_way: UnderWay,
-    /// What is to come from there on, where that is asked for.
+    /// The future reads and writes, if look-ahead is enabled.
     pub outlook: Option<Outlook>,
 }
 
@@ -26,7 +26,7 @@ impl<'p> Window<'p> {
         }
     }
 
-    /// The same with a look at what is to come, where there are facts (R6).
+    /// Enables look-ahead (R6) if the timeline has facts.
     pub(crate) fn looking_ahead(mut self) -> Self {
         let timeline = self.timeline;
         let calls = timeline.calls.iter().map(|call| (call.class, call.open));
@@ -62,7 +62,7 @@ impl<'p> Window<'p> {
     }
 }
 
-/// A call comes under way (`enters`) or is so no more.
+/// Adds a call to `under_way` if `enters` is set, and removes it otherwise.
 pub(crate) fn apply(timeline: &Timeline, under_way: &mut UnderWay, call: u32, enters: bool) {
     let number = call as usize;
     let class = timeline.calls[number].class;
