@@ -9,26 +9,26 @@ use crate::{Guarantees, Pattern};
 /// Why a history is not linearizable: a few of its operations that contradict each other.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Counterexample {
-    /// The key they are on, where the history has keys.
+    /// The key of the operations, if the history has keys.
     pub key: Option<Value>,
     /// The operations, in order of invocation. By themselves they are not linearizable.
     pub core: Vec<CoreOperation>,
-    /// The place in `core` of the operation that cannot be placed any more when it returns.
+    /// The index in `core` of the operation that cannot be linearized by the time it returns.
     pub culprit: usize,
-    /// Whether what happened before these operations is left out: then no order explains them
-    /// whatever the value was, of all that were ever written until then, when they begin.
+    /// Whether the earlier history is omitted. If so, the operations are not linearizable from
+    /// any value that had been written by the time they begin.
     pub any_start: bool,
-    /// How many events of this key it takes, from the start, until no order explains them.
+    /// The length, in events on this key, of the prefix that is not linearizable.
     pub prefix_events: u64,
-    /// Whether an exhaustive search of its own confirmed that `core` is not linearizable (made
-    /// when the core is small enough).
+    /// Whether an independent exhaustive search confirmed that `core` is not linearizable. That
+    /// search runs only on small cores.
     pub confirmed: bool,
     /// Whether every further weakening of `core` was tried and made it linearizable.
     pub minimal: bool,
-    /// Plain sentences: the name of the contradiction, where it has one, and what it is; else for each way
-    /// to order the operations why it fails.
+    /// The explanation in plain sentences. It names and describes the anomaly if it is a known
+    /// pattern. Otherwise it says why each order of the operations fails.
     pub explanation: Vec<String>,
-    /// What weaker guarantees the key still keeps; `None` where they were not looked at.
+    /// The weaker guarantees that still hold for the key, or `None` if they were not checked.
     pub guarantees: Option<Guarantees>,
 }
 
@@ -53,7 +53,7 @@ impl Serialize for Counterexample {
 /// One operation of a counterexample.
 #[derive(Debug, Clone, PartialEq)]
 pub struct CoreOperation {
-    /// As it was recorded.
+    /// The operation as recorded.
     pub operation: Operation,
     /// Whether the contradiction remains even if this operation, which completed, is allowed to
     /// take effect at any later time or never: only its invocation counts.
@@ -61,7 +61,7 @@ pub struct CoreOperation {
 }
 
 impl CoreOperation {
-    /// Whether it has an end that the contradiction counts on.
+    /// Returns whether the operation completed and the contradiction relies on its completion.
     pub fn is_bounded(&self) -> bool {
         self.operation.outcome == Outcome::Ok && !self.weakened
     }
@@ -101,7 +101,7 @@ pub(crate) fn optional_json<S: Serializer>(
     value.as_ref().map(Json).serialize(serializer)
 }
 
-/// A value as JSON: maps whose keys are not text get the keys as a person reads them.
+/// Serializes a value as JSON. Map keys that are not text use their `Display` form.
 struct Json<'a>(&'a Value);
 
 impl Serialize for Json<'_> {

@@ -1,7 +1,10 @@
-//! Why a history is not linearizable, apart from finding out that it is not.
+//! Explains a violation after an engine has found it.
 //!
-//! First whether it shows on one thing alone (`aspect`), then the shortest bad prefix, then a small core of it that is bad by itself, confirmed by the
-//! [`oracle`](crate::oracle), then sentences about the core.
+//! 1. Project the history onto one element of the state, if the violation shows there (`aspect`).
+//! 2. Find the shortest non-linearizable prefix.
+//! 3. Shrink it to a *core*: a few operations that are not linearizable by themselves.
+//! 4. Confirm the core with the [`oracle`](crate::oracle).
+//! 5. Describe the core in sentences.
 
 mod aspect;
 mod lanes;
@@ -33,23 +36,23 @@ use crate::{Cancel, Check, CoreOperation, Counterexample, Model};
 
 /// How long shrinking may take.
 const TIME_MS_MAX: u64 = 3_000;
-/// How long another core is looked for when a readable one is at hand.
+/// How long to look for a simpler core once a readable one is known.
 const PLAINER_TIME_MS: u64 = 500;
 /// How many of the operations that an engine blames are tried against one earlier operation.
 const SUSPECTS_MAX: usize = 8;
-/// Sets of placed operations the oracle may look at.
+/// The maximum number of configurations that the oracle may visit.
 const ORACLE_NODES_MAX: u64 = 50_000;
-/// What the search may do to confirm and to shrink further what a faster engine found.
+/// The search budget for confirming and further shrinking a core from a faster engine.
 const CONFIRM_NODES_MAX: u64 = 1_000_000;
 
-/// What was found out about a violation.
+/// A violation reduced to its core.
 pub(crate) struct Explained<'m, M: Model> {
-    /// Not linearizable by itself, says the search.
+    /// Calls that the search found to be non-linearizable by themselves.
     core: Problem<'m, M>,
     /// Whether every further weakening was tried and is linearizable.
     minimal: bool,
-    /// What the oracle says of the core when it could be asked, else whether the search found an
-    /// order after all.
+    /// Whether the oracle found the core linearizable. If the oracle gave no answer, this is
+    /// `Some(true)` when the search found a linearization after all.
     oracle: Option<bool>,
     prefix_events: u64,
 }
@@ -72,7 +75,7 @@ pub(crate) fn explain<'m, M: Model>(
     if smaller.is_empty() {
         smaller.extend(round_trips::leave_out(model, operations, subject, &budget));
     }
-    // Of several projections, the one in which two operations show it with the fewest others.
+    // Prefer the projection with the smallest pinned core.
     let size = |(seen, found): &&(Subject<M::Op>, Violation)| {
         let whole = seen.part(model, operations).problem(model, false);
         let core = found
@@ -101,7 +104,7 @@ pub(crate) fn explain<'m, M: Model>(
     }
 }
 
-/// A core, and the return with which the shortest prefix without an order ends, where known.
+/// Returns a core and, if known, the last moment of the shortest non-linearizable prefix.
 fn core_of<'m, M: Model>(
     model: &'m M,
     operations: &Operations<'_>,
@@ -122,8 +125,7 @@ fn core_of<'m, M: Model>(
     }
 }
 
-/// A core of a register, and the return with which the shortest prefix without an order ends, where
-/// known. `likely` says where the history probably goes wrong.
+/// Implements `core_of` for a register history. `likely` estimates where the violation is.
 fn of_registers(
     whole: Excerpt,
     violation: &Violation,
@@ -158,7 +160,7 @@ fn of_registers(
     (shrunk.core, event)
 }
 
-/// The same by the search of the model itself.
+/// Implements `core_of` with the general search.
 fn of_model<'m, M: Model>(
     model: &'m M,
     operations: &Operations<'_>,
@@ -199,15 +201,15 @@ fn of_model<'m, M: Model>(
     (shrunk.or_smaller(|| pinned), event)
 }
 
-/// What other engines made small, made as small as the search of the model itself can make it.
+/// Confirms a core from another engine with the general search, and shrinks it further.
 fn again<'m, M: Model>(problem: Problem<'m, M>, budget: &Budget) -> Shrunk<Problem<'m, M>> {
     let budget = budget.with_nodes(CONFIRM_NODES_MAX);
     match search::decide(&problem, &budget) {
         (Decision::NotLinearizable { event }, nodes) => {
             shrink::shrink(problem, Some(event), None, nodes, &budget)
         }
-        // Linearizable after all? The oracle has the last word, where it can be asked; else two
-        // engines contradict each other.
+        // The search did not confirm the violation, so the oracle decides if it can. If it cannot
+        // and the search found a linearization, two engines disagree.
         (decision, _) => Shrunk {
             core: problem,
             minimal: false,
@@ -216,9 +218,9 @@ fn again<'m, M: Model>(problem: Problem<'m, M>, budget: &Budget) -> Shrunk<Probl
     }
 }
 
-/// The explanation in terms of the recorded operations: the check, and the counterexample.
+/// Builds the check result and the counterexample in terms of the recorded operations.
 ///
-/// When the oracle finds an order for what the engines say has none, nothing is known.
+/// The verdict is unknown if the oracle linearizes a core that the engines rejected.
 pub(crate) fn present<M: Model>(
     operations: &Operations<'_>,
     key: Option<&Value>,
@@ -275,7 +277,7 @@ pub(crate) fn present<M: Model>(
     (violated(reason), Some(counterexample))
 }
 
-/// Whether the oracle finds an order from any of the states the problem may start with.
+/// Returns whether the oracle finds a linearization from any start state of the problem.
 fn ask_oracle<M: Model>(problem: &Problem<'_, M>) -> Option<bool> {
     let intervals = intervals(problem);
     let nodes_max = ORACLE_NODES_MAX / problem.starts.len().max(1) as u64;
@@ -290,7 +292,7 @@ fn ask_oracle<M: Model>(problem: &Problem<'_, M>) -> Option<bool> {
     found
 }
 
-/// The calls of a problem with their times, for the oracle.
+/// Converts the calls of a problem to intervals for the oracle.
 pub(crate) fn intervals<M: Model>(problem: &Problem<'_, M>) -> Vec<Interval<M::Op>> {
     let mut intervals: Vec<Interval<M::Op>> = problem
         .calls

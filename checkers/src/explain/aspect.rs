@@ -1,4 +1,4 @@
-//! A violation that shows on one of the things that a state is made of, such as an element of a set.
+//! Finds violations that show in one component of the state, such as an element of a set.
 
 use histories::Operations;
 
@@ -7,7 +7,7 @@ use crate::dispatch::{self, Finding, Violation};
 use crate::limits::Budget;
 use crate::subject::Subject;
 
-/// The projections of a violated part that have no order either ([`Model::aspect`]), the likely ones first.
+/// Returns non-linearizable projections ([`Model::aspect`]) of a violated part, most likely first.
 pub(super) fn violated<M: Model>(
     model: &M,
     operations: &Operations<'_>,
@@ -22,7 +22,7 @@ pub(super) fn violated<M: Model>(
         let found = dispatch::violated_aspects(model, part, violation.event, budget);
         let mut all = Vec::new();
         for (seen, found) in found {
-            // Only those that say where they go wrong can be compared.
+            // Projections can be compared only if the position of their violation is known.
             let is_last = found.event.is_none();
             all.push((Subject::Part(seen), found));
             if is_last {
@@ -43,7 +43,7 @@ pub(super) fn violated<M: Model>(
     first.into_iter().collect()
 }
 
-/// The moment of the whole that is this one of what is seen of it.
+/// Maps a moment of the projection `seen` to the same moment of `whole`.
 pub(super) fn moment_of<Op>(seen: &Subject<Op>, moment: usize, whole: &Subject<Op>) -> Option<usize>
 where
     Op: Clone + Eq + std::hash::Hash,

@@ -1,24 +1,24 @@
-//! A counterexample as a picture of characters: one lane per operation, time to the right.
+//! Draws a counterexample as text, with one lane per operation and time running to the right.
 
 use crate::{CoreOperation, Counterexample};
 
-/// Columns between two moments, at most.
+/// The maximum number of columns between two moments.
 const STEP_COLUMNS_MAX: usize = 4;
 
-/// The operations of a counterexample as lanes, each at most `columns` wide (8 at least).
+/// Draws one lane per operation, each at most `columns` wide. A width below 8 is raised to 8.
 ///
-/// Beginnings and ends stand in their true order from left to right, evenly spaced. `|--|` is an
-/// operation with an end, `|-->` one whose end does not count: its outcome is unknown, or the
-/// contradiction does not need it.
+/// Invocations and completions are evenly spaced, in their recorded order. `|--|` is a completed
+/// operation. `|-->` is an operation whose outcome is unknown, or whose completion the
+/// contradiction does not need.
 pub fn lanes(counterexample: &Counterexample, columns: usize) -> Vec<String> {
     let scale = Scale::new(counterexample, columns.max(8));
     let core = counterexample.core.iter();
     core.map(|operation| scale.lane(operation)).collect()
 }
 
-/// Which column each beginning and each end stands in.
+/// Maps invocations and completions to columns.
 struct Scale {
-    /// The indexes of all moments that count, in order.
+    /// The sorted event indexes of all moments that are drawn.
     moments: Vec<u64>,
     columns: usize,
 }
@@ -30,7 +30,7 @@ impl Scale {
         let mut moments: Vec<u64> = begins.chain(core.iter().filter_map(end)).collect();
         moments.sort_unstable();
         moments.dedup();
-        // An open end needs a place behind all others; and evenly spaced means no wider than that.
+        // Reserve one step after the last moment for open ends, and cap the width of a step.
         Scale {
             columns: columns.min(STEP_COLUMNS_MAX * (moments.len() + 1)),
             moments,
@@ -53,7 +53,7 @@ impl Scale {
     }
 }
 
-/// Where the operation ends, when that counts.
+/// Returns the index of the completion, if the contradiction relies on it.
 fn end(core: &CoreOperation) -> Option<u64> {
     core.operation
         .ended

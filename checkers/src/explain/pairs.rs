@@ -1,4 +1,4 @@
-//! Contradictions that two operations show, or two pairs of them.
+//! Recognizes anomalies that involve one or two pairs of operations.
 
 use histories::Value;
 use rustc_hash::FxHashSet;
@@ -9,7 +9,7 @@ use crate::model::{brief, is_done};
 use crate::{Marks, Model, Moves, replaced};
 
 impl<M: Model> Story<'_, '_, M> {
-    /// The first contradiction of this kind.
+    /// Returns the first pairwise anomaly found.
     pub(super) fn of_pairs(&self) -> Option<Named> {
         let holders = || Some((Pattern::TwoHolders, self.two_holders()?));
         let back = || {
@@ -26,13 +26,13 @@ impl<M: Model> Story<'_, '_, M> {
         update.or_else(holders).or_else(back).or_else(reversed)
     }
 
-    /// The calls with an end that counts.
+    /// Returns the calls that are not open.
     pub(super) fn bounded(&self) -> impl Iterator<Item = usize> {
         let calls = &self.core.calls;
         (0..calls.len()).filter(|call| !calls[*call].open)
     }
 
-    /// Each two of them.
+    /// Returns all unordered pairs of bounded calls.
     fn pairs(&self) -> impl Iterator<Item = (usize, usize)> {
         self.bounded().flat_map(move |one| {
             let others = self.bounded().filter(move |other| one < *other);
@@ -45,7 +45,7 @@ impl<M: Model> Story<'_, '_, M> {
         format!("the {description} by {}", who(self.operation(call)))
     }
 
-    /// Two that replaced one value, which nothing can have written twice.
+    /// Finds two calls that both replaced a value that was present at most once.
     fn lost_update(&self) -> Option<String> {
         let (model, core) = (self.core.model, self.core);
         self.pairs().find_map(|(one, other)| {
@@ -73,7 +73,7 @@ impl<M: Model> Story<'_, '_, M> {
         &*self.operation(call).f == "acquire" && !self.core.model.is_observer(self.op(call))
     }
 
-    /// A lock that was granted while it was held.
+    /// Finds a lock that was granted while it was held.
     fn two_holders(&self) -> Option<String> {
         let last = self.core.moments.last()?.call as usize;
         let mut others = (0..self.core.calls.len())
@@ -89,7 +89,7 @@ impl<M: Model> Story<'_, '_, M> {
                 "{one} and {other} were both granted before either gave the lock back"
             ));
         }
-        // With releases in the core, what is wrong may be a fencing token, or the order of other owners.
+        // If the core has releases, the cause may be a fencing token or the order of other owners.
         let process = |call: usize| self.operation(call).process;
         let mut updates =
             (0..self.core.calls.len()).filter(|&call| !self.core.model.is_observer(self.op(call)));
@@ -104,7 +104,7 @@ impl<M: Model> Story<'_, '_, M> {
         })
     }
 
-    /// A fencing token that is not larger than an earlier one.
+    /// Finds a fencing token that is not larger than an earlier one.
     fn token_goes_back(&self) -> Option<String> {
         let token = |call| {
             self.operation(call)
@@ -125,7 +125,7 @@ impl<M: Model> Story<'_, '_, M> {
         ))
     }
 
-    /// Two values in a container, and a take of the wrong one.
+    /// Finds a take that returned the wrong one of two values in a container.
     fn overtakes(&self) -> Option<String> {
         let moves = |call: usize| self.core.model.moves(self.op(call));
         let last = self.core.moments.last()?.call as usize;
@@ -143,7 +143,7 @@ impl<M: Model> Story<'_, '_, M> {
         ))
     }
 
-    /// Each two calls of which the first was over before the second began.
+    /// Returns all pairs of bounded calls where the first returned before the second was invoked.
     pub(super) fn ordered(&self) -> impl Iterator<Item = (usize, usize)> {
         self.bounded().flat_map(move |first| {
             let is_later = move |second: &usize| {
@@ -155,7 +155,7 @@ impl<M: Model> Story<'_, '_, M> {
         })
     }
 
-    /// The different values that such two observed.
+    /// Returns the ordered pairs that observed different values, with those values.
     fn observed_in_order(&self) -> impl Iterator<Item = (usize, Value, usize, Value)> {
         let found = |call: usize| self.core.model.observed(self.op(call));
         self.ordered().filter_map(move |(first, second)| {
@@ -164,7 +164,7 @@ impl<M: Model> Story<'_, '_, M> {
         })
     }
 
-    /// An observation of a value that an earlier observation had found replaced.
+    /// Finds an observation of a value that an earlier observation had shown to be overwritten.
     fn goes_back(&self) -> Option<String> {
         if !self.knows_all_writers {
             return None;
@@ -191,7 +191,7 @@ impl<M: Model> Story<'_, '_, M> {
         ))
     }
 
-    /// An observation of a level or of elements that does not show what was there before.
+    /// Finds an observation of a level or of elements that lags behind an earlier operation.
     fn is_behind(&self) -> Option<String> {
         let marks = |call: usize| self.core.model.marks(self.op(call));
         let removed = (0..self.core.calls.len()).filter_map(|call| match marks(call)? {
@@ -211,7 +211,7 @@ impl<M: Model> Story<'_, '_, M> {
         })
     }
 
-    /// Two values that were observed in both orders.
+    /// Finds two values that were observed in both orders.
     fn order_reversed(&self) -> Option<String> {
         let ordered: Vec<_> = self.observed_in_order().collect();
         ordered.iter().find_map(|(first, one, second, other)| {

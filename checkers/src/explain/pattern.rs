@@ -1,10 +1,10 @@
-//! What a contradiction is called, so that people know it at a glance and failures can be grouped.
+//! Names for common anomalies, so that failures are easy to recognize and group.
 
 use std::fmt;
 
 use crate::Counterexample;
 
-/// A kind of contradiction that has a name.
+/// A named kind of anomaly.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub enum Pattern {
     /// An observation of a value that had been overwritten before it began.
@@ -13,9 +13,9 @@ pub enum Pattern {
     LostUpdate,
     /// An acknowledged update that a later observation lacks.
     LostWrite,
-    /// What was put in once came out more than once.
+    /// A value that was inserted once was taken more than once.
     AppliedTwice,
-    /// Two hold a lock at once.
+    /// Two clients held a lock at the same time.
     TwoHolders,
     /// An observation of a value that nothing had written yet.
     OutOfNowhere,
@@ -24,7 +24,7 @@ pub enum Pattern {
 }
 
 impl Pattern {
-    /// All of them.
+    /// All patterns.
     pub const ALL: [Pattern; 7] = [
         Pattern::StaleRead,
         Pattern::LostUpdate,
@@ -35,7 +35,7 @@ impl Pattern {
         Pattern::OrderReversed,
     ];
 
-    /// Its name.
+    /// Returns the pattern's name.
     pub fn as_str(self) -> &'static str {
         match self {
             Pattern::StaleRead => "stale read",
@@ -56,7 +56,7 @@ impl fmt::Display for Pattern {
 }
 
 impl Counterexample {
-    /// The kind of contradiction, where it has a name: the explanation begins with it.
+    /// Returns the pattern named at the start of the explanation, if any.
     pub fn pattern(&self) -> Option<Pattern> {
         let (name, _) = self.explanation.first()?.split_once(':')?;
         let mut known = Pattern::ALL.into_iter();

@@ -1,5 +1,5 @@
-//! A contradiction between two operations: one determines the state, and nothing under way since then leads to a
-//! state in which the other is possible.
+//! Finds a contradiction between two operations. The first, the *pin*, determines the state, and no
+//! operations pending since then can lead to a state in which the second is legal.
 
 use super::shrink::{self, Shrunk};
 use crate::Model;
@@ -10,10 +10,10 @@ use crate::search::Problem;
 const PINS_MAX: usize = 24;
 /// Larger candidates take long to decide, and explain little.
 const CALLS_MAX: usize = 24;
-/// What the search may do for each.
+/// The search budget for each candidate.
 const NODES_MAX: u64 = 20_000;
 
-/// The smallest such core for the operation that returns at `event`.
+/// Returns the smallest pinned core for the operation that returns at `event`.
 pub(super) fn core<'m, M: Model>(
     whole: &Problem<'m, M>,
     event: usize,

@@ -1,4 +1,4 @@
-//! Where a history goes wrong, where the engine that found the violation does not say.
+//! Locates a violation when the engine that found it gives no position.
 
 use std::cell::Cell;
 
@@ -12,13 +12,13 @@ use crate::oracle;
 use crate::registers::{self, Excerpt, Opinion, RegisterHistory};
 use crate::search::{Decision, Problem};
 
-/// How many moments of a history are looked at by themselves, one size after the other.
+/// The sizes of the windows that are checked in isolation, in the order tried.
 const WINDOW_MOMENTS: [usize; 2] = [16, 64];
-/// What may be done about each such window.
+/// The node budget for each window.
 const WINDOW_NODES_MAX: u64 = 20_000;
 
-/// A few moments of a history that have no order by themselves, whatever was there before
-/// (`checker.md` section 5, local refutation), as few as were found.
+/// Finds a window that is not linearizable from any earlier state, trying short windows first
+/// (`checker.md` section 5, local refutation).
 pub(super) fn bad_window(whole: &Excerpt, budget: &Budget) -> Option<Excerpt> {
     if !whole.may_begin_anywhere {
         return None;
@@ -27,13 +27,13 @@ pub(super) fn bad_window(whole: &Excerpt, budget: &Budget) -> Option<Excerpt> {
         whole
             .windows(moments)
             .take_while(|_| budget.check().is_ok())
-            // A person could not follow more, and the oracle could not confirm it.
+            // A larger window is too hard to read and too large for the oracle to confirm.
             .filter(|window| window.history.calls.len() <= oracle::OPERATIONS_MAX)
             .find_map(|window| if_bad(window, budget))
     })
 }
 
-/// The moments up to the one where they have no order, where they have none.
+/// Returns the window truncated at its violation, if one is found.
 fn if_bad(window: Excerpt, budget: &Budget) -> Option<Excerpt> {
     match registers::decide_excerpt(&window, &budget.with_nodes(WINDOW_NODES_MAX)) {
         Decision::NotLinearizable { event } => Some(window.weakened(event + 1, |_| true)),
@@ -41,8 +41,8 @@ fn if_bad(window: Excerpt, budget: &Budget) -> Option<Excerpt> {
     }
 }
 
-/// An observation of a value that was certainly overwritten, with the call that shows it: the plainest
-/// contradiction there is.
+/// Finds an observation of a value that was certainly overwritten, along with the call that proves
+/// it. This is the simplest kind of counterexample.
 pub(super) fn stale_read(whole: &Excerpt, budget: &Budget) -> Option<Excerpt> {
     if !whole.may_begin_anywhere {
         return None;
@@ -58,17 +58,18 @@ pub(super) fn stale_read(whole: &Excerpt, budget: &Budget) -> Option<Excerpt> {
     if_bad(both, budget)
 }
 
-/// A return with which a prefix ends that has no order.
+/// The last return of a non-linearizable prefix.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) struct BadReturn {
     pub position: usize,
-    /// Whether it is the first one.
+    /// Whether this prefix is known to be the shortest.
     pub is_first: bool,
 }
 
-/// The return with which the shortest prefix ends that has no order, where an engine that is fast
-/// and exact can say of every prefix whether it has one; else one before which there may be others. All calls of the hint, where there is one,
-/// are in a prefix without an order.
+/// Finds the last return of the shortest non-linearizable prefix, using only fast, exact engines.
+///
+/// If they cannot decide every prefix tried, a shorter prefix may exist. The calls in `hint` all
+/// lie within a non-linearizable prefix.
 pub(super) fn first_bad_return<M: Model>(
     problem: &Problem<'_, M>,
     hint: Option<&[u32]>,
@@ -82,7 +83,7 @@ pub(super) fn first_bad_return<M: Model>(
             budget.check().ok()?;
             let prefix = problem.weakened(returns[last] as usize + 1, |_| true);
             match without_search(&prefix, budget) {
-                // As good as one that has an order: what is looked for has certainly none.
+                // Treat an undecided prefix as linearizable: the result must be a sure violation.
                 None if count < returns.len() => {
                     is_first.set(false);
                     Some(false)
@@ -100,7 +101,7 @@ pub(super) fn first_bad_return<M: Model>(
         false if is_bad(returns.len())? => returns.len(),
         false => return None,
     };
-    // Mostly it is the last one: ever longer steps back, then ever shorter ones.
+    // The answer is usually the last return, so gallop backward and then bisect.
     let mut step = 1;
     let mut good = loop {
         let before = bad.saturating_sub(step);
@@ -124,8 +125,7 @@ pub(super) fn first_bad_return<M: Model>(
     })
 }
 
-/// What the model's own algorithm or the engines for registers say of all states the problem may
-/// start from.
+/// Decides the problem for all its start states with the model's monitor or the register engines.
 pub(super) fn without_search<M: Model>(
     problem: &Problem<'_, M>,
     budget: &Budget,
@@ -142,7 +142,7 @@ pub(super) fn without_search<M: Model>(
                     return (replayed == Replayed::Explains).then_some(Decision::Linearizable);
                 }
                 Monitored::Violated(_) => event = last,
-                // The times are the numbers of moments.
+                // Interval times are moment indexes.
                 Monitored::ViolatedAt(call) => {
                     let at = intervals[call].ends.map_or(last, |ends| ends as usize);
                     event = event.max(at);
@@ -153,8 +153,8 @@ pub(super) fn without_search<M: Model>(
     })
 }
 
-/// What the engines for registers say, where the model has a view that looks ahead: it has to be
-/// made anew for whatever was weakened.
+/// Decides the problem with the register engines if the model's view looks ahead. Such a view must
+/// be rebuilt after every weakening.
 pub(super) fn by_view<M: Model>(problem: &Problem<'_, M>, budget: &Budget) -> Option<Decision> {
     if problem.starts != [problem.initial.clone()] {
         return None;
@@ -179,7 +179,7 @@ pub(super) fn by_view<M: Model>(problem: &Problem<'_, M>, budget: &Budget) -> Op
     }
 }
 
-/// The calls with their times, but for observers of unknown outcome, which say nothing.
+/// Returns the intervals of all calls except open observers, which constrain nothing.
 fn observed_intervals<M: Model>(problem: &Problem<'_, M>) -> Vec<crate::oracle::Interval<M::Op>> {
     let mut intervals = super::intervals(problem);
     intervals

@@ -1,4 +1,4 @@
-//! Sentences about why a core has no order.
+//! Describes in sentences why a core is not linearizable.
 
 use histories::{Operation, Operations, Outcome, Point, Value};
 use rustc_hash::FxHashSet;
@@ -12,18 +12,18 @@ use crate::search::Problem;
 use crate::words::amount;
 use crate::{Model, Moves};
 
-/// How many sentences are given at most.
+/// The maximum number of sentences.
 const REASONS_MAX: usize = 8;
-/// Of larger cores no reason is given.
+/// Larger cores get no explanation.
 const CALLS_MAX: usize = 64;
 /// The orders of larger cores are not listed.
 const LISTED_CALLS_MAX: usize = 4;
-/// How many ways to end are looked for.
+/// The maximum number of distinct dead ends to collect.
 const ENDS_MAX: usize = 64;
-/// How many sets of placed operations are looked at for them.
+/// The maximum number of configurations to visit while collecting dead ends.
 const NODES_MAX: usize = 50_000;
 
-/// What is wrong with the core, the plainest first.
+/// Returns the reasons why the core is not linearizable, simplest first.
 pub(crate) fn reasons<M: Model>(
     core: &Problem<'_, M>,
     operations: &Operations<'_>,
@@ -89,7 +89,7 @@ pub(crate) fn reasons<M: Model>(
     reasons
 }
 
-/// `process 4 on n2`.
+/// Formats an operation's process and node, such as `process 4 on n2`.
 pub(crate) fn who(operation: &Operation) -> String {
     match &operation.node {
         Some(node) => format!("process {} on {node}", operation.process),
@@ -97,30 +97,30 @@ pub(crate) fn who(operation: &Operation) -> String {
     }
 }
 
-/// An update of the same key that leaves a known value, failed ones included.
+/// An update that writes a known value to the core's key. It may have failed.
 pub(super) struct Writer {
-    /// Its place in the caller's list.
+    /// The operation's index in the caller's list.
     source: u32,
     pub operation: Operation,
     pub value: Value,
 }
 
 impl Writer {
-    /// Whether it may have taken effect.
+    /// Returns whether the update may have taken effect.
     pub(super) fn may_happen(&self) -> bool {
         self.operation.outcome != Outcome::Fail
     }
 }
 
-/// How one or more orders end.
+/// A point at which one or more orders get stuck.
 struct DeadEnd {
     text: String,
-    /// The shortest of them.
+    /// The shortest order that gets stuck here.
     order: Vec<usize>,
     others: u64,
 }
 
-/// Why something is a contradiction, and what that is called.
+/// An anomaly's pattern and description.
 pub(super) type Named = (Pattern, String);
 
 pub(super) struct Story<'a, 'm, M: Model> {
@@ -128,22 +128,21 @@ pub(super) struct Story<'a, 'm, M: Model> {
     /// The operation of each call of the core.
     recorded: Vec<Operation>,
     pub writers: Vec<Writer>,
-    /// Whether no operation of the part leaves a value that the model cannot name.
+    /// Whether the model knows the written value of every update in the part.
     pub knows_all_writers: bool,
-    /// Foreign histories without times have the index in their place.
+    /// False for imported histories without timestamps, which use the event index as the time.
     has_times: bool,
 }
 
 impl<M: Model> Story<'_, '_, M> {
-    /// Why an observation of one value is impossible by itself: never written, not yet written,
-    /// or overwritten.
+    /// Explains an observation whose value was never written, not yet written, or overwritten.
     fn of_observation(&self, call: usize) -> Option<Named> {
         let reader = self.operation(call);
         if self.core.calls[call].open {
             return None;
         }
-        // Where values come about in ways that the model cannot name (an append), nothing follows
-        // from who wrote which.
+        // The list of writers proves nothing if some update, such as an append, produces a value
+        // that the model cannot name.
         let op = self.op(call);
         let value = self
             .core
@@ -186,8 +185,8 @@ impl<M: Model> Story<'_, '_, M> {
         Some((Pattern::OutOfNowhere, unwritten))
     }
 
-    /// What an observation should show and does not: an update that was over before it began, with
-    /// nothing that could have overwritten it since.
+    /// Explains an observation that misses an update, although the update completed before the
+    /// observation began and cannot have been overwritten since.
     fn of_lack(&self, call: usize) -> Option<Named> {
         let reader = self.operation(call);
         let observation = self.op(call);
@@ -220,7 +219,7 @@ impl<M: Model> Story<'_, '_, M> {
         Some((Pattern::LostWrite, lacks))
     }
 
-    /// A value that was taken more often than it had been put in by then.
+    /// Explains a value that was taken more often than it had been inserted.
     fn of_takes(&self, operations: &Operations<'_>, key: Option<&Value>) -> Option<Named> {
         let model = self.core.model;
         let last = self.core.moments.last().filter(|moment| moment.returns)?;
@@ -277,7 +276,7 @@ impl<M: Model> Story<'_, '_, M> {
         }
     }
 
-    /// A stale observation: another value was certainly written in between.
+    /// Explains a stale observation: another value was certainly written in between.
     fn overwritten(
         &self,
         reader: &Operation,
@@ -313,12 +312,12 @@ impl<M: Model> Story<'_, '_, M> {
         ))
     }
 
-    /// Whether the core starts from the initial state.
+    /// Returns whether the core starts from the initial state.
     pub(super) fn has_past(&self) -> bool {
         self.core.starts.len() == 1 && self.core.pinned.is_none()
     }
 
-    /// An observation that is impossible whatever else took effect.
+    /// Explains an observation that is impossible regardless of which other operations took effect.
     fn of_one(&self) -> Option<Named> {
         let is_alone = self.core.calls.len() == 1 && self.has_past();
         (is_alone && self.core.model.is_observer(self.op(0))).then(|| {
@@ -330,7 +329,7 @@ impl<M: Model> Story<'_, '_, M> {
         })
     }
 
-    /// One sentence for a core whose orders would be many and much alike.
+    /// Summarizes a core in one sentence if it would have too many similar orders to list.
     fn in_short(&self) -> Option<String> {
         let count = self.core.calls.len();
         if count <= LISTED_CALLS_MAX {
@@ -352,7 +351,7 @@ impl<M: Model> Story<'_, '_, M> {
         })
     }
 
-    /// The first call, and how long before the second one it ended.
+    /// Describes `first` and how long before `second` it completed.
     pub(super) fn named_before(&self, first: usize, second: usize) -> Option<String> {
         let ago = self.gap(self.operation(first).ended?, self.operation(second).invoked);
         Some(format!(
@@ -361,12 +360,12 @@ impl<M: Model> Story<'_, '_, M> {
         ))
     }
 
-    /// For each way to order the operations, where it comes to an end.
+    /// Describes where each order of the operations gets stuck.
     fn of_orders(&self) -> Vec<String> {
         let intervals = intervals(self.core);
         let mut ends: Vec<DeadEnd> = Vec::new();
         let mut complete = true;
-        // Whether from some state that may have been there no operation that ended has a place.
+        // Set if an order from some start state gets stuck before it places a bounded call.
         let mut nowhere = false;
         let mut seen = FxHashSet::default();
         let starts = self.core.starts.iter().rev();
@@ -416,13 +415,12 @@ impl<M: Model> Story<'_, '_, M> {
         reasons
     }
 
-    /// Whether one of them has an end.
     fn places_a_bounded_one(&self, order: &[usize]) -> bool {
         order.iter().any(|&call| !self.core.calls[call].open)
     }
 
-    /// What can be placed next. An observer that is legal goes first and alone: it changes
-    /// nothing (R1). An operation of unknown outcome that would change nothing is left alone.
+    /// Returns the calls that can be placed next. A legal observer changes nothing, so it is the
+    /// only choice (R1). Open calls that would not change the state are skipped.
     fn steps(
         &self,
         intervals: &[Interval<M::Op>],
@@ -444,7 +442,7 @@ impl<M: Model> Story<'_, '_, M> {
         steps
     }
 
-    /// Where nothing can be placed any more: the state, and what has no place there.
+    /// Describes a dead end: the state, and the calls that are illegal in it.
     fn dead_end(&self, intervals: &[Interval<M::Op>], placed: u64, state: &M::State) -> String {
         let state = self.core.model.describe_state(state);
         let blocked: Vec<String> = oracle::candidates(intervals, placed)
@@ -474,7 +472,7 @@ impl<M: Model> Story<'_, '_, M> {
         }
     }
 
-    /// The time between two moments, as a person says it.
+    /// Formats the time between two events.
     pub(super) fn gap(&self, from: Point, to: Point) -> String {
         if !self.has_times {
             return amount(to.index.saturating_sub(from.index), "event");
@@ -488,7 +486,7 @@ impl<M: Model> Story<'_, '_, M> {
         }
     }
 
-    /// Whether the operation is in the core, and with its end.
+    /// Returns whether the writer is in the core and is not open there.
     fn is_bounded_in_core(&self, writer: &Writer) -> bool {
         let calls = &self.core.calls;
         calls
@@ -510,16 +508,17 @@ impl<M: Model> Story<'_, '_, M> {
     }
 }
 
-/// The updates of the part that leave a value the model can name: of all values, or (for there may
-/// be a million of them) of those that the core observes, and those in the core. Also whether there is no
-/// update that leaves a value it cannot name.
+/// Returns the part's updates that write a known value, and whether all its updates do.
+///
+/// There may be a million updates. Unless an observation in the core lacks an update, this keeps
+/// only those that are in the core or write a value that the core observes.
 fn writers<M: Model>(
     core: &Problem<'_, M>,
     operations: &Operations<'_>,
     key: Option<&Value>,
 ) -> (Vec<Writer>, bool) {
     let model = core.model;
-    // Not of all classes: these are of the whole history.
+    // Go through the calls, because `core.classes` covers the whole history.
     let ops = core.calls.iter();
     let ops: Vec<&M::Op> = ops.map(|call| &core.classes[call.class as usize]).collect();
     let observed = ops.iter().filter_map(|op| model.observed(op));
@@ -529,7 +528,7 @@ fn writers<M: Model>(
     let mut knows_all = true;
     let of = |source: u32| {
         let mut operation = operations.get(source as usize);
-        // What a failed operation would have done is what one of unknown outcome may do.
+        // Parse a failed operation as `Info` to learn which value it would have written.
         let outcome = operation.outcome;
         if outcome == Outcome::Fail {
             operation.outcome = Outcome::Info;
@@ -566,7 +565,7 @@ fn begins_before_end(writer: &Operation, reader: &Operation) -> bool {
         .is_none_or(|ended| writer.invoked.index < ended.index)
 }
 
-/// When an operation certainly is over.
+/// Returns the index of the completion if the outcome is `Ok`.
 pub(super) fn bounded_end(operation: &Operation) -> Option<u64> {
     let ended = operation
         .ended

@@ -1,4 +1,4 @@
-//! Names a contradiction of any model: the results would fit if two operations had happened the other way round.
+//! Recognizes, for any model, a core that would be linearizable if two operations were swapped.
 
 use histories::{Operations, Outcome};
 
@@ -9,13 +9,13 @@ use crate::{Model, oracle};
 
 /// Larger cores are not tried.
 const CALLS_MAX: usize = 12;
-/// What the oracle may do for each pair.
+/// The oracle's budget for each pair.
 const NODES_MAX: u64 = 5_000;
-/// How many operations back an old state is looked for.
+/// How many operations to search backward for an old state.
 const EARLIER_MAX: usize = 10_000;
 
 impl<M: Model> Story<'_, '_, M> {
-    /// A stale read if the later of the two only observes, else a reversed order.
+    /// Reports a stale read if the later operation is an observer, and a reversed order otherwise.
     pub(super) fn of_reversal(&self, operations: &Operations<'_>) -> Option<Named> {
         if self.core.calls.len() > CALLS_MAX {
             return None;
@@ -50,13 +50,13 @@ impl<M: Model> Story<'_, '_, M> {
         Some((Pattern::OrderReversed, why))
     }
 
-    /// The recorded operation, if it only observes. The core may hold a projection of it.
+    /// Returns the recorded operation if it is an observer. The core may hold only a projection.
     fn observation(&self, call: usize) -> Option<M::Op> {
         let op = self.core.model.parse(self.operation(call)).ok()?;
         op.filter(|op| self.core.model.is_observer(op))
     }
 
-    /// Whether the core has an order if these calls exchange their times.
+    /// Returns whether the core becomes linearizable when these calls swap intervals.
     fn fits_reversed(&self, first: usize, second: usize) -> bool {
         let mut intervals = intervals(self.core);
         let (begins, ends) = (intervals[first].begins, intervals[first].ends);
@@ -70,7 +70,7 @@ impl<M: Model> Story<'_, '_, M> {
             .any(|start| fits(start) == Some(true))
     }
 
-    /// Whether the observation fits the initial state, or one that an operation before this call left.
+    /// Returns whether the observation fits the initial state or a state produced before `call`.
     fn was_possible(&self, observation: &M::Op, call: usize, operations: &Operations<'_>) -> bool {
         let model = self.core.model;
         let numbers = (0..self.core.calls[call].source as usize)

@@ -1,4 +1,4 @@
-//! Leaves out operations that undo each other, such as an acquire of a lock and the release after it.
+//! Removes operations that undo each other, such as a lock acquire and the following release.
 
 use histories::Operations;
 use rustc_hash::FxHashSet;
@@ -8,11 +8,13 @@ use crate::dispatch::{self, Finding, Violation};
 use crate::limits::Budget;
 use crate::subject::Subject;
 
-/// What the general search may do about each smaller history.
+/// The search budget for each reduced history.
 const NODES_MAX: u64 = 100_000;
 
-/// The updates without round trips, as far as they have no order without them. Then the whole has none: an
-/// order of it is one of the rest as well ([`Model::round_trips`]).
+/// Removes observers, then removes round trips as long as the rest stays non-linearizable.
+///
+/// This is sound because a linearization of the whole part also linearizes the rest
+/// ([`Model::round_trips`]).
 pub(super) fn leave_out<M: Model>(
     model: &M,
     operations: &Operations<'_>,
@@ -38,7 +40,7 @@ pub(super) fn leave_out<M: Model>(
     }
     let mut found = None;
     let mut out: FxHashSet<usize> = FxHashSet::default();
-    // All of them, then halves, and so on; the last ones first, as what is wrong is often at the end.
+    // Try all pairs, then halves, and so on. Start at the end, where the violation often is.
     let mut size = kept.len();
     while size > 0 {
         let mut end = kept.len();

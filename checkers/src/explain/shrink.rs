@@ -1,10 +1,10 @@
-//! A small history that is not linearizable, out of a large one, by weakening.
+//! Shrinks a non-linearizable history by weakening its operations.
 //!
-//! Operations are never just left out, for that can make a good history bad (a read whose write
-//! is gone). A completed update that is to go is given an unknown outcome instead, and an observer
-//! may go: both only ever make it easier to find an order (`checker.md` R7). Updates of unknown
-//! outcome that nobody could tell of then go too (R4). The rest is delta debugging (Zeller and
-//! Hildebrandt, "Simplifying and isolating failure-inducing input", 2002).
+//! Simply deleting an operation can create a violation, such as a read whose write is gone. So
+//! *weakening* gives a completed update an unknown outcome, and deletes only observers. Both steps
+//! preserve linearizability (`checker.md` R7). Open updates that no call can observe are then
+//! dropped too (R4). The rest is delta debugging (Zeller and Hildebrandt, "Simplifying and
+//! isolating failure-inducing input", 2002).
 
 use super::place;
 use super::weaken::{Only, Weaken};
@@ -14,35 +14,36 @@ use crate::oracle;
 use crate::registers::{self, Access, Excerpt};
 use crate::search::{self, Decision, Problem};
 
-/// One check may cost so many times what it cost to find the violation.
+/// The budget of one check, as a multiple of the cost of finding the violation.
 const CHECK_COST_FACTOR: u64 = 10;
 const CHECK_NODES_MIN: u64 = 20_000;
-/// The first window tried is the last so many returns.
+/// The number of trailing returns in the first window tried.
 const WINDOW_FIRST: usize = 4;
 
-/// A core of more calls than this is tried again without what came before it.
+/// A core with more calls than this is shrunk again with the earlier history dropped.
 const READABLE_MAX: usize = 6;
-/// Of more returns than this, what came before the last few is left out first, for to weaken much
-/// costs more than to leave it out.
+/// With more returns than this, first try dropping all but the last few. Dropping a long prefix is
+/// cheaper than weakening it.
 const WHOLE_RETURNS_MAX: usize = 128;
-/// How long a core is looked for by weakening, where leaving out what came before has found one.
+/// How long to look for a smaller core by weakening, after dropping the prefix has found one.
 const SMALLER_TIME_MS: u64 = 500;
-/// As many returns are kept at most when what came before is left out.
+/// The maximum number of returns kept when the prefix is dropped.
 const LOCAL_RETURNS_MAX: usize = 4_096;
 
-/// What is left.
+/// The result of shrinking.
 pub(crate) struct Shrunk<P> {
-    /// Not linearizable.
+    /// The remaining non-linearizable history.
     pub core: P,
     /// Whether weakening any one more operation was tried, and found to make it linearizable.
     pub minimal: bool,
-    /// Whether the general search found an order of what a faster engine says has none.
+    /// Whether the general search linearized a core that a faster engine rejected.
     pub contradicted: bool,
 }
 
-/// Shrinks what is not linearizable, as far as the budget goes: to the hint where it is enough,
-/// calls that may contradict each other; else within the shortest bad prefix, which ends with
-/// `event` where that is known (linearizability is closed under prefixes).
+/// Shrinks a non-linearizable history as far as the budget allows.
+///
+/// Starts from the calls in `hint` if they contradict each other. Otherwise works on the shortest
+/// non-linearizable prefix, which ends at `event` if known (linearizability is prefix-closed).
 pub(crate) fn shrink<P: Weaken>(
     whole: P,
     event: Option<usize>,
@@ -55,13 +56,13 @@ pub(crate) fn shrink<P: Weaken>(
         let budget = check_budget(nodes, budget);
         let hinted = whole.weakened(whole.moments(), |call| calls.contains(&call));
         if let Some(hinted) = cut_if_bad(hinted, &budget) {
-            // All that the hint needs is over with its last return.
+            // The hint needs nothing after its last return.
             let last = calls.iter().map(|&call| whole.return_of(call) as usize);
             let end = last.max().map_or(whole.moments(), |last| last + 1);
             let end = event.map_or(end, |event| end.min(event + 1));
             let is_long = hinted.calls() > oracle::OPERATIONS_MAX;
             let hinted = || Shrinker::new(hinted, budget.clone()).shrink_by_weakening();
-            // Contradictions that need no past are plain; what the hint took says nothing of them.
+            // Local violations are simple, so their budget ignores the cost of finding the hint.
             let local = || shrink_end(&upto(end), 0, &budget);
             return match is_long.then(local).flatten() {
                 Some(local) => local.or_smaller(|| Some(hinted())),
@@ -71,8 +72,8 @@ pub(crate) fn shrink<P: Weaken>(
         }
     }
     let whole = event.map_or_else(|| upto(whole.moments()), |event| upto(event + 1));
-    // Where values come back, much of what is left only says that an older value cannot be: try
-    // without what came before; where there is much of it, do so first.
+    // When values repeat, much of a core serves only to rule out older values. So also try
+    // dropping the prefix, and try that first if the history is long.
     let is_long = whole.returns(Only::All).len() > WHOLE_RETURNS_MAX;
     let before = match is_long {
         true => shrink_end(&whole, nodes, budget),
@@ -92,33 +93,33 @@ pub(crate) fn shrink<P: Weaken>(
     }
 }
 
-/// Weakens what came before the last few returns, and what is left further.
+/// Weakens everything before the last few returns, then shrinks the rest.
 fn shrink_window<P: Weaken>(whole: P, nodes: u64, budget: &Budget) -> Shrunk<P> {
     let mut shrinker = Shrinker::new(whole, check_budget(nodes, budget));
     shrinker.shrink_to_window();
     shrinker.shrink_by_weakening()
 }
 
-/// Shrinks what is perhaps not linearizable to its end, without what came before, if that is not
-/// linearizable.
+/// Looks for a suffix that is not linearizable by itself, and shrinks it. `whole` need not be known
+/// to contain a violation.
 pub(crate) fn shrink_end<P: Weaken>(whole: &P, nodes: u64, budget: &Budget) -> Option<Shrunk<P>> {
     let budget = check_budget(nodes, budget);
     let end = bad_end(whole, &budget)?;
     Some(Shrinker::new(end, budget).shrink_by_weakening())
 }
 
-/// Weakens what is not linearizable and short.
+/// Shrinks a short non-linearizable history by weakening alone.
 pub(crate) fn shrink_all<P: Weaken>(whole: P, nodes: u64, budget: &Budget) -> Shrunk<P> {
     Shrinker::new(whole, check_budget(nodes, budget)).shrink_by_weakening()
 }
 
-/// What one check may cost when finding the violation took so many nodes.
+/// Returns the budget of one check, given the `nodes` spent on finding the violation.
 fn check_budget(nodes: u64, budget: &Budget) -> Budget {
     let nodes = nodes.saturating_mul(CHECK_COST_FACTOR);
     budget.with_nodes(nodes.max(CHECK_NODES_MIN))
 }
 
-/// The candidate if it is bad for certain, cut off where it is bad.
+/// Returns the candidate truncated at its violation, if it is proven non-linearizable.
 pub(super) fn cut_if_bad<P: Weaken>(candidate: P, budget: &Budget) -> Option<P> {
     match candidate.decide(budget) {
         Decision::NotLinearizable { event } => Some(candidate.weakened(event + 1, |_| true)),
@@ -126,13 +127,13 @@ pub(super) fn cut_if_bad<P: Weaken>(candidate: P, budget: &Budget) -> Option<P> 
     }
 }
 
-/// All but the last few returns and what is not over before them, as few as can be, left out, so
-/// that the rest is bad by itself.
+/// Finds the shortest suffix that is not linearizable by itself. A suffix consists of the last few
+/// returns and the calls still pending at the cut.
 fn bad_end<P: Weaken>(whole: &P, budget: &Budget) -> Option<P> {
     let returns = whole.returns(Only::All);
     let most = returns.len().min(LOCAL_RETURNS_MAX);
     let bad = |window: usize| {
-        // Right after a return the fewest calls are under way.
+        // Cut right after a return, where the fewest calls are pending.
         let before = returns[..returns.len() - window].last();
         let cut = before.map_or(0, |&before| before as usize + 1);
         let candidate = whole.without_before(cut)?;
@@ -150,7 +151,7 @@ fn bad_end<P: Weaken>(whole: &P, budget: &Budget) -> Option<P> {
         }
         window = (window * 2).min(most);
     };
-    // More of the past only makes it worse: somewhere between the two is the shortest.
+    // A longer suffix only adds constraints, so bisect for the shortest.
     while window - good > 1 && budget.check().is_ok() {
         let middle = good.midpoint(window);
         match bad(middle) {
@@ -162,20 +163,20 @@ fn bad_end<P: Weaken>(whole: &P, budget: &Budget) -> Option<P> {
 }
 
 struct Shrinker<P> {
-    /// Not linearizable.
+    /// The smallest non-linearizable history so far.
     current: P,
     budget: Budget,
-    /// Whether some check since this was last reset had no answer.
+    /// Whether any check was undecided since this flag was last reset.
     undecided: bool,
 }
 
 impl<P: Weaken> Shrunk<P> {
-    /// Whether a person can take it in at a glance.
+    /// Returns whether the core is small enough to read at a glance.
     pub(crate) fn is_readable(&self) -> bool {
         self.core.calls() <= READABLE_MAX
     }
 
-    /// Another one instead, where this one is not readable and the other is smaller.
+    /// Returns `other` if this core is not readable and `other` is smaller. Otherwise keeps `self`.
     pub(crate) fn or_smaller(self, other: impl FnOnce() -> Option<Self>) -> Self {
         if self.is_readable() {
             return self;
@@ -188,7 +189,7 @@ impl<P: Weaken> Shrunk<P> {
 }
 
 impl<P: Weaken> Shrinker<P> {
-    /// Each check is limited by this budget.
+    /// Creates a shrinker that limits each check to `budget`.
     fn new(current: P, budget: Budget) -> Self {
         Shrinker {
             current,
@@ -197,7 +198,7 @@ impl<P: Weaken> Shrinker<P> {
         }
     }
 
-    /// Tries the last few returns only, then more and more: contradictions are mostly local.
+    /// Tries growing windows of trailing returns, because most violations are local.
     fn shrink_to_window(&mut self) {
         let mut window = WINDOW_FIRST;
         loop {
@@ -217,7 +218,7 @@ impl<P: Weaken> Shrinker<P> {
     }
 
     fn shrink_by_weakening(mut self) -> Shrunk<P> {
-        // Observers first: they vanish when weakened, updates only lose their end.
+        // Observers go first: weakening removes them, while updates only lose their return.
         self.shrink_by_chunks(Only::Observers);
         let minimal = self.shrink_by_chunks(Only::All);
         Shrunk {
@@ -227,8 +228,8 @@ impl<P: Weaken> Shrinker<P> {
         }
     }
 
-    /// Weakens chunk after chunk, oldest first, in ever smaller chunks. Says whether no single
-    /// operation is left that can be weakened.
+    /// Weakens calls in chunks of decreasing size, oldest first. Returns whether the result is
+    /// minimal, meaning that no single remaining call can be weakened.
     fn shrink_by_chunks(&mut self, only: Only) -> bool {
         let mut chunk = self.current.returns(only).len().div_ceil(2).max(1);
         loop {
@@ -257,8 +258,8 @@ impl<P: Weaken> Shrinker<P> {
         }
     }
 
-    /// Weakens the calls that return at the positions given, if what is left is still bad for
-    /// certain, and then cuts it off where it is bad.
+    /// Tries to weaken the calls whose return positions match `weakens`. Returns whether the
+    /// violation survived and the result was kept.
     fn weaken(&mut self, weakens: impl Fn(u32) -> bool) -> bool {
         let current = &self.current;
         let candidate =
@@ -266,7 +267,7 @@ impl<P: Weaken> Shrinker<P> {
         self.replace(candidate)
     }
 
-    /// Goes on with the candidate if it is bad for certain, cut off where it is bad.
+    /// Adopts the candidate, truncated at its violation, if it is proven non-linearizable.
     fn replace(&mut self, candidate: P) -> bool {
         match candidate.decide(&self.budget) {
             Decision::NotLinearizable { event } => {
@@ -282,8 +283,8 @@ impl<P: Weaken> Shrinker<P> {
     }
 }
 
-/// The call that returns last against the updates that observe nothing: a stale observation is a
-/// contradiction by itself, and much less is left to decide.
+/// Weakens everything except blind updates and the last call to return. A stale observation still
+/// shows in the result, which is much cheaper to decide.
 fn against_updates<P: Weaken>(whole: &P) -> P {
     let last = whole.moments().saturating_sub(1) as u32;
     whole.weakened(whole.moments(), |call| {

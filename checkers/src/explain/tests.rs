@@ -1,4 +1,4 @@
-//! What is shown of a violation is true of it.
+//! Tests that counterexamples and their explanations are correct.
 
 mod long;
 mod past;
@@ -22,7 +22,7 @@ use crate::{
     linearizability,
 };
 
-/// What is said of operations given as for [`history_of`].
+/// Checks a history given in the format of [`history_of`].
 fn judged(kind: ModelKind, row: &str) -> Judgement {
     let history = history_of(row);
     let (limits, cancel) = (Limits::default(), Cancel::new());
@@ -59,7 +59,7 @@ fn indexes(counterexample: &Counterexample) -> Vec<u64> {
         .collect()
 }
 
-/// Whether there is an order from some state the problem may start with.
+/// Returns whether the problem is linearizable from any of its start states.
 fn has_order<M: Model>(problem: &Problem<'_, M>) -> Option<bool> {
     let intervals = intervals(problem);
     let mut starts = problem.starts.iter();
@@ -68,8 +68,8 @@ fn has_order<M: Model>(problem: &Problem<'_, M>) -> Option<bool> {
     }))
 }
 
-/// Goal: what is left out before a core only ever gives more freedom. Method: random histories,
-/// cut anywhere, judged by the oracle.
+/// Goal: dropping a prefix preserves linearizability. Method: cut random histories at random
+/// points and ask the oracle.
 #[test]
 fn leaving_out_the_past_keeps_a_history_linearizable() {
     let model = Register::with_cas(Value::Int(0), NilReads::Observe);
@@ -97,15 +97,15 @@ fn leaving_out_the_past_keeps_a_history_linearizable() {
     assert!(still_bad > 1_000, "{still_bad}");
 }
 
-/// Goal: a core is bad by itself, and no operation of it can be weakened further. Method: random
-/// histories, judged by the oracle.
+/// Goal: a core is non-linearizable and minimal. Method: check the cores of random histories with
+/// the oracle.
 #[test]
 fn cores_are_bad_and_minimal() {
     let register = Register::with_cas(Value::Int(0), NilReads::Observe);
     cores_of(&register, 14, |chance| {
         register_ops(1 + chance.below(4) as i64, chance.chance(1, 2))
     });
-    // Of containers some operations take nobody knows what.
+    // Containers also have takes with an unknown result.
     cores_of(&FifoQueue::new(None).unwrap(), 10, |_| {
         let values = (1..=3).map(Value::Int);
         let both = values.flat_map(|v| [FifoQueueOp::Enqueue(v.clone()), FifoQueueOp::Dequeue(v)]);
@@ -124,7 +124,7 @@ fn cores_are_bad_and_minimal() {
     });
 }
 
-/// The cores of histories of so many of these operations.
+/// Checks the cores of random histories with `count` operations drawn from `ops`.
 fn cores_of<M: Model>(model: &M, count: usize, ops: impl Fn(&mut Stream) -> Vec<M::Op> + Sync) {
     let bad: u64 = (0..4_000_u64)
         .into_par_iter()
@@ -162,7 +162,7 @@ fn cores_of<M: Model>(model: &M, count: usize, ops: impl Fn(&mut Stream) -> Vec<
     assert!(bad > 1_000, "{bad}");
 }
 
-/// Goal: what was taken and cannot have been there is said in words, not by the state at the start.
+/// Goal: an impossible take gets its own explanation instead of a description of the start state.
 #[test]
 fn what_was_taken_too_often_is_said() {
     let rows = [
@@ -186,8 +186,8 @@ fn what_was_taken_too_often_is_said() {
     }
 }
 
-/// Goal: a counterexample of a container does not name all the operations that may have taken anything.
-/// Method: many of them before and after what contradicts itself.
+/// Goal: a container's counterexample omits irrelevant open takes. Method: put many of them before
+/// and after the violation.
 #[test]
 fn takes_of_unknown_outcome_that_nobody_could_tell_of_are_not_shown() {
     let many = |take: &str, from: u64| -> String {
@@ -233,9 +233,8 @@ fn takes_of_unknown_outcome_that_nobody_could_tell_of_are_not_shown() {
     }
 }
 
-/// Goal: where an engine is wrong and the search finds an order of what it blames, nothing is
-/// known, also of more operations than the oracle can take. Method: a history that has an order is
-/// said to be in violation.
+/// Goal: the verdict is unknown if the search linearizes an engine's core, even one too large for
+/// the oracle. Method: report a false violation in a linearizable history.
 #[test]
 fn a_core_with_an_order_is_a_disagreement() {
     let model = Register::new(Value::Int(0), NilReads::Observe);
@@ -267,7 +266,7 @@ fn a_core_with_an_order_is_a_disagreement() {
     }
 }
 
-/// Goal: nothing is shown that has nothing to do with it.
+/// Goal: the counterexample has no unrelated operations.
 #[test]
 fn a_stale_read_in_a_long_history_is_shown_alone() {
     let mut row = String::new();
@@ -350,7 +349,7 @@ fn each_kind_of_violation_has_its_words() {
     }
 }
 
-/// Goal: a contradiction that has a name is called by it.
+/// Goal: each known anomaly is reported under its name.
 #[test]
 fn each_pattern_is_named() {
     let rows = [
@@ -417,7 +416,7 @@ fn each_pattern_is_named() {
     }
 }
 
-/// Goal: what only its beginning matters of is shown as such, in words and picture.
+/// Goal: an operation whose completion is irrelevant is marked in the data and in the picture.
 #[test]
 fn weakened_and_unknown_operations_are_marked() {
     let row = "0 w 1 0 10; 1 r 1 1 2; 2 r 0 3 4";
@@ -458,8 +457,8 @@ fn the_json_of_a_counterexample_names_its_operations() {
     assert_eq!(*read, expected);
 }
 
-/// Goal: of a set that lacks one element it is shown who added that, and who did not find it; not the
-/// additions of all that was found besides. Method: many elements, one of them lost, and the text.
+/// Goal: a lost set element is explained by one operation that shows it and the read that misses
+/// it. Method: add many elements, lose one, and check the text.
 #[test]
 fn a_lost_element_is_explained_without_all_the_others() {
     let mut row = String::new();
@@ -494,8 +493,8 @@ fn a_lost_element_is_explained_without_all_the_others() {
     assert!(why.contains("read of 17 as missing"), "{why}");
 }
 
-/// Goal: of a list that cannot be, it is shown which elements it cannot have, not who appended all that is
-/// there besides. Method: many elements, and a last read that is wrong in one of the ways there are.
+/// Goal: an impossible list is explained by the offending elements alone. Method: append many
+/// elements, then corrupt the last read in each possible way.
 #[test]
 fn what_is_wrong_about_a_list_is_explained_without_all_its_other_elements() {
     let right: Vec<i64> = (0..40).collect();
@@ -549,8 +548,8 @@ fn what_is_wrong_about_a_list_is_explained_without_all_its_other_elements() {
     }
 }
 
-/// Goal: of a count that goes back two reads are shown, not all that was added before; but not where
-/// something is taken away between them. Method: many additions, some of unknown outcome, and a late read of less.
+/// Goal: a counter that goes backward is explained by two reads, and is valid if a decrement lies
+/// between them. Method: many additions, some of them open, then a read of a smaller value.
 #[test]
 fn a_count_that_goes_back_is_explained_without_the_additions() {
     for (between, operations) in [("", Some(2)), ("3 add -9 -> nil @190 191;", None)] {
@@ -575,7 +574,7 @@ fn a_count_that_goes_back_is_explained_without_the_additions() {
     }
 }
 
-/// Of two that hold a lock at the end, nothing is told of how often it was taken before.
+/// Goal: a counterexample with two lock holders omits the earlier holders.
 #[test]
 fn two_holders_are_shown_without_earlier_ones() {
     let call = |number: u64, process: u64, what: &str| {

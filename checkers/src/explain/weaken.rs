@@ -1,41 +1,41 @@
-//! Histories that can be made smaller.
+//! The interface between the shrinker and a history.
 
 use crate::limits::Budget;
 use crate::search::Decision;
 
-/// A history that can be made smaller without making a good one bad.
+/// A history that can be reduced in ways that preserve linearizability.
 pub(crate) trait Weaken: Sized {
-    /// How many moments there are.
+    /// Returns the number of moments.
     fn moments(&self) -> usize;
 
-    /// How many calls there are.
+    /// Returns the number of calls.
     fn calls(&self) -> usize;
 
-    /// Where calls return, in order.
+    /// Returns the positions at which the selected calls return, in order.
     fn returns(&self, only: Only) -> Vec<u32>;
 
-    /// Where this call returns.
+    /// Returns the position at which `call` returns.
     fn return_of(&self, call: u32) -> u32;
 
-    /// Whether the call changes something and observes nothing.
+    /// Returns whether the call is an update that observes nothing.
     fn is_blind(&self, call: u32) -> bool;
 
-    /// Only the moments before `end`, with only the `bounded` calls returning.
+    /// Returns the prefix before `end`, in which all but the `bounded` calls are open.
     fn weakened(&self, end: usize, bounded: impl Fn(u32) -> bool) -> Self;
 
-    /// Without the calls that returned before `cut`, from every state possible there; `None` if the model
-    /// cannot name these states.
+    /// Drops the calls that returned before `cut` and starts from every state possible there.
+    /// Returns `None` if the model cannot list those states.
     fn without_before(&self, cut: usize) -> Option<Self>;
 
-    /// Whether there is an order. The event of a violation is one at which it shows.
+    /// Decides linearizability. A violation's event ends a non-linearizable prefix.
     fn decide(&self, budget: &Budget) -> Decision;
 }
 
-/// Which calls are to be weakened.
+/// Selects the calls to weaken.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Only {
-    /// Those that only observe.
+    /// Observers only.
     Observers,
-    /// All.
+    /// All calls.
     All,
 }

@@ -1,4 +1,4 @@
-//! Where histories go wrong, against every prefix tried.
+//! Compares the located violation with a check of every prefix.
 
 use std::sync::Arc;
 
@@ -10,7 +10,7 @@ use crate::oracle::{self, Interval};
 use crate::testing::{chance, problem, random_intervals};
 use crate::{Cancel, CounterOp, Kv, KvOp, Limits, NilReads};
 
-/// The return with which the shortest prefix without an order ends, by the oracle.
+/// Finds the last return of the shortest non-linearizable prefix with the oracle.
 fn by_oracle<M: Model>(problem: &Problem<'_, M>) -> Option<usize> {
     let returns = problem.returns(Only::All).into_iter();
     returns.map(|at| at as usize).find(|at| {
@@ -21,7 +21,7 @@ fn by_oracle<M: Model>(problem: &Problem<'_, M>) -> Option<usize> {
     })
 }
 
-/// How often the place was found, with a hint and without; it is always the right one.
+/// Checks the located position with and without the hint. Returns the number of exact results.
 fn compare<M: Model>(model: &M, history: &[Interval<M::Op>], hint: &[u32]) -> u64 {
     let problem = problem(model, history, false);
     let expected = by_oracle(&problem);
@@ -42,7 +42,7 @@ fn compare<M: Model>(model: &M, history: &[Interval<M::Op>], hint: &[u32]) -> u6
     found
 }
 
-/// Goal: the shortest bad prefix is exact where the view of appends has to be made anew for each.
+/// Goal: the shortest prefix is exact even when the append view must be rebuilt for each prefix.
 #[test]
 fn prefixes_of_appends() {
     let found: u64 = (0..6_000_u64)
@@ -69,7 +69,7 @@ fn prefixes_of_appends() {
     assert!(found > 500, "{found}");
 }
 
-/// The same where the model decides by itself.
+/// Goal: the shortest prefix is exact when the model's monitor decides.
 #[test]
 fn prefixes_of_additions() {
     let found: u64 = (0..6_000_u64)

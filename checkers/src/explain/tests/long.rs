@@ -1,9 +1,9 @@
-//! Long histories are explained by a few operations, and a name is given only where it is true.
+//! Tests that long histories get small counterexamples and only accurate pattern names.
 
 use super::judged;
 use crate::{ModelKind, Pattern};
 
-/// The row of operations that happen one after the other.
+/// Builds a row in which the operations run sequentially.
 fn in_turn(operations: impl IntoIterator<Item = String>) -> String {
     let timed = (0..).zip(operations);
     timed
@@ -83,7 +83,7 @@ fn nested_holds_and_refusals_are_left_out_of_two_holders() {
     );
 }
 
-/// The general search would try every subset of the changes that are under way together.
+/// The general search would try every subset of the concurrent updates.
 #[test]
 fn a_set_that_is_too_hard_to_search_is_refuted_by_one_element() {
     let mut row = in_turn((0..300).map(|_| "0 add 0 -> nil".to_owned()));

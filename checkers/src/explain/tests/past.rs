@@ -1,4 +1,4 @@
-//! What is left when what came before is left out has an order where the whole has one.
+//! Tests that dropping a prefix preserves linearizability.
 
 use std::sync::Arc;
 
@@ -18,10 +18,10 @@ use crate::{
     RegisterOp, SetOp,
 };
 
-/// Which states to forget, given what comes later.
+/// Selects the states to omit, given the remaining operations.
 type Forgets<M> = fn(&<M as Model>::State, &[&<M as Model>::Op]) -> bool;
 
-/// A model that forgets some of the states that may have been left.
+/// A model whose `states_after` omits some possible states.
 struct Forgetful<M: Model> {
     right: M,
     forgets: Forgets<M>,
@@ -66,8 +66,8 @@ impl<M: Model> Model for Forgetful<M> {
     }
 }
 
-/// How many random histories stay without an order when they are cut somewhere, and how many that
-/// have one lose it.
+/// Cuts random histories at random points. Returns the number of violations that survive and the
+/// number that the cut creates.
 fn cut_anywhere<M: Model>(
     model: &M,
     operation: impl Fn(&mut Stream) -> M::Op + Sync,
@@ -90,8 +90,8 @@ fn cut_anywhere<M: Model>(
         .reduce(|| (0, 0), |a, b| (a.0 + b.0, a.1 + b.1))
 }
 
-/// Goal: the states that are named are enough, and each kind of them is needed. Method: histories
-/// by chance, with all states and without some.
+/// Goal: `states_after` lists enough states, and each kind is needed. Method: cut random histories
+/// with all states, then with each kind omitted.
 fn states_suffice<M: Model>(
     right: impl Fn() -> M,
     operation: impl Fn(&mut Stream) -> M::Op + Sync,
@@ -183,7 +183,7 @@ fn of_additions() {
     );
 }
 
-/// Goal: a window of a register that has no order is in a history that has none. Method: random
+/// Goal: a violation in a window of a register history is a violation of the whole. Method: random
 /// histories of few values; windows of every size; decided by the oracle.
 #[test]
 fn windows_of_registers() {
@@ -283,7 +283,7 @@ fn of_whole_reads() {
     );
 }
 
-/// The calls of a history that are kept, and whether they still return; for `None` they are left out.
+/// Filters the calls. `keep` gives `None` to drop a call, and otherwise whether it still returns.
 fn kept<M: Model>(
     problem: &Problem<'_, M>,
     keep: impl Fn(usize) -> Option<bool>,
@@ -305,9 +305,8 @@ fn from_any<M: Model>(model: &M, starts: &[M::State], history: &[Interval<M::Op>
     starts.iter().any(has_order)
 }
 
-/// Goal: what is weakened, and what is under way where a history begins anew, may have happened or
-/// not (R7). Method: then no history that has an order loses it; one does when the weakened are left out,
-/// and when those under way must still happen.
+/// Goal: weakened calls and calls pending at a cut must be optional (R7). Method: show that this
+/// preserves linearizability, while deleting the former or requiring the latter does not.
 #[test]
 fn what_is_weakened_may_have_happened_or_not() {
     let model = Kv::new(None, NilReads::default()).unwrap();
