@@ -1,9 +1,9 @@
-//! The check of a history while it is still being made.
+//! Checks a history while it is being recorded.
 //!
-//! It is the same check as afterwards, made again and again: of the operations recorded so far, those under
-//! way may take effect at any later time. So a violation found here stays one, whatever comes after. Only
-//! parts (keys) that have changed are judged again, and only when enough has changed that all checks
-//! together take a few times as long as one of the whole history.
+//! This repeats the offline check on the operations recorded so far. Pending operations may take
+//! effect at any later time, so later events cannot undo a violation. Only parts (keys) that have
+//! changed are rechecked. Checks are spaced so that their total cost is a small multiple of one
+//! check of the whole history.
 
 mod part;
 #[cfg(test)]
@@ -18,13 +18,13 @@ use crate::{Model, ModelError};
 
 use part::{Judged, Parts};
 
-/// How many undecided parts are kept to be named; more are only counted.
+/// The maximum number of undecided parts to list. Further ones are only counted.
 const UNDECIDED_NAMED_MAX: usize = 10;
 
-/// So many operations at least end from one check to the next.
+/// The minimum number of completions between automatic checks.
 const OPERATIONS_PER_CHECK_MIN: usize = 256;
 
-/// What a check may cost while it goes on.
+/// Resource limits for an online check.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct OnlineLimits {
     /// Steps that a search of one part may take for each of its operations.
@@ -32,13 +32,13 @@ pub struct OnlineLimits {
     /// Has no effect any more.
     #[doc(hidden)]
     pub configurations_max: usize,
-    /// For the operations that are kept.
+    /// The memory limit for retained operations, in bytes.
     pub memory_bytes: u64,
     /// Has no effect any more.
     #[doc(hidden)]
     pub waiting_events_max: usize,
-    /// Parts that are kept although nothing happens to them. Of more, those that were not used for longest
-    /// are forgotten: a part that is used again after that is given up.
+    /// The maximum number of idle parts to retain. Beyond it, the least recently used parts are
+    /// evicted. The check gives up on an evicted part that is used again.
     pub resting_parts_max: usize,
 }
 
@@ -61,21 +61,21 @@ pub enum OnlineLimit {
     /// [`OnlineLimits::nodes_per_return_max`] was reached.
     #[error("too many ways to order what is under way")]
     Work,
-    /// Is not given any more.
+    /// No longer reported.
     #[doc(hidden)]
     #[error("too many configurations")]
     Configurations,
     /// [`OnlineLimits::memory_bytes`] was reached.
     #[error("too much memory")]
     Memory,
-    /// Is not given any more.
+    /// No longer reported.
     #[doc(hidden)]
     #[error("too many events since the oldest operation under way began")]
     Waiting,
-    /// An operation touches several parts, and some of them were forgotten.
+    /// An operation touches several parts, and some of them were evicted.
     #[error("an operation touches several keys")]
     TiedParts,
-    /// [`OnlineLimits::resting_parts_max`] was reached, and the part was forgotten.
+    /// [`OnlineLimits::resting_parts_max`] was reached, and the part was evicted.
     #[error("used again after too long a rest")]
     Forgotten,
     /// Two algorithms contradict each other.
@@ -83,29 +83,29 @@ pub enum OnlineLimit {
     Defect,
 }
 
-/// An operation whose return leaves no order.
+/// An operation whose completion makes the history non-linearizable.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct OnlineViolation {
-    /// The part (key) it is on; `None` when the history is judged as a whole.
+    /// The operation's part (key), or `None` if the history is checked as a whole.
     pub part: Option<Value>,
-    /// The operation. Up to its end (`ended`) the events have no order, before it they have one.
+    /// The operation. Its completion (`ended`) ends the shortest non-linearizable prefix.
     pub operation: Operation,
 }
 
 /// A part of the history that was given up.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct OnlineUndecided {
-    /// Which; `None` for the whole history.
+    /// The part's key, or `None` for the whole history.
     pub part: Option<Value>,
-    /// Why.
+    /// The reason for giving up.
     pub limit: OnlineLimit,
     /// The events before this one are decided.
     pub at: Point,
 }
 
-/// A check that consumes events while the history is being made.
+/// A check that consumes events while the history is being recorded.
 ///
-/// It keeps the operations of the parts that were used last, since it judges them as a whole.
+/// It retains the operations of recently used parts, because it rechecks each part from the start.
 ///
 /// ```
 /// use checkers::{ModelKind, ModelOptions, Online, OnlineLimits};
@@ -130,18 +130,18 @@ pub struct OnlineUndecided {
 pub struct Online {
     model: Erased,
     parts: Parts,
-    /// The operation that each process has under way.
+    /// The pending operation of each process.
     under_way: FxHashMap<u64, Operation>,
-    /// The last event taken, and the last one before its time: another event of the same time may follow, and
-    /// then nobody knows which of them came first.
+    /// The latest event. Another event with the same timestamp may follow, in unknown order, so
+    /// checks stop at `settled`, the last event with an earlier timestamp.
     last: Option<Point>,
     settled: Option<Point>,
     findings: Findings,
-    /// An operation meant nothing to the model: nothing more is judged.
+    /// Set when the model rejects an operation, which stops all checking.
     is_over: bool,
 }
 
-/// What is known so far.
+/// The results so far.
 #[derive(Debug, Default)]
 struct Findings {
     checked_through: Option<Point>,
@@ -159,16 +159,16 @@ impl std::fmt::Debug for Online {
 }
 
 impl Online {
-    /// A check by a model that comes with the crate.
+    /// Creates a check for a built-in model.
     ///
     /// # Errors
     ///
-    /// When the initial value means nothing to the model.
+    /// Fails if the model cannot interpret the initial value.
     pub fn new(options: &ModelOptions, limits: OnlineLimits) -> Result<Self, InitialError> {
         Ok(Online::by(options.model()?, limits))
     }
 
-    /// A check by any model.
+    /// Creates a check for any model.
     pub fn of<M: Model + Send + 'static>(model: M, limits: OnlineLimits) -> Self {
         Online::by(Erased::new(model), limits)
     }
@@ -185,13 +185,13 @@ impl Online {
         }
     }
 
-    /// Takes the next event. Events come in order, as they are recorded; those of the nemesis are
-    /// passed over. A `fail` means that there was no effect
+    /// Consumes the next event. Events must arrive in recorded order. Nemesis events are
+    /// ignored. A `fail` means that the operation had no effect
     /// ([`histories::FailedCas::NoEffect`]), as in every history that this project records.
     ///
     /// # Errors
     ///
-    /// When an operation means nothing to the model: then nothing more is judged.
+    /// Fails if the model cannot interpret an operation. All checking then stops.
     pub fn push(&mut self, event: &Event) -> Result<(), ModelError> {
         let Process::Client(process) = event.process else {
             return Ok(());
@@ -215,7 +215,7 @@ impl Online {
         Ok(())
     }
 
-    /// Judges everything that has come so far, which [`Online::push`] does by itself only now and then.
+    /// Checks the events received so far. [`Online::push`] does this only periodically.
     pub fn catch_up(&mut self) {
         let Some(through) = self.settled.filter(|_| !self.is_over) else {
             return;
@@ -238,49 +238,49 @@ impl Online {
         self.findings.checked_through = self.settled;
     }
 
-    /// There are no more events: what is still under way stays open for ever.
+    /// Runs the final check. Operations that are still pending stay open forever.
     ///
     /// # Errors
     ///
-    /// None any more.
+    /// This method no longer fails.
     pub fn finish(&mut self) -> Result<(), ModelError> {
         self.settled = self.last;
         self.catch_up();
         Ok(())
     }
 
-    /// The last event up to which everything is decided, but for the parts that were given up or
-    /// are in violation.
+    /// Returns the event up to which all parts are decided, except those that were given up or
+    /// have a violation.
     pub fn checked_through(&self) -> Option<Point> {
         self.findings.checked_through
     }
 
-    /// The first violation found.
+    /// Returns the first violation found.
     pub fn violation(&self) -> Option<&OnlineViolation> {
         self.findings.violation.as_ref()
     }
 
-    /// How many parts are in violation.
+    /// Returns the number of parts with a violation.
     pub fn violations(&self) -> u64 {
         self.findings.violations
     }
 
-    /// The first few parts that were given up.
+    /// Returns the first few parts that were given up.
     pub fn undecided(&self) -> &[OnlineUndecided] {
         &self.findings.undecided
     }
 
-    /// How many parts were given up.
+    /// Returns the number of parts that were given up.
     pub fn undecided_parts(&self) -> u64 {
         self.findings.undecided_parts
     }
 
-    /// How many operations have ended.
+    /// Returns the number of completed operations.
     pub fn operations(&self) -> u64 {
         self.findings.operations
     }
 
-    /// About how much memory is held.
+    /// Estimates the memory in use, in bytes.
     pub fn bytes(&self) -> usize {
         self.parts.bytes() + self.under_way.capacity() * size_of::<(u64, Operation)>()
     }
@@ -311,7 +311,7 @@ impl Online {
         };
         self.findings.operations += 1;
         if event.kind == EventType::Fail {
-            // What was possible with it may not be without it.
+            // An earlier check may have relied on this operation taking effect.
             return self.parts.touch(&self.model, &operation);
         }
         operation.ended = Some(point(event));

@@ -1,4 +1,4 @@
-//! The operations of each part (key) of a history that is being made.
+//! Stores and checks the operations of each part (key) of a growing history.
 
 use std::hash::BuildHasher;
 
@@ -12,43 +12,43 @@ use crate::limits::{Budget, Exhausted};
 use crate::subject::Subject;
 use crate::{Model, ModelError, normalise};
 
-/// What is wrong with a part.
+/// The reason why a part is no longer checked.
 #[derive(Debug)]
 pub(super) enum Judged {
-    /// It has no order from the end of this operation on.
+    /// The part stops being linearizable when this operation completes.
     Violated(Box<Operation>),
-    /// It is not judged any more.
+    /// The check gave up on the part.
     GivenUp(OnlineLimit),
 }
 
-/// Every part that is kept, by its key; `None` stands for the whole history.
+/// The retained parts by key. The key `None` stands for the whole history.
 #[derive(Debug)]
 pub(super) struct Parts {
     limits: OnlineLimits,
     parts: FxHashMap<Option<Value>, Part>,
-    /// Of the parts that were forgotten the hashes of their keys, and whether they were over. A new key of the
-    /// same hash counts as forgotten too: its part is then left to the check afterwards.
+    /// The key hash and `is_over` flag of each evicted part. A new key with a colliding hash also
+    /// counts as evicted, which leaves its part to the offline check.
     forgotten: FxHashMap<u64, bool>,
-    /// What was found since the last check.
+    /// Results collected since the last check.
     found: Vec<(Option<Value>, Judged)>,
     /// Whether an operation touched every part, so that all are judged as one.
     is_whole: bool,
-    /// Operations that have ended since the last check, and how many there are on the parts they touched.
+    /// The number of completions since the last check. `to_judge` is the size of the changed parts.
     ended: usize,
     to_judge: usize,
-    /// How many checks there were.
+    /// The number of checks so far.
     checks: u64,
     bytes: usize,
 }
 
 #[derive(Debug, Default)]
 struct Part {
-    /// Those that have ended and did not fail.
+    /// The completed operations, except failed ones.
     operations: Vec<Operation>,
     bytes: usize,
-    /// Whether something happened to it since it was judged.
+    /// Whether the part has changed since it was last checked.
     is_changed: bool,
-    /// The last check before something happened to it.
+    /// The value of `checks` when the part was last used.
     used: u64,
     /// Whether it is in violation, or was given up.
     is_over: bool,
@@ -69,7 +69,7 @@ impl Parts {
         }
     }
 
-    /// Notes that the part of an operation must be judged again, which began or failed.
+    /// Marks an operation's part for rechecking, after the operation was invoked or failed.
     pub fn touch(&mut self, model: &Erased, operation: &Operation) -> Result<(), ModelError> {
         if let Some(key) = self.key(model, operation)? {
             self.part(key);
@@ -77,7 +77,7 @@ impl Parts {
         Ok(())
     }
 
-    /// Takes an operation that has ended and did not fail.
+    /// Adds a completed operation that did not fail.
     pub fn add(&mut self, model: &Erased, operation: Operation) -> Result<(), ModelError> {
         self.ended += 1;
         if let Some(key) = self.key(model, &operation)? {
@@ -93,7 +93,8 @@ impl Parts {
         Ok(())
     }
 
-    /// Whether so much has ended that all checks together take a few times as long as the last one.
+    /// Returns whether a check is due. The spacing keeps the total cost within a small multiple of
+    /// the last check.
     pub fn is_due(&self, operations_min: usize) -> bool {
         self.ended >= operations_min.max(self.to_judge / 2)
     }
@@ -104,8 +105,8 @@ impl Parts {
             + self.forgotten.capacity() * size_of::<(u64, bool)>()
     }
 
-    /// Judges the parts that have changed, by their events up to a point. What ended later, and the
-    /// operations `under_way`, may take effect at any time.
+    /// Checks the changed parts up to the event `through`. Operations that completed later, and
+    /// those in `under_way`, are treated as open.
     pub fn judge<'o>(
         &mut self,
         model: &Erased,
@@ -128,7 +129,7 @@ impl Parts {
                 found.push((key.clone(), judged));
             }
         }
-        // The first violation is the one that is told.
+        // Only the first violation is reported, so put the earliest first.
         found.sort_by_key(|(_, judged)| match judged {
             Judged::Violated(operation) => operation.ended.map(|ended| ended.index),
             Judged::GivenUp(_) => None,
@@ -139,7 +140,7 @@ impl Parts {
         found
     }
 
-    /// The key of the part that an operation is judged with; none where it constrains nothing.
+    /// Returns the key of the operation's part, or `None` if the operation constrains nothing.
     fn key(
         &mut self,
         model: &Erased,
@@ -155,7 +156,7 @@ impl Parts {
         Ok(Some(key))
     }
 
-    /// Makes one part of all.
+    /// Merges all parts into one.
     fn join(&mut self) {
         self.is_whole = true;
         let mut whole = Part {
@@ -176,7 +177,7 @@ impl Parts {
         self.parts.insert(None, whole);
     }
 
-    /// The part of this key, something having happened to it.
+    /// Returns the part for `key` and marks it as used and changed.
     fn part(&mut self, key: Option<Value>) -> &mut Part {
         let checks = self.checks;
         let part = self.parts.entry(key).or_insert_with_key(|key| {
@@ -198,8 +199,8 @@ impl Parts {
         part
     }
 
-    /// Forgets the parts that were not used for longest, if there are too many or they take too much memory.
-    /// Where that is not enough, the largest are given up.
+    /// Evicts the least recently used parts if the part or memory limit is exceeded. If memory use
+    /// is still too high, gives up on the largest parts.
     fn forget(&mut self) {
         let is_too_much = |parts: &Parts| {
             parts.parts.len() > parts.limits.resting_parts_max
@@ -213,7 +214,7 @@ impl Parts {
             .filter(|(_, part)| part.used + 1 < self.checks)
             .map(|(key, part)| (part.used, key.clone()))
             .collect();
-        // Half of them at once, so that this is rarely done.
+        // Evict half at once, so that eviction is rare.
         resting.sort_by_key(|(used, _)| *used);
         resting.truncate(resting.len().div_ceil(2));
         for (_, key) in resting {
@@ -236,14 +237,14 @@ impl Parts {
 }
 
 impl Part {
-    /// Keeps nothing but that it is over; gives the bytes that were held.
+    /// Marks the part as over and drops its operations. Returns the number of bytes freed.
     fn end(&mut self) -> usize {
         self.is_over = true;
         self.operations = Vec::new();
         std::mem::take(&mut self.bytes)
     }
 
-    /// Judges it with the operations that are under way.
+    /// Checks the part together with its pending operations.
     fn judge(
         &mut self,
         model: &Erased,
@@ -251,7 +252,7 @@ impl Part {
         through: Point,
         limits: &OnlineLimits,
     ) -> Option<Judged> {
-        // What ended later is judged once more.
+        // Operations that completed after `through` need another check.
         let is_later = |operation: &Operation| operation.ended > Some(through);
         self.is_changed = self.operations.last().is_some_and(is_later);
         let ended = self.operations.len();
@@ -262,7 +263,7 @@ impl Part {
     }
 }
 
-/// What is wrong with these operations of one part, if anything is.
+/// Checks the operations of one part. Returns `None` if they are linearizable.
 fn judge(
     model: &Erased,
     operations: &[Operation],
@@ -282,7 +283,7 @@ fn judge(
             Exhausted::Time | Exhausted::Nodes | Exhausted::Cancelled => OnlineLimit::Work,
         })),
         Finding::Violated(_) => {
-            // More events never give an order back, so the first end without one is found by halving.
+            // Later events cannot undo a violation, so bisect for the first violating completion.
             let ended = operations
                 .iter()
                 .filter(|operation| is_closed(operation, through));
@@ -298,13 +299,13 @@ fn judge(
     }
 }
 
-/// Whether it has surely taken effect by then.
+/// Returns whether the operation has certainly taken effect by `through`.
 fn is_closed(operation: &Operation, through: Point) -> bool {
     operation.outcome == Outcome::Ok && operation.ended.is_some_and(|ended| ended <= through)
 }
 
-/// What was known at this point. Of two events of one time nobody knows which came first, so an operation
-/// that began at this time is there.
+/// Returns the history as it was known at `through`. Events with equal timestamps have no known
+/// order, so this includes operations invoked at exactly that time.
 fn until(operations: &[Operation], through: Point) -> Vec<Operation> {
     let begun = operations
         .iter()
@@ -321,7 +322,7 @@ fn until(operations: &[Operation], through: Point) -> Vec<Operation> {
     begun.map(known).collect()
 }
 
-/// The worst that is known of the parts these operations fall into.
+/// Splits the operations into parts and returns the worst finding.
 fn decide(model: &Erased, operations: &[Operation], budget: &Budget) -> Finding {
     let history = History::from_operations(operations);
     let operations = history.operations();
@@ -336,7 +337,7 @@ fn decide(model: &Erased, operations: &[Operation], budget: &Budget) -> Finding 
     undecided
 }
 
-/// About how many bytes a value holds besides its own.
+/// Estimates a value's heap size in bytes.
 fn heap(value: &Value) -> usize {
     match value {
         Value::Text(text) => text.len(),

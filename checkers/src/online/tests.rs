@@ -1,4 +1,4 @@
-//! What is said while a history is being made, against the truth about the whole of it.
+//! Compares the online check with the oracle's verdict on the whole history.
 
 mod by_chance;
 
@@ -13,7 +13,6 @@ use crate::oracle;
 use crate::testing::chance;
 use crate::{Model, ModelError, NilReads, Register, RegisterOp, normalise};
 
-/// What the events are a history of.
 fn of_events(events: &[Event]) -> History {
     History {
         events: events.iter().cloned().collect(),
@@ -21,7 +20,7 @@ fn of_events(events: &[Event]) -> History {
     }
 }
 
-/// The keys of the parts that have no order, by the oracle.
+/// Returns the keys of the parts that the oracle rejects.
 fn violated<M: Model>(model: &M, history: &[Event]) -> Vec<Option<Value>> {
     let history = of_events(history);
     let operations = history.operations();
@@ -38,7 +37,7 @@ fn violated<M: Model>(model: &M, history: &[Event]) -> Vec<Option<Value>> {
     violated.map(realm).collect()
 }
 
-/// Whether it finds what the oracle finds, judging anew after each of these events.
+/// Asserts that the online check agrees with the oracle when it runs after every event.
 fn agrees<M: Model + Clone + Send + 'static>(model: &M, history: &[Event]) {
     let expected = violated(model, history);
     let mut online = Online::of(model.clone(), OnlineLimits::default());
@@ -52,8 +51,8 @@ fn agrees<M: Model + Clone + Send + 'static>(model: &M, history: &[Event]) {
     let Some(OnlineViolation { part, operation }) = online.violation() else {
         return;
     };
-    // It shows at the end of this operation, once it is known what failed. What begins at that time may have
-    // begun before.
+    // With failed operations removed, the violation appears at this completion. Invocations with
+    // the same timestamp may have come first.
     let end = operation.ended.unwrap();
     let operations = of_events(history).operations().to_vec();
     let failed = operations.iter().filter(|one| one.outcome == Outcome::Fail);
@@ -75,7 +74,7 @@ fn agrees<M: Model + Clone + Send + 'static>(model: &M, history: &[Event]) {
     );
 }
 
-/// How many of so many histories by chance are in violation.
+/// Checks random histories and returns how many have a violation.
 fn violations<M: Model + Clone + Send + 'static>(
     model: &M,
     histories: u64,
@@ -107,8 +106,8 @@ fn multi() -> MultiRegister {
     MultiRegister::new(None, NilReads::Any).unwrap()
 }
 
-/// Goal: no verdict while the history is made differs from the oracle's on the whole. Method: many small
-/// histories by chance, judged after each event.
+/// Goal: the online verdict matches the oracle's verdict on the whole history. Method: check many
+/// small random histories after each event.
 #[test]
 fn random_histories_are_judged_as_the_oracle_judges_them() {
     for violations in [
@@ -119,12 +118,12 @@ fn random_histories_are_judged_as_the_oracle_judges_them() {
         violations(&kv(), 300, keyed(kv_op)),
         violations(&multi(), 300, multi_op),
     ] {
-        // Both answers are tried.
+        // Both verdicts must be well covered.
         assert!((30..270).contains(&violations), "{violations} of 300");
     }
 }
 
-/// The events of processes that all begin, then all return, in this order.
+/// Builds events that invoke all operations and then complete them in the same order.
 fn together(operations: &[Asked]) -> Vec<Event> {
     let event = |index: usize, process: usize, kind, asked: &Asked, value: &Value| Event {
         index: index as u64,
@@ -146,8 +145,8 @@ fn together(operations: &[Asked]) -> Vec<Event> {
     begin.chain(end).collect()
 }
 
-/// Goal: however many operations are under way together, the answer is right. Method: the first to
-/// return reads what the last writes, then all that is between writes the same.
+/// Goal: the verdict is correct at any concurrency. Method: the first call to return reads the last
+/// write, and all writes in between use one other value.
 #[test]
 fn any_number_of_operations_may_be_under_way() {
     for width in [1, 2, 63, 64, 65, 66, 200, 256, 257, 300, 511, 512, 513, 600] {
@@ -175,15 +174,15 @@ fn any_number_of_operations_may_be_under_way() {
     }
 }
 
-/// Goal: what cannot be decided within a limit is said, and the rest is judged on.
+/// Goal: a part that exceeds a limit is reported, and the other parts are still checked.
 #[test]
 fn a_limit_that_is_reached_gives_up_the_part_alone() {
     let on_key = |key: i64, f, input: Value, output: Value| Asked {
         key: Some(key.into()),
         ..asked(f, input, output)
     };
-    // Nobody wrote what these reads find. With so many writes at once a search tries many orders first; on the
-    // second key there is only one.
+    // Both reads return an unwritten value. The concurrent writes give the first key many orders to
+    // search, while the second key has only one.
     let writes = (0..12).map(|number| on_key(1, "write", number.into(), Value::Nil));
     let mut operations: Vec<Asked> = writes.collect();
     operations.push(on_key(1, "read", Value::Nil, 99.into()));
@@ -223,7 +222,7 @@ fn a_limit_that_is_reached_gives_up_the_part_alone() {
     }
 }
 
-/// A register, of which an operation without a key is on all keys.
+/// A register model in which an operation without a key touches all keys.
 #[derive(Clone)]
 struct Tying(Register);
 
@@ -254,7 +253,7 @@ impl Model for Tying {
     }
 }
 
-/// Goal: what touches all keys is judged with all keys. Method: such an operation first, then last.
+/// Goal: an operation on all keys merges all parts. Method: put it first, then last.
 #[test]
 fn an_operation_on_all_keys_is_judged_as_such() {
     let write = |key: Option<&str>| Asked {
@@ -291,8 +290,8 @@ fn an_operation_on_all_keys_is_judged_as_such() {
     }
 }
 
-/// Goal: parts are forgotten, and never taken for new when they come back. Method: more keys than
-/// are kept, each written once; then one of the first and one of the last is read.
+/// Goal: idle parts are evicted and never mistaken for new ones. Method: write more keys than are
+/// retained, then read an early key or a late one.
 #[test]
 fn parts_that_rested_too_long_are_forgotten_and_said_to_be() {
     let limits = OnlineLimits {

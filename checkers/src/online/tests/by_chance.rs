@@ -1,9 +1,9 @@
-//! Histories by chance, as events.
+//! Generates random histories as events.
 
 use histories::{Event, EventType, Process, Value};
 use seeds::Stream;
 
-/// What an operation asks for, and what comes back when it is `ok`.
+/// An operation's request, and its result if it completes with `ok`.
 pub(super) struct Asked {
     pub f: &'static str,
     pub key: Option<Value>,
@@ -24,7 +24,7 @@ pub(super) fn few(chance: &mut Stream, count: u64) -> Value {
     Value::Int(chance.below(count) as i64)
 }
 
-/// Each of these asks for something by chance, and answers by chance.
+/// Draws a random request with a random result, as do the generators below.
 pub(super) fn register_op(chance: &mut Stream) -> Asked {
     let (a, b) = (few(chance, 3), few(chance, 3));
     match chance.below(2) {
@@ -67,7 +67,7 @@ pub(super) fn kv_op(chance: &mut Stream) -> Asked {
 
 pub(super) fn multi_op(chance: &mut Stream) -> Asked {
     let count = 2 + chance.below(2) as usize;
-    // Every one touches both registers, so that no prefix falls into parts of its own.
+    // Each transaction touches both registers, so that no prefix splits into separate parts.
     let registers = ["x", "y", "x"];
     let step = |register: &&str| {
         let f: Value = ["r", "w"][chance.below(2) as usize].into();
@@ -78,7 +78,7 @@ pub(super) fn multi_op(chance: &mut Stream) -> Asked {
     asked("txn", steps.clone(), steps)
 }
 
-/// With a key each, of two.
+/// Gives each generated operation one of two keys.
 pub(super) fn keyed(op: impl Fn(&mut Stream) -> Asked) -> impl Fn(&mut Stream) -> Asked {
     move |chance| Asked {
         key: Some(few(chance, 2)),
@@ -86,8 +86,8 @@ pub(super) fn keyed(op: impl Fn(&mut Stream) -> Asked) -> impl Fn(&mut Stream) -
     }
 }
 
-/// A history by chance: up to `width` operations together, some of them unknown, failed or never
-/// ended, some events of the same time.
+/// Generates a history with up to `width` concurrent operations. Some fail, have an unknown outcome
+/// or never complete, and some events share a timestamp.
 pub(super) fn history(
     chance: &mut Stream,
     count: usize,
@@ -113,7 +113,7 @@ pub(super) fn history(
                     (asked.f, asked.key.clone()),
                     value,
                 );
-                // Some never end, and their process does nothing more.
+                // Some operations never complete, and their process is retired.
                 if chance.chance(1, 20) {
                     free.push(fresh);
                     fresh += 1;
