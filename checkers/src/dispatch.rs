@@ -1,8 +1,8 @@
-//! Which engine decides a part: the special ones where they apply, the general search elsewhere.
+//! Chooses the engine for a part: a specialized one if it applies, otherwise the general search.
 //!
-//! Wherever a special engine decides, another one that shares no code with it decides too, as far
-//! as that can be afforded. If they contradict each other nothing is known, and the checker has a
-//! defect (`checker.md` sections 4 and 6.3).
+//! As far as the budget allows, a specialized engine is cross-checked by a second engine that
+//! shares no code with it. A disagreement is a bug in the checker and makes the verdict unknown
+//! (`checker.md` sections 4 and 6.3).
 
 use histories::Operations;
 
@@ -18,69 +18,68 @@ use crate::search::{self, Ahead, Decision, Moment, Problem};
 use crate::subject::{InRegisters, Subject};
 use crate::{Model, Monitored};
 
-/// What the general search may do to cross-check a monitor: all of a small history, the beginning
-/// of a large one, where the monitor is chosen for being so much faster.
+/// The node budget for cross-checking a monitor with the general search. It covers a small history
+/// but only a prefix of a large one, which preserves the monitor's speed advantage.
 const CROSS_CHECK_NODES_MAX: u64 = 10_000;
-/// What the engines for registers may do besides.
+/// The additional budget when the register engines do the cross-check.
 const CROSS_CHECK_NODES_PER_CALL: u64 = 16;
 
-/// What the general search may do, per moment and at least, before a local contradiction is looked
-/// for.
+/// The budget of the general search before local refutation is tried.
 const SEARCH_NODES_PER_MOMENT: u64 = 64;
 const SEARCH_NODES_MIN: u64 = 1_000_000;
-/// The first turn of a search of a hard register, per moment.
+/// The length of the first turn when searches race on a hard register history.
 const HARD_TURN_NODES_PER_MOMENT: u64 = 4;
-/// What may be done to find out where a part probably goes wrong, per moment.
+/// The budget for estimating where a violation is.
 const LIKELY_NODES_PER_MOMENT: u64 = 12;
-/// How far before the moment where the search is stuck that begins, in moments.
+/// The window sizes for local refutation, counted back from the moment where the search is stuck.
 const LOCAL_MOMENTS: [usize; 4] = [16, 64, 256, 1024];
-/// What may be done about each.
+/// The node budget for each window.
 const LOCAL_NODES_MAX: u64 = 200_000;
 
-/// How many operations name the things that a part is projected on.
+/// The maximum number of operations used to choose the projections of a part.
 const SUSPECTS_MAX: usize = 256;
 
-/// What is known of a part.
+/// The result of checking a part.
 #[derive(Debug)]
 pub(crate) enum Finding {
-    /// It has an order.
+    /// The part is linearizable.
     Linearizable,
-    /// It has none.
+    /// The part is not linearizable.
     Violated(Violation),
-    /// Not known. The moments before `event` have an order.
+    /// A limit was reached. The prefix before `event` is linearizable.
     Undecided { limit: Exhausted, event: usize },
     /// Two engines contradict each other.
     Disagreement(&'static str),
 }
 
-/// What was found out about a violation on the way.
+/// Details that an engine learned while finding a violation.
 #[derive(Debug, Default)]
 pub(crate) struct Violation {
-    /// The moment with which the shortest prefix without an order ends, where known.
+    /// The last moment of the shortest non-linearizable prefix, if known.
     pub event: Option<usize>,
-    /// Members that contradict each other, all others being of unknown outcome.
+    /// Members that contradict each other even if all others have an unknown outcome.
     pub hint: Option<Vec<u32>>,
-    /// Whether the part was decided as a register, and weakened parts may be as that register.
+    /// Whether the part was decided as a register, with a view that stays valid under weakening.
     pub in_registers: bool,
-    /// The moments of [`Excised`], if it was found so.
+    /// The [`Excised`] window, if local refutation found the violation.
     pub excised: Option<Excised>,
-    /// The work it took.
+    /// The number of nodes spent.
     pub nodes: u64,
 }
 
-/// A few moments that have no order by themselves, whatever state was there before: numbers of
-/// moments of the problem without what nobody could tell of.
+/// A short window that is not linearizable from any earlier state. The bounds index the problem's
+/// moments after unobserved open calls are dropped.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Excised {
-    /// What returned before is left out.
+    /// Calls that returned before this moment are omitted.
     pub from: usize,
-    /// The return with which they end.
+    /// The last return in the window.
     pub event: usize,
 }
 
 impl Excised {
-    /// Those moments (`checker.md` section 5, local refutation); `None` where the model cannot name
-    /// the states that may be there, or the call that returns at the end began too early.
+    /// Cuts the window out of `problem` (`checker.md` section 5, local refutation). Returns `None`
+    /// if the model cannot list the start states, or if the last call to return began too early.
     pub(crate) fn of<'m, M: Model>(self, problem: &Problem<'m, M>) -> Option<Problem<'m, M>> {
         let last = problem.moments.get(self.event)?;
         let source = problem.calls[last.call as usize].source;
@@ -92,7 +91,7 @@ impl Excised {
     }
 }
 
-/// Decides a part. With `side_by_side` engines may run at once.
+/// Decides a part. If `side_by_side` is set, engines may run in parallel.
 pub(crate) fn decide<M: Model>(
     model: &M,
     operations: &Operations<'_>,
@@ -111,7 +110,7 @@ pub(crate) fn decide<M: Model>(
             match monitored {
                 Some(Monitored::Ordered(order)) => {
                     match monitors::replay(model, &initial, &history, &order) {
-                        // Nobody needs to look for another one.
+                        // A verified linearization needs no cross-check.
                         Replayed::Explains => return Finding::Linearizable,
                         Replayed::DoesNot => {
                             return Finding::Disagreement(
@@ -129,7 +128,7 @@ pub(crate) fn decide<M: Model>(
         Subject::Register(_) => (None, subject.registers(model)),
     };
     let by_registers = registers.and_then(|registers| {
-        // A second opinion must not use up the time of a part that is decided.
+        // The cross-check must not exhaust the time limit on a part that is already decided.
         let nodes = match monitored {
             Some(_) => CROSS_CHECK_NODES_MAX + history.len() as u64 * CROSS_CHECK_NODES_PER_CALL,
             None => u64::MAX,
@@ -159,7 +158,7 @@ pub(crate) fn decide<M: Model>(
     }
 }
 
-/// What is plain to see where the model says what operations find and leave, or move.
+/// Looks for violations that the model's `touches` and `moves` hints reveal without a search.
 fn plain_to_see<M: Model>(model: &M, subject: &Subject<M::Op>) -> Option<Monitored> {
     let Subject::Part(part) = subject else {
         return None;
@@ -179,8 +178,8 @@ fn has_violated_aspect<M: Model>(model: &M, subject: &Subject<M::Op>, budget: &B
         && violated_aspects(model, part, None, budget).next().is_some())
 }
 
-/// The projections of a part ([`Model::aspect`]) that are refuted without the general search. They are on the
-/// things that the last operations before `event`, or before the end, are about.
+/// Returns the projections of a part ([`Model::aspect`]) that can be refuted without the general
+/// search. It projects onto the elements used by the last operations up to `event`, or to the end.
 pub(crate) fn violated_aspects<'a, M: Model>(
     model: &'a M,
     part: &'a Part<M::Op>,
@@ -202,7 +201,7 @@ pub(crate) fn violated_aspects<'a, M: Model>(
     aspects.filter_map(|seen| refuted_quickly(model, &seen, budget).map(|found| (seen, found)))
 }
 
-/// A violation that the model's own algorithm or the engines for registers find.
+/// Looks for a violation using only the model's monitor or the register engines.
 fn refuted_quickly<M: Model>(model: &M, part: &Part<M::Op>, budget: &Budget) -> Option<Violation> {
     let history = part.intervals();
     let calls = match model.views(&model.initial(part.key.as_ref()), &history) {
@@ -222,7 +221,7 @@ fn refuted_quickly<M: Model>(model: &M, part: &Part<M::Op>, budget: &Budget) -> 
         }
         _ => return None,
     };
-    // The times are the numbers of moments.
+    // Interval times are moment indexes.
     let ends = calls.into_iter().filter_map(|call| history[call].ends);
     Some(Violation {
         event: ends.max().map(|ends| ends as usize),
@@ -230,7 +229,7 @@ fn refuted_quickly<M: Model>(model: &M, part: &Part<M::Op>, budget: &Budget) -> 
     })
 }
 
-/// What the engines for registers say, where the part is a register.
+/// Decides a part with the register engines. Returns `None` if an inexact view is inconclusive.
 fn by_registers<M: Model>(
     model: &M,
     operations: &Operations<'_>,
@@ -269,7 +268,7 @@ fn by_registers<M: Model>(
         Opinion::Linearizable => Finding::Linearizable,
         Opinion::Disagreement => Finding::Disagreement("the zones and the set of configurations"),
         Opinion::Undecided(Exhausted::Nodes, reached) if nodes < budget.nodes => {
-            // A hard one: both kinds of search in turns, the set with ever wider beams.
+            // A hard history: alternate the depth-first search with a widening beam search.
             let part = subject.part(model, operations);
             let problem = part.problem(model, true);
             let searches = vec![
@@ -290,7 +289,7 @@ fn by_registers<M: Model>(
     })
 }
 
-/// The verdict of a monitor and of a second engine.
+/// Combines a monitor's verdict with that of a second engine.
 fn agree<Op>(monitored: Monitored, second: Finding, history: &[Interval<Op>]) -> Finding {
     let known = match monitored {
         Monitored::Linearizable | Monitored::Ordered(_) => None,
@@ -299,7 +298,7 @@ fn agree<Op>(monitored: Monitored, second: Finding, history: &[Interval<Op>]) ->
             ..Violation::default()
         }),
         Monitored::ViolatedAt(call) => Some(Violation {
-            // Times of intervals are the numbers of moments.
+            // Interval times are moment indexes.
             event: history[call].ends.map(|ends| ends as usize),
             ..Violation::default()
         }),
@@ -319,7 +318,7 @@ fn agree<Op>(monitored: Monitored, second: Finding, history: &[Interval<Op>]) ->
     }
 }
 
-/// Decides by the general search.
+/// Decides a part with the general search.
 fn search_alone<M: Model>(model: &M, part: &Part<M::Op>, budget: &Budget) -> Finding {
     let problem = part.problem(model, true);
     let nodes = (problem.moments.len() as u64 * SEARCH_NODES_PER_MOMENT).max(SEARCH_NODES_MIN);
@@ -331,8 +330,8 @@ fn search_alone<M: Model>(model: &M, part: &Part<M::Op>, budget: &Budget) -> Fin
     } = decision
         && nodes < budget.nodes
     {
-        // A contradiction near to where both searches are stuck may be plain to see without all that
-        // came before.
+        // A violation near the point where the search is stuck may be easy to find once the earlier
+        // history is dropped.
         if let Some(excised) = refuted_locally(&problem, event, budget) {
             return Finding::Violated(Violation {
                 excised: Some(excised),
@@ -343,7 +342,7 @@ fn search_alone<M: Model>(model: &M, part: &Part<M::Op>, budget: &Budget) -> Fin
         let more;
         (decision, more) = search::decide(&problem, budget);
         nodes += more;
-        // The second search begins anew, and may not come as far as the first.
+        // The second search starts from scratch and may not get as far as the first.
         if let Decision::Undecided { event: again, .. } = &mut decision {
             *again = event.max(*again);
         }
@@ -362,8 +361,8 @@ fn search_alone<M: Model>(model: &M, part: &Part<M::Op>, budget: &Budget) -> Fin
     }
 }
 
-/// Where a part that has no order probably goes wrong: the furthest that the depth-first search
-/// comes, which finds an order of what has one sooner than any other.
+/// Estimates where a non-linearizable part fails. Returns the furthest moment reached by the
+/// depth-first search, which is the fastest search on a linearizable prefix.
 pub(crate) fn likely_event<M: Model>(
     model: &M,
     part: &Part<M::Op>,
@@ -380,7 +379,7 @@ pub(crate) fn likely_event<M: Model>(
     }
 }
 
-/// The moment of the part that is this moment of a problem, which leaves calls out.
+/// Maps a moment of `problem`, which omits some calls, to the same moment of `part`.
 fn moment_of<M: Model>(part: &Part<M::Op>, problem: &Problem<'_, M>, event: usize) -> usize {
     let Some(moment) = problem.moments.get(event) else {
         return part.moments.len();
@@ -392,7 +391,7 @@ fn moment_of<M: Model>(part: &Part<M::Op>, problem: &Problem<'_, M>, event: usiz
     found.unwrap_or(part.moments.len())
 }
 
-/// The fewest moments up to `event` of some that have no order by themselves.
+/// Tries growing windows that end at `event`, and returns the first that is not linearizable.
 fn refuted_locally<M: Model>(
     problem: &Problem<'_, M>,
     event: usize,

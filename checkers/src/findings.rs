@@ -1,4 +1,4 @@
-//! What a check counted and what it found wrong, as data for reports.
+//! The counts, latencies and anomalies of a check, as data for reports.
 
 use histories::{Operation, Value};
 use serde::ser::SerializeMap;
@@ -6,41 +6,41 @@ use serde::{Serialize, Serializer};
 
 use crate::counterexample::optional_json;
 
-/// What an [analysis](crate::Analysis) counted, measured and found.
+/// The results of an [analysis](crate::Analysis).
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize)]
 pub struct Findings {
-    /// How many there are of what: always the same names for one check.
+    /// Named counts. A given check always reports the same names.
     #[serde(serialize_with = "as_map")]
     pub counts: Vec<(&'static str, u64)>,
-    /// How long something took, where it happened at all.
+    /// Latency distributions that have at least one sample.
     pub latencies: Vec<Latency>,
-    /// What was out of the ordinary, the first of each kind.
+    /// The first anomalies of each kind.
     pub anomalies: Vec<Anomaly>,
 }
 
-/// How long something took: quantiles, by rank.
+/// Nearest-rank quantiles of a duration, stored in nanoseconds and serialized in milliseconds.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct Latency {
-    /// What.
+    /// The name of the measurement.
     pub name: &'static str,
-    /// How often.
+    /// The number of samples.
     pub count: u64,
-    /// Half took no longer, in milliseconds.
+    /// The median.
     #[serde(rename = "p50_ms", serialize_with = "as_ms")]
     pub p50_ns: u64,
-    /// 95 of 100 took no longer.
+    /// The 95th percentile.
     #[serde(rename = "p95_ms", serialize_with = "as_ms")]
     pub p95_ns: u64,
-    /// 99 of 100 took no longer.
+    /// The 99th percentile.
     #[serde(rename = "p99_ms", serialize_with = "as_ms")]
     pub p99_ns: u64,
-    /// None took longer.
+    /// The maximum.
     #[serde(rename = "max_ms", serialize_with = "as_ms")]
     pub max_ns: u64,
 }
 
 impl Latency {
-    /// The quantiles of these times, in nanoseconds; `None` of none.
+    /// Computes the quantiles of `times_ns`. Returns `None` if it is empty.
     pub fn of(name: &'static str, mut times_ns: Vec<u64>) -> Option<Self> {
         times_ns.sort_unstable();
         let max_ns = *times_ns.last()?;
@@ -60,23 +60,23 @@ impl Latency {
     }
 }
 
-/// Something out of the ordinary.
+/// Unusual behaviour found in a history.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct Anomaly {
-    /// Which kind: one of the names in the counts.
+    /// The kind of anomaly, which is one of the names in the counts.
     pub kind: &'static str,
-    /// Whether no correct system does so.
+    /// Whether the anomaly is impossible in a correct system.
     pub is_violation: bool,
-    /// The key, where the history has keys.
+    /// The key, if the history has keys.
     #[serde(serialize_with = "optional_json")]
     pub key: Option<Value>,
-    /// What happened, in a sentence.
+    /// A one-sentence description.
     pub text: String,
     /// The operations that show it.
     pub operations: Vec<Witness>,
 }
 
-/// Where an operation is in the history.
+/// The location of an operation in the history.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct Witness {
     /// The index of its invocation.
@@ -85,7 +85,7 @@ pub struct Witness {
     pub end_index: Option<u64>,
     /// The process.
     pub process: u64,
-    /// The node spoken to last.
+    /// The last node that the client contacted.
     pub node: Option<String>,
     /// When it was invoked.
     pub invoked_ns: u64,

@@ -1,18 +1,22 @@
-//! What a history means: could a correct system have produced it?
+//! Decides whether a correct system could have produced a history.
 //!
-//! Checkers are pure functions of a history. The way of the main one, [`linearizability`]:
-//! operations are parsed by a [`Model`] and divided into independent parts (normalise), each part
-//! is decided by the engines (dispatch, search), the decisions become one [`Verdict`], and a
-//! violation is explained by a small [`Counterexample`]. [`assumptions`] says whether the history
-//! could have shown a violation at all, [`recovery`] whether the system came back after the
-//! faults, an [`Analysis`] asks for something else than an order: is everything that was acknowledged
-//! still there? [`Report::new`] combines them: the worst verdict wins.
+//! Checkers are pure functions of a history. The main one, [`linearizability`], has four steps:
 //!
-//! Models come with the crate ([`ModelKind`]) or are written by its users ([`Model`] has one in
-//! full); [`laws`] tests what a model says of itself.
+//! 1. A [`Model`] parses the operations and splits them into independent *parts* (`normalise`).
+//! 2. The engines decide each part (`dispatch`, `search`).
+//! 3. The decisions are combined into one [`Verdict`].
+//! 4. A violation is explained by a small [`Counterexample`].
 //!
-//! Nothing here panics on any input, touches the system, or runs without a limit. The clock is
-//! read only to keep the time limit.
+//! [`assumptions`] checks whether the history could have revealed a violation at all. [`recovery`]
+//! checks whether the system recovered from the faults. An [`Analysis`] checks a property other
+//! than linearizability, for example that no acknowledged write was lost. [`Report::new`] combines
+//! the checks, and the worst verdict wins.
+//!
+//! Use a built-in model ([`ModelKind`]) or write your own ([`Model`] has a full example). [`laws`]
+//! tests a model's hints.
+//!
+//! This crate never panics on any input, touches the system, or runs without a limit. It reads the
+//! clock only to enforce the time limit.
 //!
 //! ```
 //! use checkers::{Cancel, Limits, ModelKind, ModelOptions, Verdict, linearizability};

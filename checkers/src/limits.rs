@@ -1,25 +1,25 @@
-//! What a check may cost, and how it is told to stop.
+//! Resource limits and cancellation for checks.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::time::{Duration, Instant};
 
-/// What a check may cost. Where a limit is reached the verdict is `Unknown`, never `Valid`.
+/// Resource limits for a check. Reaching a limit gives the verdict `Unknown`, never `Valid`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Limits {
-    /// For the whole check, in milliseconds. If a violation is found late, explaining it may take a fifth
-    /// longer.
+    /// The time limit for the whole check, in milliseconds. If a violation is found late,
+    /// explaining it may take a fifth longer.
     pub time_ms: u64,
-    /// For the searches of all keys together, in bytes, by account of what their tables hold.
+    /// The memory limit for all searches together, in bytes, estimated from their table sizes.
     pub memory_bytes: u64,
-    /// How many keys are searched side by side; 0 means one for each processor.
+    /// The number of keys searched in parallel. 0 means one per processor.
     pub threads: usize,
-    /// Whether to go on after the first key that is not linearizable, to find every one.
+    /// Whether to find every non-linearizable key instead of stopping at the first.
     pub all: bool,
 }
 
 impl Limits {
-    /// The limits for what comes after the verdict of a check that began at this moment.
+    /// Returns the limits for work that follows the verdict of a check started at `begin`.
     pub(crate) fn afterwards(&self, begin: Instant) -> Limits {
         let elapsed = u64::try_from(begin.elapsed().as_millis()).unwrap_or(u64::MAX);
         let left = self.time_ms.saturating_sub(elapsed);
@@ -42,28 +42,28 @@ impl Default for Limits {
     }
 }
 
-/// A flag by which a check is told from elsewhere to stop; its verdict is then `Unknown`.
+/// A shared flag that cancels a check. A cancelled check has the verdict `Unknown`.
 #[derive(Debug, Clone, Default)]
 pub struct Cancel(Arc<AtomicBool>);
 
 impl Cancel {
-    /// A flag not yet set.
+    /// Creates an unset flag.
     pub fn new() -> Self {
         Cancel::default()
     }
 
-    /// Sets it, for every clone of it.
+    /// Sets the flag for all clones.
     pub fn cancel(&self) {
         self.0.store(true, Ordering::Relaxed);
     }
 
-    /// Whether it was set.
+    /// Returns whether the flag is set.
     pub fn is_cancelled(&self) -> bool {
         self.0.load(Ordering::Relaxed)
     }
 }
 
-/// The limit that ended a search.
+/// The limit that stopped a search.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Exhausted {
     Time,
@@ -72,12 +72,12 @@ pub(crate) enum Exhausted {
     Cancelled,
 }
 
-/// What a search still has, shared by the searches of all keys.
+/// The resources available to a search. The searches of all keys share one budget.
 #[derive(Debug, Clone)]
 pub(crate) struct Budget {
     deadline: Option<Instant>,
     memory_bytes: u64,
-    /// Work units of one search; `u64::MAX` for no limit but time and memory.
+    /// The limit on nodes (units of work) for one search, or `u64::MAX` for none.
     pub(crate) nodes: u64,
     held_bytes: Arc<AtomicU64>,
     cancel: Cancel,
@@ -97,7 +97,7 @@ impl Budget {
         }
     }
 
-    /// No limit but this much memory.
+    /// Creates a budget that limits only memory.
     pub(crate) fn of_memory(memory_bytes: u64) -> Self {
         Budget {
             deadline: None,
@@ -109,7 +109,7 @@ impl Budget {
         }
     }
 
-    /// The same limits, and at most so much work.
+    /// Returns a copy with the given node limit.
     pub(crate) fn with_nodes(&self, nodes: u64) -> Self {
         Budget {
             nodes,
@@ -117,7 +117,7 @@ impl Budget {
         }
     }
 
-    /// The same limits, and at most so much time from now on.
+    /// Returns a copy whose deadline is at most `time_ms` from now.
     pub(crate) fn within_ms(&self, time_ms: u64) -> Self {
         let mine = Instant::now().checked_add(Duration::from_millis(time_ms));
         Budget {
@@ -126,12 +126,12 @@ impl Budget {
         }
     }
 
-    /// Ends every search that shares this budget.
+    /// Stops every search that shares this budget.
     pub(crate) fn stop(&self) {
         self.stop.cancel();
     }
 
-    /// Looks at the clock, the memory account and the flags: call every few hundred nodes.
+    /// Checks cancellation, memory use and the deadline. Call this every few hundred nodes.
     pub(crate) fn check(&self) -> Result<(), Exhausted> {
         if self.cancel.is_cancelled() || self.stop.is_cancelled() {
             return Err(Exhausted::Cancelled);
@@ -149,7 +149,7 @@ impl Budget {
     }
 }
 
-/// The part of the shared memory account that one search holds; given back when dropped.
+/// One search's share of the tracked memory. It is released on drop.
 #[derive(Debug)]
 pub(crate) struct Account {
     held_bytes: Arc<AtomicU64>,
@@ -164,7 +164,7 @@ impl Account {
         }
     }
 
-    /// Says what the search holds now.
+    /// Records the search's current memory use.
     pub(crate) fn set(&mut self, bytes: u64) {
         if bytes >= self.mine_bytes {
             self.held_bytes

@@ -1,4 +1,5 @@
-//! The check: normalise, dispatch each part to the engines, combine, explain.
+//! The linearizability check. It splits a history into parts, dispatches each to the engines,
+//! combines the results and explains a violation.
 
 use std::str::FromStr;
 use std::sync::Mutex;
@@ -26,40 +27,42 @@ pub(crate) mod words;
 /// How many undecided keys are named.
 const UNDECIDED_SHOWN_MAX: usize = 10;
 
-/// What the check for linearizability says.
+/// The result of a linearizability check.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Judgement {
     /// The verdict, with its reason.
     pub check: Check,
     /// How many operations there were, failed ones included.
     pub operations: u64,
-    /// How many parts (keys) were judged on their own.
+    /// The number of parts (keys) that were checked independently.
     pub keys: u64,
-    /// The operations that contradict each other, when there are some.
+    /// The operations that contradict each other, if any.
     pub counterexample: Option<Counterexample>,
 }
 
 /// Why a history cannot be judged by a model.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum JudgeError {
-    /// An operation means nothing to the model.
+    /// The model cannot interpret an operation.
     #[error(transparent)]
     Model(#[from] ModelError),
-    /// The initial value means nothing to the model.
+    /// The model cannot interpret the initial value.
     #[error(transparent)]
     Initial(#[from] InitialError),
 }
 
-/// Whether some order of the operations, each at one instant between its invocation and its
-/// completion, explains everything that was observed (Herlihy and Wing, 1990).
+/// Checks whether a history is linearizable (Herlihy and Wing, 1990).
 ///
-/// Operations of outcome `Fail` did not happen; those of outcome `Info` may take effect at any
-/// time after their invocation, or never. A history without operations is linearizable: whether
-/// it shows anything is for [`crate::assumptions`] to say.
+/// It is if each operation can take effect at one instant between its invocation and its
+/// completion, in an order that explains every result.
+///
+/// `Fail` operations never took effect. `Info` operations may take effect at any time after their
+/// invocation, or never. An empty history is linearizable, so use [`crate::assumptions`] to check
+/// that a history is meaningful.
 ///
 /// # Errors
 ///
-/// When an operation, or the initial value, means nothing to the model.
+/// Fails if the model cannot interpret an operation or the initial value.
 pub fn linearizability(
     operations: &Operations<'_>,
     options: &ModelOptions,
@@ -77,11 +80,11 @@ pub fn linearizability(
     Ok(linearizability_of(&model, operations, limits, cancel)?)
 }
 
-/// The same for any model.
+/// Checks whether a history is linearizable with respect to any given model.
 ///
 /// # Errors
 ///
-/// When an operation means nothing to the model.
+/// Fails if the model cannot interpret an operation.
 pub fn linearizability_of<M: Model>(
     model: &M,
     operations: &Operations<'_>,
@@ -93,7 +96,7 @@ pub fn linearizability_of<M: Model>(
     Ok(judge(model, operations, subjects, limits, cancel))
 }
 
-/// Decides every part, and makes one judgement of it.
+/// Decides every part and combines the results.
 fn judge<M: Model>(
     model: &M,
     operations: &Operations<'_>,
@@ -147,16 +150,16 @@ fn judge<M: Model>(
     judgement
 }
 
-/// What was decided of one part.
+/// The result for one part.
 struct Decided {
     part: usize,
     finding: Finding,
-    /// What its positions in the system's log were worth.
+    /// The result of trying the order of the system's log.
     witness: Witness,
 }
 
-/// Decides the parts side by side, the largest first; all stop at the first violation, unless all
-/// violations are wanted.
+/// Decides the parts in parallel, largest first. Stops at the first violation unless `limits.all`
+/// is set.
 fn decide_all<M: Model>(
     model: &M,
     operations: &Operations<'_>,
@@ -187,7 +190,7 @@ fn decide_all<M: Model>(
             }
         }
     };
-    // One part needs no pool; and where the system gives no threads, this one does it all.
+    // Use the current thread if there is only one part or the pool cannot be created.
     let pool = (parts.len() > 1).then(|| {
         rayon::ThreadPoolBuilder::new()
             .num_threads(limits.threads)
@@ -202,7 +205,7 @@ fn decide_all<M: Model>(
     decided.into_inner().unwrap_or_default()
 }
 
-/// Decides a part: by the system's own order where the history has one that explains it, else by an engine.
+/// Decides a part. Tries the order of the system's log first, if recorded, and then the engines.
 fn decide<M: Model>(
     model: &M,
     operations: &Operations<'_>,
@@ -222,7 +225,7 @@ fn decide<M: Model>(
     (finding, witness)
 }
 
-/// That the positions in the system's log gave no order of some parts, where another one was not ruled out.
+/// Returns a note about parts where the log order did not fit but no violation was found.
 fn misfit<Op: Clone + Eq + std::hash::Hash>(
     parts: &[Subject<Op>],
     decided: &[Decided],
@@ -241,7 +244,7 @@ fn misfit<Op: Clone + Eq + std::hash::Hash>(
     ))
 }
 
-/// That engines contradict each other about a part, where they do.
+/// Returns an `Unknown` check if engines disagree about any part.
 fn contradiction<Op: Clone + Eq + std::hash::Hash>(
     parts: &[Subject<Op>],
     decided: &[Decided],
@@ -255,7 +258,7 @@ fn contradiction<Op: Clone + Eq + std::hash::Hash>(
     })
 }
 
-/// The other keys in violation, of which no counterexample is given.
+/// Lists the violated keys after the first. They get no counterexample.
 fn others<Op: Clone + Eq + std::hash::Hash>(
     parts: &[Subject<Op>],
     violated: &[usize],
@@ -265,7 +268,7 @@ fn others<Op: Clone + Eq + std::hash::Hash>(
         .collect()
 }
 
-/// What is not known, when something is not: a part that was lost counts as not known.
+/// Returns an `Unknown` check if any part is undecided or its result is missing.
 fn undecided<Op: Clone + Eq + std::hash::Hash>(
     model: &str,
     operations: &Operations<'_>,
@@ -296,7 +299,7 @@ fn undecided<Op: Clone + Eq + std::hash::Hash>(
     let limit = stuck
         .first()
         .map_or(Exhausted::Cancelled, |(_, limit, _)| *limit);
-    // What was left out for lack of either can make a search need many times as much.
+    // An unfinished search may need many times more time or memory, so suggest easier input too.
     let easier = ModelKind::from_str(model).ok().map(ModelKind::is_easy_with);
     let easier = easier.unwrap_or("fewer clients at once and fewer unknown outcomes");
     let (reason, hint) = match limit {
@@ -324,7 +327,7 @@ fn undecided<Op: Clone + Eq + std::hash::Hash>(
     )
 }
 
-/// How far the search of one part came.
+/// Describes how far the search of one part got.
 fn progress<Op: Clone + Eq + std::hash::Hash>(
     operations: &Operations<'_>,
     part: &Subject<Op>,

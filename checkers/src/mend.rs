@@ -1,14 +1,14 @@
-//! Orders that are nearly right, made right.
+//! Repairs an order that is almost a linearization.
 //!
-//! A view that [allows more](crate::RegisterView::allows_more) than the history gives an order in which some
-//! operation cannot happen where it stands. The reason mostly lies near: so the operations around it are
-//! put in another order, by the depth-first search of the model itself, up to one after which there is
-//! only one state ([`Model::leaves`]); what follows is then as good as before. Operations of unknown outcome
-//! that the order left out may come in. What the view says each operation finds and leaves keeps the search from
-//! states that lead nowhere (`checker.md` R6).
+//! A view that [allows more](crate::RegisterView::allows_more) than the history can yield an order
+//! with an illegal step. The cause is usually nearby, so the general search reorders a window
+//! around that step. The window ends with an operation that determines the state
+//! ([`Model::leaves`]), which leaves the rest of the order unaffected. The search may insert open
+//! operations that the order omitted. It uses the view's accesses to prune dead ends
+//! (`checker.md` R6).
 //!
-//! Nothing is believed of what comes out: whoever asks takes the steps of it ([`crate::monitors::replay`]).
-//! Where nothing comes out nothing is known.
+//! The result is untrusted, and callers must replay it ([`crate::monitors::replay`]). A failed
+//! repair proves nothing.
 
 use std::collections::VecDeque;
 
@@ -21,9 +21,8 @@ use crate::oracle::Interval;
 use crate::registers::{self, RegisterHistory};
 use crate::{Access, Model, ModelError, Touches, search};
 
-/// How many operations are put in another order: before the one that cannot happen, and from it on
-/// at least; and how many of unknown outcome that have no place may come in. The second way is tried where the
-/// first finds none, and so on.
+/// The windows to try, in order. Each has the number of operations before the illegal step, the
+/// minimum number from that step on, and the number of unused open operations that may be inserted.
 const WAYS: [(usize, usize, usize); 6] = [
     (8, 4, 0),
     (16, 8, 2),
@@ -33,13 +32,13 @@ const WAYS: [(usize, usize, usize); 6] = [
     (BACK_MAX, 64, 16),
 ];
 const BACK_MAX: usize = 128;
-/// How far after that an operation is looked for after which there is only one state.
+/// How far to extend a window to reach an operation that determines the state.
 const LEAVES_WITHIN: usize = 64;
-/// What each search may do.
+/// The budget of each search.
 const NODES_MAX: u64 = 20_000;
 
-/// Whether the history has an order, says one of the view that it has in registers, once it is mended;
-/// `false` where that is not known.
+/// Returns `true` if an order of the register view can be repaired into a verified linearization.
+/// `false` means unknown.
 pub(crate) fn has_order<M: Model>(
     model: &M,
     initial: &M::State,
@@ -53,8 +52,7 @@ pub(crate) fn has_order<M: Model>(
     })
 }
 
-/// An order of the history in which every operation can happen, made of one of the view that it has
-/// in registers.
+/// Finds an order of the register view and repairs it so that every step is legal in the model.
 pub(crate) fn mend<M: Model>(
     model: &M,
     initial: &M::State,
@@ -92,17 +90,17 @@ struct Mender<'a, M: Model> {
     history: &'a [Interval<M::Op>],
     registers: &'a RegisterHistory,
     order: &'a [u32],
-    /// For each place in the order the first end among the operations from there on.
+    /// For each index in `order`, the earliest return among the operations from that index on.
     first_ends: Vec<u64>,
-    /// Updates of unknown outcome that have no place, in order of beginning.
+    /// Open updates that are not in the order, sorted by invocation.
     spare: Vec<u32>,
     mended: Vec<u32>,
-    /// The states before the last operations, and the one after all.
+    /// The states before the most recent operations, followed by the current state.
     states: VecDeque<M::State>,
 }
 
 impl<M: Model> Mender<'_, M> {
-    /// The operation happens next, if it can.
+    /// Appends the call if it is legal. Returns whether it was.
     fn push(&mut self, call: u32) -> bool {
         let state = self.states.back();
         let op = &self.history[call as usize].op;
@@ -117,8 +115,7 @@ impl<M: Model> Mender<'_, M> {
         true
     }
 
-    /// Puts the operations around the one at this place in another order. The place from which on
-    /// the order is as before.
+    /// Reorders the operations around index `at`. Returns the index where the old order resumes.
     fn rearrange(
         &mut self,
         at: usize,
@@ -156,8 +153,8 @@ impl<M: Model> Mender<'_, M> {
         Some(end)
     }
 
-    /// The end of what is put in another order, and the operation that has to be its last: from this
-    /// place on the first after which there is only one state, or else the end of all.
+    /// Returns the end of the window and the operation that must stay last in it: the first at or
+    /// after `from` that determines the state. The window may instead reach the end of the order.
     fn end(&self, from: usize) -> Option<(usize, Option<u32>)> {
         let leaves_one = |call: &u32| {
             let op = &self.history[*call as usize].op;
@@ -194,7 +191,7 @@ impl<M: Model> Mender<'_, M> {
             calls.iter().map(|&call| seen(call)).collect();
         let mut calls = calls.to_vec();
         if let Some(last) = last {
-            // It begins when all others are over.
+            // Force this call to be last by invoking it after all others have returned.
             let at = calls.iter().position(|&call| call == last)?;
             calls.remove(at);
             let Interval { op, .. } = intervals.remove(at);
@@ -243,7 +240,7 @@ fn spare<M: Model>(model: &M, history: &[Interval<M::Op>], order: &[u32]) -> Vec
     spare
 }
 
-/// The model, where it is known of each operation what it does to a register.
+/// A model whose operations are annotated with their register accesses.
 struct Seen<'a, M>(&'a M);
 
 impl<M: Model> Model for Seen<'_, M> {

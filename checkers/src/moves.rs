@@ -1,17 +1,15 @@
-//! What goes into containers and comes out of them (queues, stacks), in whatever order
-//! (`checker.md` section 2, R4, and section 4).
+//! Counting rules for containers such as queues and stacks (`checker.md` section 2, R4, and
+//! section 4).
 //!
-//! What was put in is taken out once at most. Two things follow, however a container chooses what it
-//! gives away:
+//! Each inserted value is taken at most once. Two rules follow, for any removal order:
 //!
-//! - No value can have been taken more often than it had been put in by then, what was there at the
-//!   start included: [`overdrawn`].
-//! - Of the operations of unknown outcome that take whatever there is, no more can have found something
-//!   than there is left of all that may have been put in when all that was certainly taken is gone: [`drop_surplus`]
-//!   leaves out the rest. Those that find nothing do nothing, and need not be in an order. Those
-//!   that do may be taken to be the ones that began first: in any order, let the first of them that
-//!   began stand where the first did that found something, and so on; each began no later than the one
-//!   it stands in for, does the same, and never returns.
+//! - A value cannot be taken more often than it has been inserted so far, counting the initial
+//!   contents. [`overdrawn`] checks this.
+//! - The number of open takes that removed an arbitrary value is at most the number of possible
+//!   insertions minus the completed takes. [`drop_surplus`] drops the rest. A take that finds
+//!   nothing has no effect, so a linearization can omit it. The successful takes can be assumed to
+//!   be the earliest invoked: in any linearization, replace the n-th successful take with the n-th
+//!   invoked. The replacement was invoked no later, has the same effect and never returns.
 
 use histories::Value;
 use rustc_hash::FxHashMap;
@@ -20,8 +18,8 @@ use crate::normalise::Part;
 use crate::search::Problem;
 use crate::{Model, Moves};
 
-/// Completed takes of one value, as members of the part: more than it had been put in when the last of
-/// them returned, so that they contradict each other whatever else happened. One pass.
+/// Finds, in one pass, a value that was taken more often than it had been inserted. Returns the
+/// member indexes of its completed takes, which contradict each other regardless of other calls.
 pub(crate) fn overdrawn<M: Model>(model: &M, part: &Part<M::Op>) -> Option<Vec<u32>> {
     let held = model.contents(&model.initial(part.key.as_ref()))?;
     let mut left: FxHashMap<Value, usize> = FxHashMap::default();
@@ -48,7 +46,7 @@ pub(crate) fn overdrawn<M: Model>(model: &M, part: &Part<M::Op>) -> Option<Vec<u
     None
 }
 
-/// The members with this operation that have returned up to the moment.
+/// Returns the members equal to `op` that have returned by `position`.
 fn returned<Op: Eq>(part: &Part<Op>, position: usize, op: &Op) -> Vec<u32> {
     let moments = &part.moments[..=position];
     let returned = moments.iter().filter(|moment| *moment & 1 == 1);
@@ -58,8 +56,7 @@ fn returned<Op: Eq>(part: &Part<Op>, position: usize, op: &Op) -> Vec<u32> {
         .collect()
 }
 
-/// Marks open calls that take whatever there is as not to be kept, where they are more than can have
-/// found something.
+/// Clears `keep` for open `TakesAny` calls beyond the number that can have removed a value.
 pub(crate) fn drop_surplus<M: Model>(problem: &Problem<'_, M>, keep: &mut [bool]) {
     let model = problem.model;
     let held = problem.starts.iter().map(|start| model.contents(start));

@@ -1,4 +1,8 @@
-//! From recorded operations to parts: parsed, divided, in order of time.
+//! Parses recorded operations, splits them into parts and orders them by time.
+//!
+//! The engines share these terms. A *part* is a subhistory that can be checked independently. A
+//! *moment* is an invocation or a return. A call is *pending* between the two. An *open* call has
+//! an unknown outcome and never returns. An *observer* never changes the state.
 
 use std::hash::Hash;
 use std::sync::Arc;
@@ -11,34 +15,34 @@ use crate::registers::{OPEN, RegisterCall, RegisterHistory};
 use crate::search::{Call, Moment, Problem};
 use crate::{Model, ModelError, RegisterView};
 
-/// On how many things a part is projected, at most.
+/// The maximum number of projections of a part.
 const THINGS_MAX: usize = 32;
 
 /// The operations confined to one part of the system.
 #[derive(Debug, Clone)]
 pub(crate) struct Part<Op> {
-    /// Which part, or which parts where several are joined (a list of them); `None` when the history
-    /// is judged as a whole.
+    /// The part's key, or a list of keys for joined parts. `None` if the history is checked as a
+    /// whole.
     pub key: Option<Value>,
-    /// Each operation that constrains something, in order of beginning.
+    /// The operations that constrain the history, in invocation order.
     pub members: Vec<Member<Op>>,
-    /// Beginnings and returns in order of time: the member's place, times two, plus one if it
-    /// returns there. Members of unknown outcome do not return.
+    /// Invocations and returns in time order, encoded as `member << 1 | is_return`. Open members
+    /// have no return.
     pub moments: Vec<u32>,
 }
 
 /// One operation of a part.
 #[derive(Debug, Clone)]
 pub(crate) struct Member<Op> {
-    /// Its place in the caller's list.
+    /// The operation's index in the caller's list.
     pub source: u32,
-    /// What it means.
+    /// The parsed operation.
     pub op: Op,
     /// Whether its outcome is unknown.
     pub open: bool,
 }
 
-/// Divides a history into parts that can be judged on their own.
+/// Splits a history into parts that can be checked independently.
 pub(crate) fn parts<M: Model>(
     model: &M,
     operations: &Operations<'_>,
@@ -89,7 +93,7 @@ pub(crate) fn parts<M: Model>(
     Ok(parts)
 }
 
-/// Whether an operation that the model says is in `part` is judged with those of `key`
+/// Returns whether an operation that the model assigns to `part` is checked under `key`
 /// ([`Part::key`]).
 pub(crate) fn is_within(part: Option<&Value>, key: Option<&Value>) -> bool {
     match (part, key) {
@@ -99,12 +103,12 @@ pub(crate) fn is_within(part: Option<&Value>, key: Option<&Value>) -> bool {
     }
 }
 
-/// The parts that operations name, numbered in order of appearance, and which of them are joined.
+/// A union-find structure over part keys, which are numbered in order of appearance.
 #[derive(Debug, Default)]
 pub(crate) struct Keys {
     keys: Vec<Value>,
     numbers: FxHashMap<Value, u32>,
-    /// For each part one it is joined with that has a smaller number, or itself.
+    /// The parent of each part: a joined part with a smaller number, or the part itself.
     parents: Vec<u32>,
 }
 
@@ -124,7 +128,7 @@ impl Keys {
         self.parents[a.max(b) as usize] = a.min(b);
     }
 
-    /// The first of the parts that a part is joined with.
+    /// Returns the root of the part's group, which is its lowest-numbered part.
     fn first(&mut self, mut part: u32) -> u32 {
         while self.parents[part as usize] != part {
             let parent = self.parents[part as usize];
@@ -134,7 +138,7 @@ impl Keys {
         part
     }
 
-    /// What is judged together: the names, and for each part the place of its own among them.
+    /// Returns the key of each group of joined parts, and the group index of each part.
     pub(crate) fn joined(mut self) -> (Vec<Option<Value>>, Vec<usize>) {
         let mut groups: Vec<Vec<Value>> = Vec::new();
         let mut places = Vec::with_capacity(self.keys.len());
@@ -170,7 +174,7 @@ fn check_interval<M: Model>(model: &M, operation: &Operation) -> Result<(), Mode
 }
 
 impl<Op: Clone + Eq + Hash> Part<Op> {
-    /// The part as the generic engines see it.
+    /// Converts the part to a problem for the general search.
     pub(crate) fn problem<'m, M: Model<Op = Op>>(
         &self,
         model: &'m M,
@@ -200,8 +204,8 @@ impl<Op: Clone + Eq + Hash> Part<Op> {
         Problem::new(model, initial, classes, calls, moments, drop_unobserved)
     }
 
-    /// The part projected on each of the things that these members are about ([`Model::aspect`]). If a projection
-    /// has no order, the part has none.
+    /// Projects the part onto each element that `suspects` involve ([`Model::aspect`]). If a
+    /// projection is not linearizable, neither is the part.
     pub(crate) fn aspects<'a, M: Model<Op = Op>>(
         &'a self,
         model: &'a M,
@@ -222,7 +226,7 @@ impl<Op: Clone + Eq + Hash> Part<Op> {
         })
     }
 
-    /// The part without these members.
+    /// Returns the part without the members that match `is_out`.
     pub(crate) fn without(&self, is_out: impl Fn(usize) -> bool) -> Self {
         self.reread_each(|member, op| (!is_out(member)).then(|| op.clone()))
     }
@@ -250,7 +254,7 @@ impl<Op: Clone + Eq + Hash> Part<Op> {
         }
     }
 
-    /// The part of which these are the intervals, in order of beginning.
+    /// Builds a part from intervals that are sorted by invocation.
     pub(crate) fn of_intervals(key: Option<Value>, intervals: &[Interval<Op>]) -> Self {
         let mut stamped = Vec::with_capacity(2 * intervals.len());
         for (member, interval) in (0_u32..).zip(intervals) {
@@ -270,7 +274,7 @@ impl<Op: Clone + Eq + Hash> Part<Op> {
         }
     }
 
-    /// The part as monitors and views see it: the position in `moments` is the time.
+    /// Converts the part to intervals for monitors and views. Times are indexes into `moments`.
     pub(crate) fn intervals(&self) -> Vec<Interval<Op>> {
         let mut intervals: Vec<Interval<Op>> = self
             .members
@@ -291,7 +295,7 @@ impl<Op: Clone + Eq + Hash> Part<Op> {
         intervals
     }
 
-    /// The part as the register engines see it; `view` is of this part's intervals.
+    /// Converts the part to a register history. `view` must be built from this part's intervals.
     pub(crate) fn registers(&self, view: &RegisterView) -> RegisterHistory {
         let mut calls: Vec<RegisterCall> = view
             .accesses
@@ -317,7 +321,7 @@ impl<Op: Clone + Eq + Hash> Part<Op> {
         }
     }
 
-    /// Fills `moments`, and puts `members` in order of beginning.
+    /// Fills `moments` and sorts `members` by invocation.
     fn put_in_order(&mut self, operations: &Operations<'_>) {
         let mut stamped = Vec::with_capacity(2 * self.members.len());
         for (number, member) in (0..).zip(&self.members) {
@@ -329,7 +333,7 @@ impl<Op: Clone + Eq + Hash> Part<Op> {
                 process,
             });
             if !member.open {
-                // Known to have happened, not known by when: not before the end of the history.
+                // An `Ok` operation with no recorded completion returns at the end of the history.
                 let (index, time_ns) =
                     ended.map_or((u64::MAX, u64::MAX), |end| (end.index, end.time_ns));
                 stamped.push(Stamped {
@@ -344,7 +348,7 @@ impl<Op: Clone + Eq + Hash> Part<Op> {
         self.number_by_beginning();
     }
 
-    /// Renumbers the members so that they are in order of beginning.
+    /// Renumbers the members in invocation order.
     fn number_by_beginning(&mut self) {
         let mut numbers = vec![0_u32; self.members.len()];
         let begins = self.moments.iter().filter(|moment| *moment & 1 == 0);
@@ -366,7 +370,7 @@ impl<Op: Clone + Eq + Hash> Part<Op> {
     }
 }
 
-/// A moment with what orders it.
+/// A moment with its sort keys.
 pub(crate) struct Stamped {
     pub index: u64,
     pub time_ns: u64,
@@ -374,9 +378,10 @@ pub(crate) struct Stamped {
     pub process: u64,
 }
 
-/// Beginnings and returns in order of index, but with closed intervals. Of two events of different
-/// processes stamped with the same time nobody knows which came first, so there an operation that
-/// begins is taken to begin before others return. This only ever widens intervals.
+/// Sorts moments by event index, treating intervals as closed.
+///
+/// Events of different processes with the same timestamp have no known order, so invocations go
+/// before returns. This can only widen intervals.
 pub(crate) fn order_moments(mut stamped: Vec<Stamped>) -> Vec<u32> {
     stamped.sort_by_key(|stamped| (stamped.index, stamped.moment & 1));
     for tied in stamped.chunk_by_mut(|a, b| a.time_ns == b.time_ns) {
@@ -387,12 +392,12 @@ pub(crate) fn order_moments(mut stamped: Vec<Stamped>) -> Vec<u32> {
     stamped.into_iter().map(|stamped| stamped.moment).collect()
 }
 
-/// Moves every beginning before the returns of other processes, but not before the last return of
+/// Moves every invocation before the returns of other processes, but not before the last return of
 /// its own process: a client knows the order of its own operations.
 fn put_beginnings_first(tied: &mut [Stamped]) {
     let mut last_return: FxHashMap<u64, u64> = FxHashMap::default();
     for (place, stamped) in (1..).zip(tied.iter_mut()) {
-        // From here on `index` only says where in the group it goes.
+        // Reuse `index` as the sort key within the tied group.
         if stamped.moment & 1 == 1 {
             last_return.insert(stamped.process, place);
             stamped.index = place;
@@ -400,7 +405,6 @@ fn put_beginnings_first(tied: &mut [Stamped]) {
             stamped.index = last_return.get(&stamped.process).copied().unwrap_or(0);
         }
     }
-    // At one place the return comes first, then the beginnings that had to wait for it; the sort
-    // is stable.
+    // For equal keys, the return precedes the invocations that wait for it. The sort is stable.
     tied.sort_by_key(|stamped| (stamped.index, stamped.moment & 1 == 0));
 }

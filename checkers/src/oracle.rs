@@ -1,32 +1,32 @@
-//! The obviously right way to decide: try every order.
+//! A brute-force reference checker that tries every order.
 //!
-//! It shares no code with the engines, so that it can be believed where they are doubted: in
-//! tests, and to confirm a counterexample before it is shown (Wing and Gong, "Testing and
-//! verifying concurrent objects", 1993, with a memory of what was tried).
+//! It shares no code with the engines, so it can verify them in tests and confirm a counterexample
+//! before it is shown. The algorithm is from Wing and Gong, "Testing and verifying concurrent
+//! objects", 1993, with memoization added.
 
 use rustc_hash::FxHashSet;
 
 use crate::Model;
 
-/// How many operations can be given at most.
+/// The maximum number of operations that the oracle accepts.
 pub const OPERATIONS_MAX: usize = 64;
 
 /// An operation and its interval.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Interval<Op> {
-    /// What it does.
+    /// The operation.
     pub op: Op,
-    /// When it begins. Only the order of times counts.
+    /// The invocation time. Only the relative order of times matters.
     pub begins: u64,
-    /// When it ends, `None` when it may happen at any time from its beginning on, or never.
+    /// The completion time. `None` if it may take effect at any time after `begins`, or never.
     pub ends: Option<u64>,
 }
 
-/// Whether some order of the operations, one after another, is legal for the model and keeps the
-/// order of those that do not overlap.
+/// Returns whether some sequential order of the operations is legal for the model and preserves the
+/// order of non-overlapping operations.
 ///
-/// `None` when there are more than [`OPERATIONS_MAX`] operations or more than `nodes_max` sets of
-/// placed operations had to be looked at.
+/// Returns `None` if there are more than [`OPERATIONS_MAX`] operations, or if the search needs more
+/// than `nodes_max` configurations.
 pub fn is_linearizable<M: Model>(
     model: &M,
     initial: &M::State,
@@ -58,7 +58,7 @@ pub fn is_linearizable<M: Model>(
     Some(false)
 }
 
-/// The operations that can come next: no other one that is not placed ended before they begin.
+/// Returns the unplaced operations that no other unplaced operation precedes in real time.
 pub(crate) fn candidates<Op>(
     intervals: &[Interval<Op>],
     placed: u64,
@@ -67,7 +67,7 @@ pub(crate) fn candidates<Op>(
     (0..intervals.len()).filter(move |&i| placed >> i & 1 == 0 && intervals[i].begins <= first_end)
 }
 
-/// When the first operation that is not placed ends; `None` when none that ends is left.
+/// Returns the earliest completion of an unplaced operation, or `None` if only open ones remain.
 fn first_end<Op>(intervals: &[Interval<Op>], placed: u64) -> Option<u64> {
     intervals
         .iter()

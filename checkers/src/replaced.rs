@@ -1,9 +1,9 @@
-//! Values that were replaced more often than they were written.
+//! Finds values that were replaced more often than they were written.
 //!
-//! An operation that finds a value and leaves another one there uses it up: the next one that finds the
-//! value needs it written again. So at no time can more operations have replaced a value than had
-//! begun to write it, and one more if it was there at the start. No search is needed to see that two
-//! transactions both replaced a value that was written once, however many others were under way.
+//! An operation that reads a value and writes a different one consumes it. The value must be
+//! written again before the next read. So completed replacements of a value never outnumber its
+//! invoked writes, plus one if it is the initial value. This detects lost updates without a search,
+//! regardless of how many other transactions were pending.
 
 use histories::Value;
 use rustc_hash::FxHashMap;
@@ -11,12 +11,12 @@ use rustc_hash::FxHashMap;
 use crate::normalise::Part;
 use crate::{Model, Touches};
 
-/// A value at a place.
+/// A `(location, value)` pair.
 type Held = (Value, Value);
 
-/// Completed operations that replaced one value, as members of the part: more than had written it when
-/// the last of them returned. One pass. `None` too where the model does not say what operations find and
-/// leave.
+/// Finds, in one pass, a value that was replaced more often than it had been written. Returns the
+/// member indexes of the completed operations that replaced it. Returns `None` if there is no such
+/// value or the model gives no `touches` hint.
 pub(crate) fn too_often<M: Model>(model: &M, part: &Part<M::Op>) -> Option<Vec<u32>> {
     let touches = part.members.iter().map(|member| model.touches(&member.op));
     let touches: Vec<Touches> = touches.collect::<Option<_>>()?;
@@ -48,8 +48,8 @@ pub(crate) fn too_often<M: Model>(model: &M, part: &Part<M::Op>) -> Option<Vec<u
     None
 }
 
-/// The values that are there at the start, by place, as far as an operation that is possible then finds
-/// them.
+/// Infers initial values by location from the reads of operations that are legal in the initial
+/// state.
 fn at_start<'t, M: Model>(
     model: &M,
     part: &Part<M::Op>,
@@ -62,19 +62,19 @@ fn at_start<'t, M: Model>(
     finds.map(|(place, value)| (place, value)).collect()
 }
 
-/// The values that an operation replaces by others, as far as the model says what it finds and leaves.
+/// Returns the values that an operation replaces, according to the model's hints.
 pub(crate) fn by<M: Model>(model: &M, op: &M::Op) -> Vec<Held> {
     let touched = touched(model, op);
     let held = touched.iter().flat_map(replaced);
     held.cloned().collect()
 }
 
-/// Whether an operation writes this value where it may not have been.
+/// Returns whether an operation may write `held` without having read it.
 pub(crate) fn writes<M: Model>(model: &M, op: &M::Op, held: &Held) -> bool {
     touched(model, op).is_none_or(|touched| written(&touched).contains(&held))
 }
 
-/// What an operation finds and leaves. Of a single value it is also said by what it observed and wrote.
+/// Returns an operation's reads and writes. Falls back to the hints for single-value models.
 fn touched<M: Model>(model: &M, op: &M::Op) -> Option<Touches> {
     let pair = |value: Option<Value>| value.map(|value| (Value::Nil, value)).into_iter().collect();
     model.touches(op).or_else(|| {
@@ -86,7 +86,7 @@ fn touched<M: Model>(model: &M, op: &M::Op) -> Option<Touches> {
     })
 }
 
-/// What an operation finds and leaves another value for.
+/// Returns the values that an operation reads and then overwrites with a different value.
 fn replaced(touched: &Touches) -> Vec<&Held> {
     let is_replaced = |held: &&Held| {
         touched
@@ -95,19 +95,19 @@ fn replaced(touched: &Touches) -> Vec<&Held> {
             .any(|left| left.0 == held.0 && left.1 != held.1)
     };
     let mut replaced: Vec<&Held> = touched.finds.iter().filter(is_replaced).collect();
-    // One that is read twice is replaced once.
+    // A value that is read twice is replaced only once.
     replaced.sort_unstable();
     replaced.dedup();
     replaced
 }
 
-/// What an operation leaves that it has not found there.
+/// Returns the values that an operation writes without having read them at that location.
 fn written(touched: &Touches) -> Vec<&Held> {
     let is_new = |held: &&Held| !touched.finds.contains(held);
     touched.leaves.iter().filter(is_new).collect()
 }
 
-/// The members that replaced this value and have returned.
+/// Returns the members that replaced `held` and returned within `moments`.
 fn that_replaced(held: &Held, moments: &[u32], touches: &[Touches]) -> Vec<u32> {
     let returned = moments.iter().filter(|moment| *moment & 1 == 1);
     let members = returned.map(|moment| moment >> 1);

@@ -1,4 +1,4 @@
-//! A part of a history, in whichever of two forms it was read.
+//! A part of a history, either parsed by the model or read directly from the columns.
 
 use std::borrow::Cow;
 
@@ -21,7 +21,7 @@ pub(crate) struct InRegisters<'a> {
 }
 
 impl<Op: Clone + Eq + std::hash::Hash> Part<Op> {
-    /// The part as its view shows it.
+    /// Converts the part to a register history through its view.
     pub(crate) fn in_registers(&self, view: &RegisterView) -> InRegisters<'static> {
         InRegisters {
             history: Cow::Owned(self.registers(view)),
@@ -31,17 +31,17 @@ impl<Op: Clone + Eq + std::hash::Hash> Part<Op> {
     }
 }
 
-/// What is judged on its own.
+/// A part that is checked independently.
 #[derive(Debug)]
 pub(crate) enum Subject<Op> {
-    /// Operations as the model understands them.
+    /// Operations parsed by the model.
     Part(Part<Op>),
     /// Accesses to a plain register, read without the model.
     Register(RegisterPart),
 }
 
 impl<Op: Clone + Eq + std::hash::Hash> Subject<Op> {
-    /// Which part of the system, as [`Part::key`] says.
+    /// Returns the key. See [`Part::key`].
     pub(crate) fn key(&self) -> Option<&Value> {
         match self {
             Subject::Part(part) => part.key.as_ref(),
@@ -49,7 +49,7 @@ impl<Op: Clone + Eq + std::hash::Hash> Subject<Op> {
         }
     }
 
-    /// How many operations there are that constrain something.
+    /// Returns the number of operations that constrain the history.
     pub(crate) fn operations(&self) -> usize {
         match self {
             Subject::Part(part) => part.members.len(),
@@ -57,7 +57,7 @@ impl<Op: Clone + Eq + std::hash::Hash> Subject<Op> {
         }
     }
 
-    /// Beginnings and returns, as [`Part::moments`] says.
+    /// Returns the moments. See [`Part::moments`].
     pub(crate) fn moments(&self) -> &[u32] {
         match self {
             Subject::Part(part) => &part.moments,
@@ -65,7 +65,7 @@ impl<Op: Clone + Eq + std::hash::Hash> Subject<Op> {
         }
     }
 
-    /// The place of a member in the caller's list.
+    /// Returns a member's index in the caller's list.
     pub(crate) fn source(&self, member: u32) -> u32 {
         match self {
             Subject::Part(part) => part.members[member as usize].source,
@@ -73,7 +73,7 @@ impl<Op: Clone + Eq + std::hash::Hash> Subject<Op> {
         }
     }
 
-    /// The part as the general engines take it.
+    /// Returns the part with its operations parsed by the model.
     pub(crate) fn part<M: Model<Op = Op>>(
         &self,
         model: &M,
@@ -92,7 +92,7 @@ impl<Op: Clone + Eq + std::hash::Hash> Subject<Op> {
         }
     }
 
-    /// The part as a history of one register, if it is one.
+    /// Returns the part as a register history, if it has a register view.
     pub(crate) fn registers<M: Model<Op = Op>>(&self, model: &M) -> Option<InRegisters<'_>> {
         match self {
             Subject::Part(part) => {
@@ -108,7 +108,7 @@ impl<Op: Clone + Eq + std::hash::Hash> Subject<Op> {
         }
     }
 
-    /// Whether the model can name the states that any of the updates leaves.
+    /// Returns whether the model can list the states that the part's updates may produce.
     pub(crate) fn names_states<M: Model<Op = Op>>(&self, model: &M) -> bool {
         match self {
             Subject::Part(part) => {
@@ -119,9 +119,10 @@ impl<Op: Clone + Eq + std::hash::Hash> Subject<Op> {
         }
     }
 
-    /// An excerpt of [`Subject::registers`] as the general engines take it. Where what came before
-    /// is left out, the states it may start from are those its start values stand for; the model
-    /// must be able to name them ([`Subject::names_states`]).
+    /// Converts an excerpt of [`Subject::registers`] to a problem for the general search.
+    ///
+    /// If the excerpt drops a prefix, its start values are mapped to model states. The model must
+    /// be able to list them ([`Subject::names_states`]).
     pub(crate) fn excerpt<'m, M: Model<Op = Op>>(
         &self,
         model: &'m M,
@@ -157,7 +158,7 @@ impl<Op: Clone + Eq + std::hash::Hash> Subject<Op> {
         problem.starting_from(starts)
     }
 
-    /// One operation. A part that was read without the model has none the model does not know.
+    /// Returns one parsed operation. The model accepts every operation read from the columns.
     fn member<M: Model<Op = Op>>(
         &self,
         member: u32,

@@ -1,4 +1,4 @@
-//! What tests share: histories from rows of text, from chance, and from exhaustive enumeration.
+//! Test helpers that build histories from text, at random, or by exhaustive enumeration.
 
 use std::sync::Arc;
 
@@ -13,7 +13,7 @@ use crate::{
     Access, Cancel, Limits, Model, ModelError, ModelOptions, RegisterOp, Verdict, linearizability,
 };
 
-/// A stream of chance for a test.
+/// Returns a seeded random stream.
 pub(crate) fn chance(seed: u64) -> Stream {
     Stream::new(seed, Purpose::Client, 0)
 }
@@ -26,11 +26,11 @@ pub(crate) fn value(text: &str) -> Value {
     }
 }
 
-/// Operations from a row as `0 w 1 0 5; 1 r 1 6 9`: process, what, value, beginning, end.
+/// Parses a row such as `0 w 1 0 5; 1 r 1 6 9`: process, operation, value, start and end.
 ///
-/// What: `w` `r` `c` (cas, value `old:new`), `m` (a cas that found another value), `p` `g` `a` `d`
-/// (put, get, append, delete). End: a time, `?` (unknown) or `x` (failed). An operation may carry
-/// a key as in `w@k`.
+/// The operation is `w`, `r`, `c` (CAS, with the value `old:new`), `m` (mismatched CAS), `p` (put),
+/// `g` (get), `a` (append) or `d` (delete). It may carry a key, as in `w@k`. The end is a time, `?`
+/// (unknown) or `x` (failed).
 pub(crate) fn operations(row: &str) -> Vec<Operation> {
     let mut operations: Vec<Operation> = row
         .split(';')
@@ -96,10 +96,11 @@ fn operation(text: &str) -> Operation {
     }
 }
 
-/// Operations from a row as `0 push 1 -> nil @0 5; 1 pop@k nil -> ? @6 ?`: process, what (and on
-/// which key), argument, result, beginning, end. Argument and result are EDN; the result of an
-/// operation of unknown outcome is `?`, of a failed one `x`. The process (0) and the times (one
-/// after the other) may be left out.
+/// Parses a row such as `0 push 1 -> nil @0 5; 1 pop@k nil -> ? @6 ?`: process, operation with an
+/// optional key, argument, result, start and end.
+///
+/// The argument and result are EDN. The result `?` means unknown and `x` means failed. The process
+/// defaults to 0, and operations without times run sequentially.
 pub(crate) fn samples(row: &str) -> Vec<Operation> {
     let entries = row.split(';').map(str::trim);
     (0..)
@@ -152,14 +153,14 @@ fn sample(number: u64, entry: &str) -> Operation {
     }
 }
 
-/// The history of a row as for [`samples`].
+/// Builds a history from a row in the format of [`samples`].
 pub(crate) fn history_of(row: &str) -> History {
     let mut operations = samples(row);
     operations.sort_by_key(|operation| operation.invoked.index);
     History::from_operations(&operations)
 }
 
-/// Judges histories given as for [`samples`]: every verdict is the one expected, and every
+/// Asserts that each row, in the format of [`samples`], gets its expected verdict, and that every
 /// violation is confirmed, minimal and explained.
 pub(crate) fn judge_rows(options: &ModelOptions, rows: &[(&str, Verdict)]) {
     for (row, expected) in rows {
@@ -186,8 +187,8 @@ pub(crate) fn judge_rows(options: &ModelOptions, rows: &[(&str, Verdict)]) {
     }
 }
 
-/// How many operations the history's certificate orders, once that is verified; `None` when there
-/// is no order.
+/// Builds and verifies a certificate. Returns the number of operations that it orders, or `None` if
+/// the history is not linearizable.
 fn certify_and_verify(history: &History, options: &ModelOptions) -> Result<Option<u64>, String> {
     let operations = history.operations();
     let found = certificate::certify(&operations, options, &Limits::default(), &Cancel::new());
@@ -201,7 +202,7 @@ fn certify_and_verify(history: &History, options: &ModelOptions) -> Result<Optio
     Ok(Some(accepted.placed))
 }
 
-/// The intervals as an engine sees them.
+/// Converts intervals to a search problem.
 pub(crate) fn problem<'m, M: Model>(
     model: &'m M,
     intervals: &[Interval<M::Op>],
@@ -253,7 +254,7 @@ pub(crate) fn problem<'m, M: Model>(
     )
 }
 
-/// The part that these intervals are.
+/// Converts intervals to a part.
 pub(crate) fn part<Op: Clone>(intervals: &[Interval<Op>]) -> Part<Op> {
     let mut stamped: Vec<(u64, u32)> = Vec::new();
     let mut members = Vec::new();
@@ -274,14 +275,14 @@ pub(crate) fn part<Op: Clone>(intervals: &[Interval<Op>]) -> Part<Op> {
     }
 }
 
-/// All ways in which `count` operations can overlap, in order of beginning, each open or not.
+/// Enumerates all ways for `count` intervals, open or not, to overlap. Each is in invocation order.
 pub(crate) fn shapes(count: usize) -> Vec<Vec<(u64, Option<u64>)>> {
     let mut found = Vec::new();
     extend_shapes(count, 0, &mut Vec::new(), &mut found);
     found
 }
 
-/// `u64::MAX` as an end stands for: bounded, but not ended yet.
+/// An end of `u64::MAX` marks a pending interval that will still return.
 fn extend_shapes(
     count: usize,
     time: u64,
@@ -307,8 +308,8 @@ fn extend_shapes(
     }
 }
 
-/// Each `stride`-th of all ways in which `count` of the operations can be chosen and overlap, and
-/// its number among them all.
+/// Enumerates all choices and overlaps of `count` operations from `ops`. Calls `looks` with every
+/// `stride`-th history and its number.
 pub(crate) fn each_history<Op: Clone>(
     count: usize,
     stride: usize,
@@ -332,7 +333,7 @@ pub(crate) fn each_history<Op: Clone>(
     }
 }
 
-/// Intervals by chance: `count` operations, up to `width` under way together.
+/// Generates `count` random intervals, with up to `width` pending at once.
 pub(crate) fn random_intervals<Op>(
     chance: &mut Stream,
     count: usize,
@@ -362,7 +363,7 @@ pub(crate) fn random_intervals<Op>(
     intervals
 }
 
-/// All operations on a register that holds one of so many values.
+/// Returns all register operations on values below `values`.
 pub(crate) fn register_ops(values: i64, with_cas: bool) -> Vec<RegisterOp> {
     let mut ops = Vec::new();
     for a in (0..values).map(Value::Int) {
@@ -376,7 +377,7 @@ pub(crate) fn register_ops(values: i64, with_cas: bool) -> Vec<RegisterOp> {
     ops
 }
 
-/// A register that holds a number: what views and engines for registers are compared with.
+/// A register of numbers, the reference model for views and register engines.
 pub(crate) struct Plain;
 
 impl Model for Plain {

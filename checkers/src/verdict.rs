@@ -1,4 +1,4 @@
-//! Verdicts, and how those of several checks become one.
+//! Verdicts, and the report that combines several checks.
 
 use std::fmt;
 
@@ -6,19 +6,19 @@ use serde::{Serialize, Serializer};
 
 use crate::{Counterexample, Findings};
 
-/// What a check says of a history. Ordered: of several verdicts the worst (the greatest) counts.
+/// A check's conclusion about a history. Verdicts are ordered from best to worst; the worst wins.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Verdict {
     /// A correct system could have produced it.
     Valid,
-    /// It could not be decided, or there was nothing to decide: the reason is stated beside it.
+    /// The check could not decide, or had nothing to decide. It gives the reason separately.
     Unknown,
     /// No correct system could have produced it.
     Invalid,
 }
 
 impl Verdict {
-    /// `valid`, `unknown` or `invalid`.
+    /// Returns `valid`, `unknown` or `invalid`.
     pub fn as_str(self) -> &'static str {
         match self {
             Verdict::Valid => "valid",
@@ -40,26 +40,26 @@ impl Serialize for Verdict {
     }
 }
 
-/// What one check found.
+/// The result of one check.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct Check {
-    /// Which check: `assumptions`, `recovery`, `linearizability`, or an [analysis](crate::Analysis).
+    /// The name: `assumptions`, `recovery`, `linearizability`, or an [analysis](crate::Analysis).
     pub name: &'static str,
-    /// What it says.
+    /// The check's verdict.
     pub verdict: Verdict,
-    /// Why, in one line. Always there unless the verdict is `Valid`.
+    /// A one-line reason. It is always present unless the verdict is `Valid`.
     pub reason: Option<String>,
-    /// What the reader could do about it.
+    /// Advice for the user.
     pub hint: Option<String>,
-    /// More, one line each.
+    /// Further details, one line each.
     pub details: Vec<String>,
-    /// What an analysis counted and found.
+    /// The counts and anomalies of an analysis.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub findings: Option<Findings>,
 }
 
 impl Check {
-    /// A check with nothing to complain of.
+    /// Creates the result of a check that passed.
     pub fn valid(name: &'static str) -> Self {
         Check {
             name,
@@ -71,7 +71,7 @@ impl Check {
         }
     }
 
-    /// A check that could not be decided, or had nothing to decide.
+    /// Creates the result of a check that could not decide, or had nothing to decide.
     pub fn unknown(name: &'static str, reason: impl Into<String>) -> Self {
         Check {
             verdict: Verdict::Unknown,
@@ -80,7 +80,7 @@ impl Check {
         }
     }
 
-    /// A check that found a violation.
+    /// Creates the result of a check that found a violation.
     pub fn invalid(name: &'static str, reason: impl Into<String>) -> Self {
         Check {
             verdict: Verdict::Invalid,
@@ -89,7 +89,7 @@ impl Check {
         }
     }
 
-    /// The same check with advice.
+    /// Sets the hint.
     #[must_use]
     pub fn with_hint(self, hint: impl Into<String>) -> Self {
         Check {
@@ -98,14 +98,14 @@ impl Check {
         }
     }
 
-    /// The same check with more lines.
+    /// Sets the details.
     #[must_use]
     pub fn with_details(self, details: Vec<String>) -> Self {
         Check { details, ..self }
     }
 }
 
-/// What all checks together say of a history.
+/// The combined result of all checks of a history.
 #[derive(Debug, Clone, PartialEq, Serialize)]
 pub struct Report {
     /// The worst verdict of all checks; `Unknown` when there were none.
@@ -114,16 +114,16 @@ pub struct Report {
     pub reason: Option<String>,
     /// How many operations the history has, failed ones included.
     pub operations: u64,
-    /// How many parts (keys) were judged on their own.
+    /// The number of parts (keys) that were checked independently.
     pub keys: u64,
-    /// Each check, in the order made.
+    /// The checks, in the order in which they ran.
     pub checks: Vec<Check>,
     /// The operations that contradict each other, when the history is not linearizable.
     pub counterexample: Option<Counterexample>,
 }
 
 impl Report {
-    /// Combines checks: the worst verdict wins, and no check at all is not `Valid`.
+    /// Combines checks. The worst verdict wins, and an empty list gives `Unknown`.
     pub fn new(
         operations: u64,
         keys: u64,

@@ -1,8 +1,8 @@
-//! The order in which the system itself says that it made its changes.
+//! Tries the order of the system's own log as a linearization.
 //!
-//! A history can say where each operation stands in the system's log ([`Position`]). Taken in
-//! that order the steps of the model may explain a part of it, and then no search is needed. The positions are
-//! never trusted: the order is verified like any other, and where it does not fit nothing is known.
+//! A history can record each operation's [`Position`] in the system's log. If that order linearizes
+//! a part, no search is needed. The positions are untrusted: the order is verified like any other,
+//! and an order that does not fit proves nothing.
 
 use std::collections::VecDeque;
 
@@ -14,23 +14,23 @@ use crate::monitors::{self, Replayed};
 use crate::normalise::{Member, Part};
 use crate::oracle::Interval;
 
-/// Where a step is impossible an operation of unknown outcome may be missing, which shows only now: so many
-/// places back it may come in.
+/// An illegal step may reveal that an open operation took effect earlier. That operation may be
+/// inserted up to this many steps back.
 const BACK_MAX: usize = 16;
-/// So many may come in at one place, and so many are tried there: those that began last.
+/// How many open operations may be inserted at one point, and how many of the latest are tried.
 const UNKNOWN_IN_A_ROW_MAX: usize = 2;
 const UNKNOWN_TRIED_MAX: usize = 32;
-/// A step copies the state, so one that keeps growing would take quadratic time.
+/// Each step copies the state, so an ever-growing state would take quadratic time.
 const STATE_BYTES_MAX: usize = 16 << 10;
 
-/// What the positions of a part are worth.
+/// The result of trying a part's log positions.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Witness {
-    /// There are none, or to follow them would cost too much.
+    /// The part has no positions, or following them would cost too much.
     Absent,
-    /// They give an order that explains the part.
+    /// The positions give a linearization.
     Explains,
-    /// They give none.
+    /// The positions give no linearization.
     DoesNotFit,
 }
 
@@ -55,20 +55,20 @@ pub(crate) fn of<M: Model>(
     }
 }
 
-/// For each member the number of changes in the log up to where it took effect, as far as the history tells of
-/// them; nothing for those of unknown outcome without a position. `None` where no member has one.
+/// Ranks each member by the number of known log changes up to the point where it took effect. Open
+/// members without a position get no rank. Returns `None` if no member has a position.
 fn places<M: Model>(
     model: &M,
     operations: &Operations<'_>,
     part: &Part<M::Op>,
 ) -> Option<Vec<Option<usize>>> {
-    // The change that an answer tells of, and how far the log was when it was made.
+    // The change that a response reports, and the log position at which the operation took effect.
     let told = |member: &Member<M::Op>| {
         let Position { change, as_of, .. } = operations.log_position(member.source as usize);
         match model.is_observer(&member.op) {
-            // What was read may be an old change, but was still there at that time.
+            // A read may return an old change that was still current at `as_of`.
             true => (change, as_of.or(change)),
-            // An update is where its change is, however late its answer was made.
+            // An update takes effect at its own change, however late the response was produced.
             false => (change.or(as_of), change.or(as_of)),
         }
     };
@@ -79,7 +79,7 @@ fn places<M: Model>(
     let place = |at: u64| changes.partition_point(|&change| change <= at);
     let mut places: Vec<_> = told.into_iter().map(|(_, at)| at.map(place)).collect();
     places.iter().any(Option::is_some).then_some(())?;
-    // What changed nothing, or has no position, stands behind what had ended before it began.
+    // Observers and operations without a position follow all that returned before their invocation.
     let mut reached = 0;
     for moment in &part.moments {
         let number = (moment >> 1) as usize;
@@ -93,7 +93,7 @@ fn places<M: Model>(
     Some(places)
 }
 
-/// The operations by their places, with those of unknown outcome where they are needed.
+/// Orders the operations by rank, and inserts open operations where they are needed.
 fn order<M: Model>(
     model: &M,
     initial: &M::State,
@@ -103,8 +103,7 @@ fn order<M: Model>(
 ) -> Result<Vec<usize>, Witness> {
     let (mut placed, mut unknown): (Vec<usize>, Vec<usize>) =
         (0..history.len()).partition(|&call| places[call].is_some());
-    // An observer comes after the change that it saw. Members are in order of beginning, and that stays so
-    // among equals.
+    // An observer follows the change that it saw. The stable sort keeps ties in invocation order.
     placed.sort_by_key(|&call| (places[call], model.is_observer(&history[call].op)));
     let mut walk = Walk {
         model,
@@ -136,12 +135,12 @@ struct Walk<'a, M: Model> {
     model: &'a M,
     history: &'a [Interval<M::Op>],
     order: Vec<usize>,
-    /// The states before the last steps, and the one after all.
+    /// The states before the most recent steps, followed by the current state.
     states: VecDeque<M::State>,
 }
 
 impl<M: Model> Walk<'_, M> {
-    /// The operation happens next, if it can.
+    /// Appends the call if it is legal. Returns whether it was.
     fn take(&mut self, call: usize) -> bool {
         let next = self.states.back();
         let next = next.and_then(|state| self.model.step(state, &self.history[call].op));
@@ -155,14 +154,14 @@ impl<M: Model> Walk<'_, M> {
         })
     }
 
-    /// Takes back the last steps.
+    /// Undoes the last `steps` steps and returns their calls.
     fn go_back(&mut self, steps: usize) -> Vec<usize> {
         self.states.truncate(self.states.len() - steps);
         self.order.split_off(self.order.len() - steps)
     }
 
-    /// Operations of unknown outcome with which this one can happen, as few and as late as possible; and how many
-    /// steps come after them.
+    /// Finds the fewest open operations that make `call` legal, inserted as late as possible.
+    /// Returns the number of steps to undo and the operations to insert.
     fn missing_before(&self, call: usize, unknown: &[usize]) -> Option<(usize, Vec<usize>)> {
         let places = || 0..self.states.len();
         (1..=UNKNOWN_IN_A_ROW_MAX).find_map(|count| {
@@ -176,7 +175,7 @@ impl<M: Model> Walk<'_, M> {
         })
     }
 
-    /// So many operations of unknown outcome after which these can happen in this order.
+    /// Finds `count` open operations that, applied to `state`, make the sequence `after` legal.
     fn missing(
         &self,
         state: &M::State,

@@ -1,4 +1,4 @@
-//! Amounts as a person says them.
+//! Formats counts and lists for messages.
 
 /// `1 read`, `2 reads`.
 pub(crate) fn amount(count: u64, of: &str) -> String {

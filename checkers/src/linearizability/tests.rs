@@ -1,4 +1,4 @@
-//! Whole checks on rows of operations: what each small history means.
+//! End-to-end checks of small histories.
 
 use histories::{History, Operation, Outcome, Value};
 
@@ -75,7 +75,7 @@ fn register_histories() {
         ("0 r nil 0 1", Invalid),
         ("0 w 1 0 1; 0 r 1 2 3", Valid),
         ("0 w 1 0 1; 0 r 0 2 3", Invalid),
-        // Overlapping, a read may see either.
+        // A read that overlaps a write may see either value.
         ("0 w 1 0 3; 1 r 0 1 2", Valid),
         ("0 w 1 0 3; 1 r 1 1 2", Valid),
         ("0 w 1 0 9; 1 r 1 1 2; 2 r 0 3 4", Invalid),
@@ -106,14 +106,14 @@ fn cas_histories() {
         ("0 m 0:1 0 1", Invalid),
         ("0 m 5:1 0 1; 1 r 0 2 3", Valid),
         ("0 w 1 0 9; 1 m 0:2 1 2; 2 r 0 3 4", Invalid),
-        // To the same value.
+        // A CAS may write the value that it expects.
         ("0 c 0:0 0 1; 1 r 0 2 3", Valid),
         ("0 c 1:1 0 1", Invalid),
         ("0 w 0 0 1; 1 c 0:1 2 3; 1 c 0:1 4 5", Invalid),
-        // What one unknown cas needs, only another gives.
+        // One open CAS may depend on another.
         ("0 c 0:1 0 ?; 1 c 1:2 1 ?; 2 r 2 2 3", Valid),
         ("0 c 0:1 0 ?; 1 c 3:2 1 ?; 2 r 2 2 3", Invalid),
-        // Used up.
+        // An open CAS takes effect at most once.
         ("0 c 0:1 0 ?; 1 r 1 1 2; 1 w 0 3 4; 1 r 1 5 6", Invalid),
         (
             "0 c 0:1 0 ?; 0 c 0:1 0 ?; 1 r 1 1 2; 1 w 0 3 4; 1 r 1 5 6",
@@ -236,16 +236,15 @@ fn transactions_on_several_registers() {
     assert_eq!((judgement.check.verdict, judgement.keys), (Valid, 1));
     let judgement = judge(&[write, vec![step("read", "x", 1), step("read", "y", 0)]]);
     assert_eq!(judgement.check.verdict, Invalid);
-    // Where each touches one register only, each register is judged by itself.
+    // If each transaction touches one register, each register is its own part.
     let judgement = judge(&[vec![step("w", "x", 1)], vec![step("r", "y", 0)]]);
     assert_eq!((judgement.check.verdict, judgement.keys), (Valid, 2));
     let judgement = judge(&[vec![step("w", "x", 1)], vec![step("r", "x", 0)]]);
     assert_eq!(judgement.check.verdict, Invalid);
 }
 
-/// Goal: registers never touched together, directly or through others, are judged apart; those
-/// that are, are judged together. Method: transactions that join some of six registers, the
-/// joining one last.
+/// Goal: registers share a part exactly when transactions link them, directly or transitively.
+/// Method: use six registers and vary which of them the last transaction links.
 #[test]
 fn registers_touched_together_are_judged_together() {
     let options = ModelOptions::new(ModelKind::MultiRegister);
@@ -279,7 +278,7 @@ fn registers_touched_together_are_judged_together() {
         judge("[:r b 1] [:r c nil]"),
         (Invalid, 3, named("[\"a\" \"b\" \"c\" \"d\"]"))
     );
-    // The same registers of another key are others.
+    // Registers with the same names under another key are distinct.
     let mut operations = row("[:r a nil] [:r b nil]");
     operations[4].key = Some(value("k"));
     let judged = judge_within(&options, &operations, &Limits::default(), &Cancel::new());
@@ -287,7 +286,7 @@ fn registers_touched_together_are_judged_together() {
     assert_eq!((judged.check.verdict, judged.keys), (Valid, 5));
 }
 
-/// Goal: of events at the same time nobody knows the order; but a client knows its own.
+/// Goal: events with equal timestamps are unordered, except within one process.
 #[test]
 fn equal_times_overlap() {
     let at_same_time = |row: &str| {
@@ -357,7 +356,7 @@ fn what_a_model_does_not_know_is_named() {
     assert!(error.unwrap_err().to_string().contains("as {x 0, y 0}"));
 }
 
-/// Goal: a limit is never taken for a verdict, and says how far the search came.
+/// Goal: reaching a limit gives `Unknown` and reports how far the search got.
 #[test]
 fn a_limit_makes_the_verdict_unknown() {
     let options = ModelOptions::new(ModelKind::Kv);
@@ -394,7 +393,7 @@ fn a_limit_makes_the_verdict_unknown() {
     );
 }
 
-/// Goal: an operation that is said to be done but not by when is done at some time.
+/// Goal: an `Ok` operation with no completion time may take effect at any later time.
 #[test]
 fn a_completion_without_a_time_bounds_nothing() {
     let mut operations = operations("0 w 1 0 1; 1 r 0 2 3; 1 r 1 4 5");
@@ -406,8 +405,8 @@ fn a_completion_without_a_time_bounds_nothing() {
     assert_eq!(judgement.check.verdict, Valid);
 }
 
-/// Thirty appends under way at once, and a read that only a search of all their orders could
-/// refute, for which of them a string is made of cannot be told.
+/// Builds thirty concurrent appends and an impossible read. The read does not reveal which appends
+/// it contains, so only a search of all their orders can refute it.
 fn hard(key: &str) -> String {
     let mut row = String::new();
     for n in 0..30 {
@@ -416,7 +415,7 @@ fn hard(key: &str) -> String {
     row + &format!("50 r@{key} {} 90 190;", "x".repeat(500))
 }
 
-/// Goal: keys are judged side by side, and the worst of them counts.
+/// Goal: keys are checked in parallel, and the worst verdict wins.
 #[test]
 fn the_worst_of_many_keys_counts() {
     let good: String = (0..100)
@@ -448,8 +447,8 @@ fn the_worst_of_many_keys_counts() {
     assert_eq!(bad.counterexample.unwrap().key, Some(value("bad")));
 }
 
-/// Goal: a violation of one key ends the search of all others. Method: the other would last until
-/// a limit, which is then not what ended it.
+/// Goal: a violation on one key cancels the other searches. Method: check that a search that would
+/// otherwise hit a limit reports cancellation.
 #[test]
 fn a_violation_ends_the_other_searches() {
     let history = History::from_operations(&operations(&(hard("hard") + "1 r@bad 7 500 501")));
@@ -480,9 +479,9 @@ fn a_violation_ends_the_other_searches() {
     ));
 }
 
-/// Goal: a contradiction that is plain to see by itself is found, though no search gets through what
-/// stands beside it. Method: forty puts under way at once, a read of what none of them put, and then the
-/// same appended twice, and read: nobody can say which of the two it was, so there is no special engine.
+/// Goal: local refutation finds a violation that the full search cannot. Method: forty concurrent
+/// puts and a read of an unwritten value. A string that is later appended twice and read has an
+/// ambiguous source, which rules out the specialized engines.
 #[test]
 fn a_local_contradiction_is_found_beside_what_no_search_gets_through() {
     let mut row = String::new();

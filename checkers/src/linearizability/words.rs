@@ -1,4 +1,4 @@
-//! How the check speaks of a part.
+//! Message helpers for the linearizability check.
 
 use histories::Value;
 
@@ -8,16 +8,16 @@ use crate::{Check, Verdict};
 /// The check's name.
 pub(crate) const NAME: &str = "linearizability";
 
-/// How messages begin that are about one part.
+/// Returns the prefix for messages about one part.
 pub(crate) fn name_of(key: Option<&Value>) -> String {
     match key {
         None | Some(Value::Nil) => String::new(),
-        // Where parts are joined, it lists their keys.
+        // The key of joined parts is a list of their keys.
         Some(key) => format!("key {}: ", brief(&key.to_string())),
     }
 }
 
-/// A check that found a violation.
+/// Returns the result for a violation.
 pub(crate) fn violated(reason: String) -> Check {
     Check {
         verdict: Verdict::Invalid,
@@ -25,7 +25,7 @@ pub(crate) fn violated(reason: String) -> Check {
     }
 }
 
-/// A check whose engines contradict each other.
+/// Returns the result for a disagreement between engines.
 pub(crate) fn disagreement(reason: String) -> Check {
     Check::unknown(NAME, reason).with_hint("this is a defect of the checker: please report it")
 }

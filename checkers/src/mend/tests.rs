@@ -1,4 +1,4 @@
-//! What is mended against every order tried.
+//! Compares order repair with the oracle.
 
 use std::sync::Arc;
 
@@ -8,8 +8,8 @@ use crate::{Cancel, Kv, KvOp, Limits, NilReads, oracle};
 
 const NODES_MAX: u64 = 10_000_000;
 
-/// A key that is put, appended to and deleted, where it is there or missing about as often; what is found is
-/// mostly what was left lately.
+/// Generates puts, appends and deletes on a key that exists about half of the time. Most reads
+/// return a recent value.
 fn history(seed: u64) -> Vec<Interval<KvOp>> {
     let mut chance = chance(seed);
     let (count, width) = (4 + chance.below(6) as usize, 2 + chance.below(3) as usize);
@@ -38,8 +38,8 @@ fn history(seed: u64) -> Vec<Interval<KvOp>> {
     })
 }
 
-/// Goal: what is mended is an order, and nearly always one is found where there is one. Method: random
-/// histories whose views allow more, against the oracle.
+/// Goal: a repaired order is a linearization, and repair nearly always succeeds if one exists.
+/// Method: compare with the oracle on random histories that have inexact views.
 #[test]
 fn what_is_mended_is_an_order() {
     let model = Kv::new(None, NilReads::default()).unwrap();

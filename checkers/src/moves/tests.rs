@@ -1,4 +1,4 @@
-//! What goes in and comes out, against the oracle, for every container.
+//! Compares the counting rules with the oracle for every container.
 
 use histories::Value;
 
@@ -13,7 +13,7 @@ use crate::{FifoQueueOp, Model, Monitored, PriorityQueueOp, StackOp};
 const NODES_MAX: u64 = 1_000_000;
 const SEEDS: u64 = 6_000;
 
-/// Takes of what cannot be there contradict each other.
+/// Checks that the takes reported by `overdrawn` contradict each other.
 fn overdraws<M: Model>(model: &M, history: &[Interval<M::Op>]) -> Comparison {
     let mut history = history.to_vec();
     history.sort_by_key(|interval| interval.begins);
@@ -26,7 +26,7 @@ fn overdraws<M: Model>(model: &M, history: &[Interval<M::Op>]) -> Comparison {
     )
 }
 
-/// What is left out makes no difference.
+/// Checks that `drop_surplus` does not change the verdict.
 fn goes_without<M: Model>(model: &M, history: &[Interval<M::Op>]) -> Comparison {
     let mut keep = vec![true; history.len()];
     drop_surplus(&problem(model, history, false), &mut keep);
@@ -50,7 +50,7 @@ fn goes_without<M: Model>(model: &M, history: &[Interval<M::Op>]) -> Comparison 
 
 type Judge<M> = fn(&M, &[Interval<<M as Model>::Op>]) -> Comparison;
 
-/// All histories of three operations, and longer ones by chance.
+/// Runs `judge` on all histories of three operations and on longer random ones.
 fn tallies<M: Model>(model: &M, ops: &[M::Op], judge: Judge<M>) -> [Tally; 2] {
     let small = every(3, ops, |_| true, |history| judge(model, history));
     let longer = random(SEEDS, |seed| {
@@ -64,7 +64,7 @@ fn tallies<M: Model>(model: &M, ops: &[M::Op], judge: Judge<M>) -> [Tally; 2] {
     [small, longer]
 }
 
-/// Every container, with nothing or something in it at the start.
+/// Visits every container, with both an empty and a non-empty initial state.
 fn each(judge_with: impl Fn(&dyn Tried)) {
     let one = Value::List(vec![Value::Int(1)]);
     for initial in [None, Some(&one)] {
@@ -89,7 +89,7 @@ fn each(judge_with: impl Fn(&dyn Tried)) {
     }
 }
 
-/// A container and what can be done to it.
+/// A container model and its operations.
 trait Tried {
     fn overdraws(&self) -> [Tally; 2];
     fn goes_without(&self) -> [Tally; 2];
@@ -105,8 +105,8 @@ impl<M: Model> Tried for (M, Vec<M::Op>) {
     }
 }
 
-/// Goal: what is taken too often is a contradiction. Method: every container, with and without
-/// something in it, all small histories and longer ones by chance, against the oracle.
+/// Goal: taking a value too often is a violation. Method: compare with the oracle on all small
+/// histories and longer random ones, for every container, initially empty or not.
 #[test]
 fn what_is_overdrawn_has_no_order() {
     each(|tried| {

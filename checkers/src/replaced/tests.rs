@@ -1,4 +1,4 @@
-//! Replaced values, against the oracle.
+//! Compares the replacement rule with the oracle.
 
 use super::too_often;
 use crate::model::NilReads;
@@ -48,8 +48,8 @@ fn judge(model: &MultiRegister, history: &[Interval<Op>]) -> Comparison {
     )
 }
 
-/// Goal: what was replaced too often is a contradiction. Method: all small histories and longer ones by
-/// chance, from two states, against the oracle.
+/// Goal: replacing a value too often is a violation. Method: compare with the oracle on all small
+/// histories and longer random ones, from two initial states.
 #[test]
 fn what_was_replaced_too_often_has_no_order() {
     for initial in ["{x 0, y 0}", "{x 1}"] {

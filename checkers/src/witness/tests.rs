@@ -1,4 +1,4 @@
-//! Orders of the system's log: one that is right spares the search, one that is wrong changes no verdict.
+//! Tests that a correct log order avoids the search and that a wrong one never changes the verdict.
 
 use histories::{Events, History, Operation, Outcome, Position};
 use seeds::Stream;
@@ -9,7 +9,7 @@ use crate::testing::{chance, operations};
 use crate::{Cancel, Judgement, Kv, Limits, ModelKind, ModelOptions, NilReads, Verdict};
 use crate::{linearizability, normalise};
 
-/// The history of these operations, each with this place in the log.
+/// Builds a history in which `place` gives each operation's log position.
 fn with_places(operations: &[Operation], place: impl Fn(&Operation) -> Option<u64>) -> History {
     let plain = History::from_operations(operations);
     let mut events = Events::new();
@@ -59,7 +59,7 @@ fn a_place_in_the_log_is_a_witness_and_no_more() {
     for (history, expected) in [
         (places([None, None, None]), Witness::Absent),
         (places([Some(9), Some(8), Some(9)]), Witness::Explains),
-        // The read has none: it follows what had ended.
+        // The read has no position, so it follows the operations that completed before it.
         (places([Some(9), Some(8), None]), Witness::Explains),
         (places([Some(8), Some(9), Some(9)]), Witness::DoesNotFit),
     ] {
@@ -83,7 +83,7 @@ fn an_unknown_outcome_that_was_read_later_has_a_place() {
             "0 p a 0 1; 1 a b 2 ?; 3 a c 3 ?; 2 g acb 4 5",
             Witness::Explains,
         ),
-        // It shows only when something else has come after it.
+        // The open put is revealed only after a later append.
         (
             "0 p a 0 1; 1 p b 2 ?; 3 a c 4 5; 2 g bc 6 7",
             Witness::Explains,
@@ -98,7 +98,7 @@ fn an_unknown_outcome_that_was_read_later_has_a_place() {
     }
 }
 
-/// A small random history, whose answers may be wrong.
+/// Generates a small random history whose results may be wrong.
 fn row(chance: &mut Stream) -> String {
     let mut row = String::new();
     for process in 0..4 + chance.below(3) {
@@ -108,7 +108,7 @@ fn row(chance: &mut Stream) -> String {
             true => "?".to_owned(),
             false => (begins + 1 + chance.below(8)).to_string(),
         };
-        // No two events have one time.
+        // Give every event a distinct time.
         let number = |time: u64| time * 10 + process;
         let ends = ends
             .parse()
@@ -118,7 +118,7 @@ fn row(chance: &mut Stream) -> String {
     row
 }
 
-/// Goal: positions never change a verdict. Method: right and wrong histories with places by chance.
+/// Goal: positions never change a verdict. Method: random positions in valid and invalid histories.
 #[test]
 fn no_position_changes_a_verdict() {
     let mut seen = [0; 2];
