@@ -1,13 +1,12 @@
-//! The check while the history is being made: how many events a second it takes, and how much
-//! memory, over ten million operations of clients that never rest.
+//! Measures the online check's events per second and memory use, over ten million operations from
+//! closed-loop clients.
 //!
-//! `cargo bench -p checkers --bench online` (`-- N` for another number of operations, `-- WORD` for
-//! the loads that have the word in their name). To compare with what the recorder can bear: `cargo bench -p histories --bench recorder`, its events a second
-//! at most.
+//! Run `cargo bench -p checkers --bench online`. Add `-- N` to set the number of operations, or
+//! `-- WORD` to select loads by name. For comparison, `cargo bench -p histories --bench recorder`
+//! measures the recorder's peak events per second.
 //!
-//! The history is made as it is judged and is not kept. Only the judging is timed, by the time the
-//! thread had a processor where the system tells (so that a busy machine does not count), else by
-//! the clock.
+//! The history is generated in batches and not stored. Only the check is timed. The timer uses the
+//! thread's CPU time if available, so that other load does not count, and wall time otherwise.
 
 use std::cmp::Reverse;
 use std::collections::BinaryHeap;
@@ -19,18 +18,18 @@ use seeds::{Purpose, Stream};
 
 const OPERATIONS: u64 = 10_000_000;
 const LATENCY_MEAN_NS: u64 = 1_000_000;
-/// Events made before they are judged.
+/// The number of events generated per batch.
 const BATCH_EVENTS: usize = 50_000;
 
-/// What the clients do.
+/// A workload.
 struct Load {
     name: &'static str,
     model: ModelKind,
     clients: usize,
     keys: usize,
-    /// After so many operations a key is retired for a fresh one; 0 for never.
+    /// The number of operations after which a key is retired, or 0 to never retire keys.
     operations_per_key: u64,
-    /// Of 1,000 operations so many have an unknown outcome; half of them take effect.
+    /// The rate of unknown outcomes. Half of these operations take effect.
     unknown_per_1000: u64,
 }
 
@@ -140,7 +139,7 @@ fn run(load: &Load, operations: u64) {
     );
 }
 
-/// Time of this thread.
+/// Measures this thread's CPU time, or wall time as a fallback.
 struct Timer {
     clock: Instant,
     on_processor_ns: Option<u64>,
@@ -162,13 +161,13 @@ impl Timer {
     }
 }
 
-/// How long this thread has had a processor until now.
+/// Returns this thread's total CPU time.
 fn on_processor_ns() -> Option<u64> {
     let text = std::fs::read_to_string("/proc/thread-self/schedstat").ok()?;
     text.split_whitespace().next()?.parse().ok()
 }
 
-/// The most memory that this process ever had.
+/// Returns the peak resident memory of this process.
 fn peak_mib() -> Option<u64> {
     let status = std::fs::read_to_string("/proc/self/status").ok()?;
     let line = status.lines().find(|line| line.starts_with("VmHWM:"))?;
@@ -176,7 +175,7 @@ fn peak_mib() -> Option<u64> {
     Some(kib >> 10)
 }
 
-/// What happens next to a client.
+/// A stage of an operation.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Step {
     Begin,
@@ -184,7 +183,7 @@ enum Step {
     End,
 }
 
-/// A key: its name, what it holds, how often it was used, and by how many clients it is in use.
+/// A key with its value, its total number of uses and its number of pending operations.
 #[derive(Default)]
 struct Key {
     name: Value,
@@ -194,7 +193,7 @@ struct Key {
     is_retired: bool,
 }
 
-/// An operation under way.
+/// A pending operation.
 #[derive(Default)]
 struct Operation {
     f: &'static str,
@@ -205,7 +204,7 @@ struct Operation {
     has_effect: bool,
 }
 
-/// Clients that never rest, on keys that are right.
+/// Closed-loop clients of a correct store.
 struct Simulation<'a> {
     load: &'a Load,
     left: u64,
@@ -215,7 +214,7 @@ struct Simulation<'a> {
     operations: Vec<Operation>,
     seen: Vec<Value>,
     keys: Vec<Key>,
-    /// The keys in use, by their places.
+    /// The indexes of the keys in use.
     live: Vec<usize>,
     index: u64,
     values_made: i64,
@@ -247,7 +246,7 @@ impl<'a> Simulation<'a> {
         simulation
     }
 
-    /// A fresh key; its place stays its own for ever.
+    /// Adds a key and returns its index, which is never reused.
     fn add_key(&mut self) -> usize {
         self.keys.push(Key {
             name: format!("k{}", self.keys.len()).into(),
@@ -256,7 +255,7 @@ impl<'a> Simulation<'a> {
         self.keys.len() - 1
     }
 
-    /// A key for an operation.
+    /// Picks a key for an operation.
     fn use_key(&mut self) -> usize {
         let place = self.chance.below(self.live.len() as u64) as usize;
         let limit = self.load.operations_per_key;
@@ -270,7 +269,7 @@ impl<'a> Simulation<'a> {
         key
     }
 
-    /// What a key holds that nobody can use any more is let go.
+    /// Releases a key, and frees its contents once it is retired and unused.
     fn leave_key(&mut self, key: usize) {
         let key = &mut self.keys[key];
         key.users -= 1;
@@ -314,7 +313,7 @@ impl<'a> Simulation<'a> {
         }
     }
 
-    /// Half reads, the rest updates, as the workloads of the runs have them.
+    /// Draws an operation. Half are reads and half are updates, as in the real workloads.
     fn begin(&mut self, client: usize) {
         let key = self.use_key();
         self.values_made += 1;

@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 use checkers::{Cancel, Limits, ModelOptions, NilReads, Verdict, linearizability};
 use histories::{Format, Value};
 
-/// Where the cases are, beside the repository; they are not part of it.
+/// Returns the folder of cases, which lies outside the repository.
 fn cases() -> Option<PathBuf> {
     let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../shared/cases");
     if folder.is_dir() {
@@ -20,7 +20,7 @@ fn cases() -> Option<PathBuf> {
     None
 }
 
-/// `nil`, a number, or a map as `{:x,0,:y,0}`.
+/// Parses `nil`, a number, or a map such as `{:x,0,:y,0}`.
 fn initial(text: &str) -> Value {
     if let Some(entries) = text
         .strip_prefix('{')
@@ -40,7 +40,7 @@ fn initial(text: &str) -> Value {
     }
 }
 
-/// The arguments of `whitewater check` as far as the cases use them.
+/// Parses the subset of `whitewater check` arguments that the cases use.
 fn arguments(args: &str) -> (Format, ModelOptions) {
     let words: Vec<&str> = args.split_whitespace().collect();
     let of = |name: &str| {
@@ -87,7 +87,7 @@ fn every_case_has_the_verdict_expected() {
         if verdict == Verdict::Invalid {
             let counterexample = judgement.counterexample.unwrap();
             let small = counterexample.core.len() <= 16;
-            // Of appends of unknown outcome there are too many orders to try them all.
+            // The open appends have too many orders to try them all.
             let appends = file.ends_with("c10-bad.txt");
             assert!(counterexample.confirmed || !small || appends, "{file}");
             assert!(

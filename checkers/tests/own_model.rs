@@ -1,5 +1,5 @@
-//! A model of one's own, as a user of the crate writes it: the few lines it takes, some hints, a
-//! recorded history judged by it, and the laws tried on it.
+//! Defines a custom model with a few hints, as a user of the crate would. The tests check a
+//! recorded history with it and run the laws on it.
 
 use checkers::laws::{self, Effort, Law};
 use checkers::{Cancel, Judgement, Limits, Model, ModelError, Verdict, linearizability_of, oracle};
@@ -7,7 +7,7 @@ use histories::{Operation, Outcome, Value};
 
 /// A register that only grows: a write of less than it holds changes nothing.
 struct MaxRegister {
-    /// Says of every open write that nobody could tell that it happened: a wrong hint.
+    /// Enables a wrong hint, which claims that every open write is unobserved.
     careless: bool,
 }
 
@@ -53,14 +53,14 @@ impl Model for MaxRegister {
         }
     }
 
-    // From here on, hints.
+    // The remaining methods are optional hints.
 
     fn is_observer(&self, op: &Op) -> bool {
         matches!(op, Op::Read(_))
     }
 
-    /// Nobody can tell that a value was written that nobody found: where it was the largest, nobody
-    /// looked.
+    /// A write is unobserved if no read returned its value, because then no read took effect while
+    /// that value was the maximum.
     fn unobserved(&self, _starts: &[Self::State], completed: &[&Op], open: &[&Op]) -> Vec<bool> {
         let found = |value: &i64| !self.careless && completed.contains(&&Op::Read(*value));
         open.iter()
@@ -76,7 +76,7 @@ impl Model for MaxRegister {
     }
 }
 
-/// A write of unknown outcome that somebody found, and one that came too late to count.
+/// A history with an open write that a read observes, and a smaller write that has no effect.
 const RECORDED: &str = r#"
 {"index":0,"time":100,"process":0,"type":"invoke","f":"write","key":"a","value":5}
 {"index":1,"time":200,"process":1,"type":"invoke","f":"write","key":"a","value":3}
@@ -89,7 +89,7 @@ const RECORDED: &str = r#"
 {"index":8,"time":900,"process":1,"type":"invoke","f":"read","key":"a"}
 "#;
 
-/// The history with one more event: what the last read found.
+/// Returns the history with its last read completed as `found`.
 fn recorded(found: i64) -> histories::History {
     let last = format!(
         r#"{{"index":9,"time":1000,"process":1,"type":"ok","f":"read","key":"a","value":{found}}}"#
@@ -111,7 +111,7 @@ fn a_model_of_ones_own_judges_a_recorded_history() {
     assert_eq!(judged.check.verdict, Verdict::Valid, "{:?}", judged.check);
     assert_eq!((judged.operations, judged.keys), (5, 2));
 
-    // The smaller value cannot be found once the larger was.
+    // The smaller value cannot be read after the larger one.
     let judged = judge(&RIGHT, 3);
     assert_eq!(judged.check.verdict, Verdict::Invalid);
     let found = judged.counterexample.unwrap();
@@ -133,13 +133,13 @@ fn the_laws_hold_for_it() {
         report.linearizable > 0 && report.contradictory > 0,
         "{report}"
     );
-    // Hints that it does not give.
+    // The model does not implement these hints.
     let untried = report.untried();
     assert!(untried.contains(&Law::Monitor) && untried.contains(&Law::Lacks));
 }
 
-/// Goal: a wrong hint is found out before it becomes a wrong verdict. Method: one that is wrong
-/// about the recorded history.
+/// Goal: the laws catch a wrong hint before it causes a wrong verdict. Method: use a hint that is
+/// wrong for the recorded history.
 #[test]
 fn the_laws_find_a_wrong_hint() {
     let history = recorded(5);
@@ -147,7 +147,7 @@ fn the_laws_find_a_wrong_hint() {
     let violation = laws::check(&CARELESS, &samples, &Effort::default()).unwrap_err();
     assert_eq!(violation.law, Law::Unobserved, "{violation}");
     assert!(violation.operations.len() <= 2, "{violation}");
-    // This is what would have become of it.
+    // The wrong hint keeps a linearizable history from being accepted.
     let [write, read] = [Op::Write(5), Op::Read(5)];
     let interval = |op, begins, ends| oracle::Interval { op, begins, ends };
     let intervals = [interval(write, 0, None), interval(read, 1, Some(2))];

@@ -1,10 +1,12 @@
-//! How long verdicts by each model take, on good histories and on such with one wrong answer:
-//! `cargo bench -p checkers --bench models [-- MODEL [OPERATIONS [CLIENTS [TIME_MS [certify|positions]]]]]`.
+//! Times the check for each model, on valid histories and on histories with one wrong result.
 //!
-//! Time by the clock for the whole check of a history in memory, parsing
-//! of operations included; the least of some runs. Each history has the verdict it must have, or is
-//! undecided after the limit. With `certify` an order is asked for, and verified. With `positions` each answer says how
-//! far the object's log was.
+//! Run `cargo bench -p checkers --bench models`, optionally followed by
+//! `-- MODEL [OPERATIONS [CLIENTS [TIME_MS [certify|positions]]]]`.
+//!
+//! Reports the best wall-clock time of a few runs for the whole check of an in-memory history,
+//! including the parsing of operations. Each history must get its expected verdict or be undecided
+//! at the limit. `certify` builds and verifies a certificate. `positions` adds a log position to
+//! every response.
 
 use std::time::{Duration, Instant};
 
@@ -17,11 +19,11 @@ mod simulate;
 use objects::Object;
 use simulate::{Load, simulate};
 
-/// A short check is timed so often.
+/// The number of runs of a short check.
 const RUNS: usize = 3;
-/// How long one may take, unless TIME_MS says so.
+/// The time limit of a check, unless `TIME_MS` is given.
 const TIME_MS_MAX: usize = 5_000;
-/// Where something is wrong, in a hundred parts of the history; `None` for nowhere.
+/// The position of the wrong result, in percent of the history. `None` gives a valid history.
 const FAULTS: [Option<u64>; 4] = [None, Some(1), Some(50), Some(99)];
 
 fn main() {

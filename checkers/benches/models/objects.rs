@@ -1,48 +1,48 @@
-//! The objects that clients use: what they ask of them, and what the objects answer.
+//! The simulated objects, with their requests and responses.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 use histories::Value;
 use seeds::Stream;
 
-/// How many answers back a stale one is, for each client.
+/// The age of a stale result, in responses per client.
 const STALE_PER_CLIENT: usize = 4;
 const ACCOUNTS: i64 = 5;
 const REGISTERS: i64 = 4;
-/// After so many appends a list is left alone.
+/// The number of appends after which clients move to a new list.
 const LIST_MAX: i64 = 100;
 
-/// What the clients use.
+/// A kind of object and its workload.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Object {
-    /// A register, and values that are all different.
+    /// A register with unique values.
     Register,
-    /// One of so many values, with compare-and-sets.
+    /// A compare-and-set register with this many values.
     CasRegister(i64),
-    /// Registers read and written some at a time, and values that are all different.
+    /// Registers that are read and written several at a time, with unique values.
     MultiRegister,
-    /// The same with few values.
+    /// Like `MultiRegister`, with few distinct values.
     MultiRegisterFew,
     /// Strings under ten keys.
     Kv,
-    /// One string that is put, appended to, swapped and deleted, the workload `kv` on one key; whether
-    /// deletes say that they found something.
+    /// The `kv` workload on one key, with puts, appends, swaps and deletes. If `deletes_tell` is
+    /// set, a delete reports whether the key existed.
     KvMixed { deletes_tell: bool },
-    /// A stack of about fifty values that are all different.
+    /// A stack of about fifty unique values.
     Stack,
     /// A stack of few values, about five at a time.
     StackFew,
-    /// A priority queue of about fifty numbers that are all different.
+    /// A priority queue of about fifty unique numbers.
     PriorityQueue,
     /// A priority queue of few numbers, about five at a time.
     PriorityQueueFew,
     /// A lock that its holder takes several times, and that refuses others.
     ReentrantMutex,
-    /// A lock that gives tokens, and refuses whoever comes while it is held.
+    /// A lock that issues fencing tokens and refuses acquires while it is held.
     FencedLock,
     /// Five accounts.
     Bank,
-    /// A queue of values that are all different, about a hundred at a time.
+    /// A queue of about a hundred unique values.
     FifoQueue,
     /// A queue of few values, about five at a time.
     FifoQueueFew,
@@ -54,20 +54,20 @@ pub enum Object {
     CounterAmounts,
     /// A register of values with versions.
     VersionedRegister,
-    /// A set, asked element by element.
+    /// A set that is queried one element at a time.
     Set,
     /// A set that only grows, and is now and then read whole.
     GrowingSet,
     /// A set of twenty elements that come and go, and is now and then read whole.
     WholeSet,
-    /// A lock that everybody waits for.
+    /// A lock with blocking acquires.
     Mutex,
 }
 
 use Object::*;
 
 impl Object {
-    /// All of them.
+    /// All objects.
     pub const ALL: [Object; 24] = [
         Register,
         CasRegister(5),
@@ -97,7 +97,7 @@ impl Object {
         Mutex,
     ];
 
-    /// The model that judges it.
+    /// Returns the name of the model that checks this object.
     pub fn model(self) -> &'static str {
         match self {
             Register => "register",
@@ -118,7 +118,7 @@ impl Object {
         }
     }
 
-    /// What tells it from others of the same model.
+    /// Returns a name that distinguishes objects with the same model.
     pub fn name(self) -> &'static str {
         match self {
             MultiRegisterFew => "multi-register-few",
@@ -136,34 +136,34 @@ impl Object {
         }
     }
 
-    /// Whether it is held by one client at a time.
+    /// Returns whether the object is a lock.
     pub fn is_lock(self) -> bool {
         matches!(self, Mutex | ReentrantMutex | FencedLock)
     }
 
-    /// What it starts as, where its model does not know.
+    /// Returns the initial value, if the model needs one.
     pub fn initial(self) -> Option<Value> {
         let account = |account| (Value::Int(account), Value::Int(1_000));
         (self == Bank).then(|| Value::Map((0..ACCOUNTS).map(account).collect()))
     }
 }
 
-/// What a client asks.
+/// A client's request.
 pub struct Request {
     pub f: &'static str,
     pub key: Option<Value>,
     pub input: Value,
 }
 
-/// What came of it.
+/// The object's response to a request.
 pub enum Answer {
     /// Done, with this result.
     Done(Value),
-    /// Not yet: it has to wait.
+    /// The request must wait.
     Waits,
 }
 
-/// An object as it is.
+/// The current state of an object.
 pub struct State {
     object: Object,
     clients: usize,
@@ -176,10 +176,10 @@ pub struct State {
     /// One string; nil when there is none.
     text: Value,
     count: i64,
-    /// Which client holds the lock, how often, and whether it has begun to give it back.
+    /// The lock's holder, its hold count, and whether it has invoked a release.
     holder: Option<(usize, u64, bool)>,
     next: i64,
-    /// What whoever read it all would have found, some changes ago up to now.
+    /// Recent snapshots of the whole state, oldest first.
     past: VecDeque<Value>,
 }
 
@@ -210,7 +210,7 @@ impl State {
         self.next
     }
 
-    /// What a client does next: where it `goes_wrong`, what can, if else that would be rare.
+    /// Draws a client's next request. `goes_wrong` forces a corruptible request if those are rare.
     pub fn draw(&mut self, client: usize, chance: &mut Stream, goes_wrong: bool) -> Request {
         let plain = |f, input| Request {
             f,
@@ -251,7 +251,7 @@ impl State {
                     return plain(take, Value::Nil);
                 }
                 let value = match self.object {
-                    // In no order.
+                    // Scramble the order of priorities.
                     PriorityQueue => self.new_value() * 7_919 % 1_000_003,
                     _ if values > 0 => below(values),
                     _ => self.new_value(),
@@ -326,7 +326,7 @@ impl State {
             45..59 => ("put", new()),
             59..81 => ("append", new()),
             81..95 => {
-                // What somebody saw lately.
+                // Expect a recently read value.
                 let back = chance.below(self.past.len().clamp(1, self.clients) as u64) as usize;
                 let seen = self.past.iter().rev().nth(back);
                 let seen = seen.cloned().unwrap_or(Value::Nil);
@@ -361,8 +361,8 @@ impl State {
         }
     }
 
-    /// The request takes effect. Where it `goes_wrong` the answer is one that cannot be, if there
-    /// is such a one; it then says so.
+    /// Applies the request. If `goes_wrong` is set, gives an impossible result where it can. The
+    /// returned flag says whether it did.
     pub fn happen(
         &mut self,
         client: usize,
@@ -378,7 +378,7 @@ impl State {
                 self.container(request, goes_wrong)
             }
             Set if request.f == "contains" && goes_wrong => {
-                // An element that nobody ever added.
+                // This element is never added.
                 request.input = Value::Int(-1);
                 (Value::Bool(true), true)
             }
@@ -395,7 +395,7 @@ impl State {
                     .filter(|stale| looks && goes_wrong && self.past.back() != Some(stale))
                     .filter(|stale| !matches!((self.object, stale), (KvMixed { .. }, Value::Nil)))
                     .cloned();
-                // Where values come back an old one may be right: one that was never written.
+                // When values repeat, an old value may be valid, so use one that is never written.
                 let never = Value::Int(99);
                 let stale = match self.object {
                     CasRegister(_) => stale.map(|_| never),
@@ -422,7 +422,7 @@ impl State {
         if matches!(self.object, GrowingSet | Set) {
             return (Answer::Done(answer), went_wrong);
         }
-        // A text that nobody saw may have been there later.
+        // Record only strings that were read. An unread one could be linearized later.
         if !matches!(self.object, KvMixed { .. }) || is_seen {
             self.past.push_back(self.whole(request.key.as_ref()));
         }
@@ -432,7 +432,7 @@ impl State {
         (Answer::Done(answer), went_wrong)
     }
 
-    /// What a read of everything finds; of some objects only of what is under the key.
+    /// Returns the result of a full read. For keyed objects, it covers only `key`.
     fn whole(&self, key: Option<&Value>) -> Value {
         let map = || {
             let entries = self.map.iter();
@@ -462,7 +462,7 @@ impl State {
         }
     }
 
-    /// What this reader sees of it.
+    /// Returns the part of `whole` that the request reads.
     fn seen_by(&self, request: &Request, whole: Value) -> Value {
         match (self.object, &request.input) {
             (VersionedRegister, _) if whole == ints([0, 0]) => Value::Nil,
@@ -475,7 +475,7 @@ impl State {
         }
     }
 
-    /// Changes it; what the change answers.
+    /// Applies an update and returns its result.
     fn change(&mut self, request: &Request) -> Value {
         let number = |value: &Value| value.as_int().unwrap_or(0);
         let input = &request.input;
@@ -561,7 +561,7 @@ impl State {
         }
     }
 
-    /// Puts in, or takes out: what is wrong is far from what should be taken.
+    /// Inserts or takes a value. A wrong take returns a value far from the front.
     fn container(&mut self, request: &Request, goes_wrong: bool) -> (Value, bool) {
         if let Value::Int(value) = request.input {
             let place = match self.object {
@@ -574,7 +574,7 @@ impl State {
         }
         let few = matches!(self.object, StackFew | PriorityQueueFew | FifoQueueFew);
         if few && goes_wrong {
-            // A value that nobody ever puts in.
+            // This value is never inserted.
             return (Value::Int(99), true);
         }
         let deep = self.clients * 3 / 2;
@@ -603,7 +603,7 @@ impl State {
             (None, "acquire") => {
                 self.holder = Some((client, 1, false));
                 self.count += 1;
-                // One is given a token that was given before.
+                // The wrong result reuses an old token.
                 let wrong = goes_wrong && self.object == FencedLock && self.count > 10;
                 let given = if wrong { self.count - 5 } else { self.count };
                 (Answer::Done(token(self, given)), wrong)
@@ -614,7 +614,7 @@ impl State {
                 *depth += 1;
                 (Answer::Done(Value::Bool(true)), false)
             }
-            // One is let in while another holds it.
+            // The wrong result grants a lock that another client holds.
             (Some((_, _, false)), "acquire") if goes_wrong && self.object != FencedLock => {
                 (Answer::Done(Value::Bool(true)), true)
             }
@@ -628,7 +628,7 @@ fn ints(numbers: impl IntoIterator<Item = i64>) -> Value {
     Value::List(numbers.into_iter().map(Value::Int).collect())
 }
 
-/// What a map says of this.
+/// Returns the map's value for `wanted`, or nil.
 fn entry_of(map: &Value, wanted: &Value) -> Value {
     let Value::Map(entries) = map else {
         return Value::Nil;

@@ -1,5 +1,5 @@
-//! Seeded histories: clients that never rest, each operation with a moment between its ends at which
-//! it happens; valid, or with one wrong answer.
+//! Generates seeded histories from closed-loop clients. Each operation has a linearization point
+//! within its interval. A history is either valid or has exactly one wrong result.
 
 use std::cmp::Reverse;
 use std::collections::BinaryHeap;
@@ -10,27 +10,27 @@ use seeds::{Purpose, Stream};
 use crate::objects::{Answer, Object, Request, State};
 
 const LATENCY_MEAN_NS: u64 = 1_000_000;
-/// The client who does not wait for what was given up.
+/// The client ID of an abandoned operation.
 const NOBODY: usize = usize::MAX;
 
-/// A history to make.
+/// The parameters of a generated history.
 #[derive(Debug, Clone, Copy)]
 pub struct Load {
-    /// Which object.
+    /// The object to simulate.
     pub object: Object,
-    /// How many operations.
+    /// The number of operations.
     pub operations: usize,
-    /// How many clients.
+    /// The number of clients.
     pub clients: usize,
     /// How many in a thousand operations are of unknown outcome.
     pub unknown_permille: u64,
-    /// After how much of the history one operation answers what it cannot.
+    /// The position of the wrong result, in percent of the history.
     pub wrong_percent: Option<u64>,
     /// The seed.
     pub seed: u64,
 }
 
-/// What happens next.
+/// A stage of an operation.
 #[derive(Debug, PartialEq, Eq, PartialOrd, Ord)]
 enum Step {
     Begin,
@@ -48,12 +48,12 @@ struct Simulation<'a> {
     index: u64,
     /// The operations that took effect, in order.
     log: Vec<usize>,
-    /// From which operation on the next that can goes wrong.
+    /// The first suitable operation from this index on gets the wrong result.
     wrong_from: usize,
 }
 
-/// Makes the history; with positions each answer says how far the object's log was. `None` if it is too
-/// short for the wrong answer.
+/// Generates the history, optionally with a log position in each response. Returns `None` if the
+/// history is too short to contain the wrong result.
 pub fn simulate(load: &Load, with_positions: bool) -> Option<History> {
     let (operations, log) = operations(load)?;
     let history = History::from_operations(&operations);
@@ -76,7 +76,7 @@ pub fn simulate(load: &Load, with_positions: bool) -> Option<History> {
     })
 }
 
-/// The operations, and those that took effect in order.
+/// Returns the operations, and the indexes of those that took effect in log order.
 fn operations(load: &Load) -> Option<(Vec<Operation>, Vec<usize>)> {
     let wrong_from = load.wrong_percent.map_or(usize::MAX, |percent| {
         load.operations * percent as usize / 100
@@ -147,7 +147,7 @@ impl Simulation<'_> {
         });
         let effect_ns = time_ns + 1 + self.chance.exponential(LATENCY_MEAN_NS / 2);
         if self.chance.chance(self.load.unknown_permille, 1_000) {
-            // Given up: half of them happen, late.
+            // The client abandons the operation. Half of these still take effect later.
             self.processes[client] += self.load.clients as u64;
             if self.chance.chance(1, 2) {
                 let late_ns = effect_ns + self.chance.exponential(20 * LATENCY_MEAN_NS);
@@ -176,7 +176,7 @@ impl Simulation<'_> {
             self.wrong_from = usize::MAX;
         }
         match answer {
-            // At the end nobody gives a lock back any more, and those who wait never get it.
+            // No more releases will be invoked, so waiting clients never get the lock.
             Answer::Waits if self.operations.len() == self.load.operations => return,
             Answer::Waits => {
                 let again_ns = time_ns + 1 + self.chance.exponential(LATENCY_MEAN_NS);
@@ -191,9 +191,8 @@ impl Simulation<'_> {
             }
         }
         if went_wrong || self.load.object == Object::Mutex {
-            // Whoever waited long knows at once. So does whoever is told what cannot be: while the
-            // answer was on its way it could become right, as an item that was taken out of turn
-            // comes to the front.
+            // Complete blocking lock calls and wrong results immediately. With a delay, a wrong
+            // result could become valid, as when an item taken out of turn reaches the front.
             self.end(time_ns, client, number);
         } else if client != NOBODY {
             let end_ns = time_ns + 1 + self.chance.exponential(LATENCY_MEAN_NS / 2);
