@@ -317,7 +317,7 @@ impl<M: Model> Story<'_, '_, M> {
         self.core.starts.len() == 1 && self.core.pinned.is_none()
     }
 
-    /// Explains an observation that is impossible regardless of which other operations took effect.
+    /// Explains an observation that is impossible no matter which other operations took effect.
     fn of_one(&self) -> Option<Named> {
         let is_alone = self.core.calls.len() == 1 && self.has_past();
         (is_alone && self.core.model.is_observer(self.op(0))).then(|| {
