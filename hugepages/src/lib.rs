@@ -1,43 +1,43 @@
-//! The system's allocator, which asks the kernel for huge pages for large blocks, and lets a program say
-//! why it ends when there is no memory left.
+//! A wrapper around the system allocator. It requests huge pages for large blocks, and can print a
+//! message before the program exits for lack of memory.
 //!
-//! A history of a million operations is tens of megabytes of columns that are filled once, from
-//! beginning to end. In pages of 4 KiB the kernel is asked for each of tens of thousands of them,
-//! which took a quarter of the time of a whole check; in pages of 2 MiB it is asked for dozens. Most
-//! kernels give such pages only where they are asked for (`madvise` in
-//! `/sys/kernel/mm/transparent_hugepage/enabled`), and `std`'s allocator does not ask.
+//! A history of a million operations is tens of megabytes of columns that are filled once, in
+//! order. With 4 KiB pages this causes tens of thousands of page faults, which took a quarter of
+//! the time of a check. With 2 MiB pages it causes dozens. Most kernels provide huge pages only on
+//! request (`madvise` in `/sys/kernel/mm/transparent_hugepage/enabled`), and `std`'s allocator does
+//! not request them.
 
 use std::alloc::{GlobalAlloc, Layout, System};
 use std::sync::OnceLock;
 
-/// How long a huge page is, in bytes, on the processors of today.
+/// The size of a huge page on current processors.
 const HUGE_BYTES: usize = 2 << 20;
 
-/// Blocks from this length on are worth it, in bytes: there is at least one whole huge page in
-/// each, wherever it begins, and what a page adds to it is at most half.
+/// The smallest block that gets huge pages. It contains a whole huge page at any alignment, and one
+/// page adds at most half to its size.
 const LARGE_BYTES: usize = 2 * HUGE_BYTES;
 
-/// The system's allocator, with huge pages for blocks from 4 MiB on, where the kernel has some.
+/// The system allocator, with huge pages for blocks of 4 MiB or more if the kernel has them.
 #[derive(Debug, Clone, Copy, Default)]
 pub struct HugePages;
 
-/// What is printed, and the exit code, when the system refuses memory.
+/// The message and exit code for a failed allocation.
 static LAST_WORDS: OnceLock<(String, u8)> = OnceLock::new();
 
-/// Ends the program with this text on standard output and this exit code if the system refuses memory.
-/// Otherwise that is a signal (SIGABRT). The first call counts.
+/// Makes a failed allocation print `text` to standard output and exit with `code`, instead of
+/// raising SIGABRT. Only the first call has an effect.
 pub fn last_words(text: String, code: u8) {
     let _ = LAST_WORDS.set((text, code));
 }
 
-/// Hands on a block, or ends the program where there is none.
+/// Returns `block`, or exits if it is null and `last_words` was called.
 #[inline]
 fn given(block: *mut u8) -> *mut u8 {
     if block.is_null()
         && let Some((text, code)) = LAST_WORDS.get()
     {
-        // Nothing here may ask for memory, or wait for a lock of this program.
-        // SAFETY: the text lives as long as the program, which ends here.
+        // This code must not allocate or wait for any of the program's locks.
+        // SAFETY: `text` lives as long as the program, which exits here.
         unsafe {
             libc::write(libc::STDOUT_FILENO, text.as_ptr().cast(), text.len());
             libc::_exit(i32::from(*code));
@@ -46,38 +46,38 @@ fn given(block: *mut u8) -> *mut u8 {
     block
 }
 
-// SAFETY: every call goes to the system's allocator with what the caller gave, and its result is
-// handed on as it is; `advise` changes neither where a block is nor what is in it.
+// SAFETY: every call passes its arguments to the system allocator and returns the result unchanged.
+// `advise` changes neither the address nor the contents of a block.
 unsafe impl GlobalAlloc for HugePages {
     unsafe fn alloc(&self, layout: Layout) -> *mut u8 {
-        // SAFETY: the caller keeps the contract of `alloc`, which is the same.
+        // SAFETY: the caller upholds the contract of `alloc`, which `System` shares.
         let block = given(unsafe { System.alloc(layout) });
         advise(block, layout.size());
         block
     }
 
     unsafe fn alloc_zeroed(&self, layout: Layout) -> *mut u8 {
-        // SAFETY: the caller keeps the contract of `alloc_zeroed`, which is the same.
+        // SAFETY: the caller upholds the contract of `alloc_zeroed`, which `System` shares.
         let block = given(unsafe { System.alloc_zeroed(layout) });
         advise(block, layout.size());
         block
     }
 
     unsafe fn realloc(&self, block: *mut u8, layout: Layout, size: usize) -> *mut u8 {
-        // SAFETY: the caller keeps the contract of `realloc`, which is the same.
+        // SAFETY: the caller upholds the contract of `realloc`, which `System` shares.
         let block = given(unsafe { System.realloc(block, layout, size) });
         advise(block, size);
         block
     }
 
     unsafe fn dealloc(&self, block: *mut u8, layout: Layout) {
-        // SAFETY: the caller keeps the contract of `dealloc`, which is the same.
+        // SAFETY: the caller upholds the contract of `dealloc`, which `System` shares.
         unsafe { System.dealloc(block, layout) }
     }
 }
 
-/// Asks for huge pages where a whole one lies in the block. A kernel without them says no, which
-/// changes nothing.
+/// Requests huge pages for the aligned part of a large block. On a kernel without them the request
+/// fails harmlessly.
 #[inline]
 fn advise(block: *mut u8, size: usize) {
     if size < LARGE_BYTES || block.is_null() {
@@ -86,8 +86,8 @@ fn advise(block: *mut u8, size: usize) {
     let end = (block as usize + size) & !(HUGE_BYTES - 1);
     let begin = (block as usize).next_multiple_of(HUGE_BYTES);
     let into = begin - block as usize;
-    // SAFETY: the range lies in the block, which is the caller's alone; the advice is about how
-    // memory is provided, and never changes what is in it.
+    // SAFETY: the range is inside the block, which the caller owns exclusively. The advice affects
+    // how the memory is backed, never its contents.
     unsafe {
         libc::madvise(block.add(into).cast(), end - begin, libc::MADV_HUGEPAGE);
     }
@@ -128,7 +128,7 @@ mod tests {
         }
     }
 
-    /// The flags of the mapping that an address lies in.
+    /// Returns the flags of the mapping that contains `address`.
     fn flags_at(address: usize) -> Option<String> {
         let maps = fs::read_to_string("/proc/self/smaps").ok()?;
         let mut is_in = false;
