@@ -1,69 +1,69 @@
-//! Where chance comes from: one named, portable generator (ChaCha8), one stream per purpose and
-//! number, drawn in integers only, so that a seed means the same on every machine and release.
+//! Seeded random numbers from one portable generator (ChaCha8), with a stream for each purpose and
+//! number. All arithmetic uses integers, so a seed gives the same values on every machine and in
+//! every release.
 //!
 //! Everything is derived from `next_u64`, because the distributions of the `rand` crate may
-//! change their output between versions; the golden vectors in the tests hold this still.
+//! change their output between versions. Golden vectors in the tests pin the output.
 
 use rand::rngs::ChaCha8Rng;
 use rand::{Rng, SeedableRng};
 
-/// What a stream of chance is for. Each purpose has streams of its own, so that drawing more
-/// for one never changes another.
+/// The purpose of a random stream. Each purpose has its own streams, so extra draws for one never
+/// affect another.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Purpose {
     /// The fault schedule.
     Schedule = 1,
-    /// What client number N does.
+    /// The choices of client N.
     Client = 2,
-    /// When operations arrive, at an open-loop rate.
+    /// The arrival times of operations at an open-loop rate.
     Arrivals = 3,
     /// The seeds of a campaign's runs.
     Campaign = 4,
-    /// What becomes of the messages of directed link number N.
+    /// Delivery decisions for the messages on directed link N.
     Messages = 5,
-    /// What a service in the network's place does, such as which of its replicas answers.
+    /// The choices of a simulated network service, such as which replica answers.
     Services = 6,
 }
 
-/// A stream of chance.
+/// A stream of random numbers.
 #[derive(Debug)]
 pub struct Stream(ChaCha8Rng);
 
 impl Stream {
-    /// Stream `number` for `purpose` of the run with this `seed`.
+    /// Creates stream `number` for `purpose` from a run's `seed`.
     pub fn new(seed: u64, purpose: Purpose, number: u32) -> Self {
         let mut generator = ChaCha8Rng::seed_from_u64(seed);
         generator.set_stream(((purpose as u64) << 32) | u64::from(number));
         Stream(generator)
     }
 
-    /// Sixty-four random bits.
+    /// Returns 64 random bits.
     pub fn next_u64(&mut self) -> u64 {
         self.0.next_u64()
     }
 
-    /// A number below `bound`, each equally likely (Lemire, "Fast Random Integer Generation in an
-    /// Interval", 2019); 0 when `bound` is 0.
+    /// Returns a uniformly distributed number below `bound`, or 0 if `bound` is 0 (Lemire, "Fast
+    /// Random Integer Generation in an Interval", 2019).
     pub fn below(&mut self, bound: u64) -> u64 {
         if bound == 0 {
             return 0;
         }
         loop {
             let product = u128::from(self.next_u64()) * u128::from(bound);
-            // Low halves below 2^64 mod bound belong to the numbers that would come up once more
-            // often than the others.
+            // Reject low halves below 2^64 mod bound: they would make some results more likely.
             if product as u64 >= bound.wrapping_neg() % bound {
                 return (product >> 64) as u64;
             }
         }
     }
 
-    /// True in `parts` of `whole` cases.
+    /// Returns true with probability `parts / whole`.
     pub fn chance(&mut self, parts: u64, whole: u64) -> bool {
         self.below(whole) < parts
     }
 
-    /// One of the elements, each equally likely; `None` from an empty slice.
+    /// Returns a uniformly chosen element, or `None` if the slice is empty.
     pub fn pick<'a, T>(&mut self, elements: &'a [T]) -> Option<&'a T> {
         elements.get(self.below(elements.len() as u64) as usize)
     }
@@ -75,12 +75,12 @@ impl Stream {
         }
     }
 
-    /// A whole number from the exponential distribution with this mean, as between the arrivals of
-    /// a Poisson process; at most 64 times the mean.
+    /// Returns an exponentially distributed integer, such as the gap between arrivals in a Poisson
+    /// process. The result is at most 64 times `mean`.
     ///
-    /// By von Neumann's comparison method (1951), which needs no logarithm and hence no floating
-    /// point: the fractional part is a uniform draw accepted when the run of falling draws after it
-    /// has even length, and every rejection adds one to the whole part.
+    /// Uses von Neumann's comparison method (1951), which needs no logarithm and so no floating
+    /// point. The fractional part is a uniform draw, accepted if the run of decreasing draws after
+    /// it has even length. Each rejection adds one to the integer part.
     pub fn exponential(&mut self, mean: u64) -> u64 {
         for whole in 0..64_u64 {
             let first = self.next_u64();
