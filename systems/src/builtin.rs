@@ -5,7 +5,7 @@ use std::sync::{Arc, OnceLock};
 use crate::definition::Definition;
 use crate::parse::Problem;
 
-/// Every definition that comes with Whitewater: its name and its text.
+/// The name and TOML text of each built-in definition.
 pub const BUILTIN: [(&str, &str); 7] = [
     ("raft-kv", include_str!("../raft-kv.toml")),
     ("etcd", include_str!("../etcd.toml")),
@@ -16,10 +16,10 @@ pub const BUILTIN: [(&str, &str); 7] = [
     ("galera", include_str!("../galera.toml")),
 ];
 
-/// The definition of this name that comes with Whitewater.
+/// Returns the built-in definition called `name`.
 ///
 /// # Errors
-/// There is none; the message names the nearest.
+/// Fails if the name is unknown, and suggests the closest one.
 pub fn builtin(name: &str) -> Result<Arc<Definition>, Problem> {
     static READ: OnceLock<Vec<Result<Arc<Definition>, Problem>>> = OnceLock::new();
     let read = READ.get_or_init(|| {

@@ -1,4 +1,4 @@
-//! The definition of a system: what its TOML file says.
+//! The definition of a system, as read from its TOML file.
 
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -17,30 +17,30 @@ use workloads::Pattern;
 
 /// A system under test.
 ///
-/// Where a field is called a template, placeholders in it are filled in for each node: see
+/// Some fields are templates. Their placeholders are filled in for each node: see
 /// [`Scope`](crate::Scope).
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Definition {
     /// Its name: letters, digits and dashes.
     pub name: String,
-    /// What it is, in a line.
+    /// A one-line description.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub about: String,
-    /// The workloads that its client can do; the first is the usual one.
+    /// The workloads that its client supports. The first is the default.
     pub workloads: Vec<String>,
-    /// How many nodes it usually has.
+    /// The default number of nodes.
     #[serde(default = "usual_nodes")]
     pub nodes: u64,
     /// Its program.
     pub program: Program,
-    /// Versions of it, by name: what upgrades and rollbacks go to and fro between. A run has those that
-    /// it is told to have.
+    /// The program versions that upgrades and rollbacks switch between, by name. A run uses only
+    /// the versions requested for it.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub versions: BTreeMap<String, ProgramVersion>,
     /// The ports of a node by name. Clients are served on `client`.
     pub ports: BTreeMap<String, u16>,
-    /// What a user may set with `--system-option NAME=VALUE`.
+    /// The options that a user can set with `--system-option NAME=VALUE`.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub options: BTreeMap<String, SystemOption>,
     /// Lists of nodes, by name.
@@ -49,42 +49,42 @@ pub struct Definition {
     /// Files that are written into every node's folder before its first start.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub files: Vec<File>,
-    /// What is run on a node before its first start, one after the other.
+    /// Commands that run in order on a node before its first start.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub prepare: Vec<Step>,
-    /// What runs as a node.
+    /// The node's main process.
     pub node: Node,
-    /// What runs beside it on the same node: killed, paused and cut off together with it.
+    /// Other processes on the node. They are killed, paused and partitioned with the main one.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub beside: Vec<Step>,
     /// How the cluster is started.
     #[serde(default)]
     pub start: Start,
-    /// How to know that a node serves.
+    /// The readiness check for a node.
     #[serde(default)]
     pub ready: Ready,
-    /// What in the nodes' logs is a failure.
+    /// The log lines that count as failures.
     #[serde(default, skip_serializing_if = "Logs::is_empty")]
     pub logs: Logs,
-    /// Who leads; none for a system without leaders.
+    /// How to find the leader. `None` for a leaderless system.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub roles: Option<Roles>,
-    /// How the states of its nodes are compared; none where no node tells a digest of it.
+    /// How to compare the nodes' states. `None` if nodes report no digest.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub replicas: Option<Replicas>,
-    /// How members are added and removed; none where they cannot be.
+    /// How to add and remove members. `None` if membership is fixed.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub members: Option<Members>,
-    /// What it does when it is told to, by name: the fault `command` runs one of them about a node.
+    /// Administrative commands by name. The `command` fault runs one of them against a node.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub commands: BTreeMap<String, FaultCommand>,
-    /// The faults that it cannot stand.
+    /// The faults that the system does not tolerate.
     #[serde(default, skip_serializing_if = "Faults::is_empty")]
     pub faults: Faults,
-    /// How fast it is.
+    /// The system's timing parameters.
     #[serde(default, skip_serializing_if = "is_default")]
     pub timing: Times,
-    /// What a campaign may change from run to run.
+    /// The settings that a campaign may vary between runs.
     #[serde(default, skip_serializing_if = "is_default")]
     pub vary: Vary,
     /// The client that speaks to it.
@@ -95,14 +95,14 @@ fn is_default<T: Default + PartialEq>(table: &T) -> bool {
     *table == T::default()
 }
 
-/// What a system does when it is told to.
+/// An administrative command that is run as a fault.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct FaultCommand {
-    /// The program and its arguments, templates about the node; run on a host that reaches every node
-    /// whatever is cut, to its end with status 0.
+    /// The program and its arguments, as templates for the target node. It runs on a host that
+    /// reaches every node despite partitions, and must exit with status 0.
     pub command: Vec<String>,
-    /// How long it may take, in milliseconds.
+    /// The timeout, in milliseconds.
     #[serde(default = "command_limit_ms")]
     pub limit_ms: u64,
 }
@@ -111,12 +111,12 @@ fn command_limit_ms() -> u64 {
     10_000
 }
 
-/// What is known of a system and faults.
+/// Restrictions on the faults for a system.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, default)]
 pub struct Faults {
-    /// Kinds that it cannot stand, or that mean nothing to it, each with the reason: they are never
-    /// drawn, and refused where they are asked for by name.
+    /// Fault kinds that the system does not tolerate or that do not apply to it, with the reason.
+    /// They are never drawn, and requesting one by name is an error.
     pub exclude: BTreeMap<Kind, String>,
 }
 
@@ -126,22 +126,22 @@ impl Faults {
     }
 }
 
-/// The program of a system, and what to do where it is missing.
+/// How to find and install a system's program.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, default)]
 pub struct Program {
-    /// A subcommand of this very executable.
+    /// A subcommand of the current executable.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub embedded: Option<String>,
-    /// Names to be looked for in PATH (and in the folders of administrators' programs), or paths; the
-    /// first that is there is taken. A `*` in a path stands for any name; the last in order is taken.
+    /// Paths, or names to look up in PATH and the `sbin` folders. The first that exists is used.
+    /// A `*` in a path matches any name, and the last match in sort order is used.
     /// `{here}` is the folder of the definition's file.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub candidates: Vec<String>,
     /// How to ask for its version.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub version: Option<Version>,
-    /// What to do where it is missing, such as `apt-get install etcd-server`.
+    /// How to install the program, such as `apt-get install etcd-server`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub install: Option<String>,
 }
@@ -150,66 +150,66 @@ pub struct Program {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Version {
-    /// The arguments with which it prints its version.
+    /// The arguments that make it print its version.
     #[serde(default = "version_args")]
     pub args: Vec<String>,
-    /// What of that is the version: numbers with dots.
+    /// Extracts the dotted version number from the output.
     pub pattern: Pattern,
-    /// The oldest that will do.
+    /// The oldest supported version.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub minimum: Option<String>,
 }
 
-/// What a user may set.
+/// An option that a user can set.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct SystemOption {
-    /// What it is where the user does not say.
+    /// The default value.
     pub default: String,
-    /// What it means, in a line.
+    /// A one-line description.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub help: String,
 }
 
-/// A list of nodes as a text: `n1=10.77.0.1,n2=10.77.0.2`.
+/// A list of nodes formatted as a string, such as `n1=10.77.0.1,n2=10.77.0.2`.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct List {
-    /// What stands for each node, a template about that node.
+    /// The template for each node's entry.
     pub each: String,
-    /// What stands between two.
+    /// The separator between entries.
     #[serde(default = "comma")]
     pub separator: String,
-    /// Whether the node for which the list is made is left out.
+    /// Whether to omit the node that receives the list.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub others: bool,
 }
 
-/// What runs as a node.
+/// The main process of a node.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, default)]
 pub struct Node {
-    /// The program's arguments, templates.
+    /// The program's arguments (templates).
     pub args: Vec<String>,
-    /// Arguments that only the first node gets besides, templates.
+    /// Extra arguments for the first node (templates).
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub args_of_first: Vec<String>,
-    /// Arguments that every node but the first gets besides, templates.
+    /// Extra arguments for all other nodes (templates).
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub args_of_others: Vec<String>,
-    /// Arguments that the first node gets besides at its very first start, templates: they make the cluster,
-    /// which every later start joins.
+    /// Extra arguments for the first start of the first node (templates). They create the cluster,
+    /// and every later start joins it.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub args_of_new_cluster: Vec<String>,
-    /// What is added to the environment, templates.
+    /// Extra environment variables (templates).
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub env: BTreeMap<String, String>,
-    /// The user, by name or number, that the node's programs take themselves for: for those that refuse
-    /// to run as root. Files stay whose they are.
+    /// The user name or ID that the node's processes appear to run as, for programs that refuse to
+    /// run as root. File ownership does not change.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub user: Option<String>,
-    /// The arguments that stand for an option of the user's that `[options]` does not declare:
-    /// templates with `{option.name}` and `{option.value}`. Empty where there can be none.
+    /// The arguments that pass on an option not declared in `[options]`, as templates with
+    /// `{option.name}` and `{option.value}`. Empty if undeclared options are not allowed.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub pass_option: Vec<String>,
 }
@@ -218,11 +218,11 @@ pub struct Node {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct File {
-    /// Where, a template: `{folder}/redis.conf`, `{data}/myid`.
+    /// The path (a template), such as `{folder}/redis.conf` or `{data}/myid`.
     pub path: String,
-    /// What is in it, a template.
+    /// The contents (a template).
     pub text: String,
-    /// On which nodes.
+    /// The nodes that get the file.
     #[serde(default)]
     pub on: On,
 }
@@ -231,15 +231,15 @@ pub struct File {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Step {
-    /// The program and its arguments, templates. The program is looked for as those of `[program]` are,
-    /// a `*` included.
+    /// The program and its arguments (templates). The program is looked up as in `[program]`,
+    /// including `*` wildcards.
     pub command: Vec<String>,
-    /// On which nodes.
+    /// The nodes that run the command.
     #[serde(default)]
     pub on: On,
 }
 
-/// Some of the nodes.
+/// A selection of nodes.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum On {
@@ -253,7 +253,7 @@ pub enum On {
 }
 
 impl On {
-    /// Whether the node at this place, from 0, is meant.
+    /// Returns whether the selection includes the node at zero-based index `at`.
     pub fn has(self, at: usize) -> bool {
         match self {
             On::All => true,
@@ -267,27 +267,27 @@ impl On {
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, default)]
 pub struct Start {
-    /// Whether each node must serve before the next is prepared and started.
+    /// Whether each node must be ready before the next is prepared and started.
     pub one_by_one: bool,
-    /// What is run once, from a host that reaches every node, when all of them serve; templates about
-    /// the first node. Each must end with status 0.
+    /// Commands that run once when all nodes are ready, on a host that reaches every node. They
+    /// are templates for the first node. Each must exit with status 0.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub bootstrap: Vec<Vec<String>>,
 }
 
-/// How to know that a node serves: it accepts connections, and answers.
+/// The readiness check: a node must accept connections and answer the probe, if there is one.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, default)]
 pub struct Ready {
     /// The port, by name, that must accept connections.
     pub port: String,
-    /// What must be answered besides.
+    /// A probe that must also succeed.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub ask: Option<Probe>,
-    /// Within how long after its start, in milliseconds.
+    /// How long a node may take to become ready, in milliseconds.
     pub limit_ms: u64,
-    /// Within how long after every fault is healed the cluster must serve again, in milliseconds. Where there
-    /// is none, three times as long as it took to start, and ten seconds at least.
+    /// How long the cluster may take to recover after all faults are healed, in milliseconds.
+    /// Defaults to three times its start-up time, and at least ten seconds.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub recovery_limit_ms: Option<u64>,
 }
@@ -296,14 +296,14 @@ pub struct Ready {
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, default)]
 pub struct Logs {
-    /// Log files besides what the programs print, templates. What they print is in `stdout.log` and
-    /// `stderr.log` of the node's folder.
+    /// Extra log files (templates). Standard output and standard error go to `stdout.log` and
+    /// `stderr.log` in the node's folder.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub files: Vec<String>,
-    /// Lines that are a failure of the system, such as `panic: `.
+    /// Patterns for lines that indicate a failure, such as `panic: `.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub failures: Vec<Pattern>,
-    /// Lines that are none, though they look like it.
+    /// Patterns for lines that match `failures` but are harmless.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub except: Vec<Pattern>,
 }
@@ -313,7 +313,7 @@ impl Logs {
         *self == Logs::default()
     }
 
-    /// Whether a line is a failure.
+    /// Returns whether a line indicates a failure.
     pub fn is_failure(&self, line: &str) -> bool {
         let any = |patterns: &[Pattern]| {
             patterns
@@ -328,37 +328,37 @@ impl Logs {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Members {
-    /// By the embedded system's own interface.
+    /// Through the embedded system's API.
     RaftKv(RaftKvMembers),
-    /// By requests that the definition has.
+    /// Through requests given in the definition.
     Requests(Box<MemberRequests>),
 }
 
-/// How members are changed, and how it is known who they are, by requests to one node.
+/// The requests that change and list the members. Each is sent to one node.
 ///
-/// Templates are about the node that is added or removed; `{asked.name}` and `{asked.ip}` are those of
-/// the node that is asked.
+/// Templates refer to the node being added or removed. `{asked.name}` and `{asked.ip}` refer to the
+/// node that receives the request.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct MemberRequests {
-    /// Makes it a member with a vote; answered when the cluster has agreed.
+    /// Adds the node as a voter. Returns once the cluster has agreed.
     pub add: Probe,
-    /// Takes it out of the cluster; answered when the cluster has agreed.
+    /// Removes the node. Returns once the cluster has agreed.
     pub remove: Probe,
-    /// Makes it, member or not, a member without a vote; none where there are no such members.
+    /// Makes the node a learner, whether or not it is a member. `None` if the system has none.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub learner: Option<Probe>,
-    /// Asks for the members.
+    /// Lists the members.
     pub list: Probe,
-    /// Found in the answer to `list` if a node is a member: a regular expression, as a template about
-    /// that node, in which what is filled in stands for itself.
+    /// A regular expression that matches the response to `list` if the node is a member. It is a
+    /// template for that node, and substituted values match literally.
     pub is_member: String,
-    /// The same for a member without a vote; needed where there is `learner`.
+    /// Like `is_member`, for a learner. Required if `learner` is set.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub is_learner: Option<String>,
 }
 
-/// Nothing to choose.
+/// Membership changes for the embedded system. There are no options.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct RaftKvMembers {}
@@ -375,10 +375,11 @@ impl Default for Ready {
 }
 
 impl Definition {
-    /// Reads a definition's file and checks it.
+    /// Reads and validates a definition file.
     ///
     /// # Errors
-    /// The file, the line, the field, what is wrong with it, and what was probably meant.
+    /// Fails if the file is unreadable or invalid. The error names the file, line and field, and
+    /// may suggest a correction.
     pub fn read(file: &Path) -> Result<Self, Problem> {
         let text = std::fs::read_to_string(file).map_err(|error| {
             Problem::new(format!(
@@ -392,10 +393,10 @@ impl Definition {
         })
     }
 
-    /// Reads a definition and checks it.
+    /// Parses and validates a definition.
     ///
     /// # Errors
-    /// The line, the field, what is wrong with it, and what was probably meant.
+    /// Fails if it is invalid. The error names the line and field, and may suggest a correction.
     pub fn parse(text: &str) -> Result<Self, Problem> {
         let definition: Definition = parse::toml(text)?;
         definition.validate().map_err(|invalid| {
@@ -407,11 +408,11 @@ impl Definition {
         Ok(definition)
     }
 
-    /// The client, with these options in the place of what the definition says. A name with dots
-    /// reaches into tables; a value is taken as TOML where it is some, else as text.
+    /// Returns the client options with these overrides. A dotted name refers to a field of a nested
+    /// table. A value is parsed as TOML if possible, and is a string otherwise.
     ///
     /// # Errors
-    /// It has no such option, or not with such a value.
+    /// Fails on an unknown option or an invalid value.
     pub fn client_with(
         &self,
         options: &BTreeMap<String, String>,
@@ -438,7 +439,7 @@ impl Definition {
             let value = value.unwrap_or_else(|| toml::Value::String(text.clone()));
             place.insert(last.to_owned(), value);
         }
-        // By way of text, so that mistakes are told as those in a file are.
+        // Round-trip through text, so that errors are reported as they are for a file.
         let text = toml::to_string(&table).map_err(|error| failed(error.to_string()))?;
         let client: ClientOptions = parse::toml(&text).map_err(|mut problem| {
             problem.line = None;
@@ -450,24 +451,24 @@ impl Definition {
         Ok(client)
     }
 
-    /// The names of its versions, the oldest first: by their numbers, so that 3.10 comes after 3.4.
+    /// Returns the version names, oldest first. The order is numeric: 3.10 comes after 3.4.
     pub fn version_names(&self) -> Vec<&str> {
         let mut names: Vec<&str> = self.versions.keys().map(String::as_str).collect();
         names.sort_by_key(|name| version_numbers(name));
         names
     }
 
-    /// The port where clients are served.
+    /// Returns the client port.
     pub fn client_port(&self) -> u16 {
         self.port("client")
     }
 
-    /// The port of this name; 0 where there is none, which a checked definition does not ask for.
+    /// Returns the named port, or 0 if it is unknown. A validated definition uses only known ports.
     pub fn port(&self, name: &str) -> u16 {
         self.ports.get(name).copied().unwrap_or_default()
     }
 
-    /// The workload that is run unless another is asked for.
+    /// Returns the default workload.
     pub fn usual_workload(&self) -> &str {
         self.workloads.first().map_or("register", |name| name)
     }

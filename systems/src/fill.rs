@@ -1,4 +1,4 @@
-//! A definition filled in for the nodes of one run.
+//! Fills in a definition's templates for the nodes of a run.
 
 use std::collections::BTreeMap;
 use std::net::Ipv4Addr;
@@ -10,7 +10,7 @@ use workloads::template::{self, TemplateError};
 use crate::definition::Definition;
 use crate::parse::nearest;
 
-/// A node's place in a run.
+/// A node's name, address and folders in a run.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Place {
     /// Its name.
@@ -19,7 +19,7 @@ pub struct Place {
     pub ip: Ipv4Addr,
     /// Its folder: logs and configuration files.
     pub folder: PathBuf,
-    /// Its data, inside its folder.
+    /// Its data folder, inside `folder`.
     pub data: PathBuf,
 }
 
@@ -30,24 +30,24 @@ pub struct Layout<'a> {
     pub definition: &'a Definition,
     /// The nodes, in the plan's order.
     pub nodes: &'a [Place],
-    /// The folder of the definition's file; empty for one that comes with Whitewater.
+    /// The folder of the definition file. Empty for a built-in definition.
     pub here: &'a Path,
-    /// What the user set.
+    /// The options that the user set.
     pub options: &'a BTreeMap<String, String>,
 }
 
-/// What placeholders stand for, for one node.
+/// The placeholder values for one node.
 ///
-/// | placeholder | stands for |
+/// | placeholder | value |
 /// |---|---|
-/// | `{node.name}`, `{node.id}`, `{node.ip}` | the node's name, its number from 1, its address |
-/// | `{first.name}`, `{first.ip}` | those of the first node |
-/// | `{folder}`, `{data}` | the node's folder, and in it that of its data |
-/// | `{here}` | the folder of the definition's file |
-/// | `{program.folder}` | that of the program that runs as a node; in whatever is run beside it |
+/// | `{node.name}`, `{node.id}`, `{node.ip}` | the node's name, one-based number and address |
+/// | `{first.name}`, `{first.ip}` | the first node's name and address |
+/// | `{folder}`, `{data}` | the node's folder, and the data folder inside it |
+/// | `{here}` | the folder of the definition file |
+/// | `{program.folder}` | the folder of the node's program, for auxiliary commands |
 /// | `{port.NAME}` | a port of `[ports]` |
 /// | `{list.NAME}` | a list of `[lists]` |
-/// | `{asked.name}`, `{asked.ip}` | where one node is asked about another, the one asked |
+/// | `{asked.name}`, `{asked.ip}` | the node that receives a request about another node |
 /// | `{option.NAME}` | an option of `[options]`, as the user set it |
 /// | `{{`, `}}` | braces |
 #[derive(Debug, Clone)]
@@ -56,10 +56,10 @@ pub struct Scope {
 }
 
 impl Layout<'_> {
-    /// What placeholders stand for, for the node at this place.
+    /// Returns the placeholder values for the node at index `at`.
     ///
     /// # Errors
-    /// A list's template has a placeholder that nothing is known of.
+    /// Fails if a list's template has an unknown placeholder.
     pub fn scope(&self, at: usize) -> Result<Scope, String> {
         let mut scope = self.plain_scope(at);
         for (name, list) in &self.definition.lists {
@@ -72,10 +72,10 @@ impl Layout<'_> {
         Ok(scope)
     }
 
-    /// The program's arguments for the node at this place.
+    /// Returns the program's arguments for the node at index `at`.
     ///
     /// # Errors
-    /// A placeholder that nothing is known of.
+    /// Fails on an unknown placeholder.
     pub fn args(&self, at: usize) -> Result<Vec<String>, String> {
         let scope = self.scope(at)?;
         let node = &self.definition.node;
@@ -102,10 +102,10 @@ impl Layout<'_> {
         Ok(args)
     }
 
-    /// The arguments that the node at this place gets besides at its very first start.
+    /// Returns the extra arguments for the first start of the node at index `at`.
     ///
     /// # Errors
-    /// A placeholder that nothing is known of.
+    /// Fails on an unknown placeholder.
     pub fn args_of_new_cluster(&self, at: usize) -> Result<Vec<String>, String> {
         let scope = self.scope(at)?;
         let args = self.definition.node.args_of_new_cluster.iter();
@@ -113,10 +113,10 @@ impl Layout<'_> {
         args.map(|template| scope.fill(template)).collect()
     }
 
-    /// The arguments that a version of the program gets besides, for the node at this place.
+    /// Returns the extra arguments of a program version for the node at index `at`.
     ///
     /// # Errors
-    /// A placeholder that nothing is known of.
+    /// Fails on an unknown placeholder.
     pub fn args_of_version(&self, at: usize, version: &str) -> Result<Vec<String>, String> {
         let scope = self.scope(at)?;
         let version = self.definition.versions.get(version);
@@ -124,7 +124,7 @@ impl Layout<'_> {
         args.map(|template| scope.fill(template)).collect()
     }
 
-    /// All but lists, which are made of it.
+    /// Returns the scope without lists, which are built from it.
     pub(crate) fn plain_scope(&self, at: usize) -> Scope {
         let mut scope = self.common_scope();
         if let Some(first) = self.nodes.first() {
@@ -141,7 +141,8 @@ impl Layout<'_> {
         scope
     }
 
-    /// What is the same for every node, and for clients: `{here}`, `{port.NAME}`, `{option.NAME}`.
+    /// Returns the values that all nodes and clients share: `{here}`, `{port.NAME}` and
+    /// `{option.NAME}`.
     pub fn common_scope(&self) -> Scope {
         let mut scope = Scope::of_folder(self.here);
         for (name, port) in &self.definition.ports {
@@ -156,7 +157,7 @@ impl Layout<'_> {
 }
 
 impl Scope {
-    /// Only the folder of the definition's file.
+    /// Creates a scope with only `{here}`, the folder of the definition file.
     pub fn of_folder(here: &Path) -> Self {
         let here = ("here".to_owned(), here.display().to_string());
         Scope {
@@ -164,24 +165,24 @@ impl Scope {
         }
     }
 
-    /// The same beside the program of the nodes: `{program.folder}` is the folder that it is in.
+    /// Adds `{program.folder}`, the folder of the nodes' program.
     pub fn beside(mut self, folder: &Path) -> Self {
         let folder = folder.display().to_string();
         self.set("program.folder".to_owned(), folder);
         self
     }
 
-    /// The same where a node is asked about another: `{asked.name}` and `{asked.ip}`.
+    /// Adds `{asked.name}` and `{asked.ip}`, for a request to one node about another.
     pub fn asking(mut self, asked: &Place) -> Self {
         self.set("asked.name".to_owned(), asked.name.clone());
         self.set("asked.ip".to_owned(), asked.ip.to_string());
         self
     }
 
-    /// A regular expression out of its template, in which what is filled in stands for itself.
+    /// Builds a regular expression from a template. Substituted values match literally.
     ///
     /// # Errors
-    /// In words: a placeholder of which nothing is known, or what is no regular expression.
+    /// Fails on an unknown placeholder or an invalid regular expression.
     pub fn pattern(&self, template: &str) -> Result<Pattern, String> {
         let escaped = |(name, value): (&String, &String)| (name.clone(), regex::escape(value));
         let escaped = Scope {
@@ -194,10 +195,10 @@ impl Scope {
         self.known.insert(name, value);
     }
 
-    /// Puts what is known in the place of placeholders.
+    /// Replaces the placeholders in `template` with their values.
     ///
     /// # Errors
-    /// In words: a placeholder of which nothing is known, or a brace without its partner.
+    /// Fails on an unknown placeholder or an unmatched brace.
     pub fn fill(&self, template: &str) -> Result<String, String> {
         template::fill(template, |name| self.known.get(name).cloned()).map_err(
             |error| match error {

@@ -1,13 +1,12 @@
-//! What is under test, as data.
+//! Systems under test, described as data.
 //!
-//! - [`Definition`]: how a system's nodes are found, started and watched, and which client speaks to
-//!   them; read from a TOML file by [`Definition::read`]. Those that come with Whitewater are
-//!   [`builtin`].
-//! - [`Layout`]: a definition filled in for the nodes of one run.
-//! - [`Roles::judge`]: who leads, out of what a node answers.
+//! - [`Definition`] says how to find, start and monitor a system's nodes, and which client to use.
+//!   [`Definition::read`] reads one from a TOML file, and [`builtin`] returns a built-in one.
+//! - [`Layout`] fills in a definition for the nodes of a run.
+//! - [`Roles::judge`] reads a node's role from its response.
 //!
-//! Nothing here starts a process or touches the network; [`parse`] reads TOML with errors that have
-//! the line, the field and what was probably meant.
+//! This crate starts no processes and does not use the network. [`parse`] reads TOML, with errors
+//! that give the line, the field and a suggested correction.
 
 mod builtin;
 mod definition;

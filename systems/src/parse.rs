@@ -1,4 +1,4 @@
-//! Reading TOML, with errors for people.
+//! TOML parsing with readable errors.
 
 use std::fmt;
 use std::ops::Range;
@@ -7,16 +7,16 @@ use std::path::{Path, PathBuf};
 use serde::de::DeserializeOwned;
 use toml::de::{DeTable, DeValue};
 
-/// What is wrong with a file, or with what was typed.
+/// An error in a file or on the command line.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Problem {
-    /// The file, where there is one.
+    /// The file, if any.
     pub file: Option<PathBuf>,
-    /// The line in it, from 1.
+    /// The one-based line number.
     pub line: Option<usize>,
-    /// What is wrong, with the field's or the option's name.
+    /// The error message, which names the field or option.
     pub message: String,
-    /// What to do about it.
+    /// A suggested fix.
     pub hint: Option<String>,
 }
 
@@ -40,7 +40,7 @@ impl fmt::Display for Problem {
 }
 
 impl Problem {
-    /// A problem that has no place yet.
+    /// Creates a problem without a location.
     pub fn new(message: impl Into<String>) -> Self {
         Problem {
             file: None,
@@ -50,14 +50,14 @@ impl Problem {
         }
     }
 
-    /// With what to do about it.
+    /// Sets the hint.
     #[must_use]
     pub fn with_hint(mut self, hint: impl Into<String>) -> Self {
         self.hint = Some(hint.into());
         self
     }
 
-    /// With this hint, unless it has one.
+    /// Sets the hint unless there already is one.
     #[must_use]
     pub fn or_hint(self, hint: &str) -> Self {
         match self.hint {
@@ -66,7 +66,7 @@ impl Problem {
         }
     }
 
-    /// In this file, at this line.
+    /// Sets the file and line.
     #[must_use]
     pub fn in_file(mut self, file: &Path, line: Option<usize>) -> Self {
         self.file = Some(file.to_owned());
@@ -74,7 +74,7 @@ impl Problem {
         self
     }
 
-    /// A name that nothing is known by: the message lists what is known, the hint names the nearest.
+    /// Reports an unknown name. The message lists the known names, and the hint gives the closest.
     pub fn unknown<'a>(
         what: &str,
         name: &str,
@@ -92,10 +92,10 @@ impl Problem {
     }
 }
 
-/// Reads TOML; errors have the line, the field, and what was probably meant.
+/// Parses TOML. Errors give the line, the field and a suggested correction.
 ///
 /// # Errors
-/// It is no TOML, or not of this form.
+/// Fails if the text is not TOML or does not match `T`.
 pub fn toml<T: DeserializeOwned>(text: &str) -> Result<T, Problem> {
     toml::from_str(text).map_err(|error| {
         let line = error.span().map(|Range { start, .. }| line_of(text, start));
@@ -115,8 +115,8 @@ pub fn toml<T: DeserializeOwned>(text: &str) -> Result<T, Problem> {
     })
 }
 
-/// The line on which a field such as `node.args.2` stands, from 1; where it is not there, that of the
-/// table it should be in.
+/// Returns the one-based line of a field such as `node.args.2`. For a missing field, returns the
+/// line of the table that should contain it.
 pub fn line_of_field(text: &str, field: &str) -> Option<usize> {
     let table = DeTable::parse(text).ok()?;
     let mut offset = None;
@@ -146,7 +146,7 @@ pub fn line_of_field(text: &str, field: &str) -> Option<usize> {
     offset.map(|offset| line_of(text, offset))
 }
 
-/// The names in a field such as `versions."3.5.1".args`.
+/// Splits a field path such as `versions."3.5.1".args` into its names.
 fn steps(field: &str) -> impl Iterator<Item = &str> {
     let mut is_quoted = false;
     let names = field.split(move |c: char| {
@@ -156,7 +156,7 @@ fn steps(field: &str) -> impl Iterator<Item = &str> {
     names.map(|name| name.trim_matches('"'))
 }
 
-/// Whether a text gives a value to a field such as `system.nodes`.
+/// Returns whether `text` sets a field such as `system.nodes`.
 pub fn has_field(text: &str, field: &str) -> bool {
     let Ok(table) = DeTable::parse(text) else {
         return false;
@@ -175,33 +175,33 @@ pub fn has_field(text: &str, field: &str) -> bool {
     true
 }
 
-/// Where a walk down a document stands.
+/// The current container in a walk down a document.
 enum Place<'a> {
     Table(&'a DeTable<'a>),
     List(&'a toml::de::DeArray<'a>),
 }
 
-/// The line of a byte offset, from 1.
+/// Returns the one-based line of a byte offset.
 fn line_of(text: &str, offset: usize) -> usize {
     let before = text.bytes().take(offset);
     before.filter(|&byte| byte == b'\n').count() + 1
 }
 
-/// The field that a line gives a value to.
+/// Returns the field that a line sets.
 fn field_of(text: &str, line: usize) -> Option<&str> {
     let (field, _) = text.lines().nth(line - 1)?.split_once('=')?;
     Some(field.trim())
 }
 
-/// The field most like the one a message of the form ``unknown field `x`, expected one of `a`,
-/// `b` `` complains of.
+/// Returns the expected field closest to the unknown one in a message of the form
+/// ``unknown field `x`, expected one of `a`, `b` ``.
 fn nearest_field(message: &str) -> Option<&str> {
     let mut quoted = message.split('`').skip(1).step_by(2);
     let unknown = quoted.next()?;
     nearest(unknown, quoted)
 }
 
-/// The candidate most like `name`, if any is like it at all.
+/// Returns the candidate closest to `name`, if any is similar enough.
 pub fn nearest<'a>(name: &str, candidates: impl IntoIterator<Item = &'a str>) -> Option<&'a str> {
     candidates
         .into_iter()

@@ -1,20 +1,20 @@
-//! A question to one node.
+//! Requests to a single node.
 
 use serde::{Deserialize, Serialize};
 
-/// A question to one node, asked from a host that reaches every node whatever is cut.
+/// A request to one node, sent from a host that reaches every node despite partitions.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Probe {
-    /// By HTTP: answered by a status that is asked for.
+    /// An HTTP request. It succeeds if the response has an accepted status.
     Http(HttpProbe),
-    /// By a text sent over TCP: what comes back until the node closes the connection.
+    /// Text sent over TCP. The response is read until the node closes the connection.
     Tcp(TcpProbe),
-    /// By a command that ends with status 0: what it prints. Its first word is the program.
+    /// A program and its arguments. It must exit with status 0, and its output is the response.
     Command(Vec<String>),
 }
 
-/// A question by HTTP.
+/// An HTTP probe.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct HttpProbe {
@@ -29,16 +29,16 @@ pub struct HttpProbe {
     /// The port's name in `[ports]`.
     #[serde(default = "client")]
     pub port: String,
-    /// The statuses that are an answer; none for 200 to 299.
+    /// The accepted statuses. Empty means 200 to 299.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub statuses: Vec<u16>,
 }
 
-/// A question over TCP.
+/// A TCP probe.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct TcpProbe {
-    /// What is sent, a template.
+    /// The text to send, a template.
     pub send: String,
     /// The port's name in `[ports]`.
     #[serde(default = "client")]
@@ -46,7 +46,7 @@ pub struct TcpProbe {
 }
 
 impl HttpProbe {
-    /// Whether an answer of this status is one.
+    /// Returns whether this status counts as success.
     pub fn accepts(&self, status: u16) -> bool {
         match &self.statuses[..] {
             [] => (200..300).contains(&status),
@@ -59,7 +59,7 @@ fn get() -> String {
     "GET".to_owned()
 }
 
-/// The port where clients are served.
+/// Returns the name of the client port.
 pub(crate) fn client() -> String {
     "client".to_owned()
 }

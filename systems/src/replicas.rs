@@ -5,14 +5,14 @@ use serde::{Deserialize, Serialize};
 use crate::probe::Probe;
 use crate::roles::Extract;
 
-/// How a node is asked for a digest of its whole state: `[replicas]`. Once the cluster is healed and
-/// nothing changes any more, all nodes must give the same one.
+/// The `[replicas]` table: how to get a digest of a node's whole state. Once the cluster is healed
+/// and idle, all nodes must return the same digest.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Replicas {
-    /// The question.
+    /// The request for the digest.
     pub ask: Probe,
-    /// The piece of the answer that is compared; the whole answer where this is not said.
+    /// The part of the response to compare. Defaults to the whole response.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub digest: Option<Extract>,
     /// How long after the last change nodes may still differ, in milliseconds.
@@ -21,7 +21,7 @@ pub struct Replicas {
 }
 
 impl Replicas {
-    /// The digest in an answer to [`Replicas::ask`].
+    /// Extracts the digest from a response to [`Replicas::ask`].
     pub fn digest_in(&self, answer: &str) -> Option<String> {
         match &self.digest {
             Some(extract) => extract.find(answer),

@@ -1,4 +1,4 @@
-//! Who leads, out of what nodes say of themselves.
+//! Finds the leader from the status that each node reports.
 
 use serde::{Deserialize, Serialize};
 use serde_json::Value as Json;
@@ -7,80 +7,79 @@ use crate::fill::Scope;
 use crate::probe::Probe;
 use workloads::Pattern;
 
-/// How nodes are asked who leads: `[roles]`.
+/// The `[roles]` table: how to query a node's role.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Roles {
-    /// The question.
+    /// The status request.
     pub ask: Probe,
-    /// Whether the node that answers leads.
+    /// Tests whether the responding node is the leader.
     pub leads: Test,
-    /// The term, epoch or the like: a whole number that grows with every new leader.
+    /// The term or epoch: an integer that increases with each new leader.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub term: Option<Extract>,
-    /// Whether that is the current term of the node that answers, which it keeps over a restart as Raft
-    /// demands: then it never goes back, and one node leads in it.
+    /// Whether `term` is the node's current term and survives restarts, as Raft requires. If so,
+    /// it never decreases, and each term has at most one leader.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub term_is_kept: bool,
-    /// How far the node knows its log to be committed.
+    /// The node's commit index.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub commit: Option<Extract>,
-    /// Whom the node that answers takes for the leader; where a leader says this of itself, a
-    /// majority must say the same before the run starts.
+    /// The leader according to the responding node. If the leader reports this value too, a
+    /// majority must agree with it before the run starts.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub follows: Option<Extract>,
-    /// Whether the run starts without a leader. Else it waits for one.
+    /// Whether the run may start without waiting for a leader.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub may_lack: bool,
 }
 
-/// A piece of an answer.
+/// Selects part of a response.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Extract {
-    /// What stands here in the JSON of the answer, such as `/header/raft_term`.
+    /// A JSON pointer, such as `/header/raft_term`.
     Pointer(String),
-    /// What the expression's first group matches in the text of the answer, or else the whole.
+    /// A regular expression. Selects its first capture group, or else the whole match.
     Pattern(Pattern),
 }
 
-/// Whether an answer says something: a piece of it is found, and is what it should be.
+/// A condition on a response: a value must be present and, optionally, equal to another.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Test {
-    /// The piece, in JSON.
+    /// Selects the value by JSON pointer.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub pointer: Option<String>,
-    /// The piece, in text.
+    /// Selects the value by regular expression.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub pattern: Option<Pattern>,
-    /// What it is to be, with the node's placeholders; where this is not said, it is enough that it
-    /// is found.
+    /// The expected value, as a template for the node. If unset, any value passes.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub equals: Option<String>,
-    /// Where in the JSON the same is to stand.
+    /// A JSON pointer to a second value that must equal the first.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub same_as: Option<String>,
 }
 
-/// What a node says of itself.
+/// The status that a node reports.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Standing {
     /// Whether it leads.
     pub leads: bool,
     /// Its term.
     pub term: Option<u64>,
-    /// How far it knows its log to be committed.
+    /// Its commit index.
     pub commit: Option<u64>,
-    /// Whom it takes for the leader, in the system's own words.
+    /// The leader according to this node, as the system names it.
     pub follows: Option<String>,
 }
 
 impl Roles {
-    /// The same, filled in for one node.
+    /// Returns a copy with the placeholders of `leads.equals` filled in for one node.
     ///
     /// # Errors
-    /// A placeholder that nothing is known of.
+    /// Fails on an unknown placeholder.
     pub fn filled(&self, scope: &Scope) -> Result<Self, String> {
         let mut filled = self.clone();
         let equals = self.leads.equals.as_ref();
@@ -88,7 +87,7 @@ impl Roles {
         Ok(filled)
     }
 
-    /// What an answer to [`Roles::ask`] says.
+    /// Reads a node's status from its response to [`Roles::ask`].
     pub fn judge(&self, answer: &str) -> Standing {
         let answer = Answer::new(answer);
         let extract = |extract: &Option<Extract>| extract.as_ref()?.of(&answer);
@@ -102,7 +101,7 @@ impl Roles {
     }
 }
 
-/// An answer as text, and as JSON where it is some.
+/// A response as text, and as JSON if it parses.
 struct Answer<'a> {
     text: &'a str,
     json: Option<Json>,
@@ -114,7 +113,7 @@ impl<'a> Answer<'a> {
         Answer { text, json }
     }
 
-    /// The scalar that stands here, as text.
+    /// Returns the scalar at `pointer` as a string.
     fn at(&self, pointer: &str) -> Option<String> {
         match self.json.as_ref()?.pointer(pointer)? {
             Json::String(text) => Some(text.clone()),
@@ -125,7 +124,7 @@ impl<'a> Answer<'a> {
 }
 
 impl Extract {
-    /// The piece of this answer, where it has one.
+    /// Returns the selected part of `answer`, if present.
     pub fn find(&self, answer: &str) -> Option<String> {
         self.of(&Answer::new(answer))
     }

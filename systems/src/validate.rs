@@ -1,4 +1,4 @@
-//! What a definition must hold besides its form.
+//! Validation of a parsed definition.
 
 use std::collections::BTreeMap;
 use std::net::Ipv4Addr;
@@ -12,7 +12,7 @@ use crate::roles::Test;
 use crate::versions::{is_version_name, version_numbers};
 use workloads::clients::ClientOptions;
 
-/// What is wrong, and with which field.
+/// A validation error and its field.
 pub(crate) struct Invalid {
     pub field: String,
     pub problem: Problem,
@@ -28,7 +28,7 @@ fn invalid(field: impl Into<String>, message: impl Into<String>) -> Invalid {
 }
 
 impl Definition {
-    /// Refuses what cannot be run, naming the field.
+    /// Checks that the definition can be run.
     pub(crate) fn validate(&self) -> Result<(), Invalid> {
         self.validate_head()?;
         self.validate_program()?;
@@ -41,7 +41,7 @@ impl Definition {
         self.validate_client()
     }
 
-    /// `[timing]` has numbers, with the defaults and with every value of `[vary]`.
+    /// Checks `[vary]`, and that `[timing]` is numeric with the defaults and each varied value.
     fn validate_variations(&self) -> Check {
         let about = |field: &str, problem| Invalid {
             field: field.to_owned(),
@@ -77,7 +77,7 @@ impl Definition {
         Ok(())
     }
 
-    /// The client's options are sound, and it can read and change in every workload.
+    /// Checks the client's options, and that it supports each workload's required operations.
     fn validate_client(&self) -> Check {
         let client = &self.client;
         let table = format!("client.{}", client.name());
@@ -231,7 +231,7 @@ impl Definition {
         })
     }
 
-    /// Fills everything in for nodes as they could be.
+    /// Checks every template by filling it in for sample nodes.
     fn validate_templates(&self) -> Check {
         let place = |n: u8| Place {
             name: format!("n{n}"),
@@ -279,7 +279,7 @@ impl Definition {
             let filled = passing.fill(template);
             filled.map_err(|why| invalid(format!("node.pass_option.{at}"), why))?;
         }
-        // Whatever is run beside the nodes may come with their program.
+        // Auxiliary commands may be installed next to the nodes' program.
         let scope = scope.beside(Path::new("/program"));
         let fill = |field: &str, template: &str| -> Check {
             let filled = scope.fill(template);
@@ -405,7 +405,7 @@ impl Definition {
     }
 }
 
-/// A command has a program, and its templates can be filled in.
+/// Checks that a command has a program and that its templates are valid.
 fn validate_words(field: &str, words: &[String], fill: &dyn Fn(&str, &str) -> Check) -> Check {
     if words.is_empty() {
         return Err(invalid(field, "expected a program and its arguments"));
@@ -450,8 +450,8 @@ args = ["{data}"]
 [client.raft-kv]
 "#;
 
-    /// The definition with a line replaced (or added, where there is none to replace), and what is
-    /// said of it: `line: text`.
+    /// Replaces `old` with `new` in the definition, or appends `new` if `old` is empty. Checks the
+    /// resulting error, formatted as `line: text`.
     #[track_caller]
     fn check(old: &str, new: &str, expected: &str) {
         let text = match old {

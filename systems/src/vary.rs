@@ -1,4 +1,4 @@
-//! What scenarios and campaigns need to know of a system: how fast it is, and what may be varied.
+//! A system's timing and variable settings, for scenarios and campaigns.
 
 use std::collections::BTreeMap;
 
@@ -7,10 +7,10 @@ use serde::{Deserialize, Serialize};
 
 use crate::{Definition, Problem};
 
-/// Where no start-up time is given, it counts as so many election timeouts.
+/// The default start-up time, in election timeouts.
 const START_ELECTIONS: u64 = 3;
 
-/// How fast a system is: `[timing]`.
+/// The `[timing]` table.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, default)]
 pub struct Times {
@@ -20,7 +20,7 @@ pub struct Times {
     /// How long a node takes to start, in milliseconds.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub start_ms: Option<Setting>,
-    /// After how many writes a node takes a snapshot.
+    /// The number of writes between snapshots.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub snapshot_writes: Option<Setting>,
 }
@@ -33,23 +33,24 @@ pub struct Times {
     expecting = "expected a whole number, or { option = \"NAME\" }"
 )]
 pub enum Setting {
-    /// Always this.
+    /// A constant.
     Fixed(u64),
     /// The value of an option.
     Option {
         /// Its name.
         option: String,
-        /// Its default, where `[options]` does not declare it.
+        /// Its default, if `[options]` does not declare it.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         default: Option<u64>,
     },
 }
 
-/// What a campaign may change from run to run: `[vary]`. The system must be correct with every combination.
+/// The `[vary]` table: settings that a campaign may vary between runs. The system must be correct
+/// with every combination.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, default)]
 pub struct Vary {
-    /// Numbers of nodes. One that stands twice comes twice as often.
+    /// Cluster sizes. A size that is listed twice is chosen twice as often.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub nodes: Vec<u64>,
     /// Values for the system's options.
@@ -58,11 +59,11 @@ pub struct Vary {
 }
 
 impl Definition {
-    /// How fast the system is with these options. `election_ms` overrides the definition. `None` where neither
-    /// gives an election timeout.
+    /// Returns the system's timing with these options. `election_ms` overrides the definition.
+    /// Returns `None` if neither gives an election timeout.
     ///
     /// # Errors
-    /// An option that `[timing]` names is no number.
+    /// Fails if an option named in `[timing]` is unknown or not a number.
     pub fn timing_with(
         &self,
         options: &BTreeMap<String, String>,
