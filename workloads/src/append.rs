@@ -2,14 +2,14 @@
 //!
 //! | operation | argument | result |
 //! |---|---|---|
-//! | `append` | the element, unlike all others | nil |
+//! | `append` | a unique element | nil |
 //! | `read` | nil | the list of all elements, in order |
 
 use histories::Value;
 
 use crate::drawn::{ByWeight, Mix};
 
-/// Appends, and reads of everything.
+/// Appends, and reads of the whole list.
 pub static APPEND: ByWeight = ByWeight {
     name: "append",
     model: Some("append-list"),

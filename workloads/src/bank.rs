@@ -1,19 +1,19 @@
-//! The workload `bank`: money is moved between accounts, and never made or lost.
+//! The workload `bank`: money moves between accounts, and the total stays constant.
 //!
 //! | operation | argument | result |
 //! |---|---|---|
-//! | `transfer` | `{from, to, amount}`: two of 8 accounts, 1 to 5 | true, or false when the account held less |
+//! | `transfer` | `{from, to, amount}`: two of 8 accounts, 1 to 5 | whether the balance sufficed |
 //! | `read` | nil | a map from every account to its balance |
 //!
-//! A bank that nobody has touched holds 10 on each account.
+//! Each account starts with a balance of 10.
 
 use histories::Value;
 
 use crate::drawn::{ByWeight, Mix};
 
-/// How many accounts a bank has: 0 and up.
+/// The number of accounts in a bank. They are numbered from 0.
 pub const ACCOUNTS: u64 = 8;
-/// What each holds before anything happens.
+/// The initial balance of each account.
 pub const INITIAL_BALANCE: i64 = 10;
 
 /// Transfers, and reads of all balances.

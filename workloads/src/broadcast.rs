@@ -1,15 +1,15 @@
-//! The workload `broadcast`: messages that everybody is to deliver in the same order.
+//! The workload `broadcast`: all nodes must deliver messages in the same order.
 //!
 //! | operation | argument | result |
 //! |---|---|---|
-//! | `broadcast` | the message, unlike all others | nil |
+//! | `broadcast` | a unique message | nil |
 //! | `read` | nil | the list of all messages, in order of delivery |
 
 use histories::Value;
 
 use crate::drawn::{ByWeight, Mix};
 
-/// Broadcasts, and reads of all that was delivered.
+/// Broadcasts, and reads of all delivered messages.
 pub static BROADCAST: ByWeight = ByWeight {
     name: "broadcast",
     model: None,

@@ -1,4 +1,4 @@
-//! The seam to a system under test.
+//! The client interface to a system under test.
 
 use std::pin::Pin;
 use std::sync::Arc;
@@ -7,73 +7,71 @@ use histories::{Position, Value};
 
 use crate::Invocation;
 
-/// One client: one connection, one operation in flight, nothing repeated in secret.
+/// A client with one connection, one operation in flight and no hidden retries.
 ///
-/// # What an implementation promises
-/// - [`Outcome::Fail`] only when the operation certainly did not and never will take effect.
-///   Whatever is not certain, a timeout, a reset connection, an answer it does not understand, is
+/// # Contract
+/// - Return [`Outcome::Fail`] only if the operation did not take effect and never will. Any
+///   uncertain case, such as a timeout, a connection reset or an unrecognized response, is
 ///   [`Outcome::Info`].
-/// - A negative answer (another value found, key missing) is an observation: [`Outcome::Ok`].
-/// - Every node tried stands in the completion's path.
-/// - An operation ends within a limit of its own.
+/// - A negative response (different value, missing key) is an observation: [`Outcome::Ok`].
+/// - List every node tried in the completion's path.
+/// - Enforce a timeout on every operation.
 pub trait Client: Send {
-    /// Goes on as this process: a fresh session, nothing left of the one before. Called before
-    /// the first operation, and again after every operation of unknown outcome. Connects when an
-    /// operation needs it, not before.
+    /// Starts a new session as `process` and discards the previous one. Called before the first
+    /// operation and after each operation with an unknown outcome. The client connects only when an
+    /// operation needs it to.
     fn open(&mut self, process: u64);
 
-    /// Does what takes long before the first operation, such as to start a program. A run begins when every
-    /// client is ready.
+    /// Does slow setup before the first operation, such as starting a program. The run begins when
+    /// all clients are ready.
     fn get_ready<'a>(&'a mut self) -> Pin<Box<dyn Future<Output = ()> + Send + 'a>> {
         Box::pin(async {})
     }
 
-    /// Called often while the client waits for its next operation, so that it can keep a session alive.
+    /// Called often between operations, so that the client can keep a session alive.
     fn idle<'a>(&'a mut self) -> Pin<Box<dyn Future<Output = ()> + Send + 'a>> {
         Box::pin(async {})
     }
 
-    /// Whether it can do this operation, once it is ready: what it cannot do is left out of the workload,
-    /// where that can do without.
+    /// Returns whether the client supports this operation. Valid once the client is ready. The
+    /// workload omits unsupported operations if they are optional.
     fn has(&self, _f: &str) -> bool {
         true
     }
 
-    /// Does one operation. The caller stamps the invocation before the call and the completion
-    /// after the future is ready.
+    /// Performs one operation. The caller timestamps the invocation before the call, and the
+    /// completion after the future resolves.
     fn invoke<'a>(
         &'a mut self,
         invocation: &'a Invocation,
     ) -> Pin<Box<dyn Future<Output = Completion> + Send + 'a>>;
 
-    /// Where the answer to the operation that ended last stands in the system's log, as far as the
-    /// system said.
+    /// Returns the log position of the last completed operation, if the system reported one.
     fn position(&self) -> Position {
         Position::default()
     }
 
-    /// From now on sends every operation to this node alone, with `stale` reads that it answers
-    /// from its own state; none lifts that. False, and nothing changes, when the client cannot.
+    /// Pins the client to a node, or unpins it with `None`. With `stale`, the node serves reads
+    /// from its local state. Returns false and changes nothing if the client cannot do this.
     fn keep_to(&mut self, _node: Option<&str>, _stale: bool) -> bool {
         false
     }
 }
 
-/// How an operation ended, and what it went through.
+/// The outcome of an operation and the nodes it went to.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Completion {
-    /// How it ended.
+    /// The outcome.
     pub outcome: Outcome,
-    /// The node spoken to last.
+    /// The last node contacted.
     pub node: Option<Arc<str>>,
-    /// Every node tried in order, redirects and repeated attempts included; empty when there was
-    /// only one.
+    /// Every node tried, in order, including redirects and retries. Empty after a single attempt.
     pub path: Vec<Arc<str>>,
-    /// Why it failed or is unknown.
+    /// The reason for a failed or unknown outcome.
     pub error: Option<Arc<str>>,
 }
 
-/// How an operation ended.
+/// The outcome of an operation.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Outcome {
     /// It took effect, with this result.

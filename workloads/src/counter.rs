@@ -1,4 +1,4 @@
-//! The workload `counter`: a number that is changed by amounts.
+//! The workload `counter`: clients add to a number and read it.
 //!
 //! | operation | argument | result |
 //! |---|---|---|

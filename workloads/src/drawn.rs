@@ -1,5 +1,5 @@
-//! Workloads whose operations are drawn by weight, each with an argument of its own. Such a workload
-//! is data, in a file of its own.
+//! Workloads that draw operations by weight, each with an independent argument. Each such workload
+//! is defined as data in its own file.
 
 use std::sync::Arc;
 
@@ -17,13 +17,13 @@ pub struct ByWeight {
     /// The operation that reads a key.
     pub(crate) read: Option<&'static str>,
     pub(crate) mix: Mix,
-    /// What there is under each key at the start, where that is not nothing.
+    /// Returns the initial value of each key, if there is one.
     pub(crate) initial: fn() -> Option<Value>,
-    /// Whether a read takes something away, so that at the end keys are read until they are empty.
+    /// Whether a read removes an element. If so, the final reads drain each key.
     pub(crate) is_emptied: bool,
     /// How many keys are in use at once.
     pub(crate) keys: u64,
-    /// After how many operations a key is retired.
+    /// The number of operations after which a key is retired.
     pub(crate) ops_per_key: u64,
 }
 
@@ -73,18 +73,18 @@ impl Workload for ByWeight {
     }
 }
 
-/// What one workload's operations are.
+/// The operations of a workload.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Mix {
-    /// The operations and how often each is drawn, relative to the others.
+    /// The operations and their relative weights.
     pub operations: &'static [(&'static str, u64)],
-    /// The argument of an operation.
+    /// Draws the argument of an operation.
     pub argument: fn(&str, &mut Draw<'_>) -> Value,
     /// Whether operations have keys.
     pub has_keys: bool,
 }
 
-/// Where arguments come from.
+/// The state for drawing arguments.
 pub(crate) struct Draw<'a> {
     pub stream: &'a mut Stream,
     pub client: u32,
@@ -93,7 +93,7 @@ pub(crate) struct Draw<'a> {
 }
 
 impl Draw<'_> {
-    /// A number that no client draws twice in a run.
+    /// Returns a number that is unique across all clients of the run.
     pub fn unique(&mut self) -> i64 {
         let number = u64::from(self.clients)
             .wrapping_mul(*self.counter)
@@ -103,7 +103,7 @@ impl Draw<'_> {
     }
 }
 
-/// Draws operations by a mix. What is drawn does not depend on what the client saw.
+/// Draws operations from a mix, independently of earlier results.
 struct Drawn {
     mix: Mix,
     names: Vec<Arc<str>>,
@@ -134,7 +134,7 @@ impl Drawn {
             }
             drawn -= weight;
         }
-        // Not reached: what is drawn is below the sum of the weights.
+        // Unreachable: `drawn` is below the sum of the weights.
         self.names.last().cloned().unwrap_or_default()
     }
 }

@@ -1,5 +1,5 @@
-//! The generator that every workload here uses: operations drawn by weight, on keys taken from
-//! the ring.
+//! The generator for the workloads `register` and `kv`. It draws operations by weight and takes
+//! keys from the ring.
 
 use std::sync::Arc;
 
@@ -8,14 +8,14 @@ use seeds::{Purpose, Stream};
 
 use crate::{Context, Generator, Invocation, Mix, Options, Outcome, Values};
 
-/// What one workload's operations are.
+/// The operations of a workload.
 #[derive(Debug)]
 pub(crate) struct Recipe {
-    /// The operations and how often each is drawn, relative to the others.
+    /// The operations and their relative weights.
     pub mix: &'static [(&'static str, u64)],
     /// The operation that reads a key.
     pub read: &'static str,
-    /// How a value is written.
+    /// Converts a new value to the workload's format.
     pub value: fn(Fresh) -> Value,
 }
 
@@ -26,24 +26,24 @@ impl Recipe {
     }
 }
 
-/// A value about to be written, before it is put into a workload's form.
+/// A value to write, before conversion to a workload's format.
 #[derive(Debug, Clone, Copy)]
 pub(crate) enum Fresh {
-    /// Value number `counter` of this client among so many, no two alike.
+    /// A unique value, identified by the client and its counter.
     Unique {
         /// The client.
         client: u32,
         /// How many clients there are.
         clients: u32,
-        /// How many values it had before.
+        /// The number of values that the client drew before this one.
         counter: u64,
     },
-    /// One of a few.
+    /// A value from a small range.
     Few(u64),
 }
 
-/// Draws operations by a recipe. What is drawn from the stream does not depend on what the client
-/// saw, only what is made of it does.
+/// Draws operations from a recipe. Earlier results affect how the random draws are used, but never
+/// the draws themselves.
 pub(crate) struct Mixed {
     recipe: &'static Recipe,
     names: Vec<Arc<str>>,
@@ -51,7 +51,7 @@ pub(crate) struct Mixed {
     values: Values,
     mix: Mix,
     counter: u64,
-    /// The key used last, its slot, and the value it had, where that was seen.
+    /// The last key used, with its slot and value, if the value is known.
     seen: Option<Seen>,
     /// The slot of the operation drawn last.
     slot: u64,
@@ -128,9 +128,8 @@ impl Mixed {
         self.recipe.read.into()
     }
 
-    /// A compare-and-set goes to the key used last, when its value was seen: on a key seen some
-    /// operations ago the others have long written, and hardly any would succeed. Where nothing
-    /// was seen, a read sees first.
+    /// Builds a compare-and-set on the last key used, or a read if its value is unknown. A value
+    /// seen earlier has usually been overwritten, so a compare-and-set on it would rarely succeed.
     fn cas(&mut self, context: &Context, new: Value, f: Arc<str>) -> Invocation {
         if let Some(seen) = self.seen.take() {
             self.slot = seen.slot;

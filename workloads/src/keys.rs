@@ -7,12 +7,10 @@ use histories::Value;
 /// The keys in use: a few slots, each with a key that is replaced by a fresh one after a number of
 /// operations.
 ///
-/// Operations are counted over all clients, not by each client for itself. If each counted its
-/// own, a client that hangs at a paused node would come back to keys the others left long ago:
-/// alone on a key nothing contradicts it, and a key that should be finished would be open again.
-/// With one count it goes on where the others are. The price: which generation of a key an
-/// operation meets depends on how the clients interleave; everything else about it is drawn from
-/// the seed alone.
+/// All clients share the operation count. With a count per client, a client stuck on a paused node
+/// would return to keys that the others have left. No other client could contradict it there, and
+/// it would reopen finished keys. The cost is that an operation's key generation depends on how the
+/// clients interleave. Everything else about the operation is drawn from the seed.
 #[derive(Debug)]
 pub struct KeyRing {
     /// Operations begun on each slot.
@@ -22,8 +20,8 @@ pub struct KeyRing {
 }
 
 impl KeyRing {
-    /// A ring of so many slots (at least one, at most [`SLOTS_MAX`]), whose keys are retired after
-    /// so many operations (at least one).
+    /// Creates a ring whose keys are retired after `ops_per_key` operations (at least one).
+    /// `slots` is clamped to between 1 and [`SLOTS_MAX`].
     pub fn new(slots: u64, ops_per_key: u64) -> Self {
         let slots = slots.clamp(1, SLOTS_MAX);
         let begun = (0..slots).map(|_| AtomicU64::new(0)).collect();
@@ -34,7 +32,7 @@ impl KeyRing {
         }
     }
 
-    /// The same with whole numbers as keys, instead of texts.
+    /// Like `new`, with integer keys instead of strings.
     pub fn numbered(slots: u64, ops_per_key: u64) -> Self {
         KeyRing {
             is_numbered: true,
@@ -54,15 +52,15 @@ impl KeyRing {
         self.begun.len() as u64
     }
 
-    /// The key now in use in this slot (taken modulo the number of slots), for one operation.
+    /// Returns the current key of `slot` (modulo the number of slots) and counts one operation.
     pub fn take(&self, slot: u64) -> Value {
         let slot = slot % self.slots();
-        // Only a count: no other memory depends on its order.
+        // Relaxed is enough: no other memory depends on this counter.
         let begun = self.begun[slot as usize].fetch_add(1, Ordering::Relaxed);
         self.key(slot, begun / self.ops_per_key)
     }
 
-    /// The key now in use in this slot, for an operation that does not count.
+    /// Returns the current key of `slot` without counting an operation.
     pub fn look(&self, slot: u64) -> Value {
         let slot = slot % self.slots();
         self.key(
@@ -71,7 +69,7 @@ impl KeyRing {
         )
     }
 
-    /// Keys that have been used, the newest generation of every slot first, at most so many.
+    /// Returns up to `keys_max` used keys, starting with the newest generation of every slot.
     pub fn used(&self, keys_max: usize) -> Vec<Value> {
         let counts = self.begun.iter().map(|begun| begun.load(Ordering::Relaxed));
         let generations: Vec<u64> = counts
@@ -92,7 +90,7 @@ impl KeyRing {
     }
 }
 
-/// Slots in a ring, at most.
+/// The maximum number of slots in a ring.
 pub const SLOTS_MAX: u64 = 100_000;
 
 #[cfg(test)]

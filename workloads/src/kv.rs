@@ -1,20 +1,20 @@
-//! The workload `kv`: a few keys of text.
+//! The workload `kv`: a few keys with string values.
 //!
 //! | operation | argument | result |
 //! |---|---|---|
-//! | `get` | nil | the text; nil where the key is missing |
-//! | `put` | the text | nil |
-//! | `append` | the text to add, to nothing where the key is missing | nil |
+//! | `get` | nil | the string; nil if the key is missing |
+//! | `put` | the string | nil |
+//! | `append` | the string to append; a missing key counts as empty | nil |
 //! | `cas` | `[expected new]`; nil expects the key to be missing | whether it was swapped |
 //! | `delete` | nil | whether the key was there |
 //!
-//! Values are short words that end in a space, so that a text of several appended ones can be
-//! taken apart again: `"3.17 "` is value 17 of client 3.
+//! Values are short words that end in a space, so that appended values can be split again.
+//! `"3.17 "` is value 17 of client 3.
 
 use crate::generator::{Fresh, Mixed, Recipe};
 use crate::{Context, Generator, Options, Values, Workload};
 
-/// Get, put, append, compare-and-set and delete of texts.
+/// Get, put, append, compare-and-set and delete on strings.
 #[derive(Debug)]
 pub struct Kv;
 

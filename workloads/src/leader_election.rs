@@ -1,15 +1,15 @@
-//! The workload `leader-election`: candidates become the leader of a term, and everybody may ask who leads.
+//! The workload `leader-election`: clients campaign to lead a term, and query the current leader.
 //!
 //! | operation | argument | result |
 //! |---|---|---|
-//! | `campaign` | the name of the candidate, `c` with the number of the client | `{leader, term}`: whoever leads now |
+//! | `campaign` | the candidate: `c` and the client's number | the current `{leader, term}` |
 //! | `leader` | nil | `{leader, term}`; nil when there is none yet |
 
 use histories::Value;
 
 use crate::drawn::{ByWeight, Mix};
 
-/// Campaigns, and questions who leads.
+/// Campaigns and leader queries.
 pub static LEADER_ELECTION: ByWeight = ByWeight {
     name: "leader-election",
     model: None,

@@ -1,12 +1,12 @@
-//! What clients do: the generators of operations, and the clients that speak a system's protocol.
+//! Operation generators, and clients for the protocols of the systems under test.
 //!
-//! - [`Workload`]: a set of operations with their mix and the model that judges them; one file
-//!   each, found by [`by_name`].
-//! - [`Generator`]: pure; draws one client's operations from its own stream of chance.
+//! - [`Workload`]: a mix of operations and the model that checks them. Each has its own file, and
+//!   [`by_name`] looks one up.
+//! - [`Generator`]: draws one client's operations from its own random stream, without I/O.
 //! - [`KeyRing`]: the keys in use, shared by all clients of a run.
-//! - [`Client`]: the seam to a system under test; [`clients`] has an implementation for each.
+//! - [`Client`]: the interface to a system under test. [`clients`] has the implementations.
 //!
-//! Nothing here knows of faults, and only [`clients`] touches the network.
+//! This crate is independent of faults, and only [`clients`] uses the network.
 
 mod append;
 mod bank;

@@ -4,10 +4,10 @@
 //! |---|---|---|
 //! | `acquire` | nil | true (`fenced-lock`: the fencing token), or false when it was held |
 //! | `release` | nil | true, or false when the caller does not hold it |
-//! | `write` (`fenced-lock`) | the token of the lock it holds | true, or false when the token is checked and no longer that of the holder |
+//! | `write` (`fenced-lock`) | a held lock's token | true, or false if rejected as outdated |
 //!
-//! The holder is the process. While it holds a lock it tries to take others, so that it holds it
-//! for a while, and writes what the lock protects; what it holds it gives back.
+//! A lock is held by a process. To hold it for a while, the process tries to acquire other locks
+//! and writes to the protected resource. Then it releases the lock.
 
 use std::sync::Arc;
 
@@ -24,21 +24,21 @@ pub struct Locks {
     has_tokens: bool,
 }
 
-/// Acquires and releases; a lock says only whether it was taken.
+/// Acquires and releases. An acquire returns only whether it succeeded.
 pub static LOCK: Locks = Locks {
     name: "lock",
     model: "mutex",
     has_tokens: false,
 };
 
-/// Acquires and releases; a lock answers a token that is larger than all before.
+/// Acquires and releases. An acquire returns a token that is larger than all earlier ones.
 pub static FENCED_LOCK: Locks = Locks {
     name: "fenced-lock",
     model: "fenced-lock",
     has_tokens: true,
 };
 
-/// How many locks a client holds at once, at most.
+/// The maximum number of locks that a client holds at once.
 const HELD_MAX: usize = 2;
 
 impl Workload for Locks {
@@ -82,13 +82,13 @@ impl Workload for Locks {
     }
 }
 
-/// Takes locks, writes what they protect, and gives back what it holds.
+/// Acquires locks, writes to the resources that they protect, and releases them.
 struct Holder {
     stream: Stream,
     writes: bool,
-    /// The locks, each with what its acquire answered.
+    /// The key and acquire result of each held lock.
     held: Vec<(Value, Value)>,
-    /// The one that it gives back, or gave back last.
+    /// The lock of the current or most recent release.
     releasing: (Value, Value),
     acquire: Arc<str>,
     release: Arc<str>,
@@ -124,7 +124,7 @@ impl Generator for Holder {
         let gives_back = self.stream.chance(1, 2);
         if self.held.len() < HELD_MAX && (self.held.is_empty() || !gives_back) {
             let key = context.keys.take(slot);
-            // Who holds it already would only be refused.
+            // Acquiring a lock that this client already holds would only be refused.
             if self.held.iter().all(|(held, _)| *held != key) {
                 return Invocation {
                     f: self.acquire.clone(),
@@ -143,7 +143,7 @@ impl Generator for Holder {
 
     fn observe(&mut self, invocation: &Invocation, outcome: &Outcome) {
         match (&*invocation.f, outcome, &invocation.key) {
-            // The process is retired, and with it whatever it holds.
+            // The process is retired, and its successor holds no locks.
             (_, Outcome::Info, _) => self.held.clear(),
             ("acquire", Outcome::Ok(answer), Some(key)) if *answer != Value::Bool(false) => {
                 self.held.push((key.clone(), answer.clone()));

@@ -8,38 +8,38 @@ use serde::{Deserialize, Serialize};
 /// How a workload is run.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Options {
-    /// How many keys are in use at once. Few, so that clients meet on them.
+    /// The number of keys in use at once. It is small, so that clients contend.
     pub keys: u64,
-    /// After how many operations a key is retired and replaced by a fresh one, so that a check
-    /// has many short histories rather than a few long ones.
+    /// The number of operations after which a key is replaced. This gives the checker many short
+    /// histories rather than a few long ones.
     pub ops_per_key: u64,
     /// Which values are written.
     pub values: Values,
 }
 
-/// Changes to a workload's usual operations.
+/// Adjustments to a workload's default operations.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, default)]
 pub struct Mix {
-    /// How many of 100 operations are drawn as reads. The others keep their proportions.
+    /// The percentage of operations drawn as reads. The others keep their proportions.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub read_percent: Option<u64>,
-    /// Texts are padded to so many bytes.
+    /// Strings are padded to this many bytes.
     pub value_bytes: u64,
 }
 
 /// Which values are written. As text: `unique` or `few:N`.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub enum Values {
-    /// No value twice in a run, so that a read names the write it saw.
+    /// No value is written twice in a run, so a read identifies the write that it saw.
     #[default]
     Unique,
-    /// Only so many different values, at least one: harder to check, and closer to what
-    /// applications do.
+    /// Only this many distinct values, at least one. This is harder to check, and closer to real
+    /// applications.
     Few(u64),
 }
 
-/// A text that names no way to choose values.
+/// An error from parsing `Values`.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("unknown values {text:?} (known: unique, few:N with N of at least 1)")]
 pub struct UnknownValues {
@@ -76,23 +76,23 @@ impl fmt::Display for Values {
     }
 }
 
-/// How transactions are drawn, where a workload has some.
+/// Options for generating transactions.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, default)]
 pub struct TransactionOptions {
-    /// Steps of a transaction, at least.
+    /// The minimum number of steps.
     pub steps_min: u64,
-    /// Steps of a transaction, at most.
+    /// The maximum number of steps.
     pub steps_max: u64,
-    /// Of 100 transactions, how many only read. Where nothing is said, every other step reads, and nothing more is
-    /// made of it.
+    /// The percentage of read-only transactions. If unset, each step is independently a read with
+    /// probability one half.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub read_only_percent: Option<u64>,
-    /// Which of the keys in use a step is on.
+    /// How a step's key is chosen.
     pub key_choice: KeyChoice,
 }
 
-/// Steps of a transaction, at most, whatever is asked for.
+/// The upper limit for `steps_max`.
 pub const STEPS_MAX: u64 = 100;
 
 impl Default for TransactionOptions {
@@ -107,10 +107,10 @@ impl Default for TransactionOptions {
 }
 
 impl TransactionOptions {
-    /// Refuses what no transaction can be, naming the field.
+    /// Validates the options.
     ///
     /// # Errors
-    /// In words: what is wrong.
+    /// Fails if the number of steps or the read-only percentage is out of range.
     pub fn validate(&self) -> Result<(), String> {
         let (min, max) = (self.steps_min, self.steps_max);
         if min == 0 || min > max || max > STEPS_MAX {
@@ -127,14 +127,14 @@ impl TransactionOptions {
     }
 }
 
-/// Which of the keys in use a step is on.
+/// How a step's key is chosen among the keys in use.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum KeyChoice {
-    /// Half of all steps on one key, a quarter on the next, and so on: so some are contended.
+    /// Half of all steps use one key, a quarter the next, and so on. This creates contention.
     #[default]
     Skewed,
-    /// All alike.
+    /// All keys are equally likely.
     Uniform,
 }
 

@@ -1,11 +1,11 @@
-//! A regular expression that compares and is written as its text.
+//! A regular expression that is compared and serialized as its source text.
 
 use std::fmt;
 
 use regex::Regex;
 use serde::{Deserialize, Serialize};
 
-/// A regular expression, sound since it was read.
+/// A regular expression, validated when it is parsed.
 #[derive(Clone, Serialize, Deserialize)]
 #[serde(try_from = "String", into = "String")]
 pub struct Pattern(Regex);
@@ -16,7 +16,7 @@ impl Pattern {
         &self.0
     }
 
-    /// What it finds in a text: its first group where it has one, else the whole match.
+    /// Searches `text`. Returns the first capture group if there is one, or else the whole match.
     pub fn find<'t>(&self, text: &'t str) -> Option<&'t str> {
         let found = self.0.captures(text)?;
         found.get(1).or(found.get(0)).map(|found| found.as_str())
@@ -29,7 +29,7 @@ impl TryFrom<String> for Pattern {
     fn try_from(text: String) -> Result<Self, String> {
         match Regex::new(&text) {
             Ok(regex) => Ok(Pattern(regex)),
-            // The last line says what is wrong, those before point at where with spaces.
+            // The last line has the message. The earlier lines only mark the position.
             Err(error) => {
                 let error = error.to_string();
                 let why = error.lines().last().unwrap_or_default().trim();

@@ -1,8 +1,8 @@
-//! The workload `queue`: values that are delivered once, in the order in which they came.
+//! The workload `queue`: values must be delivered once, in FIFO order.
 //!
 //! | operation | argument | result |
 //! |---|---|---|
-//! | `enqueue` | the value, unlike all others | nil |
+//! | `enqueue` | a unique value | nil |
 //! | `dequeue` | nil | the value taken; nil when the queue was empty |
 //!
 //! At the end every queue is emptied.

@@ -1,4 +1,4 @@
-//! The workload `register`: a few registers of whole numbers, each under its own key.
+//! The workload `register`: a few integer registers, each under its own key.
 //!
 //! | operation | argument | result |
 //! |---|---|---|
@@ -11,11 +11,11 @@ use histories::Value;
 use crate::generator::{Fresh, Mixed, Recipe};
 use crate::{Context, Generator, Options, Values, Workload};
 
-/// Read, write and compare-and-set of whole numbers.
+/// Read, write and compare-and-set on integers.
 #[derive(Debug)]
 pub struct Register;
 
-/// Unique values are numbers that leave the client's number when divided by that of the clients.
+/// A unique value equals the client's number modulo the number of clients.
 static RECIPE: Recipe = Recipe {
     mix: &[("read", 45), ("write", 30), ("cas", 25)],
     read: "read",

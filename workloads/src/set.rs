@@ -2,14 +2,14 @@
 //!
 //! | operation | argument | result |
 //! |---|---|---|
-//! | `add` | the element, unlike all others | nil |
+//! | `add` | a unique element | nil |
 //! | `read` | nil | the list of all elements |
 
 use histories::Value;
 
 use crate::drawn::{ByWeight, Mix};
 
-/// Adds, and reads of everything.
+/// Adds, and reads of the whole set.
 pub static SET: ByWeight = ByWeight {
     name: "set",
     model: Some("set"),

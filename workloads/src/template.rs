@@ -1,20 +1,20 @@
-//! Texts with placeholders in braces.
+//! String templates with placeholders in braces.
 
 /// Why a template cannot be filled in.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum TemplateError {
-    /// Nothing is known by this name.
+    /// An unknown placeholder.
     #[error("unknown placeholder {{{0}}}")]
     Unknown(String),
-    /// A brace without its partner.
+    /// An unmatched brace.
     #[error("{0:?} has a brace without its partner (hint: {{{{ and }}}} stand for braces)")]
     Brace(String),
 }
 
-/// Puts what is known in the place of placeholders; `{{` and `}}` stand for braces.
+/// Replaces each placeholder with its value from `known`. `{{` and `}}` are literal braces.
 ///
 /// # Errors
-/// A placeholder of which nothing is known, or a brace without its partner.
+/// Fails on an unknown placeholder or an unmatched brace.
 pub fn fill(
     template: &str,
     known: impl Fn(&str) -> Option<String>,

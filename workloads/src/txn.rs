@@ -2,11 +2,11 @@
 //!
 //! | workload | operation | argument and result |
 //! |---|---|---|
-//! | `list-append` | `txn` | `[["r" "k0-0" nil] ["append" "k1-0" 5]]`; reads come back with the list that they found |
-//! | `rw-register` | `txn` | `[["r" "k0-0" nil] ["w" "k1-0" 5]]`; reads come back with the value that they found |
+//! | `list-append` | `txn` | `[["r" "k0-0" nil] ["append" "k1-0" 5]]`; reads return the list |
+//! | `rw-register` | `txn` | `[["r" "k0-0" nil] ["w" "k1-0" 5]]`; reads return the value |
 //!
-//! No element is added and no value written twice, so that a read tells which transactions it has seen. A key
-//! is replaced after so many writes: many defects need a row that does not exist yet.
+//! Elements and values are unique, so a read identifies the transactions that it saw. A key is
+//! replaced after a number of writes, because many bugs need a row that does not exist yet.
 
 use std::sync::Arc;
 
@@ -19,7 +19,7 @@ use crate::{
     Values, Workload,
 };
 
-/// Transactions that read, and write in one way.
+/// A workload of transactions with reads and one kind of write.
 #[derive(Debug)]
 pub struct Transactions {
     name: &'static str,
@@ -28,7 +28,7 @@ pub struct Transactions {
     write: &'static str,
 }
 
-/// Transactions on lists: reads, and additions at the end.
+/// Transactions on lists: reads and appends.
 pub static LIST_APPEND: Transactions = Transactions {
     name: "list-append",
     checks: &["list-append"],
@@ -132,7 +132,7 @@ impl Drawn {
         }
     }
 
-    /// Whether the transaction may write; and whether its last step has to, if no other does.
+    /// Draws whether the transaction may write, and whether its last step must if no other does.
     fn may_and_must_write(&mut self) -> (bool, bool) {
         let percent = self.options.read_only_percent;
         percent.map_or((true, false), |percent| {
@@ -225,7 +225,7 @@ mod tests {
         assert_eq!(reads.len(), keys.used(FINAL_READS_MAX).len());
     }
 
-    /// Goal: what is asked for is drawn. Method: many transactions of one client, counted.
+    /// Draws many transactions for one client, and compares their statistics with the options.
     #[test]
     fn transactions_are_drawn_as_the_options_say() {
         let drawn = |options: TransactionOptions| {

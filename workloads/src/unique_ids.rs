@@ -1,4 +1,4 @@
-//! The workload `unique-ids`: ids, none of which may be given twice.
+//! The workload `unique-ids`: the system must never issue an id twice.
 //!
 //! | operation | argument | result |
 //! |---|---|---|
@@ -8,7 +8,7 @@ use histories::Value;
 
 use crate::drawn::{ByWeight, Mix};
 
-/// Ids, and nothing else.
+/// Requests for new ids.
 pub static UNIQUE_IDS: ByWeight = ByWeight {
     name: "unique-ids",
     model: None,

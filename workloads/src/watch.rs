@@ -1,12 +1,12 @@
-//! The workload `watch`: keys are changed, and others follow every change.
+//! The workload `watch`: some clients write keys, and the others watch every change.
 //!
 //! | operation | argument | result |
 //! |---|---|---|
-//! | `put` | the value, unlike all others | the revision it was written at |
-//! | `watch` | the first revision wanted | the list of `[revision value]` that came, in order |
+//! | `put` | a unique value | the revision of the write |
+//! | `watch` | the first revision wanted | the `[revision value]` events received, in order |
 //!
-//! Every other client watches; it goes on after the last revision it was told. At the end every
-//! key is watched from the start.
+//! Odd-numbered clients watch, and resume after the last revision that they received. At the end of
+//! the run, every key is watched from its first revision.
 
 use std::collections::HashMap;
 use std::sync::Arc;
@@ -17,11 +17,10 @@ use seeds::{Purpose, Stream};
 use crate::workload::FINAL_READS_MAX;
 use crate::{Context, Generator, Invocation, KeyRing, Options, Outcome, Values, Workload};
 
-/// Puts, and watches of what was put.
+/// Puts and watches.
 #[derive(Debug)]
 pub struct Watch;
 
-/// The revision before which there is none.
 const FIRST_REVISION: i64 = 1;
 
 /// How a client's error starts when the requested revision is gone. The oldest one left follows.
@@ -86,11 +85,11 @@ impl Workload for Watch {
     }
 }
 
-/// One that puts, or one that watches.
+/// Generates puts or watches, depending on the client's number.
 struct Follower {
     stream: Stream,
     counter: i64,
-    /// The revision to go on with, of each key.
+    /// The next revision to watch for each key.
     next: HashMap<Value, i64>,
     put: Arc<str>,
     watch: Arc<str>,

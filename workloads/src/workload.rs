@@ -1,4 +1,4 @@
-//! What a workload is, and which there are.
+//! The workload and generator traits, and the list of workloads.
 
 use std::sync::Arc;
 
@@ -10,27 +10,26 @@ use crate::{
     Watch,
 };
 
-/// A set of operations with their mix, and the model that judges what came of them.
+/// A mix of operations, and the model that checks their results.
 pub trait Workload: Sync + std::fmt::Debug {
     /// Its name.
     fn name(&self) -> &'static str;
 
-    /// The name of the consistency model, as the checkers know it; none where what the clients saw
-    /// need not have one order.
+    /// Returns the checkers' name for the consistency model, or `None` if the operations need not
+    /// have a single order.
     fn model(&self) -> Option<&'static str>;
 
-    /// The names of the checks of its own, as the checkers know them.
+    /// Returns the checkers' names for the workload-specific checks.
     fn checks(&self) -> &'static [&'static str] {
         &[]
     }
 
-    /// What every key holds before the first operation, in the form of the model; none for
-    /// whatever the model says.
+    /// Returns each key's initial value in the model's format, or `None` for the model's default.
     fn initial(&self) -> Option<Value> {
         None
     }
 
-    /// The operation that looks at a key; none where every operation changes something.
+    /// Returns the operation that reads a key, or `None` if every operation can write.
     fn read(&self) -> Option<&'static str>;
 
     /// Whether an operation only reads. A cluster that answers nothing else has not recovered.
@@ -38,24 +37,24 @@ pub trait Workload: Sync + std::fmt::Debug {
         Some(&*invocation.f) == self.read() || invocation.is_read_only_txn()
     }
 
-    /// Whether reads change nothing, so that every node can be asked for the same.
+    /// Returns whether reads have no side effects, so that they can be repeated on every node.
     fn has_pure_reads(&self) -> bool {
         self.read().is_some()
     }
 
-    /// Every operation it has.
+    /// Returns the names of all operations.
     fn operations(&self) -> Vec<&'static str>;
 
-    /// Those of its operations that it can do without: where a client lacks one, the others are drawn.
+    /// Returns the operations that can be omitted if a client does not support them.
     fn optional(&self) -> &'static [&'static str] {
         &[]
     }
 
-    /// How it is run unless something else is asked for.
+    /// Returns the default options.
     fn defaults(&self) -> Options;
 
-    /// The generator of one client's operations. The same seed, context and options give the same
-    /// operations, as far as the keys have been used alike and the answers were the same.
+    /// Creates the generator for one client. The same seed, context and options give the same
+    /// operations, provided that key usage and results are also the same.
     fn generator(&self, seed: u64, context: &Context, options: &Options) -> Box<dyn Generator>;
 
     /// Whether its generators follow [`Generator::set_mix`].
@@ -63,12 +62,12 @@ pub trait Workload: Sync + std::fmt::Debug {
         false
     }
 
-    /// Whether its values are texts, which a [`Mix`] can pad.
+    /// Whether its values are strings, which a [`Mix`] can pad.
     fn has_text_values(&self) -> bool {
         false
     }
 
-    /// The generator of one client's transactions, drawn as these options say; none for a workload that has none.
+    /// Creates one client's transaction generator, or returns `None` if there are no transactions.
     fn transactions(
         &self,
         _seed: u64,
@@ -78,9 +77,9 @@ pub trait Workload: Sync + std::fmt::Debug {
         None
     }
 
-    /// A read of every key ever used, to be done when everything is healed: what is acknowledged
-    /// and not there any more shows here at the latest. The newest keys come first; beyond
-    /// [`FINAL_READS_MAX`] the oldest are left out.
+    /// Returns a read of every key used, to run after all faults are healed. These reads expose any
+    /// acknowledged write that was lost. The newest keys come first, and those beyond
+    /// [`FINAL_READS_MAX`] are omitted.
     fn final_reads(&self, keys: &KeyRing) -> Vec<Invocation> {
         let Some(f) = self.read() else {
             return Vec::new();
@@ -94,37 +93,36 @@ pub trait Workload: Sync + std::fmt::Debug {
         keys.used(FINAL_READS_MAX).into_iter().map(read).collect()
     }
 
-    /// Whether a final read that ended so is to be made once more, as one that took a single one of
-    /// many.
+    /// Returns whether to repeat a final read with this outcome, as when draining a queue.
     fn is_unfinished(&self, _read: &Invocation, _outcome: &Outcome) -> bool {
         false
     }
 }
 
-/// Final reads, at most.
+/// The maximum number of final reads.
 pub const FINAL_READS_MAX: usize = 2_000;
 
 /// One client's operations, drawn one by one. Pure: no clock, no network.
 pub trait Generator: Send {
-    /// The client's next operation.
+    /// Draws the client's next operation.
     fn next(&mut self, context: &Context) -> Invocation;
 
-    /// What came of the operation drawn last, so that a compare-and-set can expect what was seen.
+    /// Records the last operation's outcome, so that a compare-and-set can expect a value it saw.
     fn observe(&mut self, invocation: &Invocation, outcome: &Outcome);
 
     /// Receives the error of the last operation, if it had one.
     fn observe_error(&mut self, _invocation: &Invocation, _error: &str) {}
 
-    /// The next operation that this very client makes at the end of a run, besides the workload's final reads.
+    /// Returns this client's next operation at the end of a run, in addition to the final reads.
     fn next_final(&mut self, _context: &Context) -> Option<Invocation> {
         None
     }
 
-    /// Draws by this mix from now on, if its workload [has one](Workload::has_mix).
+    /// Switches to this mix, if the workload [has one](Workload::has_mix).
     fn set_mix(&mut self, _mix: Mix) {}
 }
 
-/// Who draws, among whom, on which keys.
+/// A generator's client and the shared keys.
 #[derive(Debug, Clone)]
 pub struct Context {
     /// The client's number, below `clients`. It stays the same when its process is retired.
@@ -135,7 +133,7 @@ pub struct Context {
     pub keys: Arc<KeyRing>,
 }
 
-/// An operation about to be invoked: what the history's `invoke` event says.
+/// An operation to invoke, as recorded in the history's `invoke` event.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Invocation {
     /// The operation's name.
@@ -172,7 +170,7 @@ pub const ALL: [&dyn Workload; 15] = [
     &RW_REGISTER,
 ];
 
-/// A name that no workload has.
+/// The error for an unknown workload name.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("unknown workload {name:?} (known: {})", ALL.map(Workload::name).join(", "))]
 pub struct UnknownWorkload {
@@ -180,10 +178,10 @@ pub struct UnknownWorkload {
     pub name: String,
 }
 
-/// The workload of this name.
+/// Looks up a workload by name.
 ///
 /// # Errors
-/// There is none.
+/// Fails if the name is unknown.
 pub fn by_name(name: &str) -> Result<&'static dyn Workload, UnknownWorkload> {
     let found = ALL.into_iter().find(|workload| workload.name() == name);
     found.ok_or_else(|| UnknownWorkload {

@@ -1,4 +1,4 @@
-//! What is known of an operation once it was tried.
+//! Classification of a request's outcome.
 
 use std::sync::Arc;
 
@@ -6,19 +6,19 @@ use histories::Value;
 
 use crate::{Completion, Outcome};
 
-/// What is known of a request that was sent.
+/// The outcome of a request.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) enum Class {
     /// It took effect, with this result.
     Done(Value),
     /// It did not take effect and never will.
     NotDone(String),
-    /// Nobody knows.
+    /// It may or may not take effect.
     Unknown(String),
 }
 
 impl Class {
-    /// The same, with the node named in what went wrong.
+    /// Prefixes the error message with the node's name.
     pub fn about(self, node: &str) -> Class {
         match self {
             Class::Done(value) => Class::Done(value),
@@ -27,7 +27,7 @@ impl Class {
         }
     }
 
-    /// The same of a request that changes nothing: without an answer it has done nothing either.
+    /// Turns an unknown outcome into a failure. Only valid for a request without side effects.
     pub fn of_a_read(self) -> Class {
         match self {
             Class::Unknown(why) => Class::NotDone(why),
@@ -35,7 +35,7 @@ impl Class {
         }
     }
 
-    /// The completion of an operation that went to this node only.
+    /// Builds the completion of an operation that went only to `node`.
     pub fn complete(self, node: Option<Arc<str>>) -> Completion {
         let (outcome, error) = match self {
             Class::Done(value) => (Outcome::Ok(value), None),

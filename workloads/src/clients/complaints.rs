@@ -1,14 +1,14 @@
-//! What clients cannot put into an outcome.
+//! Client errors that are not outcomes of operations.
 
 use std::sync::{Arc, Mutex, PoisonError};
 
-/// What is wrong with the clients themselves, rather than with the system: a program that cannot be
-/// started or does not speak the protocol. A run whose clients are broken says nothing about the
-/// system. Shared by all clients of a run.
+/// Errors in the clients themselves, such as a program that fails to start or violates the
+/// protocol. A run with broken clients says nothing about the system. All clients of a run share
+/// one list.
 #[derive(Debug, Clone, Default)]
 pub struct Complaints(Arc<Mutex<Vec<String>>>);
 
-/// Only whether it is the same list.
+/// Compares by identity.
 impl PartialEq for Complaints {
     fn eq(&self, other: &Self) -> bool {
         Arc::ptr_eq(&self.0, &other.0)
@@ -17,11 +17,11 @@ impl PartialEq for Complaints {
 
 impl Eq for Complaints {}
 
-/// Complaints that are kept: the first ones say it.
+/// Later complaints are dropped: the first few explain the problem.
 const COMPLAINTS_MAX: usize = 20;
 
 impl Complaints {
-    /// Adds a complaint, unless the same was made before.
+    /// Adds a complaint, unless it is a duplicate or the list is full.
     pub fn add(&self, complaint: String) {
         let mut complaints = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         if complaints.len() < COMPLAINTS_MAX && !complaints.contains(&complaint) {
@@ -29,7 +29,7 @@ impl Complaints {
         }
     }
 
-    /// The first complaint, if there is any.
+    /// Returns the first complaint, if any.
     pub fn first(&self) -> Option<String> {
         let complaints = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         complaints.first().cloned()

@@ -1,17 +1,17 @@
-//! What the keys of a workload hold, and how it is written in a system that knows texts only.
+//! The data types of workloads, and their encoding for systems that store only strings.
 
 use std::str::FromStr;
 
 use histories::Value;
 
-/// What the keys of a workload hold. Two workloads may have operations of the same name, as `read`:
-/// a client for several must know which of them it serves.
+/// The data type of a workload's keys. Workloads share operation names such as `read`, so a client
+/// that supports several must know which one is running.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub enum Data {
-    /// A whole number: `read`, `write`, `cas`.
+    /// An integer: `read`, `write`, `cas`.
     #[default]
     Register,
-    /// A text: `get`, `put`, `append`, `cas`, `delete`.
+    /// A string: `get`, `put`, `append`, `cas`, `delete`.
     Kv,
     /// A set: `add`, `read`.
     Set,
@@ -23,7 +23,7 @@ pub enum Data {
     Counter,
     /// A lock: `acquire`, `release`.
     Lock,
-    /// A lock whose holder is told a token.
+    /// A lock whose holder receives a fencing token.
     FencedLock,
     /// Accounts: `transfer`, `read`.
     Bank,
@@ -35,7 +35,7 @@ pub enum Data {
     Registers,
 }
 
-/// Each with the name of its workload.
+/// The workload name of each data type.
 const NAMES: [(Data, &str); 12] = [
     (Data::Register, "register"),
     (Data::Kv, "kv"),
@@ -80,7 +80,7 @@ impl FromStr for Data {
     }
 }
 
-/// A number or a text as a text.
+/// Formats an integer or a string as plain text.
 pub(crate) fn text_of(value: &Value) -> Option<String> {
     match value {
         Value::Int(number) => Some(number.to_string()),
@@ -89,13 +89,13 @@ pub(crate) fn text_of(value: &Value) -> Option<String> {
     }
 }
 
-/// The number that was written as this text: "07" is not what anybody wrote.
+/// Parses an integer in canonical form. Rejects "07", which no client writes.
 pub(crate) fn number_in(text: &str) -> Option<Value> {
     let number = text.parse::<i64>().ok()?;
     (number.to_string() == text).then_some(Value::Int(number))
 }
 
-/// An element of a set or list as JSON: a number and a text that looks like it stay two things.
+/// Encodes a set or list element as JSON, so that `5` and `"5"` stay distinct.
 pub(crate) fn element_text(value: &Value) -> Option<String> {
     match value {
         Value::Int(_) | Value::Text(_) => serde_json::to_string(value).ok(),
@@ -103,7 +103,7 @@ pub(crate) fn element_text(value: &Value) -> Option<String> {
     }
 }
 
-/// The element that was written as this JSON.
+/// Decodes an element from JSON.
 pub(crate) fn element_in(text: &str) -> Option<Value> {
     match serde_json::from_str(text).ok()? {
         serde_json::Value::Number(_) => number_in(text),

@@ -1,26 +1,30 @@
-//! The client of etcd, version 3, over its HTTP/JSON gateway (`/v3/…`, from etcd 3.4 on).
+//! A client for etcd v3's HTTP/JSON gateway (`/v3/…`, etcd 3.4 or later).
 //!
 //! | data | operation | requests |
 //! |---|---|---|
-//! | register, kv | `read`, `get` | `kv/range` of the key, linearizable unless [`EtcdOptions::serializable`] |
+//! | register, kv | `read`, `get` | `kv/range`, linearizable unless [`EtcdOptions::serializable`] |
 //! | | `write`, `put` | `kv/put` |
 //! | | `cas` | `kv/txn`: put if the value is the expected one (nil: if the key is missing) |
 //! | | `delete` | `kv/deleterange` |
-//! | kv, list | `append` | `kv/range`, then `kv/txn`: put if the key's revision is still that one |
-//! | set | `add` | `kv/put` of a key of the element's own below the set's |
-//! | | `read` | `kv/range` of all keys below the set's |
-//! | counter | `add` | as `append` |
+//! | kv, list | `append` | `kv/range`, then `kv/txn`: put if the key's revision is unchanged |
+//! | set | `add` | `kv/put` of one key per element, under the set's prefix |
+//! | | `read` | `kv/range` of the set's prefix |
+//! | counter | `add` | like `append` |
 //! | watch | `put` | `kv/put`; its revision is the result |
-//! | | `watch` | `watch`, a stream that is kept from operation to operation; `kv/range` to know its end |
-//! | lock, fenced lock | `acquire` | `lease/grant`, then `kv/txn`: put under the lease if the key is missing; its revision is the fencing token |
-//! | | `release` | `kv/txn`: delete if the key was made at that revision |
-//! | lists, registers | `txn` | `kv/txn`: reads of the keys that it depends on; then, if it writes, `kv/txn`: puts if none of them has changed since |
-//! | fenced lock | `write` | `kv/txn`: put a key of its own if the lock's key was made at the revision that the token is; without [`EtcdOptions::check_tokens`] a `kv/put` |
+//! | | `watch` | `watch`, a stream kept open between operations; `kv/range` to find its end |
+//! | lock, fenced lock | `acquire` | `lease/grant`, then `kv/txn`: leased put if key is missing |
+//! | | `release` | `kv/txn`: delete if the key was created at the revision of that put |
+//! | lists, registers | `txn` | `kv/txn` to read; if it writes, `kv/txn`: put if no read changed |
+//! | fenced lock | `write` | `kv/txn`: put a separate key if the token is current |
 //!
-//! One operation goes to one node. A transaction whose condition did not hold has changed nothing,
-//! so an `append` or counter's `add` reads and tries again, a few times. Nothing else is sent
-//! twice. The position of an answer is a revision: that at which the change was made or the key that
-//! was read was changed last. Which of etcd's errors say that nothing happened and never will is the table in `answer`.
+//! A fencing token is the revision at which the lock's key was created. Without
+//! [`EtcdOptions::check_tokens`], a `write` is a plain `kv/put`.
+//!
+//! Each operation goes to one node. A transaction whose condition fails changes nothing, so
+//! `append` and a counter's `add` read again and retry a few times. Nothing else is retried.
+//!
+//! A position is the revision of the write, or of the last write to the key that was read. The
+//! `answer` module lists the errors that are definite failures.
 
 mod answer;
 mod keeper;
@@ -48,28 +52,26 @@ use keeper::Keeper;
 use request::Condition;
 use watch::Watches;
 
-/// How a client of etcd behaves.
+/// Options for the etcd client.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, default)]
 pub struct EtcdOptions {
-    /// What the keys hold: the workload's business.
+    /// The data type of the keys. Set by the workload.
     #[serde(skip)]
     pub data: Data,
-    /// How long an operation may take before its outcome is unknown, in milliseconds: the plan's
-    /// business.
+    /// The timeout after which an outcome is unknown, in milliseconds. Set by the plan.
     #[serde(skip)]
     pub timeout_ms: u64,
-    /// Whether reads are answered from a node's own state, which may be old.
+    /// Whether a node serves reads from its local state, which may be stale.
     pub serializable: bool,
-    /// For how long a lock is granted, in seconds.
+    /// The TTL of a lock's lease, in seconds.
     pub lease_ttl_s: u64,
-    /// Whether the lease of a lock is prolonged for as long as it is held. Without that its holder
-    /// is as one that stands still.
+    /// Whether to renew a lock's lease while it is held. Without renewal, the holder acts like a
+    /// paused process.
     pub keep_leases: bool,
-    /// Whether a write of what a lock protects is done only while the token it comes with is that of
-    /// the lock's holder.
+    /// Whether a write to the protected resource requires the current holder's fencing token.
     pub check_tokens: bool,
-    /// How long the client waits before it returns after an operation that failed, in milliseconds.
+    /// The delay before a failed operation returns, in milliseconds.
     pub fail_pause_ms: u64,
 }
 
@@ -88,8 +90,8 @@ impl Default for EtcdOptions {
 }
 
 impl EtcdOptions {
-    /// What etcd's documentation promises for transactions, by the name that the checkers know: the state of a
-    /// single node may be old, but it is one that there was.
+    /// Returns the checkers' name for the isolation level that etcd documents. A node's local state
+    /// may be stale, but it is always a state that once existed.
     pub fn promise(&self) -> &'static str {
         match self.serializable {
             true => "serializable",
@@ -98,8 +100,8 @@ impl EtcdOptions {
     }
 }
 
-/// How often a change that depends on what was read is tried before it is given up: others were
-/// always quicker, and nothing was done.
+/// The maximum number of attempts at a read-modify-write. If all of them conflict, the operation
+/// fails without effect.
 const CHANGES_MAX: u32 = 5;
 
 /// A client of etcd.
@@ -108,17 +110,17 @@ pub struct Etcd {
     options: EtcdOptions,
     route: Route,
     line: Line,
-    /// The locks this client holds as far as it knows.
+    /// The locks that this client believes it holds.
     held: Vec<Held>,
     watches: Watches,
     position: Position,
 }
 
-/// Why an operation ends early.
+/// The result of one step. An error is the outcome of the whole operation.
 type Step<T> = Result<T, Class>;
 
 impl Etcd {
-    /// Client number `client` of the run with this seed, for the cluster of these nodes.
+    /// Creates client number `client` for a run with this seed and these nodes.
     pub fn new(seed: u64, client: u32, nodes: Arc<[Node]>, options: EtcdOptions) -> Self {
         Etcd {
             route: Route::new(seed, client, nodes, options.fail_pause_ms),
@@ -171,7 +173,7 @@ impl Etcd {
         }
     }
 
-    /// The node to ask: that which shows the watch already, else as ever.
+    /// Chooses the node that already serves this watch, or else the route's next node.
     fn choose(&mut self, invocation: &Invocation) -> Option<(usize, Node)> {
         let next = self.route.next();
         let watched = match (self.options.data, &invocation.key) {
@@ -207,28 +209,28 @@ impl Client for Etcd {
     fn keep_to(&mut self, node: Option<&str>, stale: bool) -> bool {
         let can = self.route.keep_to(node, stale);
         if can {
-            // They are of other nodes.
+            // The open watches may be on other nodes.
             self.watches = Watches::default();
         }
         can
     }
 }
 
-/// The requests of one operation: to one node, until one moment.
+/// The requests of one operation. They share a node and a deadline.
 struct Call<'a> {
     line: &'a mut Line,
     node: &'a Node,
-    /// All of the cluster.
+    /// All nodes of the cluster.
     nodes: &'a [Node],
     until: Instant,
-    /// Where the last answer stands that told of the operation's key.
+    /// The position of the last response about the operation's key.
     position: Position,
-    /// Whether nothing was done because others were quicker: the node serves.
+    /// Whether the operation lost a conflict, which shows that the node is healthy.
     is_forestalled: bool,
 }
 
 impl Call<'_> {
-    /// Sends one request and understands its answer.
+    /// Sends one request and classifies the response.
     async fn ask(&mut self, path: &str, body: &Json) -> Step<Json> {
         let request = request::post(path, body);
         let reply = self
@@ -238,8 +240,7 @@ impl Call<'_> {
         answer::understand(reply)
     }
 
-    /// The same for a request that changes nothing: without an answer the operation has certainly
-    /// done nothing.
+    /// Like `ask`, for a request without side effects. A missing response is a definite failure.
     async fn look(&mut self, path: &str, body: &Json) -> Step<Json> {
         self.ask(path, body).await.map_err(Class::of_a_read)
     }
@@ -254,7 +255,7 @@ impl Call<'_> {
         Ok(found)
     }
 
-    /// Puts the value; at which revision.
+    /// Puts the value and returns the revision.
     async fn put(&mut self, key: &str, value: &str) -> Step<i64> {
         let answer = self.ask("kv/put", &request::put(key, value, 0)).await?;
         let revision = answer::revision(&answer)?;
@@ -262,8 +263,8 @@ impl Call<'_> {
         Ok(revision)
     }
 
-    /// The revision at which a key was changed last, 0 where it is missing: of a linearizable read
-    /// that is answered until then.
+    /// Returns the revision of the key's last change, or 0 if the key is missing. Uses a
+    /// linearizable read with the deadline `until`.
     async fn newest(&mut self, key: &str, until: Instant) -> Step<i64> {
         let mut call = Call {
             line: &mut *self.line,
@@ -277,12 +278,12 @@ impl Call<'_> {
         Ok(found.map_or(0, |found| found.revision))
     }
 
-    /// Puts the value if the condition holds; whether it did, and at which revision.
+    /// Applies `then` if the condition holds. Returns whether it held, and the revision.
     async fn put_if(&mut self, condition: &Condition<'_>, then: Json) -> Step<(bool, i64)> {
         self.transact(&request::transaction(condition, &then)).await
     }
 
-    /// Sends a transaction that writes; whether its conditions held, and at which revision.
+    /// Sends a write transaction. Returns whether its conditions held, and the revision.
     async fn transact(&mut self, transaction: &Json) -> Step<(bool, i64)> {
         let answer = self.ask("kv/txn", transaction).await?;
         let (succeeded, revision) = (answer::succeeded(&answer)?, answer::revision(&answer)?);
@@ -290,7 +291,7 @@ impl Call<'_> {
         Ok((succeeded, revision))
     }
 
-    /// Changes a value that depends on the one before.
+    /// Performs a read-modify-write, and retries on conflict.
     async fn change(
         &mut self,
         key: &str,
@@ -329,7 +330,6 @@ async fn follow(
     watches.piece(call, key, from, place).await
 }
 
-/// The operation's key.
 fn key_of(invocation: &Invocation) -> Step<&str> {
     let key = invocation.key.as_ref().and_then(Value::as_text);
     key.filter(|key| !key.is_empty())
@@ -392,7 +392,7 @@ async fn perform(
         }
         (Data::List, "append") => {
             let element = element_text(value).ok_or_else(refusal)?;
-            // One element a line.
+            // One element per line.
             let change =
                 |text: Option<&str>| Ok(format!("{}{element}\n", text.unwrap_or_default()));
             call.change(key, change).await.map(|()| Value::Nil)
@@ -441,12 +441,12 @@ async fn perform(
     }
 }
 
-/// The elements of a set: the names below it.
+/// Reads a set's elements from the key names under the prefix `below`.
 async fn read_set(call: &mut Call<'_>, below: &str, serializable: bool) -> Step<Value> {
     let range = request::range_below(below, serializable);
     let answer = call.look("kv/range", &range).await?;
     let found = answer::found(&answer)?;
-    // A set is the work of many changes.
+    // A set results from many writes, so no single revision wrote it.
     call.position = answer::position(&answer, None, serializable);
     let names = found.iter().map(|found| found.name_below(below));
     elements(names.collect::<Step<Vec<&str>>>()?.into_iter())
@@ -462,17 +462,17 @@ async fn add_to_counter(call: &mut Call<'_>, key: &str, amount: i64) -> Step<Val
     call.change(key, change).await.map(|()| Value::Nil)
 }
 
-/// A lock, as far as its holder knows.
+/// A lock that the client believes it holds.
 #[derive(Debug)]
 struct Held {
     key: String,
-    /// The revision at which the key was made.
+    /// The revision at which the key was created.
     revision: i64,
-    /// Prolongs the lease for as long as this is there.
+    /// Renews the lease until dropped.
     _keeper: Option<Keeper>,
 }
 
-/// Takes the lock under a lease of its own.
+/// Acquires the lock under a new lease.
 async fn acquire(
     call: &mut Call<'_>,
     key: &str,
@@ -480,13 +480,13 @@ async fn acquire(
     held: &mut Vec<Held>,
 ) -> Step<Value> {
     let ttl_s = options.lease_ttl_s;
-    // A lease without a lock is nobody's harm: it ends by itself.
+    // A lease without a lock is harmless: it expires.
     let granted = call.look("lease/grant", &request::grant(ttl_s)).await?;
     let lease = answer::lease(&granted)?;
     let put = request::put(key, "held", lease);
     let (taken, revision) = call.put_if(&Condition::Revision(key, 0), put).await?;
     if !taken {
-        // Only to leave nothing behind: whether it works changes nothing.
+        // This is only cleanup, so errors do not matter.
         let _ = call.look("lease/revoke", &request::lease(lease)).await;
         return Ok(false.into());
     }
@@ -504,7 +504,7 @@ async fn acquire(
     })
 }
 
-/// Gives the lock back if it is still the one that was taken.
+/// Releases the lock if this client still holds it.
 async fn release(call: &mut Call<'_>, key: &str, held: &mut Vec<Held>) -> Step<Value> {
     let Some(place) = held.iter().position(|held| held.key == key) else {
         return Ok(false.into());
@@ -520,7 +520,7 @@ fn elements<'a>(texts: impl Iterator<Item = &'a str>) -> Step<Value> {
     elements.collect::<Step<Vec<_>>>().map(Value::List)
 }
 
-/// What a node holds is not what any client of this run writes.
+/// Returns the outcome for a stored value that no client of this run could have written.
 fn odd(text: &str) -> Class {
     Class::Unknown(format!("unexpected value {}", answer::quoted(text)))
 }

@@ -1,5 +1,5 @@
-//! HTTP, as every client that speaks it needs it ([`Line`], [`Stream`]), and a client for any system that does
-//! ([`Http`]), by what its definition says of requests and answers ([`HttpOptions`]).
+//! The shared HTTP transport ([`Line`], [`Stream`]) and a generic HTTP client ([`Http`]). A
+//! system's definition describes that client's requests and responses ([`HttpOptions`]).
 
 mod answer;
 mod client;

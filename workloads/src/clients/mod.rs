@@ -1,24 +1,23 @@
 //! Clients, one for each system under test.
 //!
 //! # Rules for every client
-//! 1. **One operation is one request**, unless the protocol itself makes a repetition harmless (a
-//!    session and a number that the server remembers, a read). A request that timed out and is sent
-//!    again is a second operation: only the generator may decide on that.
-//! 2. **Unknown is unknown.** A time-out, a connection that broke after the first byte was written,
-//!    an answer that is not understood: `Info`. A connection that could not be opened, and a refusal
-//!    that the system documents as having no effect: `Fail`. A read that did not answer has no
-//!    effect either way: either will do.
-//! 3. **A redirect** that the system documents as "nothing done here" is followed, a bounded number
-//!    of times; every node tried stands in the path.
-//! 4. **A connection is never used again** once an answer may still arrive on it: an answer that
-//!    comes late belongs to an operation that is over. A paused node (SIGSTOP) keeps what is in its
-//!    socket's buffer and does it when it goes on, so the operation stays unknown for good.
-//! 5. **Everything has a limit**: connecting, writing, reading, the size of an answer.
-//! 6. **A read leaves nothing behind**: after one of unknown outcome a client is ready for the next
-//!    operation, with or without [`open`](crate::Client::open).
-//! 7. **A position is certain or is not told**: only of an operation that took effect, and only what the
-//!    system says of exactly this change, or of the change whose value was read.
-//! 8. **A node that is kept to is asked alone**: a redirect is a `Fail` then.
+//! 1. **One operation is one request**, unless the protocol makes a retry harmless (a read, or a
+//!    session and sequence number that the server remembers). Resending a request after a timeout
+//!    is a second operation, and only the generator may decide to do that.
+//! 2. **Never guess an outcome.** A timeout, a connection that broke after the first byte was
+//!    written, or an unrecognized response is `Info`. A failure to connect, or an error documented
+//!    to have no effect, is `Fail`. An unanswered read has no effect, so it may be either.
+//! 3. **Follow a redirect** if it is documented to have no effect, up to a limit. List every node
+//!    tried in the path.
+//! 4. **Never reuse a connection** while a response may still arrive on it: a late response belongs
+//!    to an earlier operation. A paused node (SIGSTOP) runs the requests in its socket buffer when
+//!    it resumes, so the outcome stays unknown forever.
+//! 5. **Everything has a limit**: connecting, writing, reading and the size of a response.
+//! 6. **A read leaves no state behind.** After a read with an unknown outcome, the client is ready
+//!    for the next operation, with or without [`open`](crate::Client::open).
+//! 7. **Report a position only if it is certain.** The operation must have taken effect, and the
+//!    system must give the position of exactly this write, or of the write whose value was read.
+//! 8. **A pinned client contacts only its node.** A redirect is then a `Fail`.
 
 use std::net::SocketAddr;
 use std::sync::Arc;

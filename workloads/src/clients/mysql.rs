@@ -6,8 +6,8 @@
 //! | | `cas` | `UPDATE … WHERE` the value is the expected one; `INSERT IGNORE` for nil |
 //! | lists, registers | `txn` | one transaction, with the statements of its [`Shape`] |
 //!
-//! A transaction has failed if anything goes wrong before `COMMIT` is sent. After that it has failed only if the
-//! server reports a conflict; every other error leaves its outcome unknown.
+//! Any error before `COMMIT` is sent is a definite failure. After that, only a conflict reported by
+//! the server is. Every other error leaves the outcome unknown.
 
 mod session;
 #[cfg(test)]
@@ -25,26 +25,26 @@ use super::{Data, Node};
 use crate::{Client, Completion, Invocation};
 use session::Session;
 
-/// How a client of MySQL's protocol behaves.
+/// Options for the MySQL client.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, default)]
 pub struct MysqlOptions {
     /// The user.
     pub user: String,
-    /// The user's password, where the server asks for one.
+    /// The password, if the server requires one.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub password: Option<String>,
     /// The database. It must exist.
     pub database: String,
-    /// Whether reads go to the client's own node, which may be a replica.
+    /// Whether reads go to the client's home node, which may be a replica.
     pub read_replicas: bool,
     /// The isolation level of transactions.
     pub isolation: Isolation,
-    /// How long the client waits after a node did not serve, in milliseconds.
+    /// The delay after a node was unavailable, in milliseconds.
     pub fail_pause_ms: u64,
-    /// The tables of transactions.
+    /// The schema and statements for transactions.
     pub shape: Shape,
-    /// What this database does differently.
+    /// Database-specific settings.
     pub dialect: Dialect,
 }
 
@@ -64,7 +64,7 @@ impl Default for MysqlOptions {
 }
 
 impl MysqlOptions {
-    /// The statements of transactions on this data.
+    /// Returns the SQL for transactions on this data type.
     pub(crate) fn script(&self, data: Data) -> Script {
         let levels = [self.isolation, self.isolation.of_reads(self.read_replicas)];
         Script::new(Syntax::Mysql, &self.shape, data, levels)
@@ -80,7 +80,7 @@ pub struct Mysql {
 }
 
 impl Mysql {
-    /// Client number `client` of the run with this seed. An operation may take `timeout_ms`.
+    /// Creates client number `client` for a run with this seed. `timeout_ms` limits each operation.
     pub fn new(
         seed: u64,
         client: u32,

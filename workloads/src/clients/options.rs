@@ -1,4 +1,4 @@
-//! Which client speaks to a system, and the making of one for each client of a run.
+//! Selects a system's client type and creates the clients of a run.
 
 use std::path::PathBuf;
 use std::sync::Arc;
@@ -34,34 +34,34 @@ pub enum ClientOptions {
     Zookeeper(ZookeeperOptions),
     /// PostgreSQL, a primary and its replicas.
     Postgres(PostgresOptions),
-    /// A program that is told what to do in JSON lines.
+    /// An external program, driven by JSON lines.
     Program(ProgramOptions),
     /// MariaDB, Galera and others that speak MySQL's protocol.
     Mysql(MysqlOptions),
 }
 
-/// What every client of one run has in common.
+/// The settings that all clients of a run share.
 #[derive(Debug, Clone)]
 pub struct Setting {
     /// The run's seed.
     pub seed: u64,
-    /// The nodes, in the plan's order, each with the address of its port for clients.
+    /// The nodes and their client addresses, in the plan's order.
     pub nodes: Arc<[Node]>,
-    /// The name of the workload whose operations the clients are to do.
+    /// The name of the workload.
     pub workload: Arc<str>,
     /// How long an operation may take before its outcome is unknown, in milliseconds.
     pub timeout_ms: u64,
-    /// Where clients add what is wrong with themselves.
+    /// Collects errors in the clients themselves.
     pub complaints: Complaints,
-    /// The folder for what clients that are programs say.
+    /// The folder for the logs of client programs.
     pub log_folder: PathBuf,
 }
 
-/// Makes the clients of one run. A function from a client's number to the client is one.
+/// Creates the clients of a run. Any function from a client number to a client implements it.
 ///
 /// Called on the thread that the clients run on, inside the clients' network.
 pub trait Factory: Send + Sync {
-    /// Client number `number`, from 0.
+    /// Creates the client with this zero-based number.
     fn client(&self, number: u32) -> Box<dyn Client>;
 }
 
@@ -71,13 +71,13 @@ impl<F: Fn(u32) -> Box<dyn Client> + Send + Sync> Factory for F {
     }
 }
 
-/// Why a client cannot do what it was defined for.
+/// An error in a client's configuration.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("{0}")]
 pub struct ClientError(pub String);
 
 impl ClientOptions {
-    /// The name of the client, as the definition's table has it.
+    /// Returns the client's name, as in `[client.NAME]`.
     pub fn name(&self) -> &'static str {
         match self {
             ClientOptions::RaftKv(_) => "raft-kv",
@@ -91,13 +91,13 @@ impl ClientOptions {
         }
     }
 
-    /// Whether it can do this workload, itself or on keys and values.
+    /// Returns whether the client supports this workload, natively or through `over_kv`.
     pub fn serves(&self, workload: &str) -> bool {
         let is_store = || ["get", "append", "cas"].into_iter().all(|f| self.does(f));
         self.speaks(workload) || (over_kv::WORKLOADS.contains(&workload) && is_store())
     }
 
-    /// Whether it can do an operation.
+    /// Returns whether the client supports the operation `f`.
     pub fn does(&self, f: &str) -> bool {
         match self {
             ClientOptions::Http(options) => options.operations.contains_key(f),
@@ -106,8 +106,8 @@ impl ClientOptions {
         }
     }
 
-    /// Whether it has an operation of a workload that it [serves](ClientOptions::serves), itself or
-    /// on keys and values.
+    /// Returns whether the client supports `f` in a workload that it
+    /// [serves](ClientOptions::serves), natively or through `over_kv`.
     pub fn has(&self, workload: &str, f: &str) -> bool {
         let is_guarded_write = (workload, f) == ("fenced-lock", "write");
         match self {
@@ -118,8 +118,8 @@ impl ClientOptions {
         }
     }
 
-    /// The consistency model that the system promises for transactions as this client makes them; none where
-    /// it is not known.
+    /// Returns the consistency model that the system promises for this client's transactions, if
+    /// it is known.
     pub fn promise(&self) -> Option<&'static str> {
         match self {
             ClientOptions::Postgres(PostgresOptions {
@@ -140,7 +140,8 @@ impl ClientOptions {
         }
     }
 
-    /// The SQL of this workload's transactions; none if the client speaks no SQL, or there are no transactions.
+    /// Returns the SQL of this workload's transactions. Returns `None` if the client does not use
+    /// SQL or the workload has no transactions.
     pub fn script(&self, workload: &str) -> Option<Script> {
         let data = workload.parse().ok()?;
         let script = match self {
@@ -151,7 +152,7 @@ impl ClientOptions {
         (!script.tables.is_empty()).then_some(script)
     }
 
-    /// When the system keeps its [promise](Self::promise), in words; none where it always does.
+    /// Describes when the system keeps its [promise](Self::promise). `None` means always.
     pub fn promised_while(&self) -> Option<&'static str> {
         match self {
             ClientOptions::Redis(_) => Some(redis::PROMISED_WHILE),
@@ -159,10 +160,10 @@ impl ClientOptions {
         }
     }
 
-    /// Refuses options that do not do: the field below the client's table, and what is wrong with it.
+    /// Validates the options.
     ///
     /// # Errors
-    /// The first that is found.
+    /// Returns the first invalid field in the client's table, and the reason.
     pub fn validate(&self) -> Result<(), (String, String)> {
         match self {
             ClientOptions::Http(options) => options.validate(),
@@ -180,8 +181,8 @@ impl ClientOptions {
         }
     }
 
-    /// Whether the client does the operations of this workload itself. Others are made of keys and
-    /// values, where they can be ([`over_kv`](super::over_kv)).
+    /// Returns whether the client supports this workload natively. Some others can be built on
+    /// key-value operations ([`over_kv`](super::over_kv)).
     pub fn speaks(&self, workload: &str) -> bool {
         match self {
             ClientOptions::RaftKv(_) => {
@@ -240,10 +241,10 @@ impl ClientOptions {
         }
     }
 
-    /// What makes the clients of a run.
+    /// Returns the factory for a run's clients.
     ///
     /// # Errors
-    /// The options do not do for these nodes.
+    /// An error means that the options are invalid for these nodes.
     pub fn factory(&self, setting: Setting) -> Result<Box<dyn Factory>, ClientError> {
         let Setting {
             seed,
@@ -253,7 +254,7 @@ impl ClientOptions {
             complaints,
             log_folder,
         } = setting.clone();
-        // What is made of keys and values is theirs to do.
+        // Other workloads run through `over_kv`, which needs a key-value client.
         let data = match self.speaks(&workload) {
             true => workload.parse().unwrap_or(Data::Kv),
             false => Data::Kv,

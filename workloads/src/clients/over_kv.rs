@@ -1,25 +1,23 @@
-//! Sets, lists, queues, locks, counters, ids, banks and elections on a store that has only keys and
-//! values.
+//! Sets, lists, queues, locks, counters, ids, banks and elections on top of a key-value store.
 //!
-//! Each structure is the text under one key. What only adds is one `append`. Everything else looks
-//! (`get`), decides, and swaps what it saw for what comes of it (`cas`). Outcomes are exact:
+//! Each structure is a string under one key. Adding an element is one `append`. Every other update
+//! reads the string (`get`), computes a new one and swaps it in (`cas`). Outcomes are exact:
 //!
-//! - A swap that found another value did nothing, so looking and swapping again is still one
-//!   operation; after [`ATTEMPTS_MAX`] times it is a `fail`.
-//! - A look that was not answered did nothing: the operation is a `fail` where it was to change
-//!   something. It need not be followed by [`Client::open`]: nothing is left of it but a connection,
-//!   which a client gives up by itself.
-//! - A swap or append of unknown outcome makes the operation one.
-//! - What is refused (a lock that is held, an account that holds too little, an empty queue) is an
-//!   observation by the look, which was answered within the operation: `ok`.
-//! - An operation stands where the request stands that decided it, which is the last.
+//! - A `cas` that finds a different value has no effect, so a retry is still the same operation.
+//!   After [`ATTEMPTS_MAX`] attempts, the outcome is `fail`.
+//! - An unanswered `get` has no effect, so it makes an update `fail`. No [`Client::open`] is needed
+//!   afterwards: only the connection remains, and the client drops that itself.
+//! - If the outcome of a `cas` or `append` is unknown, so is the operation's.
+//! - A refusal (lock held, insufficient balance, empty queue) is `ok`. The `get` observed it within
+//!   the operation's interval.
+//! - An operation has the position of its last request, which decided it.
 //!
 //! | workload | text |
 //! |---|---|
 //! | `set`, `append`, `broadcast`, `queue` | the elements, each followed by a space |
 //! | `lock`, `fenced-lock` | the last token, and the holder if it is held |
 //! | `counter` | the number |
-//! | `unique-ids` | how many ids were given from here: a process uses one of [`NUMBERS`] keys |
+//! | `unique-ids` | the count of ids issued from this key; a process uses one of [`NUMBERS`] keys |
 //! | `bank` | the balances |
 //! | `leader-election` | the term and its leader |
 
@@ -36,13 +34,13 @@ use crate::clients::Factory;
 use crate::{Client, Completion, Invocation, Outcome};
 use texts::{Change, Plan, Step, plan};
 
-/// How often an operation looks and swaps before it gives up.
+/// The maximum number of read-and-swap attempts per operation.
 pub const ATTEMPTS_MAX: u32 = 20;
 
-/// From how many keys ids are given: each has ids of its own, so that not all clients race for one.
+/// The number of keys that issue ids. They issue disjoint ids, and spread the contention.
 pub const NUMBERS: u64 = 4;
 
-/// The workloads that a store of keys and values serves by this adapter.
+/// The workloads that this adapter supports.
 pub const WORKLOADS: [&str; 10] = [
     "set",
     "append",
@@ -56,8 +54,8 @@ pub const WORKLOADS: [&str; 10] = [
     "leader-election",
 ];
 
-/// Clients for this workload, each made of a store of keys and values that has `get`, `append` and
-/// `cas` as the workload `kv` has them; `None` where the workload is none of [`WORKLOADS`].
+/// Adapts key-value clients to this workload. They must support `get`, `append` and `cas` as in the
+/// workload `kv`. Returns `None` if the workload is not in [`WORKLOADS`].
 pub fn factory(workload: &str, stores: Box<dyn Factory>) -> Option<Box<dyn Factory>> {
     let workload = WORKLOADS.into_iter().find(|known| *known == workload)?;
     let adapted = move |number| adapt(workload, stores.client(number));
@@ -73,7 +71,7 @@ fn adapt(workload: &'static str, store: Box<dyn Client>) -> Box<dyn Client> {
     })
 }
 
-/// A structure on a store of keys and values.
+/// A client that implements a data structure on a key-value client.
 struct OverKv {
     workload: &'static str,
     store: Box<dyn Client>,
@@ -122,7 +120,7 @@ impl OverKv {
     async fn operate(&mut self, invocation: &Invocation) -> Completion {
         let mut trail = Trail::default();
         let key = invocation.key.clone();
-        // Ids have no key: they come from a few numbers.
+        // `generate` has no key. Its ids come from a few counters.
         let key = key.unwrap_or_else(|| texts::numbers_key(self.process));
         match plan(self.workload, invocation, self.process) {
             Ok(Plan::Append(text)) => {
@@ -144,7 +142,7 @@ impl OverKv {
         }
     }
 
-    /// Looks and swaps until a swap takes, or something else decides.
+    /// Reads and swaps until a swap succeeds or another outcome is reached.
     async fn change(&mut self, key: &Value, change: &Change, mut trail: Trail) -> Completion {
         for _ in 0..ATTEMPTS_MAX {
             let completion = self.call("get", key, Value::Nil, &mut trail).await;
@@ -194,7 +192,7 @@ impl Trail {
             true => self.0.extend(completion.node.clone()),
             false => self.0.extend(completion.path.iter().cloned()),
         }
-        // A node that answered several calls in turn is one stop.
+        // Consecutive calls to the same node count once.
         self.0.dedup();
     }
 

@@ -1,31 +1,29 @@
-//! The client of PostgreSQL: a primary, and replicas that stream from it.
+//! A client for a PostgreSQL primary and its streaming replicas.
 //!
 //! | data | operation | statements |
 //! |---|---|---|
 //! | register, kv | `read`, `get` | `SELECT` |
 //! | | `write`, `put` | `INSERT … ON CONFLICT DO UPDATE` |
-//! | | `cas` | `UPDATE … WHERE` the value is the expected one; `INSERT … ON CONFLICT DO NOTHING` for nil |
+//! | | `cas` | `UPDATE … WHERE` the value matches; `INSERT … ON CONFLICT DO NOTHING` for nil |
 //! | kv | `delete`, `append` | `DELETE`, an upsert that concatenates |
 //! | list, counter | `append`, `add` | an upsert that concatenates, or adds |
 //! | set | `add`, `read` | `INSERT … ON CONFLICT DO NOTHING`, `SELECT` |
-//! | lists, registers | `txn` | one transaction: a `SELECT` or upsert for each step, `COMMIT`; [`Shape`] has others |
-//! | bank | `transfer` | one transaction, serializable: look at the account, move the amount, `COMMIT` |
+//! | lists, registers | `txn` | a `SELECT` or upsert per step, `COMMIT`; [`Shape`] has variants |
+//! | bank | `transfer` | a transaction, serializable by default: read, move the amount, `COMMIT` |
 //! | | `read` | `SELECT` of all accounts: one snapshot |
 //!
-//! Changes go to the primary; reads too, or with [`PostgresOptions::read_replicas`] to the client's
-//! own node, whatever that is. Other databases that speak the protocol may take changes at any node: see
-//! [`Dialect`]. Nothing is ever sent twice, also what PostgreSQL asks to be tried
-//! again (40001): that is for the generator to decide.
+//! Writes go to the primary. So do reads, unless [`PostgresOptions::read_replicas`] sends them to
+//! the client's home node. Other databases with this protocol may accept writes on any node: see
+//! [`Dialect`]. Operations are never retried, even when PostgreSQL asks for it (40001). Only the
+//! generator decides on retries.
 //!
-//! PostgreSQL tells no position of a change: the log's place is known only after the commit, to who asks
-//! for it then, and the numbers of transactions are not in the order of their commits. Reads that a replica
-//! answered are marked as stale.
+//! PostgreSQL reports no position for a write. The log position needs a separate query after the
+//! commit, and transaction IDs are not in commit order. Reads from a replica are marked as stale.
 //!
-//! What came of an operation: an error that the server answers has rolled the transaction back, so
-//! it certainly did nothing, but for a few that say they do not know. A connection that is lost
-//! before `COMMIT` was sent has done nothing either. Once `COMMIT` was sent, or the one statement
-//! that is a transaction of its own, only an answer tells; a session that the server ends (FATAL)
-//! may have been committed.
+//! An error from the server rolls the transaction back, so it is a definite failure, except for a
+//! few errors that report an unknown outcome. Losing the connection before `COMMIT` is sent is also
+//! definite. After `COMMIT` or an autocommit statement is sent, only a response settles the
+//! outcome. If the server terminates the session (FATAL), the transaction may have committed.
 
 mod session;
 mod statements;
@@ -45,33 +43,32 @@ use crate::clients::{Data, Node};
 use crate::{Client, Completion, Invocation};
 use session::Session;
 
-/// How a client of PostgreSQL behaves.
+/// Options for the PostgreSQL client.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, default)]
 pub struct PostgresOptions {
-    /// What the keys hold: the workload's business.
+    /// The data type of the keys. Set by the workload.
     #[serde(skip)]
     pub data: Data,
-    /// How long an operation may take before its outcome is unknown, in milliseconds: the plan's
-    /// business.
+    /// The timeout after which an outcome is unknown, in milliseconds. Set by the plan.
     #[serde(skip)]
     pub timeout_ms: u64,
     /// The user.
     pub user: String,
-    /// The user's password, where the server asks for one.
+    /// The password, if the server requires one.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub password: Option<String>,
     /// The database.
     pub database: String,
-    /// Whether reads go to the client's own node, which may be a replica.
+    /// Whether reads go to the client's home node, which may be a replica.
     pub read_replicas: bool,
-    /// How transactions of several statements are isolated.
+    /// The isolation level of multi-statement transactions.
     pub isolation: Isolation,
-    /// How long the client waits before it returns after an operation that failed, in milliseconds.
+    /// The delay before a failed operation returns, in milliseconds.
     pub fail_pause_ms: u64,
-    /// In what tables the lists and registers of transactions are.
+    /// The schema and statements for transactions.
     pub shape: Shape,
-    /// What a database that speaks PostgreSQL's protocol does in its own way.
+    /// Database-specific settings.
     pub dialect: Dialect,
 }
 
@@ -93,7 +90,7 @@ impl Default for PostgresOptions {
 }
 
 impl PostgresOptions {
-    /// The statements of transactions on this data.
+    /// Returns the SQL for transactions on this data type.
     pub(crate) fn script(&self, data: Data) -> Script {
         let levels = [self.isolation, self.isolation.of_reads(self.read_replicas)];
         Script::new(Syntax::Postgres, &self.shape, data, levels)
@@ -108,7 +105,7 @@ pub struct Postgres {
 }
 
 impl Postgres {
-    /// Client number `client` of the run with this seed, for the cluster of these nodes.
+    /// Creates client number `client` for a run with this seed and these nodes.
     pub fn new(seed: u64, client: u32, nodes: Arc<[Node]>, options: PostgresOptions) -> Self {
         let route = Route::new(seed, client, nodes, options.fail_pause_ms);
         let routing = Routing::new(options.dialect.any_node_writes, options.read_replicas);
@@ -141,11 +138,11 @@ impl Client for Postgres {
     }
 }
 
-/// The number and the balance of every account of a bank that nobody touched.
+/// A bank's account numbers. Each account starts with `BALANCE`.
 const ACCOUNTS: std::ops::Range<i64> = 0..8;
 const BALANCE: i64 = 10;
 
-/// The balances of a bank: those found, and what the others hold.
+/// Returns all balances. An account without a row has its initial balance.
 fn balances(found: &[(i64, i64)]) -> Value {
     let balance = |account: i64| {
         let found = found.iter().find(|(other, _)| *other == account);

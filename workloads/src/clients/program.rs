@@ -1,21 +1,29 @@
-//! A client that is a program in any language: JSON lines on its standard input and output.
+//! Runs a program in any language as a client, with JSON lines on its standard input and output.
 //!
-//! | line to the program | its answer |
-//! |---|---|
-//! | `{"type":"open","id":1,"client":0,"process":0,"workload":"register","timeout_ms":1000,"nodes":[{"name":"n1","address":"10.0.0.1:80"}]}` | `{"type":"ok","id":1}` |
-//! | `{"type":"invoke","id":2,"f":"read","key":"k0-0","value":null}` | `{"type":"ok","id":2,"value":7}`, or `fail` or `info` with `"error":"why"` |
-//! | `{"type":"close"}` | none: it ends |
+//! ```text
+//! > {"type":"open","id":1,"client":0,"process":0,"workload":"register","timeout_ms":1000,
+//!    "nodes":[{"name":"n1","address":"10.0.0.1:80"}]}
+//! < {"type":"ok","id":1}
+//! > {"type":"invoke","id":2,"f":"read","key":"k0-0","value":null}
+//! < {"type":"ok","id":2,"value":7}
+//! > {"type":"close"}
+//! ```
 //!
-//! An `ok` may have a `position`, an `as_of` and `stale`. A program whose answer to `open` has
-//! `"can":["node","stale"]` may be told in an `invoke` which `node` to ask alone, and to have it answer
-//! from its own state, be that `stale`. With `"operations":["read","write"]` it says there what it can do.
+//! Each message is one line, and `>` marks those sent to the program. It answers `invoke` with
+//! `ok`, or with `fail` or `info` and `"error":"why"`. An `ok` may include `position`, `as_of` and
+//! `stale`. On `close`, the program exits without answering.
 //!
-//! There is one program for each client, with one line to answer at a time. After an operation of
-//! unknown outcome it is told to `open` again, as another process. A program that does not answer
-//! in time is killed, so that its answer cannot come late, and started anew. What is no answer at
-//! all (garbage, an end, an answer to something else) leaves the outcome unknown and is a complaint:
-//! the run says nothing about the system then. So is silence at `open`, which asks nothing of the
-//! system, and of a program that never answered.
+//! If the answer to `open` has `"can":["node","stale"]`, an `invoke` may name the only `node` to
+//! contact, and set `stale` to read that node's local state. The answer may also list the supported
+//! operations, as in `"operations":["read","write"]`.
+//!
+//! Each client runs its own copy of the program, with one request in flight. After an unknown
+//! outcome, the program gets another `open` with a new process number. A program that times out is
+//! killed and restarted, so that its answer cannot arrive late.
+//!
+//! A protocol violation (garbage, an exit, an answer to another request) leaves the outcome unknown
+//! and raises a complaint: the run then says nothing about the system. A timeout raises one too if
+//! it is on `open`, which does not involve the system, or if the program never answers operations.
 
 mod answer;
 mod running;
@@ -36,30 +44,29 @@ use crate::{Client, Completion, Invocation, Outcome};
 use answer::{Ability, Answer, Kind};
 use running::{Running, Trouble};
 
-/// How a program is run as a client.
+/// Options for a client program.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, default)]
 pub struct ProgramOptions {
     /// The program and its arguments. In a definition `{here}` is the folder of its file.
     pub command: Vec<String>,
-    /// The folder it runs in; that of the harness where there is none. `{here}` as above.
+    /// The working directory, which may use `{here}`. Defaults to that of the harness.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub folder: Option<String>,
-    /// Where what it says on its standard error is added; nowhere where there is none.
+    /// The file that its standard error is appended to. `None` discards it.
     #[serde(skip)]
     pub log: Option<PathBuf>,
-    /// The name of the workload, which it is told.
+    /// The workload name, which is sent in `open`.
     #[serde(skip)]
     pub workload: Arc<str>,
-    /// How long an operation may take before its outcome is unknown, in milliseconds: the plan's
-    /// business.
+    /// The timeout after which an outcome is unknown, in milliseconds. Set by the plan.
     #[serde(skip)]
     pub timeout_ms: u64,
-    /// How long it may take from its start until it has opened, in milliseconds.
+    /// How long the program may take to start and answer `open`, in milliseconds.
     pub open_timeout_ms: u64,
-    /// How long the client waits before it returns after an operation that failed, in milliseconds.
+    /// The delay before a failed operation returns, in milliseconds.
     pub fail_pause_ms: u64,
-    /// Where it is told what is wrong with the program itself.
+    /// Collects errors in the program itself.
     #[serde(skip)]
     pub complaints: Complaints,
 }
@@ -79,11 +86,11 @@ impl Default for ProgramOptions {
     }
 }
 
-/// Added to the program's own limit: it should say itself that it had no answer.
+/// Extra time beyond the program's timeout, so that it can report the timeout itself.
 const GRACE_MS: u64 = 500;
 
-/// So many operations in a row that it does not answer are the program's fault, if it never answered
-/// one: it should say itself that the system does not.
+/// A program that leaves this many operations unanswered from the start is at fault. It should
+/// report an unresponsive system itself.
 const SILENCES_MAX: u32 = 5;
 
 /// A program as a client.
@@ -94,21 +101,21 @@ pub struct Program {
     options: ProgramOptions,
     process: u64,
     running: Option<Running>,
-    /// Whether the program has opened as the present process.
+    /// Whether the program has answered `open` for the current process.
     is_open: bool,
-    /// How many operations it was asked before it answered the first. None once it did.
+    /// The number of unanswered operations so far. `None` after the first answer.
     silences: Option<u32>,
-    /// What it said that it can, when it opened last.
+    /// The abilities declared in its last answer to `open`.
     can: Vec<Ability>,
-    /// The operations that it said it can do; all where it said nothing.
+    /// The operations that it declared. `None` means all.
     operations: Option<Vec<String>>,
-    /// The only node to ask, and whether for its own state.
+    /// The pinned node, and whether reads may be stale.
     kept: Option<(Arc<str>, bool)>,
     position: Position,
 }
 
 impl Program {
-    /// Client number `client`, for the cluster of these nodes. Draws nothing by chance.
+    /// Creates client number `client` for these nodes. It makes no random choices.
     pub fn new(_seed: u64, client: u32, nodes: Arc<[Node]>, options: ProgramOptions) -> Self {
         Program {
             client,
@@ -131,7 +138,7 @@ impl Program {
         let kept = self.kept.clone();
         let ready = match self.ready().await {
             Ok(running) => running,
-            // Nothing was asked of the system.
+            // No request reached the system.
             Err(trouble) => {
                 let why = self.give_up(&trouble, "open", true);
                 return complete(Outcome::Fail, None, Some(why));
@@ -150,7 +157,7 @@ impl Program {
         let is_silent = matches!(understood, Err(Trouble::Silent(_)));
         self.silences = self.silences.filter(|_| is_silent).map(|count| count + 1);
         understood.unwrap_or_else(|trouble| {
-            // Silence may be the system's.
+            // The system may have caused a timeout.
             let is_mute = self.silences.is_some_and(|count| count >= SILENCES_MAX);
             let why = self.give_up(&trouble, f, !is_silent || is_mute);
             let outcome = match trouble.is_unsent() {
@@ -161,7 +168,7 @@ impl Program {
         })
     }
 
-    /// The program, started and opened as the present process.
+    /// Returns the running program. Starts it and sends `open` first if needed.
     async fn ready(&mut self) -> Result<&mut Running, Trouble> {
         let line = self.open_line();
         let running = match self.running.take() {
@@ -197,7 +204,7 @@ impl Program {
         })
     }
 
-    /// What the program's answer means.
+    /// Validates the program's answer and converts it to a completion.
     fn understand(
         &mut self,
         answer: Answer,
@@ -222,7 +229,7 @@ impl Program {
                     }
                     Outcome::Ok(value)
                 }
-                // Only what was read must be said: taken for nothing it would be a finding.
+                // Only reads require a value. Defaulting to nil would report a false violation.
                 None if matches!(f, "read" | "get" | "txn") => {
                     return Err(Trouble::Odd(format!("an ok {f} without a value")));
                 }
@@ -237,7 +244,7 @@ impl Program {
         Ok(complete(outcome, node, answer.error))
     }
 
-    /// Ends the program, and says why. The next operation starts it anew.
+    /// Kills the program and returns the error message. The next operation restarts it.
     fn give_up(&mut self, trouble: &Trouble, what: &str, is_complaint: bool) -> String {
         let last_words = self.running.take().and_then(|running| running.last_words());
         let mut why = format!("the client program {}: {trouble} (at {what})", self.name());
@@ -257,7 +264,7 @@ impl Program {
         why
     }
 
-    /// The program, and what it runs if it is an interpreter.
+    /// Returns the program's name, followed by the script's if it is an interpreter.
     fn name(&self) -> String {
         let mut words = self.options.command.iter().map(String::as_str);
         let program = words.next().unwrap_or_default();

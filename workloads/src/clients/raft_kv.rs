@@ -7,18 +7,21 @@
 //! | `append` | `POST /kv/KEY/append` `{"value": TEXT}` | `{}` |
 //! | `cas` | `POST /kv/KEY/cas` `{"old": TEXT or null, "new": TEXT}` | `{"swapped": BOOL}` |
 //! | `delete` | `DELETE /kv/KEY` | `{"existed": BOOL}` |
-//! | `txn` | `POST /txn` `{"steps": [{"get": KEY}, {"put": [KEY, TEXT]}, {"append": [KEY, TEXT]}]}` | `{"committed": true, "reads": [TEXT or null]}` or `{"committed": false}` |
+//! | `txn` | `POST /txn` `{"steps": [STEP]}` | `{"committed": true, "reads": [TEXT or null]}` |
 //!
-//! `GET /kv/KEY?stale=true` is answered by any node from its own state. Answers name the log index of
-//! the change in the header `change-index`, and how far the state went in `applied-index`.
+//! A step is `{"get": KEY}`, `{"put": [KEY, TEXT]}` or `{"append": [KEY, TEXT]}`. An aborted
+//! transaction returns `{"committed": false}`.
 //!
-//! A change carries the headers `session-id` and `request-number`; the server answers a number it
-//! has seen in that session from memory, so a change sent twice takes effect once.
+//! Any node serves `GET /kv/KEY?stale=true` from its local state. Responses give the log index of
+//! the write in the header `change-index`, and the last applied index in `applied-index`.
 //!
-//! An operation goes to one node. A redirect to the leader is followed. When an attempt times out
-//! or its connection breaks, the same request under the same number goes to the next node, as
-//! often as [`RaftKvOptions::attempts`] says and within the operation's time: still one operation,
-//! and every node tried stands in its path. Nothing else is ever repeated.
+//! A write carries the headers `session-id` and `request-number`. The server answers a repeated
+//! number in a session with the stored result, so a write sent twice takes effect once.
+//!
+//! An operation goes to one node and follows redirects to the leader. After a timeout or a broken
+//! connection, the request goes to the next node with the same number, within the limits of
+//! [`RaftKvOptions::attempts`] and the operation's timeout. It is still one operation, and its path
+//! lists every node tried. Nothing else is retried.
 
 mod answer;
 mod members;
@@ -42,28 +45,27 @@ use answer::{Request, Session, Verdict};
 
 pub use members::{ChangeAnswer, Members, MembersError, change_members, members};
 
-/// How a client of raft-kv behaves.
+/// Options for the raft-kv client.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, default)]
 pub struct RaftKvOptions {
-    /// How long an operation may take before its outcome is unknown, in milliseconds: the plan's
-    /// business.
+    /// The timeout after which an outcome is unknown, in milliseconds. Set by the plan.
     #[serde(skip)]
     pub timeout_ms: u64,
-    /// How long an attempt may take when another can follow, in milliseconds.
+    /// The timeout of every attempt but the last, in milliseconds.
     pub attempt_timeout_ms: u64,
-    /// How often a request may be sent, within the operation's time. A change is sent only once
-    /// where there are no sessions.
+    /// The maximum number of attempts within the operation's timeout. Without sessions, a write is
+    /// sent only once.
     pub attempts: u32,
-    /// How long the client waits before it sends a request again, in milliseconds: at once it would
-    /// find no leader yet, and the doubt would remain.
+    /// The delay before a retry, in milliseconds. An immediate retry would find no leader yet, and
+    /// the outcome would stay unknown.
     pub retry_pause_ms: u64,
     /// Whether changes carry a session and a number, so that sending one twice is harmless.
     pub sessions: bool,
-    /// After an operation that failed the client waits so long before it returns, in milliseconds:
-    /// a cluster without a leader refuses at once, and would be asked many thousand times a
-    /// second. What failed took no effect, so that it seems to last longer misleads nobody. There is
-    /// no pause after an aborted transaction, which the cluster took the time to decide.
+    /// The delay before a failed operation returns, in milliseconds. Without it, a leaderless
+    /// cluster would reject thousands of requests per second. A failed operation has no effect, so
+    /// its longer interval is harmless. An aborted transaction is not delayed, because the cluster
+    /// already took time to decide it.
     pub fail_pause_ms: u64,
 }
 
@@ -91,11 +93,11 @@ pub struct RaftKv {
     position: Position,
 }
 
-/// Redirects followed in one attempt.
+/// The redirect limit for one attempt.
 const REDIRECTS_MAX: u32 = 3;
 
 impl RaftKv {
-    /// Client number `client` of the run with this seed, for the cluster of these nodes.
+    /// Creates client number `client` for a run with this seed and these nodes.
     pub fn new(seed: u64, client: u32, nodes: Arc<[Node]>, options: RaftKvOptions) -> Self {
         RaftKv {
             route: Route::new(seed, client, nodes, options.fail_pause_ms),
@@ -121,7 +123,7 @@ impl RaftKv {
         let may_repeat = session.is_some() || request.is_read();
         let attempts = if may_repeat { self.options.attempts } else { 1 };
         let deadline = after(self.options.timeout_ms);
-        // Why it is not certain that no attempt took effect.
+        // The errors since the first attempt that may have taken effect.
         let mut doubts: Vec<String> = Vec::new();
         for attempt in 1..=attempts.max(1) {
             if attempt > 1 {
@@ -162,14 +164,14 @@ impl RaftKv {
         trail.complete(Outcome::Info, Some(doubts.join("; ")))
     }
 
-    /// Ends an operation that no node did, after the pause.
+    /// Fails an operation that no node performed, after the failure delay.
     async fn refuse(&mut self, trail: Trail, why: String) -> Completion {
         let completion = trail.complete(Outcome::Fail, Some(why));
         pause_if_failed(completion, self.options.fail_pause_ms).await
     }
 
-    /// Sends the request to this node and follows redirects, unless it is to be asked alone. The
-    /// route learns which node answered, or did not.
+    /// Sends the request to node `first`, and follows redirects unless the client is pinned.
+    /// Records in the route whether the last node succeeded.
     async fn attempt(
         &mut self,
         request: &Request,
@@ -209,7 +211,7 @@ impl RaftKv {
         Class::NotDone(format!("redirected more than {REDIRECTS_MAX} times"))
     }
 
-    /// The session and number under which a change is sent; none for a read, which takes no effect.
+    /// Assigns the session's next request number to a write. Reads have no effect and need none.
     fn number(&mut self, request: &Request) -> Option<Session> {
         if !self.options.sessions || request.is_read() {
             return None;

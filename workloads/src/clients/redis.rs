@@ -11,14 +11,15 @@
 //! | queue | `enqueue`, `dequeue` | `RPUSH`, `LPOP` |
 //! | counter | `add`, `read` | `INCRBY`, `GET` |
 //! | lock | `acquire`, `release` | `SET … NX PX`, `EVAL` of a script that compares and deletes |
-//! | lists, registers | `txn` | `WATCH` and `MGET` of the keys that it depends on; if it writes, `MULTI`, a `SET` for each key, `EXEC` |
+//! | lists, registers | `txn` | `WATCH`, `MGET` the read set; to write, `MULTI`, `SET`s, `EXEC` |
 //!
-//! With [`RedisOptions::sentinel_port`] the client asks a Sentinel which node is the master, and
-//! keeps to it until something goes wrong; without, it goes from node to node. With
-//! [`RedisOptions::wait_replicas`] a change is acknowledged only when `WAIT` says that so many
-//! replicas have it. A node that is [kept to](crate::Client::keep_to) is asked whatever the Sentinels say,
-//! for reads that may be stale; Redis names no position of a change. Nothing is ever sent twice. Which errors say that nothing happened is a table
-//! in `answer`.
+//! With [`RedisOptions::sentinel_port`], the client asks a Sentinel for the master and uses it
+//! until an error occurs. Otherwise it tries the nodes in turn. Stale reads go to the
+//! [pinned](crate::Client::keep_to) node regardless of the Sentinels.
+//!
+//! With [`RedisOptions::wait_replicas`], a write succeeds only if `WAIT` confirms that enough
+//! replicas have it. Redis reports no log positions. Nothing is retried. The `answer` module lists
+//! the errors that are definite failures.
 
 mod answer;
 mod resp;
@@ -43,30 +44,29 @@ use crate::{Client, Completion, Invocation};
 use answer::Request;
 use resp::Resp;
 
-/// How a client of Redis behaves.
+/// Options for the Redis client.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, default)]
 pub struct RedisOptions {
-    /// What the keys hold: the workload's business.
+    /// The data type of the keys. Set by the workload.
     #[serde(skip)]
     pub data: Data,
-    /// How long an operation may take before its outcome is unknown, in milliseconds: the plan's
-    /// business.
+    /// The timeout after which an outcome is unknown, in milliseconds. Set by the plan.
     #[serde(skip)]
     pub timeout_ms: u64,
-    /// The port on which a Sentinel listens on every node; nothing where there are none.
+    /// The Sentinel port on every node. `None` if there are no Sentinels.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub sentinel_port: Option<u16>,
     /// The name under which the Sentinels know the master.
     pub master_name: String,
     /// How many replicas must have a change before it counts as done; 0 for none.
     pub wait_replicas: u32,
-    /// For how long a lock is taken, in milliseconds.
+    /// The TTL of a lock, in milliseconds.
     pub lock_ttl_ms: u64,
-    /// Whether a connection is kept for the next operation. Without that each operation asks a
-    /// Sentinel and connects anew, as programs do that live for one request.
+    /// Whether to reuse connections. If false, each operation queries a Sentinel and reconnects,
+    /// like a program that handles a single request.
     pub keep_connections: bool,
-    /// How long the client waits before it returns after an operation that failed, in milliseconds.
+    /// The delay before a failed operation returns, in milliseconds.
     pub fail_pause_ms: u64,
 }
 
@@ -85,17 +85,17 @@ impl Default for RedisOptions {
     }
 }
 
-/// What Redis' documentation promises for transactions, by the name that the checkers know: one master does them
-/// one after another.
+/// The checkers' name for the isolation level that Redis documents. A single master runs
+/// transactions serially.
 pub(super) const PROMISE: &str = "strict-serializable";
-/// How long it promises that.
+/// The condition under which `PROMISE` holds.
 pub(super) const PROMISED_WHILE: &str = "Redis promises that while one node stays the master: a failover may lose \
                                          acknowledged writes, as its documentation of Sentinel says";
 
-/// How long a Sentinel is given to say which node is the master, in milliseconds.
+/// The timeout for a query to one Sentinel.
 const SENTINEL_TIMEOUT_MS: u64 = 300;
 
-/// What an operation asks for.
+/// The command or transaction for an operation.
 #[derive(Debug)]
 enum Asked<'a> {
     Command(Request),
@@ -118,17 +118,17 @@ pub struct Redis {
     options: RedisOptions,
     route: Route,
     wire: Option<Wire>,
-    /// Under which it holds locks: its process's own.
+    /// The value that marks a lock as owned by this process.
     mark: String,
-    /// The place of the node that a Sentinel called the master.
+    /// The index of the master, according to a Sentinel.
     master: Option<usize>,
     position: Position,
-    /// Whether the last operation did nothing because others were quicker: the node serves.
+    /// Whether the last operation lost a conflict, which shows that the node is healthy.
     is_forestalled: bool,
 }
 
 impl Redis {
-    /// Client number `client` of the run with this seed, for the cluster of these nodes.
+    /// Creates client number `client` for a run with this seed and these nodes.
     pub fn new(seed: u64, client: u32, nodes: Arc<[Node]>, options: RedisOptions) -> Self {
         Redis {
             route: Route::new(seed, client, nodes, options.fail_pause_ms),
@@ -175,7 +175,7 @@ impl Redis {
         self.route.complete(place, class).await
     }
 
-    /// The place of the node to ask.
+    /// Returns the index of the node for the next request.
     async fn choose(&mut self, until: Instant) -> Result<usize, String> {
         let (first, _) = self.route.next().ok_or("no nodes")?;
         let Some(port) = self
@@ -194,8 +194,7 @@ impl Redis {
         Ok(master)
     }
 
-    /// The place of the node that a Sentinel calls the master; the one beside the node at `first` is
-    /// asked first.
+    /// Returns the index of the master. Queries the Sentinels in turn, starting on node `first`.
     async fn find_master(
         &mut self,
         first: usize,
@@ -226,7 +225,7 @@ impl Redis {
         Err(format!("no Sentinel says which node is the master: {why}"))
     }
 
-    /// Connects. A Sentinel's word may be old, so the node must confirm that it is the master.
+    /// Connects. A Sentinel's view may be stale, so the node must confirm that it is the master.
     async fn connect(&self, address: SocketAddr, until: Instant) -> Result<Wire, String> {
         let mut wire = Wire::open(address, until).await?;
         if self.options.sentinel_port.is_none() || self.route.is_stale() {
@@ -240,8 +239,8 @@ impl Redis {
         }
     }
 
-    /// Asks the node at this place. The connection is kept only after a whole answer, and where no transaction
-    /// was left on the way.
+    /// Sends the operation to the node at index `place`. The connection is reused only after a
+    /// complete response, and only if no transaction is left unfinished.
     async fn request(&mut self, place: usize, asked: &Asked<'_>, until: Instant) -> Class {
         let address = self.route.nodes()[place].address;
         let kept = self.wire.take();
@@ -275,7 +274,7 @@ impl Redis {
         let wanted = self.options.wait_replicas;
         if wanted > 0 && !asked.is_read() && matches!(class, Class::Done(_)) {
             let rest_ms = until.saturating_duration_since(Instant::now()).as_millis();
-            // 0 would mean for ever.
+            // A timeout of 0 would wait forever.
             let (wanted_text, rest) = (wanted.to_string(), rest_ms.max(1).to_string());
             match exchange(&mut wire, &["WAIT", &wanted_text, &rest], until).await {
                 Ok(answer) => class = answer::waited(class, &answer, wanted),
@@ -315,7 +314,7 @@ async fn exchange(wire: &mut Wire, parts: &[&str], until: Instant) -> Result<Res
     wire.receive(until, resp::parse).await
 }
 
-/// Which node the Sentinel at this address calls the master.
+/// Asks a Sentinel for the master's address.
 async fn master_of(sentinel: SocketAddr, name: &str, until: Instant) -> Result<SocketAddr, String> {
     let mut wire = Wire::open(sentinel, until).await?;
     let parts = ["SENTINEL", "get-master-addr-by-name", name];

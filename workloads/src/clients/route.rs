@@ -1,4 +1,4 @@
-//! Which node a client turns to, and what it does when that did not help.
+//! Node selection and failover for clients.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -9,33 +9,32 @@ use tokio::time::sleep;
 use crate::clients::{Class, Node};
 use crate::{Completion, Outcome};
 
-/// One operation in so many goes to the home node instead of the one that answered last.
+/// One in this many operations goes to the home node instead of the one that last responded.
 const HOME_ONE_IN: u64 = 5;
-/// Added to a client's number: where a client turns must not change what it does, so it has a
-/// stream of its own.
+/// Added to a client's number to give routing its own random stream. Routing must not affect which
+/// operations the client draws.
 const ROUTES_STREAM: u32 = 1 << 31;
-/// After an operation that failed a client waits so long before it returns, in milliseconds: a
-/// cluster without a leader refuses at once, and would be asked many thousand times a second. What
-/// failed took no effect, so that it seems to last longer misleads nobody.
+/// The delay before a failed operation returns. Without it, a leaderless cluster would reject
+/// thousands of requests per second. A failed operation has no effect, so its longer interval is
+/// harmless.
 pub(crate) const FAIL_PAUSE_MS: u64 = 20;
 
-/// Which node a client turns to: the one that answered last, and now and then its home, whoever
-/// leads, so that followers and isolated nodes are asked too.
+/// Chooses the node for each operation. It prefers the node that last responded, but sometimes
+/// picks the client's home node, so that followers and isolated nodes get requests too.
 #[derive(Debug)]
 pub(crate) struct Route {
     nodes: Arc<[Node]>,
     home: usize,
     /// The node that answered last, or the next after one that did not.
     preferred: usize,
-    /// The only node to turn to, and whether it may answer reads from its own state.
+    /// The pinned node, and whether it may serve reads from its local state.
     kept: Option<(usize, bool)>,
     stream: Stream,
     fail_pause_ms: u64,
 }
 
 impl Route {
-    /// The route of client number `client` of the run with this seed, for the cluster of these
-    /// nodes.
+    /// Creates the route of client number `client` for a run with this seed and these nodes.
     pub fn new(seed: u64, client: u32, nodes: Arc<[Node]>, fail_pause_ms: u64) -> Self {
         let home = (client as usize).checked_rem(nodes.len()).unwrap_or(0);
         Route {
@@ -53,13 +52,13 @@ impl Route {
         &self.nodes
     }
 
-    /// The place of the client's own node.
+    /// Returns the index of the client's home node.
     pub fn home(&self) -> usize {
         self.home
     }
 
-    /// Turns to the node of this name alone from now on, with `stale` for its own state, or as ever
-    /// again; false, and nothing changes, where no node has the name.
+    /// Pins the route to the named node, or unpins it with `None`. `stale` allows reads from the
+    /// node's local state. Returns false and changes nothing if the name is unknown.
     pub fn keep_to(&mut self, node: Option<&str>, stale: bool) -> bool {
         let place = node.map(|name| self.nodes.iter().position(|node| *node.name == *name));
         if place == Some(None) {
@@ -69,22 +68,22 @@ impl Route {
         true
     }
 
-    /// Whether it turns to one node alone.
+    /// Returns whether the route is pinned to a node.
     pub fn is_kept(&self) -> bool {
         self.kept.is_some()
     }
 
-    /// Whether that node may answer reads from its own state, which may be old.
+    /// Returns whether the pinned node may serve stale reads.
     pub fn is_stale(&self) -> bool {
         self.kept.is_some_and(|(_, stale)| stale)
     }
 
-    /// The place of the node to turn to where one did not answer.
+    /// Returns the index of the pinned node, or else of the preferred one.
     pub fn preferred(&self) -> usize {
         self.kept.map_or(self.preferred, |(place, _)| place)
     }
 
-    /// The place of the node for the next operation, and the node; nothing where there is none.
+    /// Returns the node for the next operation and its index, or `None` if there are no nodes.
     pub fn next(&mut self) -> Option<(usize, Node)> {
         let goes_home = self.stream.chance(1, HOME_ONE_IN);
         let place = match goes_home && !self.is_kept() {
@@ -94,7 +93,7 @@ impl Route {
         Some((place, self.nodes.get(place)?.clone()))
     }
 
-    /// The node at this place answered, or did not.
+    /// Records whether the node at index `place` answered.
     pub fn learn(&mut self, place: usize, answered: bool) {
         self.preferred = match answered {
             true => place,
@@ -102,13 +101,13 @@ impl Route {
         };
     }
 
-    /// The completion of an operation at the node of this place, after the pause where it failed.
+    /// Completes an operation on the node at index `place`, after a delay if it failed.
     pub async fn complete(&mut self, place: usize, class: Class) -> Completion {
         let completion = self.complete_at_once(place, class);
         pause_if_failed(completion, self.fail_pause_ms).await
     }
 
-    /// The same without a pause, where the node serves and refused this one operation.
+    /// Like `complete`, without the delay. Use it when a healthy node rejected one operation.
     pub fn complete_at_once(&mut self, place: usize, class: Class) -> Completion {
         self.learn(place, matches!(class, Class::Done(_)));
         let node = self.nodes.get(place).map(|node| node.name.clone());
@@ -116,13 +115,13 @@ impl Route {
         class.complete(node)
     }
 
-    /// The completion of an operation that no node was asked for.
+    /// Fails an operation that was not sent to any node.
     pub async fn refuse(&mut self, why: String) -> Completion {
         pause_if_failed(Class::NotDone(why).complete(None), self.fail_pause_ms).await
     }
 }
 
-/// Lets an operation that failed last so much longer, as [`FAIL_PAUSE_MS`] says why.
+/// Sleeps for `pause_ms` if the operation failed. See [`FAIL_PAUSE_MS`] for the reason.
 pub(crate) async fn pause_if_failed(completion: Completion, pause_ms: u64) -> Completion {
     if completion.outcome == Outcome::Fail {
         sleep(Duration::from_millis(pause_ms)).await;

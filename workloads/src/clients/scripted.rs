@@ -1,4 +1,4 @@
-//! A server on a loopback port that does what its script says, request by request.
+//! A scripted HTTP server on a loopback port, for tests.
 
 use std::collections::VecDeque;
 use std::net::SocketAddr;
@@ -9,7 +9,7 @@ use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::Notify;
 use tokio::task::JoinHandle;
 
-/// What the server does next.
+/// One step of the script.
 #[derive(Debug, Clone)]
 pub enum Act {
     /// Accepts a connection and closes it, unread.
@@ -44,11 +44,11 @@ pub fn http(status: u16, headers: &str, body: &str) -> String {
     )
 }
 
-/// The server; it ends when dropped.
+/// The server. It stops when dropped.
 pub struct Scripted {
     pub address: SocketAddr,
     seen: Arc<Mutex<Seen>>,
-    /// Told whenever a connection was closed by the script.
+    /// Notified whenever the script closes a connection.
     pub closed: Arc<Notify>,
     task: JoinHandle<()>,
 }
@@ -68,7 +68,7 @@ impl Scripted {
         Self::serve(listener, script)
     }
 
-    /// The same, on a listener whose address the script knows.
+    /// Like `start`, on an existing listener, so that the script can refer to its address.
     pub fn serve(listener: TcpListener, script: impl IntoIterator<Item = Act>) -> Scripted {
         let address = listener.local_addr().expect("it is bound");
         let (seen, closed) = (Arc::default(), Arc::new(Notify::new()));
@@ -131,7 +131,7 @@ impl Actor {
         }
     }
 
-    /// Serves a connection until it ends; whether it is to be left hanging.
+    /// Serves one connection. Returns whether to leave it hanging.
     async fn talk(&mut self, stream: &mut TcpStream) -> bool {
         if matches!(self.acts.front(), Some(Act::CloseUnread)) {
             self.next_act();
@@ -143,7 +143,7 @@ impl Actor {
                 Act::Write(text) => (text, true),
                 Act::WriteAndClose(text) => (text, false),
                 Act::WriteAndHang(text) => {
-                    // Whether the client is still there shows in what it says.
+                    // Ignore errors: a disconnect shows in the client's outcome.
                     let _ = stream.write_all(text.as_bytes()).await;
                     return true;
                 }
@@ -170,7 +170,7 @@ impl Actor {
     }
 }
 
-/// Reads one request and puts it in a line; nothing when the client closed.
+/// Reads one request and formats it as a line. Returns `None` if the client disconnected.
 async fn read_request(stream: &mut TcpStream) -> Option<String> {
     let mut bytes = Vec::new();
     let head_end = loop {

@@ -1,5 +1,4 @@
-//! What the clients of SQL databases share: isolation levels, tables and statements of transactions, and the choice
-//! of a node.
+//! Code shared by the SQL clients: isolation levels, schemas, statements and node selection.
 
 mod dialect;
 mod pool;

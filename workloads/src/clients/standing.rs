@@ -1,9 +1,8 @@
-//! Where answers stand, by one rule for all clients.
+//! Builds log positions in the same way for all clients.
 
 use histories::Position;
 
-/// An answer stands at this change, in a state that went so far. How far one went that may be old
-/// promises nothing, so it is left out.
+/// Builds the position of a response. Omits `as_of` for a stale read, where it guarantees nothing.
 pub(crate) fn standing(change: Option<u64>, as_of: Option<u64>, stale: bool) -> Position {
     Position {
         change,

@@ -1,4 +1,4 @@
-//! A TCP connection with limits, for protocols of our own speaking.
+//! A TCP connection with time and size limits, for the protocols that this crate implements.
 
 use std::io;
 use std::net::SocketAddr;
@@ -8,10 +8,10 @@ use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpStream;
 use tokio::time::{Instant, timeout_at};
 
-/// Bytes of an answer that are read, at most.
+/// The size limit for a response.
 pub(crate) const ANSWER_BYTES_MAX: usize = 16 << 20;
 
-/// A connection to one node, and what was read from it and not understood yet.
+/// A connection to one node, with a buffer of unparsed input.
 #[derive(Debug)]
 pub(crate) struct Wire {
     /// The node's address.
@@ -24,7 +24,7 @@ impl Wire {
     /// Connects.
     ///
     /// # Errors
-    /// Why there is no connection: nothing was sent then.
+    /// Fails if it cannot connect in time. Nothing was sent in that case.
     pub async fn open(address: SocketAddr, until: Instant) -> Result<Self, String> {
         let stream = match timeout_at(until, TcpStream::connect(address)).await {
             Ok(Ok(stream)) => stream,
@@ -41,7 +41,7 @@ impl Wire {
         })
     }
 
-    /// Whether it is still open and nothing came that nobody asked for.
+    /// Returns whether the connection is open and has no unsolicited input.
     pub fn is_idle(&self) -> bool {
         let mut byte = [0];
         let would_block = |error: io::Error| error.kind() == io::ErrorKind::WouldBlock;
@@ -51,7 +51,7 @@ impl Wire {
     /// Sends these bytes.
     ///
     /// # Errors
-    /// Why not; some may have been sent.
+    /// Fails on an I/O error or a timeout. Some bytes may have been sent.
     pub async fn send(&mut self, bytes: &[u8], until: Instant) -> Result<(), String> {
         match timeout_at(until, self.stream.write_all(bytes)).await {
             Ok(Ok(())) => Ok(()),
@@ -60,11 +60,11 @@ impl Wire {
         }
     }
 
-    /// Reads until `parse` finds a whole answer in what came: it is given all, and says how many
-    /// bytes the answer has.
+    /// Reads until `parse` finds a complete response. `parse` gets all buffered bytes, and returns
+    /// the response and its length.
     ///
     /// # Errors
-    /// Why there is none.
+    /// Fails on a timeout, a closed or broken connection, or an invalid or oversized response.
     pub async fn receive<T>(
         &mut self,
         until: Instant,
@@ -72,7 +72,7 @@ impl Wire {
     ) -> Result<T, String> {
         loop {
             if let Some((answer, length)) = parse(&self.buffer)? {
-                // What lies behind it stays for the next.
+                // Keep the remaining bytes for the next response.
                 let _ = self.buffer.split_to(length.min(self.buffer.len()));
                 return Ok(answer);
             }

@@ -1,4 +1,4 @@
-//! What the tests of every client use.
+//! Test utilities shared by all clients.
 
 mod daemon;
 mod proxy;
@@ -16,7 +16,7 @@ use tokio::net::TcpListener;
 use crate::clients::Node;
 use crate::{Client, Completion, Invocation, Outcome};
 
-/// Longer than any test runs: nothing ends by it.
+/// A timeout that no test reaches.
 pub const NEVER_MS: u64 = 60_000;
 
 /// Nodes n1, n2, … at these addresses.
@@ -46,8 +46,8 @@ pub fn transaction(steps: &str) -> Invocation {
     }
 }
 
-/// Transactions of several clients at once, each reading a list and adding to it: what is acknowledged is there
-/// in the end, once, and what failed is not.
+/// Runs concurrent transactions that each read a list and append to it. Checks that the final list
+/// has every acknowledged element exactly once, and no failed one.
 pub async fn append_together(mut clients: Vec<Box<dyn Client>>) {
     const EACH: usize = 30;
     let count = clients.len();
@@ -87,12 +87,12 @@ pub async fn append_together(mut clients: Vec<Box<dyn Client>>) {
     assert_eq!(elements, expected);
 }
 
-/// A pair, as a compare-and-set takes it.
+/// Builds the argument of a compare-and-set.
 pub fn pair(old: impl Into<Value>, new: impl Into<Value>) -> Value {
     Value::List(vec![old.into(), new.into()])
 }
 
-/// An address where nobody listens.
+/// Returns an address that refuses connections.
 pub async fn refusing() -> SocketAddr {
     let listener = TcpListener::bind("127.0.0.1:0")
         .await
@@ -100,7 +100,7 @@ pub async fn refusing() -> SocketAddr {
     listener.local_addr().expect("it is bound")
 }
 
-/// A completion as `ok VALUE`, `fail WHY` or `info WHY`, with the path where there is one.
+/// Formats a completion as `ok VALUE`, `fail WHY` or `info WHY`, followed by its path, if any.
 pub fn short(completion: &Completion) -> String {
     let error = completion.error.as_deref().unwrap_or_default();
     let path = completion.path.join(" ");

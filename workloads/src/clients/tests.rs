@@ -1,5 +1,5 @@
-//! The rules that hold for every client, held against each: it is asked for an update of servers that
-//! answer nothing, end, say what makes no sense, or are not there, and of one server alone.
+//! Tests every client against the common rules. Each sends an update to servers that hang,
+//! disconnect, return garbage or are down, and to a pinned server.
 
 use std::net::SocketAddr;
 use std::pin::Pin;
@@ -15,8 +15,8 @@ use crate::{Client, Completion, Invocation, Outcome};
 /// Long enough for a request to reach a server on a busy machine, short enough to wait for.
 const SOON_MS: u64 = 300;
 
-/// Every client that speaks a protocol, and whether it says something before it asks for the
-/// operation: then nothing was asked of a server that never answers.
+/// Returns every protocol client, and whether it starts with a handshake. If it does, a silent
+/// server never receives the operation.
 fn clients() -> Vec<(ClientOptions, bool)> {
     let http = json!({
         "fail_pause_ms": 0,
@@ -32,7 +32,7 @@ fn clients() -> Vec<(ClientOptions, bool)> {
         ("http", http, false),
         ("etcd", quick(), false),
         ("redis", quick(), false),
-        // Sent again under its number it is the same operation: one attempt shows what it comes to.
+        // Retries with the same number are one operation, so a single attempt shows the outcome.
         (
             "raft-kv",
             json!({ "fail_pause_ms": 0, "attempts": 1 }),
@@ -49,7 +49,7 @@ fn clients() -> Vec<(ClientOptions, bool)> {
     rows.into_iter().map(options).collect()
 }
 
-/// How many requests a server gets that never speaks first. A client of MySQL waits for its greeting.
+/// Returns how many requests a silent server gets. A MySQL client waits for the server's greeting.
 fn requests(options: &ClientOptions) -> usize {
     usize::from(options.name() != "mysql")
 }
@@ -150,7 +150,7 @@ async fn a_node_that_is_kept_to_is_asked_alone_until_that_is_lifted() {
         let asked = (first.connections(), second.connections());
         assert_eq!(asked, (0, 10), "{name}");
         assert!(client.keep_to(None, false), "{name}");
-        // Nobody answers, so it goes on from one to the other.
+        // No server responds, so the client alternates between them.
         for process in 10..20 {
             client.open(process);
             client.invoke(&invocation("write", 7)).await;
@@ -159,7 +159,7 @@ async fn a_node_that_is_kept_to_is_asked_alone_until_that_is_lifted() {
     }
 }
 
-/// A store whose calls stand at their numbers, and which takes every second swap.
+/// A store that reports each call's number as its position, and accepts every second swap.
 #[derive(Default)]
 struct Numbered {
     calls: u64,
@@ -196,7 +196,7 @@ async fn what_is_made_of_keys_and_values_stands_where_it_was_decided() {
     let stores = |_| -> Box<dyn Client> { Box::new(Numbered::default()) };
     let counters = over_kv::factory("counter", Box::new(stores)).expect("there is one");
     let mut counter = counters.client(0);
-    // Looked, swapped in vain, looked, swapped.
+    // Four calls: get, failed cas, get, cas.
     counter.invoke(&invocation("add", 1)).await;
     assert_eq!(counter.position(), standing(Some(4), Some(4), false));
     assert!(counter.keep_to(Some("n1"), true));

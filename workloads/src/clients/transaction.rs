@@ -1,8 +1,8 @@
-//! Transactions on a store that holds texts and compares before it writes: what must be read first, and what it
-//! comes to.
+//! Optimistic transactions for stores with string values and conditional writes.
 //!
-//! A list is held as one element a line, a register as its number. A transaction is worked out from one state of
-//! the keys that it depends on; its client then has the store write all of it, if none of these has changed.
+//! A list is stored with one element per line, and a register as its number. A transaction is
+//! evaluated on a snapshot of its read set. The client then has the store apply all writes if none
+//! of those keys has changed.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -21,7 +21,7 @@ pub(crate) struct Transaction<'a> {
 struct Step<'a> {
     key: &'a str,
     act: Act,
-    /// The step as it was asked for.
+    /// The step as it was invoked.
     asked: &'a Value,
 }
 
@@ -31,24 +31,24 @@ enum Act {
     ReadNumber,
     /// Adds this line.
     Append(String),
-    /// Replaces what is there.
+    /// Replaces the value.
     Write(String),
 }
 
-/// What a transaction comes to.
+/// The result and writes of a transaction.
 #[derive(Debug, PartialEq, Eq)]
 pub(crate) struct Effect<'a> {
-    /// The steps with what the reads found.
+    /// The steps with the read results filled in.
     pub result: Value,
-    /// What each key that is written is to hold.
+    /// The new value of each written key.
     pub writes: BTreeMap<&'a str, String>,
 }
 
 impl<'a> Transaction<'a> {
-    /// The transaction of this argument, on the data of its workload.
+    /// Parses the argument of a `txn` operation.
     ///
     /// # Errors
-    /// What is wrong with it.
+    /// Fails unless it is a list of valid steps for `data`.
     pub fn new(data: Data, value: &'a Value) -> Result<Self, String> {
         let steps = value.as_list().ok_or("a transaction without steps")?;
         let step = |asked: &'a Value| {
@@ -77,7 +77,7 @@ impl<'a> Transaction<'a> {
         acts.all(|act| matches!(act, Act::ReadList | Act::ReadNumber))
     }
 
-    /// The keys whose contents it depends on, each once: not those that are written before they are read.
+    /// Returns the read set, without duplicates. It omits keys overwritten before they are read.
     pub fn depends_on(&self) -> Vec<&'a str> {
         let (mut needed, mut written) = (BTreeSet::new(), BTreeSet::new());
         for step in &self.steps {
@@ -94,10 +94,10 @@ impl<'a> Transaction<'a> {
         needed.into_iter().collect()
     }
 
-    /// Works it out from what these keys hold; one that is not named holds nothing.
+    /// Evaluates the transaction on the values in `held`. Any other key counts as missing.
     ///
     /// # Errors
-    /// A key holds what no client of this run writes. Nothing was done.
+    /// Returns a definite failure if a key has a value that no client of this run writes.
     pub fn on(&self, held: BTreeMap<&'a str, String>) -> Result<Effect<'a>, Class> {
         let mut texts = held;
         let mut written = BTreeSet::new();
@@ -139,10 +139,10 @@ impl<'a> Transaction<'a> {
     }
 }
 
-/// Refuses what is no answer to a transaction: it has the steps that were asked for, with what was read.
+/// Checks that `answer` repeats the requested steps, with the read results filled in.
 ///
 /// # Errors
-/// What is wrong with it. Taken for what was read, it would be a finding.
+/// Describes the mismatch. Accepting such an answer would report a false violation.
 pub(crate) fn check_answer(data: Data, asked: &Value, answer: &Value) -> Result<(), String> {
     let (asked, answered) = (asked.as_list(), answer.as_list());
     let (Some(asked), Some(answered)) = (asked, answered) else {
@@ -171,7 +171,7 @@ pub(crate) fn check_answer(data: Data, asked: &Value, answer: &Value) -> Result<
     Ok(())
 }
 
-/// Why nothing was written, where the store compared.
+/// Returns the outcome of a transaction that lost a conflict.
 pub(crate) fn forestalled() -> Class {
     Class::NotDone("others have changed a key that it depends on".to_owned())
 }
@@ -184,7 +184,7 @@ mod tests {
         serde_json::from_str(json).expect(json)
     }
 
-    /// What a transaction needs, and what it comes to where the key "a" holds this text.
+    /// Checks a transaction's read set, result and writes when the key "a" holds `held`.
     #[track_caller]
     fn check(data: Data, asked: &str, held: &str, needed: &[&str], found: &str, writes: &[&str]) {
         let asked = steps(asked);

@@ -1,27 +1,26 @@
-//! The client of ZooKeeper, in its wire protocol.
+//! A client for ZooKeeper's wire protocol.
 //!
 //! | data | operation | requests |
 //! |---|---|---|
 //! | register, kv | `read`, `get` | `getData`, after a `sync` with [`ZookeeperOptions::sync`] |
-//! | | `write`, `put` | `setData` of any version, or `create` where there is none |
+//! | | `write`, `put` | `setData` of any version, or `create` if the znode is missing |
 //! | | `cas` | a `setData` that must fail, `getData`, then `setData` of that version or `create` |
 //! | kv | `delete` | `delete` of any version |
-//! | kv, list | `append` | as `cas`, with what it makes of the value |
-//! | list | `read` | as `get` |
+//! | kv, list | `append` | like `cas`, with the extended value |
+//! | list | `read` | like `get` |
 //! | set | `add` | `create` of a child for the element |
 //! | | `read` | `getChildren`, after a `sync` with [`ZookeeperOptions::sync`] |
-//! | lock, fenced lock | `acquire` | `create` of an ephemeral node; its transaction is the fencing token |
-//! | | `release` | `delete` of it, in the session that made it |
+//! | lock, fenced lock | `acquire` | `create` an ephemeral znode; its `zxid` is the fencing token |
+//! | | `release` | `delete` the znode, in the session that created it |
 //!
-//! ZooKeeper answers a read from the state of the server that was asked, which may be old; after a
-//! `sync` it is as new as the leader's was. A change whose condition did not hold has changed
-//! nothing, so what depends on the value before is tried again, a few times. Nothing else is sent
-//! twice. A session goes on over a new connection; when it has expired the operation fails, and the
-//! next one makes another.
+//! A server answers reads from its local state, which may be stale. A `sync` brings it up to date
+//! with the leader. A failed conditional write has no effect, so a read-modify-write is retried a
+//! few times. Nothing else is retried. A session survives a reconnect. If it has expired, the
+//! operation fails and the next one creates a new session.
 //!
-//! The position of a change is its transaction's number, `zxid`; of a value that was read, that of the
-//! transaction that wrote it. A server does one change at a time and none beside reads, so the number
-//! in the head of its reply is that of exactly this change, or of the last one before the read.
+//! The position of a write is its transaction ID, the `zxid`. A read has the position of the write
+//! that it saw. A server applies one write at a time, and never concurrently with reads. So the
+//! `zxid` in a reply header belongs to exactly this write, or to the last write before the read.
 
 mod jute;
 mod session;
@@ -44,23 +43,21 @@ use crate::{Client, Completion, Invocation};
 use jute::{Reader, Writer};
 use session::{BAD_VERSION, Kind, NO_NODE, NODE_EXISTS, Reply, Session, Trouble};
 
-/// How a client of ZooKeeper behaves.
+/// Options for the ZooKeeper client.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, default)]
 pub struct ZookeeperOptions {
-    /// What the nodes hold: the workload's business.
+    /// The data type of the znodes. Set by the workload.
     #[serde(skip)]
     pub data: Data,
-    /// How long an operation may take before its outcome is unknown, in milliseconds: the plan's
-    /// business.
+    /// The timeout after which an outcome is unknown, in milliseconds. Set by the plan.
     #[serde(skip)]
     pub timeout_ms: u64,
     /// Whether a read is preceded by a `sync`.
     pub sync: bool,
-    /// After how long without a sign of life a session ends, in milliseconds; servers have bounds
-    /// of their own.
+    /// The session timeout to request, in milliseconds. Servers apply their own bounds.
     pub session_timeout_ms: u32,
-    /// How long the client waits before it returns after an operation that failed, in milliseconds.
+    /// The delay before a failed operation returns, in milliseconds.
     pub fail_pause_ms: u64,
 }
 
@@ -76,15 +73,15 @@ impl Default for ZookeeperOptions {
     }
 }
 
-/// How often a change that depends on what was read is tried before it is given up: others were
-/// always quicker, and nothing was done.
+/// The maximum number of attempts at a read-modify-write. If all of them conflict, the operation
+/// fails without effect.
 const CHANGES_MAX: u32 = 5;
-/// Everything is allowed to everybody.
+/// All ACL permission bits.
 const PERMISSIONS_ALL: i32 = 31;
-/// Flags of a node that is to be made.
+/// The flags for `create`.
 const PERSISTENT: i32 = 0;
 const EPHEMERAL: i32 = 1;
-/// The version that stands for any.
+/// Matches any version.
 const ANY_VERSION: i32 = -1;
 
 /// A client of ZooKeeper.
@@ -93,16 +90,16 @@ pub struct Zookeeper {
     options: ZookeeperOptions,
     route: Route,
     session: Session,
-    /// The locks taken: the key, and the session that made the node.
+    /// The path of each held lock, and the session that created its znode.
     held: Vec<(String, i64)>,
     position: Position,
 }
 
-/// Why an operation ends early.
+/// The result of one step. An error is the outcome of the whole operation.
 type Step<T> = Result<T, Class>;
 
 impl Zookeeper {
-    /// Client number `client` of the run with this seed, for the ensemble of these nodes.
+    /// Creates client number `client` for a run with this seed and these nodes.
     pub fn new(seed: u64, client: u32, nodes: Arc<[Node]>, options: ZookeeperOptions) -> Self {
         Zookeeper {
             route: Route::new(seed, client, nodes, options.fail_pause_ms),
@@ -126,7 +123,7 @@ impl Zookeeper {
             position: Position::default(),
         };
         let options = ZookeeperOptions {
-            // A server that is read for itself must have caught up, or say that it may not have.
+            // A read from a pinned server must sync first, unless it is marked as stale.
             sync: (self.options.sync || self.route.is_kept()) && !self.route.is_stale(),
             ..self.options.clone()
         };
@@ -184,16 +181,16 @@ fn new_session(options: &ZookeeperOptions) -> Session {
     Session::new(i32::try_from(options.session_timeout_ms).unwrap_or(i32::MAX))
 }
 
-/// The requests of one operation: to one server, until one moment.
+/// The requests of one operation. They share a server and a deadline.
 struct Call<'a> {
     session: &'a mut Session,
     address: SocketAddr,
     until: Instant,
-    /// Where the last answer stands that told of the operation's key.
+    /// The position of the last response about the operation's key.
     position: Position,
 }
 
-/// A value, and the version it has.
+/// A value and its version.
 type Versioned = (String, i32);
 
 impl Call<'_> {
@@ -209,12 +206,12 @@ impl Call<'_> {
 
     async fn sync(&mut self, path: &str) -> Step<()> {
         let synced = self.ask(Kind::Sync, |writer| writer.text(path)).await;
-        // It changes nothing.
+        // A sync has no side effects.
         synced.map(drop).map_err(|why| Class::from(why).of_a_read())
     }
 
-    /// Returns when the server has everything that was committed before. A `sync` does not promise that while two
-    /// servers think they lead. A change that is refused does, because its refusal goes through a quorum.
+    /// Waits until the server has all earlier commits. A `sync` does not guarantee this while two
+    /// servers believe they lead. A rejected write does, because the rejection needs a quorum.
     async fn catch_up(&mut self, path: &str) -> Step<()> {
         match self.set(path, "", i32::MAX).await {
             Ok(()) | Err(Trouble::Error(NO_NODE | BAD_VERSION)) => Ok(()),
@@ -222,7 +219,7 @@ impl Call<'_> {
         }
     }
 
-    /// The value and version of a node; nothing where there is none.
+    /// Returns the value and version of a znode, or `None` if it is missing.
     async fn get(&mut self, path: &str, sync: bool) -> Step<Option<Versioned>> {
         if sync {
             self.sync(path).await?;
@@ -238,7 +235,7 @@ impl Call<'_> {
         };
         let mut reader = Reader(&reply.body);
         let value = reader.text().map(str::to_owned);
-        // By which transactions it was made and written last, and when.
+        // These are `czxid`, `mzxid`, `ctime` and `mtime`.
         let [_, written, _, _] = [(); 4].map(|()| reader.long());
         let version = reader.int();
         self.position = standing(written.and_then(natural), natural(reply.zxid), !sync);
@@ -261,7 +258,7 @@ impl Call<'_> {
             }
             Err(trouble) => return Err(Class::from(trouble).of_a_read()),
         };
-        // Their names are the work of many changes.
+        // The children result from many writes, so no single `zxid` wrote them.
         self.position = standing(None, natural(reply.zxid), !sync);
         let mut reader = Reader(&reply.body);
         let count = reader.int().unwrap_or(-1);
@@ -272,7 +269,7 @@ impl Call<'_> {
             .ok_or_else(|| Class::NotDone("an unexpected answer: no list of names".to_owned()))
     }
 
-    /// Makes a node; the transaction that made it.
+    /// Creates a znode and returns the `zxid`.
     async fn create(&mut self, path: &str, value: &str, flags: i32) -> Result<i64, Trouble> {
         let fields = |writer: Writer| {
             let writer = writer.text(path).text(value).int(1).int(PERMISSIONS_ALL);
@@ -281,7 +278,7 @@ impl Call<'_> {
         self.alter(Kind::Create, fields).await
     }
 
-    /// Asks for a change; the transaction that made it.
+    /// Sends a write and returns its `zxid`.
     async fn alter(
         &mut self,
         kind: Kind,
@@ -306,7 +303,7 @@ impl Call<'_> {
         }
     }
 
-    /// Writes a value whatever was there.
+    /// Writes a value unconditionally.
     async fn put(&mut self, path: &str, value: &str) -> Step<()> {
         for _ in 0..CHANGES_MAX {
             match self.set(path, value, ANY_VERSION).await {
@@ -321,8 +318,7 @@ impl Call<'_> {
         Err(forestalled())
     }
 
-    /// Changes a value that depends on the one before, if `change` makes a new one of it; whether
-    /// it did.
+    /// Performs a read-modify-write. Returns false without writing if `change` returns `None`.
     async fn change(
         &mut self,
         path: &str,
@@ -333,7 +329,7 @@ impl Call<'_> {
             let found = self.get(path, false).await?;
             self.position.stale = false;
             let Some(new) = change(found.as_ref().map(|(value, _)| value.as_str())) else {
-                // It made no change.
+                // Nothing was written.
                 self.position.change = None;
                 return Ok(false);
             };
@@ -350,7 +346,7 @@ impl Call<'_> {
     }
 }
 
-/// A transaction's number as a position.
+/// Converts a `zxid` to a position.
 fn natural(zxid: i64) -> Option<u64> {
     u64::try_from(zxid).ok()
 }
@@ -407,7 +403,7 @@ async fn perform(
         }
         (Data::List, "append") => {
             let element = element()?;
-            // One element a line.
+            // One element per line.
             let change =
                 |found: Option<&str>| Some(format!("{}{element}\n", found.unwrap_or_default()));
             call.change(path, change).await.map(|_| Value::Nil)
@@ -445,7 +441,7 @@ async fn perform(
     }
 }
 
-/// Takes a lock: the transaction that made its node, or none where somebody holds it.
+/// Acquires a lock. Returns the `zxid` that created its znode, or `None` if it is already held.
 async fn acquire(
     call: &mut Call<'_>,
     path: &str,
@@ -461,12 +457,12 @@ async fn acquire(
     Ok(Some(zxid))
 }
 
-/// Gives a lock back; whether it was still held.
+/// Releases a lock. Returns whether this client still held it.
 async fn release(call: &mut Call<'_>, path: &str, held: &mut Vec<(String, i64)>) -> Step<bool> {
     let Some(place) = held.iter().position(|(other, _)| other == path) else {
         return Ok(false);
     };
-    // The node went with the session that made it.
+    // The ephemeral znode expired with the session that created it.
     if held[place].1 != call.session.id() {
         held.swap_remove(place);
         return Ok(false);
@@ -476,12 +472,12 @@ async fn release(call: &mut Call<'_>, path: &str, held: &mut Vec<(String, i64)>)
     Ok(released)
 }
 
-/// Makes a child, and its parent where that is missing.
+/// Creates a child, and its parent if that is missing.
 async fn add(call: &mut Call<'_>, path: &str, child: &str) -> Step<()> {
     for _ in 0..2 {
         match call.create(child, "", PERSISTENT).await {
             Ok(_) => return Ok(()),
-            // It is in the set already: by which change is not known.
+            // The element is already in the set. The write that added it is unknown.
             Err(Trouble::Error(NODE_EXISTS)) => {
                 call.position = Position::default();
                 return Ok(());
@@ -491,14 +487,14 @@ async fn add(call: &mut Call<'_>, path: &str, child: &str) -> Step<()> {
         }
         match call.create(path, "", PERSISTENT).await {
             Ok(_) | Err(Trouble::Error(NODE_EXISTS)) => {}
-            // The set is there or is not: its elements are the same.
+            // The set has the same elements whether or not the parent was created.
             Err(trouble) => return Err(Class::from(trouble).of_a_read()),
         }
     }
     Err(Class::NotDone("the set is missing and there".to_owned()))
 }
 
-/// A text as one name in a path: what a path could take for something else is percent-encoded.
+/// Percent-encodes `text` as one path segment.
 fn escaped(text: &str) -> String {
     let mut name = String::new();
     for byte in text.bytes() {
@@ -510,7 +506,7 @@ fn escaped(text: &str) -> String {
     name
 }
 
-/// The text that was escaped so; as it is where none was.
+/// Reverses `escaped`. Returns an invalid encoding unchanged.
 fn unescaped(name: &str) -> String {
     let mut bytes = Vec::new();
     let mut rest = name;
@@ -534,7 +530,8 @@ fn elements(texts: impl Iterator<Item = String>) -> Step<Value> {
     elements.collect::<Step<Vec<_>>>().map(Value::List)
 }
 
-/// A node holds what no client of this run writes. Only reads look.
+/// Returns the outcome for a value that no client of this run writes. Only reads call this, so it
+/// is a definite failure.
 fn odd(text: &str) -> Class {
     let start: String = text.chars().take(200).collect();
     Class::NotDone(format!("unexpected value {start:?}"))

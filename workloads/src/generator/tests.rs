@@ -1,4 +1,5 @@
-//! Generators of both workloads against a perfect store: reproducible, unique, contended, mixed.
+//! Tests the `register` and `kv` generators against a correct store, for reproducibility, unique
+//! values, contention and the mix of operations.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -46,7 +47,7 @@ impl Store {
     }
 }
 
-/// So many operations of every client in turn, each answered before the next is drawn.
+/// Runs `rounds` operations per client. Each completes before that client draws its next one.
 fn run(
     workload: &dyn Workload,
     options: &Options,
@@ -223,7 +224,7 @@ fn every_operation_has_its_share_and_many_compare_and_sets_succeed() {
             times * 100 / done.len() as u64
         };
         for &(f, percent) in shares {
-            // Where nothing was seen that a cas could expect, it is a read.
+            // A cas becomes a read if the client has seen no value to expect.
             let (low, high) = match f {
                 "cas" => (percent / 3, percent),
                 "read" | "get" => (percent - 2, percent + 15),
@@ -316,7 +317,7 @@ fn final_reads_reach_every_key_newest_first() {
         let read: BTreeSet<&Value> = reads.iter().filter_map(|read| read.key.as_ref()).collect();
         assert_eq!(read, used);
         assert_eq!(reads.len(), used.len());
-        // Without an end, the newest are kept.
+        // If there are too many keys, only the newest are read.
         let keys = KeyRing::new(1, 1);
         (0..3_000).for_each(|_| drop(keys.take(0)));
         let reads = workload.final_reads(&keys);

@@ -1,4 +1,4 @@
-//! What an answer means: pure functions, no network.
+//! Parses and classifies etcd's responses. Does no I/O.
 
 use bytes::Bytes;
 use histories::{Position, Value};
@@ -8,12 +8,13 @@ use super::request::decode;
 use crate::clients::http::Reply;
 use crate::clients::{Class, standing};
 
-/// Whether an error of etcd says that the request did not take effect and never will.
+/// The errors which guarantee that a request did not take effect and never will.
 ///
-/// Refused before anything was proposed to the cluster, or decided alike by every member when the
-/// entry was applied: certain. What the server gave up waiting for may yet happen. Not certain,
-/// though it sounds so, is `database space exceeded`: a put that fills the quota is applied, and
-/// answered with it. `leader changed` is said of reads and of requests that had to wait for one.
+/// Each is raised either before the request is proposed, or by every member when it applies the
+/// entry. A request that timed out on the server may still take effect.
+///
+/// `database space exceeded` is not definite: the put that fills the quota is applied and still
+/// gets this error. `leader changed` is returned for reads and for requests that waited for one.
 const CERTAIN: [&str; 14] = [
     "etcdserver: key is not provided",
     "etcdserver: duplicate key given in txn request",
@@ -31,11 +32,10 @@ const CERTAIN: [&str; 14] = [
     "etcdserver: invalid auth token",
 ];
 
-/// Codes of gRPC that say so whatever the message: the request was not understood, or there is no
-/// such method.
+/// The gRPC codes that are definite failures with any message: invalid argument and unimplemented.
 const CERTAIN_CODES: [u64; 2] = [3, 12];
 
-/// The body of an answer of success; else what is known of the request.
+/// Returns the body of a successful response, or else the request's outcome.
 pub(super) fn understand(reply: Reply) -> Result<Json, Class> {
     let (status, body) = match reply {
         Reply::NotSent(why) => return Err(Class::NotDone(why)),
@@ -50,7 +50,7 @@ pub(super) fn understand(reply: Reply) -> Result<Json, Class> {
         let why = format!("unexpected answer {status}: {}", quoted(&text));
         return Err(Class::Unknown(why));
     };
-    // Newer versions say only `message`, older ones both.
+    // Newer versions send only `message`. Older ones send both fields.
     let message = json.get("message").or(json.get("error"));
     match message.and_then(Json::as_str) {
         None if status == 200 => Ok(json),
@@ -72,7 +72,7 @@ pub(super) fn understand(reply: Reply) -> Result<Json, Class> {
 pub(super) struct Found {
     key: Vec<u8>,
     value: Vec<u8>,
-    /// At which revision it was changed last.
+    /// The revision of its last change.
     pub revision: i64,
 }
 
@@ -83,7 +83,7 @@ impl Found {
             .map_err(|_| Class::Unknown("a value that is no text".to_owned()))
     }
 
-    /// What follows this in its key.
+    /// Returns the key without `prefix`.
     pub fn name_below(&self, prefix: &str) -> Result<&str, Class> {
         let key = std::str::from_utf8(&self.key).ok();
         key.and_then(|key| key.strip_prefix(prefix)).ok_or_else(|| {
@@ -93,7 +93,7 @@ impl Found {
     }
 }
 
-/// The keys that a range answers. What is zero or empty is left out by the gateway.
+/// Returns the keys in a range response. The gateway omits zero and empty fields.
 pub(super) fn found(answer: &Json) -> Result<Vec<Found>, Class> {
     revision(answer)?;
     let Some(kvs) = answer.get("kvs") else {
@@ -116,7 +116,7 @@ pub(super) fn found(answer: &Json) -> Result<Vec<Found>, Class> {
         .ok_or_else(|| unexpected(answer))
 }
 
-/// The answers of the reads in a transaction, which were so many.
+/// Returns the results of the `count` reads in a transaction.
 pub(super) fn ranges(answer: &Json, count: usize) -> Result<Vec<Option<Found>>, Class> {
     let responses = answer.get("responses").and_then(Json::as_array);
     let responses = responses.filter(|responses| responses.len() == count);
@@ -150,7 +150,7 @@ pub(super) fn deleted(answer: &Json) -> Result<i64, Class> {
     }
 }
 
-/// The store's revision when the request was served: every answer of etcd has one.
+/// Returns the store's revision when the request was served. Every response has one.
 pub(super) fn revision(answer: &Json) -> Result<i64, Class> {
     let revision = answer
         .get("header")
@@ -158,7 +158,7 @@ pub(super) fn revision(answer: &Json) -> Result<i64, Class> {
     revision.ok_or_else(|| unexpected(answer))
 }
 
-/// Where an answer stands: at the change of this revision, if at one.
+/// Returns a response's position. `change` is the revision that it wrote or read, if any.
 pub(super) fn position(answer: &Json, change: Option<i64>, stale: bool) -> Position {
     let natural = |revision: i64| u64::try_from(revision).ok();
     let as_of = revision(answer).ok().and_then(natural);
@@ -172,8 +172,7 @@ pub(super) fn lease(answer: &Json) -> Result<i64, Class> {
         .map_err(Class::of_a_read)
 }
 
-/// The events of one line of a watch: each with its revision and the key's value, nil where it was
-/// deleted.
+/// Parses one line of a watch stream into revisions and values. A deletion has the value nil.
 pub(super) fn events(line: &[u8]) -> Result<Vec<(i64, Value)>, Class> {
     let reply = Reply::Answer {
         status: 200,
@@ -182,7 +181,7 @@ pub(super) fn events(line: &[u8]) -> Result<Vec<(i64, Value)>, Class> {
     };
     let line = understand(reply)?;
     let Some(result) = line.get("result") else {
-        // An error stands alone in a line of a stream.
+        // A stream reports an error on a line of its own.
         let error = line.get("error").unwrap_or(&line);
         let why = error.get("message").and_then(Json::as_str);
         return Err(why.map_or_else(
@@ -221,7 +220,7 @@ pub(super) fn events(line: &[u8]) -> Result<Vec<(i64, Value)>, Class> {
         .ok_or_else(|| unexpected(&line))
 }
 
-/// A number of 64 bits, which JSON has as text.
+/// Parses a 64-bit integer, which the gateway encodes as a string.
 fn number(json: Option<&Json>) -> Option<i64> {
     match json? {
         Json::String(text) => text.parse().ok(),
@@ -234,10 +233,10 @@ fn unexpected(answer: &Json) -> Class {
     Class::Unknown(format!("unexpected answer {}", quoted(&answer.to_string())))
 }
 
-/// Characters of an answer that was not understood that are worth keeping.
+/// How much of an unrecognized response an error message quotes.
 const QUOTED_CHARS_MAX: usize = 200;
 
-/// The beginning of a text, quoted.
+/// Truncates and quotes `text`.
 pub(super) fn quoted(text: &str) -> String {
     let start: String = text.chars().take(QUOTED_CHARS_MAX).collect();
     format!("{start:?}")

@@ -1,4 +1,4 @@
-//! Prolonging a lease in the background.
+//! Background lease renewal.
 
 use std::net::SocketAddr;
 use std::time::Duration;
@@ -10,13 +10,13 @@ use super::{answer, request};
 use crate::clients::Node;
 use crate::clients::http::Line;
 
-/// Prolongs a lease until it is dropped.
+/// Renews a lease until dropped.
 #[derive(Debug)]
 pub(super) struct Keeper(JoinHandle<()>);
 
 impl Keeper {
-    /// Prolongs this lease of so many seconds three times in its time: at this node, and at the next whenever one
-    /// does not confirm it. Whether the lock is still held shows when it is given back.
+    /// Renews the lease three times per TTL. Starts at `first`, and moves to the next node whenever
+    /// a renewal is not confirmed. A lost lock is detected only on release.
     pub fn start(first: &Node, nodes: &[Node], lease: i64, ttl_s: u64) -> Self {
         let pause = Duration::from_secs(ttl_s) / 3;
         let mut addresses: Vec<SocketAddr> = nodes.iter().map(|node| node.address).collect();

@@ -1,4 +1,4 @@
-//! What is asked: pure functions, no network. Keys and values go as base64, revisions as text.
+//! Builds etcd requests. Does no I/O. Keys and values are sent as base64, revisions as strings.
 
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
@@ -6,14 +6,14 @@ use serde_json::{Value as Json, json};
 
 use crate::clients::http::Request;
 
-/// What must hold for a transaction's change.
+/// The condition of a transaction.
 #[derive(Debug, Clone, Copy)]
 pub(super) enum Condition<'a> {
     /// The key holds this value.
     Value(&'a str, &'a str),
-    /// The key was changed last at this revision; 0 where it is missing.
+    /// The key was last modified at this revision. 0 means that it is missing.
     Revision(&'a str, i64),
-    /// The key was made at this revision.
+    /// The key was created at this revision.
     Created(&'a str, i64),
 }
 
@@ -35,12 +35,12 @@ pub(super) fn decode(text: &str) -> Option<Vec<u8>> {
     STANDARD.decode(text).ok()
 }
 
-/// One key.
+/// Builds a read of one key.
 pub(super) fn range(key: &str, serializable: bool) -> Json {
     json!({ "key": encode(key), "serializable": serializable })
 }
 
-/// All keys that begin so.
+/// Builds a read of all keys with this prefix.
 pub(super) fn range_below(prefix: &str, serializable: bool) -> Json {
     json!({
         "key": encode(prefix),
@@ -50,7 +50,7 @@ pub(super) fn range_below(prefix: &str, serializable: bool) -> Json {
     })
 }
 
-/// The first key after all that begin so.
+/// Returns the first key after all keys with this prefix.
 fn end_of(prefix: &str) -> Vec<u8> {
     let mut end = prefix.as_bytes().to_vec();
     while let Some(last) = end.pop() {
@@ -59,11 +59,11 @@ fn end_of(prefix: &str) -> Vec<u8> {
             return end;
         }
     }
-    // No end: to etcd a zero byte says so.
+    // etcd reads a zero byte as "no upper bound".
     vec![0]
 }
 
-/// A value under a lease; 0 for none.
+/// Builds a put. A `lease` of 0 means no lease.
 pub(super) fn put(key: &str, value: &str, lease: i64) -> Json {
     let mut put = json!({ "key": encode(key), "value": encode(value) });
     if lease != 0 {
@@ -81,7 +81,7 @@ pub(super) fn delete_op(key: &str) -> Json {
     json!({ "request_delete_range": delete(key) })
 }
 
-/// A transaction of one condition and one change: a whole operation, or what is to be put.
+/// Builds a transaction with one condition and one change. `then` comes from `delete_op` or `put`.
 pub(super) fn transaction(condition: &Condition<'_>, then: &Json) -> Json {
     let change = match then.get("request_delete_range") {
         Some(_) => then.clone(),
@@ -90,13 +90,13 @@ pub(super) fn transaction(condition: &Condition<'_>, then: &Json) -> Json {
     json!({ "compare": [compare(condition)], "success": [change] })
 }
 
-/// Reads of several keys, in one state.
+/// Builds an atomic read of several keys.
 pub(super) fn ranges(keys: &[&str], serializable: bool) -> Json {
     let range = |key: &&str| json!({ "request_range": range(key, serializable) });
     json!({ "success": keys.iter().map(range).collect::<Vec<_>>() })
 }
 
-/// Puts of several keys, if all conditions hold.
+/// Builds a transaction that puts several keys if all conditions hold.
 pub(super) fn puts<'a>(
     conditions: &[Condition<'_>],
     puts: impl Iterator<Item = (&'a str, &'a str)>,
@@ -121,17 +121,17 @@ fn compare(condition: &Condition<'_>) -> Json {
     }
 }
 
-/// A watch of a key, from this revision on.
+/// Builds a watch on a key, starting at revision `from`.
 pub(super) fn watch(key: &str, from: i64) -> Json {
     json!({ "create_request": { "key": encode(key), "start_revision": from.to_string() } })
 }
 
-/// A lease of so many seconds.
+/// Builds a request for a new lease.
 pub(super) fn grant(ttl_s: u64) -> Json {
     json!({ "TTL": ttl_s.to_string() })
 }
 
-/// A lease by its number, to prolong or to end it.
+/// Builds the body that renews or revokes a lease.
 pub(super) fn lease(lease: i64) -> Json {
     json!({ "ID": lease.to_string() })
 }

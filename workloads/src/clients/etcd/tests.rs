@@ -1,5 +1,4 @@
-//! The client against servers that do what they should not, and against etcd itself where it is
-//! installed.
+//! Tests the client against misbehaving servers, and against etcd if it is installed.
 
 mod real;
 mod transactions;
@@ -36,7 +35,7 @@ fn ok(members: &str) -> Act {
     answer(200, &format!("{{{HEADER}{comma}{members}}}"))
 }
 
-/// One operation against a server with this script: how it completes, and what it asked.
+/// Runs one operation against a scripted server. Returns its outcome and the requests sent.
 async fn run(
     data: Data,
     script: impl IntoIterator<Item = Act>,
@@ -235,7 +234,7 @@ async fn outcomes_tell_no_more_than_is_known() {
         let (found, requests) = run(Data::Register, [act.clone()], &invocation("write", 7)).await;
         assert!(found.starts_with("info n1: "), "{act:?}: {found}");
         assert_eq!(requests.len(), 1, "{act:?} made it try again");
-        // What changes nothing has done nothing.
+        // A read has no side effects, so it fails definitely.
         let (found, requests) = run(
             Data::Register,
             [act.clone()],
@@ -257,7 +256,7 @@ async fn outcomes_tell_no_more_than_is_known() {
     let mut client = client(&[server.address], options);
     let completion = client.invoke(&invocation("write", 7)).await;
     assert_eq!(short(&completion), "info n1: no answer in time");
-    // What is still to come on that connection is nobody's answer.
+    // A late response may still arrive, so the connection must not be reused.
     client.open(1);
     client.invoke(&invocation("write", 8)).await;
     assert_eq!(server.connections(), 2);
@@ -298,7 +297,7 @@ fn errors_are_certain_only_where_etcd_says_so_before_it_proposes() {
         ("etcdserver: not leader", 9, false),
     ];
     for (message, code, is_certain) in rows {
-        // The forms of version 3.4 and of later ones.
+        // The error formats of version 3.4 and of later versions.
         for body in [
             format!(r#"{{"error":"{message}","message":"{message}","code":{code}}}"#),
             format!(r#"{{"code":{code},"message":"{message}","details":[]}}"#),
@@ -337,7 +336,7 @@ async fn a_change_that_others_forestalled_is_tried_again_and_then_certainly_not_
         (found.as_str(), requests.len()),
         ("fail n1: others changed it each of 5 times", 10)
     );
-    // The read does nothing; the transaction may.
+    // The read has no effect, but the transaction may have one.
     let (found, _) = run(Data::Kv, [Act::Close], &invocation("append", "x")).await;
     assert!(found.starts_with("fail n1: "), "{found}");
     let (found, _) = run(Data::Kv, [ok(""), Act::Close], &invocation("append", "x")).await;
@@ -369,7 +368,7 @@ async fn a_lock_is_taken_under_a_lease_and_given_back_only_while_it_is_the_same(
         requests[2].contains(r#""create_revision":"5""#),
         "{requests:?}"
     );
-    // Held by another: the lease is given back, whatever comes of that.
+    // Another client holds the lock. The lease is revoked, and an error there is ignored.
     let (found, requests) = run(
         Data::FencedLock,
         [granted.clone(), ok(""), Act::Close],
@@ -377,7 +376,7 @@ async fn a_lock_is_taken_under_a_lease_and_given_back_only_while_it_is_the_same(
     )
     .await;
     assert_eq!((found.as_str(), requests.len()), ("ok false", 3));
-    // A lease alone holds nothing.
+    // A lease alone does not hold the lock.
     let (found, _) = run(Data::FencedLock, [Act::Close], &acquire).await;
     assert!(found.starts_with("fail n1: "), "{found}");
     let completion = run(Data::FencedLock, [granted, Act::Close], &acquire)

@@ -9,7 +9,7 @@ use super::{Call, EtcdOptions, Step, answer};
 use crate::clients::Class;
 use crate::clients::transaction::{self, Transaction};
 
-/// Reads the keys that the transaction depends on, in one state, and writes if none of them has changed since.
+/// Reads the transaction's read set atomically, then writes if none of those keys has changed.
 pub(super) async fn perform(
     call: &mut Call<'_>,
     options: &EtcdOptions,

@@ -1,4 +1,4 @@
-//! What an answer means: pure, no network.
+//! Classifies HTTP responses. Does no I/O.
 
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
@@ -10,34 +10,34 @@ use super::options::{Answer, Meaning, ResultKind, Source};
 use super::steps;
 use crate::clients::Data;
 
-/// What a reply means.
+/// The outcome of a request.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) enum Class {
     /// It took effect, with this result.
     Done(Value),
     /// It did not take effect and never will.
     NotDone(String),
-    /// Nobody knows.
+    /// It may or may not take effect.
     Unknown(String),
-    /// The same, though a rule fits: what is to be the result is not there, or something else.
+    /// Also unknown: a rule matches, but the result is missing or has the wrong type.
     Misfit(String),
-    /// Not done here: the node at this location is to be asked, if there is one.
+    /// It had no effect on this node, which redirects to the given location, if any.
     Elsewhere(Option<String>),
 }
 
-/// What an answer of success is to hold.
+/// The expected contents of a successful response.
 #[derive(Debug, Clone, Copy)]
 pub(super) enum Expected<'a> {
     /// One result.
     One(ResultKind),
-    /// One for each of these steps of a transaction.
+    /// One result for each step of a transaction.
     Steps(&'a [Value], Data),
 }
 
-/// Characters of an answer that was not understood that are worth keeping.
+/// How much of a response an error message quotes.
 const QUOTED_CHARS_MAX: usize = 200;
 
-/// An answer as it came.
+/// A response that is not yet classified.
 pub(super) struct Heard {
     status: u16,
     location: Option<String>,
@@ -46,7 +46,7 @@ pub(super) struct Heard {
 }
 
 impl Heard {
-    /// The answer that came, if one did; else what is known of the request.
+    /// Returns the response, or the request's outcome if none arrived.
     pub fn of(reply: &Reply) -> Result<Self, Class> {
         match reply {
             Reply::NotSent(why) => Err(Class::NotDone(why.clone())),
@@ -64,8 +64,8 @@ impl Heard {
         }
     }
 
-    /// Decides what it means by the first of the answers that fits. Certain that nothing happened is
-    /// only one that the definition calls so; one that is not understood is not.
+    /// Classifies the response by the first matching rule. It is a definite failure only if the
+    /// definition says so. An unrecognized response has an unknown outcome.
     pub fn classify<'a>(
         &self,
         answers: impl Iterator<Item = &'a Answer> + Clone,
@@ -96,7 +96,7 @@ impl Heard {
         }
     }
 
-    /// What stands there, a number as one and not as text; nil where there is nothing.
+    /// Returns the value at `source`, or nil if there is none. A JSON integer stays an integer.
     pub fn piece(&self, source: &Source) -> Value {
         let number = match source {
             Source::Pointer(pointer) => self.json.as_ref().and_then(|json| json.pointer(pointer)),
@@ -108,7 +108,7 @@ impl Heard {
         }
     }
 
-    /// The whole number, from 0, at a JSON pointer.
+    /// Returns the non-negative integer at a JSON pointer.
     pub fn natural_at(&self, pointer: &str) -> Option<u64> {
         match self.json.as_ref()?.pointer(pointer)? {
             Json::Number(number) => number.as_u64(),
@@ -121,7 +121,7 @@ impl Heard {
         self.misfit(answer).is_none()
     }
 
-    /// The first condition of a rule that is not met, with how many are before it.
+    /// Returns the index and text of the rule's first unmet condition.
     fn misfit(&self, answer: &Answer) -> Option<(usize, String)> {
         let there = |pointer: &str| match &self.json {
             Some(json) => json.pointer(pointer).is_some_and(|found| !found.is_null()),
@@ -143,10 +143,10 @@ impl Heard {
         (!is_there).then(|| (3, format!("matches = {:?}", pattern.regex().as_str())))
     }
 
-    /// Why the rule that comes nearest does not fit.
+    /// Explains why the closest rule does not match.
     fn nearest<'a>(&self, answers: impl Iterator<Item = &'a Answer>) -> String {
         let misfits = answers.filter_map(|answer| self.misfit(answer));
-        // Of several as near the first.
+        // The first rule wins a tie.
         let nearest = misfits.reduce(|best, other| if other.0 > best.0 { other } else { best });
         match nearest {
             Some((_, condition)) => format!("no rule fits, and the nearest has {condition}"),
@@ -154,7 +154,7 @@ impl Heard {
         }
     }
 
-    /// What was expected; else why it is not there.
+    /// Extracts the expected result, or explains why it is missing.
     fn expected(&self, source: &Source, expected: Expected<'_>) -> Result<Value, String> {
         match (expected, source) {
             (Expected::One(kind), _) => self.result(source, kind).ok_or_else(String::new),
@@ -166,7 +166,7 @@ impl Heard {
         }
     }
 
-    /// The result that stands there; nothing when it does not say what it should.
+    /// Returns the result at `source`, or `None` if it is missing or not of this kind.
     fn result(&self, source: &Source, kind: ResultKind) -> Option<Value> {
         let at = |pointer: &str| self.json.as_ref()?.pointer(pointer);
         match source {
@@ -216,7 +216,7 @@ fn of_json(json: &Json, kind: ResultKind) -> Option<Value> {
     }
 }
 
-/// Only digits as they are written: "07" is not what anybody wrote.
+/// Parses an integer in canonical form. Rejects "07", which no client writes.
 pub(super) fn number(text: &str) -> Option<Value> {
     let number = text.parse::<i64>().ok()?;
     (number.to_string() == text).then_some(Value::Int(number))

@@ -1,4 +1,4 @@
-//! A client that does what `[client.http]` says.
+//! The client that `[client.http]` configures.
 
 use std::pin::Pin;
 use std::sync::Arc;
@@ -17,15 +17,16 @@ use crate::clients::route::{Route, pause_if_failed};
 use crate::clients::{Complaints, Data, Node, Setting};
 use crate::{Client, Completion, Invocation, Outcome};
 
-/// A client by HTTP. One operation is one request, or a read and one request; only redirects are followed.
+/// A generic HTTP client. An operation is one request, optionally preceded by a read. A request is
+/// resent only after a redirect.
 #[derive(Debug)]
 pub struct Http {
     options: Arc<HttpOptions>,
     headers: Vec<(String, String)>,
     data: Data,
-    /// Where it says that the definition reads transactions in another way than the server answers them.
+    /// Receives a complaint if the definition does not match the server's transaction responses.
     complaints: Complaints,
-    /// Whether it has understood what a transaction read.
+    /// Whether the client has ever parsed a read result in a transaction.
     has_read: bool,
     timeout: Duration,
     route: Route,
@@ -34,7 +35,7 @@ pub struct Http {
 }
 
 impl Http {
-    /// Client number `client` of a run.
+    /// Creates client number `client` of a run.
     pub fn new(client: u32, setting: &Setting, options: Arc<HttpOptions>) -> Self {
         let (seed, nodes) = (setting.seed, setting.nodes.clone());
         Http {
@@ -70,13 +71,13 @@ impl Http {
             .ask(&options.operations[first], &read, &[], until)
             .await;
         let (Outcome::Ok(found), Some(heard)) = (&looked.outcome, heard) else {
-            // Whatever became of the read, nothing was changed.
+            // Only the read was sent, so nothing changed.
             let outcome = Outcome::Fail;
             return Completion { outcome, ..looked };
         };
         let old = invocation.value.as_list().and_then(|pair| pair.first());
         if Some(found) != old {
-            // That of the value that was found; a cas that changed nothing has none.
+            // This position belongs to the value that was read. A cas without effect has none.
             self.position.change = None;
             let outcome = Outcome::Ok(false.into());
             return Completion { outcome, ..looked };
@@ -88,7 +89,7 @@ impl Http {
         self.ask(operation, invocation, &kept, until).await.0
     }
 
-    /// Asks for one operation, and says how it ended and what the answer was.
+    /// Sends one operation, and returns its completion and the response.
     async fn ask(
         &mut self,
         operation: &Operation,
@@ -103,7 +104,7 @@ impl Http {
             false => None,
         };
         let (operation, is_stale) = (stale.as_ref().unwrap_or(operation), stale.is_some());
-        // Nothing is sent where there is nothing to say it by.
+        // If the request cannot be built, nothing is sent.
         let request = match request(operation, &self.headers, invocation, kept) {
             Ok(request) if !self.route.nodes().is_empty() => request,
             Ok(_) => return refused("no nodes".to_owned()),
@@ -141,7 +142,7 @@ impl Http {
         (completion(outcome, why, path), heard)
     }
 
-    /// A form that was never understood is no finding, but a mistake in the definition.
+    /// Reports a response format that has never parsed. The definition is at fault, not the system.
     fn complain_of_form(&mut self, steps: &[Value], class: &Class) {
         match class {
             Class::Done(_) => self.has_read |= steps.iter().any(steps::is_read),
@@ -153,8 +154,8 @@ impl Http {
         }
     }
 
-    /// Sends the request to this node, and to whoever it is redirected to, unless it is to be asked
-    /// alone. What came of it, and the answer.
+    /// Sends the request to node `first`, and follows redirects unless the client is pinned.
+    /// Returns the outcome and the response.
     async fn send(
         &mut self,
         operation: &Operation,
@@ -191,7 +192,7 @@ impl Http {
         (Class::Elsewhere(None), None)
     }
 
-    /// The node that a location points to, by its address, its name or its number from 1.
+    /// Returns the index of the node that `location` gives by address, name or one-based number.
     fn place_of(&self, location: &str) -> Option<usize> {
         let rest = location.strip_prefix("http://").unwrap_or(location);
         let host = rest.split('/').next()?;
@@ -245,7 +246,7 @@ impl Client for Http {
     }
 }
 
-/// The operation that an invocation is. A `cas` that expects nothing may be another one.
+/// Looks up an invocation's operation. A `cas` that expects nil uses `cas-missing` if it exists.
 fn operation_of<'a>(options: &'a HttpOptions, invocation: &Invocation) -> Option<&'a Operation> {
     let expects_nothing = matches!(invocation.value.as_list(), Some([Value::Nil, _]));
     if &*invocation.f == "cas"

@@ -1,4 +1,4 @@
-//! One HTTP connection, kept between requests, with nothing repeated in secret.
+//! A persistent HTTP connection without hidden retries.
 
 use std::net::SocketAddr;
 
@@ -13,12 +13,12 @@ use tokio::net::TcpStream;
 use tokio::task::JoinHandle;
 use tokio::time::{Instant, timeout_at};
 
-/// A request, whole.
+/// An HTTP request.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Request {
     /// The method.
     pub method: Method,
-    /// Path and query, from the first slash on.
+    /// The path and query, including the leading slash.
     pub path: String,
     /// Headers besides `Host` and `Content-Length`.
     pub headers: Vec<(String, String)>,
@@ -26,36 +26,36 @@ pub struct Request {
     pub body: Bytes,
 }
 
-/// What came of sending a request to one node.
+/// The result of sending a request to one node.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Reply {
     /// Nothing was sent: there was no connection to send it on.
     NotSent(String),
-    /// It was sent, perhaps in part, and no whole answer came back.
+    /// The request was sent, perhaps in part, and no complete response arrived.
     Lost(String),
-    /// An answer, whole.
+    /// A complete response.
     Answer {
         /// Its status.
         status: u16,
-        /// Where to go instead.
+        /// Its `Location` header.
         location: Option<String>,
         /// Its body.
         body: Bytes,
     },
 }
 
-/// Bytes of an answer's body that are read, at most.
+/// The size limit for a response body.
 const BODY_BYTES_MAX: usize = 1 << 20;
 
-/// A client's line to the cluster: a connection to one node, or none.
+/// A client's connection to at most one node at a time.
 #[derive(Debug, Default)]
 pub struct Line {
     connection: Option<Connection>,
 }
 
 impl Line {
-    /// Sends the request to the node at this address, once, and awaits the answer until then. The
-    /// connection is kept only after a whole answer, so no late one can be taken for another's.
+    /// Sends the request once and waits for the response until the deadline. The connection is
+    /// reused only after a complete response, so a late one is never matched to another request.
     pub async fn exchange(
         &mut self,
         address: SocketAddr,
@@ -67,7 +67,7 @@ impl Line {
             .take()
             .filter(|kept| kept.address == address);
         if let Some(kept) = kept {
-            // A connection that was closed while it was idle has carried nothing of this request.
+            // If the connection closed while idle, nothing is sent and it is safe to reconnect.
             let reply = self.send(kept, request, until).await;
             if !matches!(reply, Reply::NotSent(_)) {
                 return reply;
@@ -79,7 +79,7 @@ impl Line {
         }
     }
 
-    /// What a header of the last whole answer says.
+    /// Returns a header of the last complete response.
     pub fn header(&self, name: &str) -> Option<&str> {
         let value = self.connection.as_ref()?.headers.get(name)?;
         value.to_str().ok()
@@ -109,7 +109,7 @@ impl Line {
 }
 
 impl Reply {
-    /// The rest of an answer that has begun.
+    /// Reads the body of a response.
     pub(super) async fn of(response: Response<Incoming>) -> Self {
         let status = response.status().as_u16();
         let location = response.headers().get(LOCATION);
@@ -129,19 +129,19 @@ impl Reply {
         }
     }
 
-    /// It was sent, and time is over.
+    /// Returns the reply for a request that was sent and timed out.
     pub(super) fn late() -> Self {
         Reply::Lost("no answer in time".to_owned())
     }
 }
 
-/// A connection, and the task that moves its bytes; dropping it closes it.
+/// A connection and the task that drives it. It closes on drop.
 #[derive(Debug)]
 pub(super) struct Connection {
     address: SocketAddr,
     sender: SendRequest<Full<Bytes>>,
     mover: JoinHandle<()>,
-    /// Those of the last answer.
+    /// The headers of the last response.
     headers: HeaderMap,
 }
 
@@ -156,7 +156,7 @@ impl Connection {
         let (sender, connection) = http1::handshake(TokioIo::new(stream))
             .await
             .map_err(|error| describe(&error))?;
-        // Its errors reach whoever awaits an answer.
+        // Connection errors surface in the pending request.
         let mover = tokio::spawn(async move { drop(connection.await) });
         Ok(Connection {
             address,
@@ -166,7 +166,7 @@ impl Connection {
         })
     }
 
-    /// The same, until then; else what is known of a request that was to go this way.
+    /// Connects before the deadline, or fails with `Reply::NotSent`.
     pub async fn open_in_time(address: SocketAddr, until: Instant) -> Result<Self, Reply> {
         match timeout_at(until, Connection::open(address)).await {
             Ok(Ok(connection)) => Ok(connection),
@@ -187,13 +187,13 @@ impl Connection {
         }
     }
 
-    /// Sends a request; the beginning of its answer.
+    /// Sends a request and waits for the response headers.
     pub async fn begin(&mut self, request: &Request) -> Result<Response<Incoming>, Reply> {
         let message =
             message(self.address, request).map_err(|error| Reply::NotSent(error.to_string()))?;
         let sent = self.sender.try_send_request(message).await;
         sent.map_err(|mut error| {
-            // The message comes back only where none of it was put on the wire.
+            // hyper returns the message only if none of it was written.
             let is_unsent = error.take_message().is_some();
             let why = describe(error.error());
             match is_unsent {
@@ -224,7 +224,7 @@ fn message(
     builder.body(Full::new(request.body.clone()))
 }
 
-/// An error of hyper with its causes: its own text often says only that something went wrong.
+/// Formats a hyper error with its causes, because the top-level message is often vague.
 fn describe(error: &hyper::Error) -> String {
     let mut text = error.to_string();
     let mut source = std::error::Error::source(error);

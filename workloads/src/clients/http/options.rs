@@ -1,4 +1,4 @@
-//! What operations are as HTTP, and what answers mean: `[client.http]` of a definition.
+//! The `[client.http]` table, which maps operations to requests and responses to outcomes.
 
 use std::collections::BTreeMap;
 
@@ -9,44 +9,43 @@ use super::position::{PositionSource, is_read};
 use crate::Pattern;
 use crate::clients::route::FAIL_PAUSE_MS;
 
-/// A system spoken to by HTTP, an operation a request.
+/// Options for the generic HTTP client. Each operation maps to a request.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct HttpOptions {
     /// Headers of every request.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub headers: BTreeMap<String, String>,
-    /// Which node is asked.
+    /// How to choose the node for a request.
     #[serde(default)]
     pub node: NodeChoice,
     /// How many redirects are followed in one operation.
     #[serde(default = "redirects_max")]
     pub redirects_max: u32,
-    /// After an operation that failed the client waits so long, in milliseconds: a cluster that
-    /// refuses at once would be asked many thousand times a second. What failed took no effect, so
-    /// that it seems to last longer misleads nobody.
+    /// The delay after a failed operation, in milliseconds. Without it, a cluster that rejects
+    /// requests immediately would get thousands per second. A failed operation has no effect, so
+    /// its longer interval is harmless.
     #[serde(default = "fail_pause_ms")]
     pub fail_pause_ms: u64,
-    /// What answers to any operation mean, where the operation's own say nothing.
+    /// Response rules for all operations, tried after an operation's own rules.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub answers: Vec<Answer>,
-    /// Where answers say the position of a change in the system's log. Of a value that was read only the
-    /// operation itself can say it.
+    /// Where a response gives the log position of a write. A read must set its own `position`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub position: Option<PositionSource>,
-    /// Where answers say the position of the last change in the state that answered.
+    /// Where a response gives the position of the last write in the state that served it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub as_of: Option<PositionSource>,
-    /// The operations by name, such as `read`. `cas-missing` is a `cas` that expects nothing to be
-    /// there, where that is another request.
+    /// The operations by name, such as `read`. Define `cas-missing` if a `cas` that expects a
+    /// missing key needs a different request.
     pub operations: BTreeMap<String, Operation>,
 }
 
-/// One operation as a request, and what its answers mean.
+/// The request and response rules of one operation.
 ///
-/// `path`, `body` and the texts in `json` are templates: `{key}`, `{value}` and, of a `cas`, `{old}`
-/// and `{new}`; `{key.base64}` is the same in base64. In a path they are percent-encoded. The `json` of a `txn`
-/// has `{steps}`.
+/// `path`, `body` and the strings in `json` are templates with `{key}` and `{value}`. A `cas` also
+/// has `{old}` and `{new}`, and the `json` of a `txn` has `{steps}`. The form `{key.base64}` gives
+/// a value in base64. Values in a path are percent-encoded.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Operation {
@@ -55,48 +54,47 @@ pub struct Operation {
     pub method: String,
     /// Path and query.
     pub path: String,
-    /// Headers besides those of every request.
+    /// Extra headers for this operation.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub headers: BTreeMap<String, String>,
-    /// The body as JSON. A text that is one placeholder only, such as `"{value}"`, becomes the value
-    /// itself: a number, a text, or null for nothing; `"{value.text}"` is always a text.
+    /// The body as JSON. A string that is only a placeholder, such as `"{value}"`, becomes the
+    /// value itself: a number, a string, or null for nil. `"{value.text}"` is always a string.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub json: Option<Json>,
     /// The body as text.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub body: Option<String>,
-    /// Which node is asked, where not the one that is asked for all operations.
+    /// Overrides the shared `node` setting.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub node: Option<NodeChoice>,
-    /// What results are; where this is not said, `text` for `get`, `truth` for `cas` and `delete`, else
-    /// `number`.
+    /// The result type. Defaults to `text` for `get`, `truth` for `cas` and `delete`, and `number`
+    /// otherwise.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub result: Option<ResultKind>,
-    /// What answers mean: the first that fits decides. Of one that none fits nobody knows whether the
-    /// operation took effect.
+    /// Response rules. The first match decides. If no rule matches, the outcome is unknown.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub answers: Vec<Answer>,
-    /// Where an answer says the position of the change that was made, or whose value was read; where
-    /// not as all operations do.
+    /// Where a response gives the position of the write that the operation made or read. Overrides
+    /// the shared setting.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub position: Option<PositionSource>,
-    /// Where it says the position of the last change in the state that answered, where not as all.
+    /// Where a response gives the position of the last write in the state that served it.
+    /// Overrides the shared setting.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub as_of: Option<PositionSource>,
-    /// How a read asks a node for its own state, which may be old.
+    /// How to read from a node's local state, which may be stale.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub stale: Option<StaleForm>,
-    /// Of a `cas`: the operation that reads the key first, for a system that compares versions. Where it finds
-    /// anything but `{old}`, that is the answer; else this request follows.
+    /// The read that precedes a `cas`, for systems that compare versions. If it finds a value other
+    /// than `{old}`, the `cas` returns false. Otherwise this request is sent.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub after: Option<String>,
-    /// Pieces of that first answer, each a placeholder of this request by its name.
+    /// Values from that read's response, which become named placeholders in this request.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub keep: BTreeMap<String, Source>,
 }
 
-/// In what a read that is answered from a node's own state differs from another: nothing, where every
-/// node answers so.
+/// The overrides that make a read use a node's local state. Empty if reads always do.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, default)]
 pub struct StaleForm {
@@ -114,62 +112,62 @@ pub struct StaleForm {
     pub body: Option<String>,
 }
 
-/// What an answer means.
+/// A rule that matches a response and gives its outcome.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Answer {
-    /// The status that it has.
+    /// The required status.
     pub status: u16,
-    /// The JSON pointer at which it has something other than null.
+    /// A JSON pointer whose value must be present and not null.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub has: Option<String>,
-    /// The JSON pointer at which it, being JSON, has nothing or null.
+    /// A JSON pointer whose value must be missing or null. The body must be a JSON object.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub lacks: Option<String>,
-    /// What is found in its body.
+    /// A pattern that the body must match.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub matches: Option<Pattern>,
     /// The operation took effect, and this is its result.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub ok: Option<Source>,
-    /// It did not, or that is not known.
+    /// The outcome, if it is not a success.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub is: Option<Meaning>,
-    /// Of a redirect: where the answer names the node to be asked, by its address, name or number; in the
-    /// header `Location` unless this is said.
+    /// Where a redirect gives the target node's address, name or number. Defaults to the
+    /// `Location` header.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub to: Option<Source>,
 }
 
-/// Where a result is.
+/// The source of a result.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Source {
-    /// There is none, or nothing was there.
+    /// Nil: the operation has no result, or found nothing.
     Nil,
-    /// It is true.
+    /// The constant true.
     True,
-    /// It is false.
+    /// The constant false.
     False,
     /// The whole body, as text.
     Body,
-    /// At this JSON pointer.
+    /// The value at this JSON pointer.
     Pointer(String),
-    /// At this JSON pointer, a text in base64.
+    /// The base64-encoded string at this JSON pointer.
     Base64(String),
-    /// In the body, what the expression's first group matches, or else the whole.
+    /// The pattern's first capture group in the body, or else its whole match.
     Pattern(Pattern),
 }
 
-/// What an answer means that is no success.
+/// The meaning of an unsuccessful response.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Meaning {
     /// The operation did not take effect and never will.
     Fail,
-    /// Nobody knows.
+    /// The outcome is unknown.
     Info,
-    /// Nothing was done here: another node is to be asked.
+    /// The request had no effect and should go to another node.
     Redirect,
 }
 
@@ -177,23 +175,23 @@ pub enum Meaning {
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum NodeChoice {
-    /// The one that answered last, or the next after one that did not; one operation in five goes to
-    /// the client's own, so that every node is asked.
+    /// The node that last responded, or the next one after a failure. One operation in five goes to
+    /// the client's home node, so that every node gets requests.
     #[default]
     Any,
-    /// The client's own: clients are dealt out over the nodes.
+    /// The client's home node. Clients are spread over the nodes.
     Own,
     /// The first node.
     First,
 }
 
-/// What results of an operation are.
+/// The type of an operation's result.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum ResultKind {
-    /// Whole numbers, or texts of such; lists of them.
+    /// An integer, an integer in a string, or a list of those.
     Number,
-    /// Texts; lists of them.
+    /// A string or a list of strings.
     Text,
     /// True or false.
     Truth,
@@ -212,10 +210,10 @@ fn fail_pause_ms() -> u64 {
 }
 
 impl HttpOptions {
-    /// Refuses what cannot be asked: the field below `[client.http]` and what is wrong with it.
+    /// Validates the options.
     ///
     /// # Errors
-    /// The first that is found.
+    /// Returns the first invalid field under `[client.http]`, and the reason.
     pub fn validate(&self) -> Result<(), (String, String)> {
         check_answers("answers", &self.answers)?;
         check_positions(self.position.as_ref(), self.as_of.as_ref())
@@ -268,13 +266,13 @@ impl HttpOptions {
 }
 
 impl HttpOptions {
-    /// Whether the transactions of this workload can be said.
+    /// Returns whether the `txn` template can encode this workload's transactions.
     pub(crate) fn says_transactions_of(&self, workload: &str) -> bool {
         let template = self.operations.get("txn").and_then(|txn| txn.json.as_ref());
         template.is_some_and(|template| super::steps::can_say(template, workload))
     }
 
-    /// Whether an operation can be done after the one that it names.
+    /// Validates an operation's `after` and `keep` fields.
     fn check_first(&self, name: &str, operation: &Operation) -> Result<(), String> {
         let Some(first) = &operation.after else {
             return match operation.keep.is_empty() {
@@ -312,7 +310,7 @@ impl Operation {
         check_positions(self.position.as_ref(), self.as_of.as_ref())
     }
 
-    /// The operation as it asks a node for its own state, where it can.
+    /// Returns the operation with its `stale` overrides applied, if it has any.
     pub(super) fn in_stale_form(&self) -> Option<Operation> {
         let StaleForm {
             path,
@@ -344,7 +342,7 @@ fn check_positions(
     Ok(())
 }
 
-/// Of a transaction there is a result for each step.
+/// Checks that each success rule of a transaction locates a result for every step.
 fn check_results(field: &str, answers: &[Answer]) -> Result<(), (String, String)> {
     for (at, answer) in answers.iter().enumerate() {
         let is_place = match &answer.ok {

@@ -1,4 +1,4 @@
-//! Where an answer says in which place of the system's log it stands: pure, no network.
+//! Extracts log positions from responses. Does no I/O.
 
 use histories::{Position, Value};
 use serde::{Deserialize, Serialize};
@@ -9,20 +9,20 @@ use super::steps;
 use crate::clients::standing;
 use crate::{Invocation, Pattern};
 
-/// Where an answer says a position, which is a whole number.
+/// Where a response gives a log position, which is an integer.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum PositionSource {
     /// At this JSON pointer, as a number or as text.
     Pointer(String),
-    /// In the body, what the expression's first group matches, or else the whole.
+    /// In the pattern's first capture group in the body, or else its whole match.
     Pattern(Pattern),
     /// In this header.
     Header(String),
 }
 
 impl PositionSource {
-    /// Refuses what can be in no answer, in words.
+    /// Rejects an invalid JSON pointer or header name.
     pub(super) fn check(&self) -> Result<(), String> {
         match self {
             PositionSource::Pointer(pointer) if !pointer.starts_with('/') => Err(format!(
@@ -44,7 +44,7 @@ impl PositionSource {
     }
 }
 
-/// Where an answer of success stands, as far as the definition says where that is said.
+/// Returns the position of a successful response, from the sources in the definition.
 pub(super) fn position<'a>(
     options: &HttpOptions,
     operation: &Operation,
@@ -54,15 +54,15 @@ pub(super) fn position<'a>(
     stale: bool,
 ) -> Position {
     let is_read = is_read(&invocation.f);
-    // What all operations have in common is where a change stands; that of a value that was read is
-    // rarely there.
+    // The shared source locates a write's position. Responses to reads rarely have the position of
+    // their value in the same place.
     let common = options.position.as_ref().filter(|_| !is_read);
     let change = operation.position.as_ref().or(common);
     let as_of = operation.as_of.as_ref().or(options.as_of.as_ref());
     let is_idle = match result {
         // Nothing was changed.
         Value::Bool(false) => true,
-        // Nothing was there.
+        // Nothing was found.
         Value::Nil => is_read || &*invocation.f == "dequeue",
         Value::List(done) => &*invocation.f == "txn" && done.iter().all(steps::is_read),
         _ => false,
@@ -72,7 +72,7 @@ pub(super) fn position<'a>(
     standing(change, as_of.and_then(find), stale)
 }
 
-/// Whether an operation is one that a node may be asked for its own state by.
+/// Returns whether `f` is a read, which a node can serve from its local state.
 pub(super) fn is_read(f: &str) -> bool {
     matches!(f, "read" | "get")
 }
@@ -83,7 +83,7 @@ mod tests {
     use crate::clients::http::Reply;
     use serde_json::{Value as Json, json};
 
-    /// Where an answer stands, with these fields of all operations and of this one.
+    /// Checks a response's position, given the shared and per-operation options.
     #[track_caller]
     fn check(
         (common, own): (&Json, Json),
@@ -146,7 +146,7 @@ mod tests {
         for odd in [r#"{"at":-5}"#, r#"{"at":5.5}"#, r#"{"at":null}"#, "{}", "5"] {
             check((&common, none()), write(), odd, [None, as_of]);
         }
-        // What changed nothing, or found nothing, stands nowhere.
+        // An operation that changed or found nothing has no position.
         let at = r#"{"at":5}"#;
         check(
             (&common, none()),
@@ -170,7 +170,7 @@ mod tests {
         check((&common, own_txn), read_only, at, [None, as_of]);
         let (own_txn, writing) = txn(json!([["r", "a", 7], ["w", "b", 8]]));
         check((&common, own_txn), writing, at, [Some(5), as_of]);
-        // A read has a position only where it says so itself.
+        // A read has a position only if it sets its own source.
         check((&common, none()), read(), at, [None, as_of]);
         let pointer = || own(json!({ "pointer": "/at" }));
         check((&common, pointer()), read(), at, [Some(5), as_of]);

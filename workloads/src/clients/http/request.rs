@@ -1,4 +1,4 @@
-//! An operation put into a request: pure, no network.
+//! Builds the HTTP request for an operation. Does no I/O.
 
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
@@ -12,11 +12,11 @@ use super::steps;
 use crate::Invocation;
 use crate::template::fill;
 
-/// What an invocation's placeholders stand for.
+/// The placeholder values of an invocation.
 struct Known<'a>(Vec<(&'a str, &'a Value)>);
 
-/// The request that an invocation stands for; what cannot be said where it stands for none. Headers
-/// are those of the operation, after these. `kept` is what else placeholders stand for.
+/// Builds the request for an invocation, or explains why it cannot be encoded. The operation's
+/// headers follow `headers`. `kept` holds extra placeholder values.
 pub(super) fn request(
     operation: &Operation,
     headers: &[(String, String)],
@@ -32,7 +32,7 @@ pub(super) fn request(
     Ok(Request { headers, ..request })
 }
 
-/// Whether every template of an operation can be filled in; else the field and why not.
+/// Checks that all of an operation's templates can be filled in. An error has the field and reason.
 pub(super) fn try_out(name: &str, operation: &Operation) -> Result<(), (&'static str, String)> {
     let (key, value) = (Value::from("key"), Value::from(1));
     if name == "txn" {
@@ -105,7 +105,7 @@ impl<'a> Known<'a> {
         found.map(|(_, value)| *value)
     }
 
-    /// What a placeholder in a text stands for. Nothing has no text.
+    /// Returns a placeholder's value as a string. Nil has no string form.
     fn text(&self, name: &str) -> Option<String> {
         let (name, form) = name.split_once('.').unwrap_or((name, "text"));
         let text = plain(self.value(name)?)?;
@@ -116,7 +116,7 @@ impl<'a> Known<'a> {
         }
     }
 
-    /// A JSON template filled in.
+    /// Fills in a JSON template.
     fn json(&self, template: &Json) -> Result<Json, String> {
         Ok(match template {
             Json::String(text) => {
@@ -148,7 +148,7 @@ impl<'a> Known<'a> {
         })
     }
 
-    /// Each step of a transaction by the template of its name.
+    /// Encodes each step of a transaction with the template for its name.
     fn steps(&self, forms: &Map<String, Json>, steps: &Value) -> Result<Json, String> {
         let said = |step: &Value| {
             let parts = steps::parts(step);
@@ -163,7 +163,7 @@ impl<'a> Known<'a> {
         Ok(Json::Array(steps.collect::<Result<_, _>>()?))
     }
 
-    /// A placeholder that is known and has no text stands for nothing, and that cannot be said.
+    /// Describes a template error. A known placeholder fails too if its value has no string form.
     fn problem(&self, error: &crate::template::TemplateError) -> String {
         let names: Vec<String> = self
             .0
@@ -189,7 +189,7 @@ impl<'a> Known<'a> {
     }
 }
 
-/// A value as a text; none for nothing and for what consists of several.
+/// Formats a scalar. Returns `None` for nil and for compound values.
 fn plain(value: &Value) -> Option<String> {
     match value {
         Value::Int(number) => Some(number.to_string()),
@@ -210,7 +210,7 @@ fn as_json(value: &Value) -> Option<Json> {
     })
 }
 
-/// A text as part of a path: what could be taken for something else is percent-encoded.
+/// Percent-encodes `text` for use in a path.
 fn percent_encoded(text: &str) -> String {
     let mut encoded = String::new();
     for byte in text.bytes() {
@@ -228,7 +228,7 @@ fn percent_encoded(text: &str) -> String {
 mod tests {
     use super::*;
 
-    /// An operation as TOML would have it, an invocation, and the request in a line.
+    /// Builds a request from an operation's definition and an invocation, and checks it as a line.
     #[track_caller]
     fn check(operation: Json, f: &str, value: Value, expected: &str) {
         let operation: Operation = serde_json::from_value(operation).expect("an operation");

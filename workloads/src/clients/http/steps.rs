@@ -1,7 +1,8 @@
-//! The steps of a transaction, as a definition writes them and as answers have their results: pure, no network.
+//! Encodes the steps of a transaction and decodes their results. Does no I/O.
 //!
-//! In `json` the table `{ "{steps}" = { r = …, append = …, w = … } }` stands for a list that has one item for each
-//! step, from the template of its name. Of an answer the pointer `/results/*/value` is the place of each result.
+//! In `json`, the table `{ "{steps}" = { r = …, append = …, w = … } }` expands to a list with one
+//! item per step, built from the template with the step's name. In a response, a pointer such as
+//! `/results/*/value` locates each result.
 
 use histories::Value;
 use serde_json::{Map, Value as Json};
@@ -12,16 +13,16 @@ use crate::clients::Data;
 /// The placeholder for the steps.
 pub(super) const STEPS: &str = "{steps}";
 
-/// The names that steps have, and the workload that needs each to write.
+/// Each step name and the workload that writes with it. Both workloads need `r`.
 const NAMES: [(&str, &str); 3] = [("r", ""), ("append", "list-append"), ("w", "rw-register")];
 
-/// The templates of the steps in this table, if it stands for the steps.
+/// Returns the step templates if this is a `{steps}` table.
 pub(super) fn forms(fields: &Map<String, Json>) -> Option<&Map<String, Json>> {
     let forms = fields.get(STEPS).filter(|_| fields.len() == 1);
     forms.and_then(Json::as_object)
 }
 
-/// The same, wherever it is in a template.
+/// Finds the step templates at any depth of `template`.
 fn forms_in(template: &Json) -> Option<&Map<String, Json>> {
     match template {
         Json::Object(fields) => forms(fields).or_else(|| fields.values().find_map(forms_in)),
@@ -30,17 +31,17 @@ fn forms_in(template: &Json) -> Option<&Map<String, Json>> {
     }
 }
 
-/// Whether a template can say the transactions of this workload.
+/// Returns whether a template can encode this workload's transactions.
 pub(super) fn can_say(template: &Json, workload: &str) -> bool {
     let is_needed = |of: &str| of.is_empty() || of == workload;
     let mut needed = NAMES.iter().filter(|(_, of)| is_needed(of));
     forms_in(template).is_none_or(|forms| needed.all(|(name, _)| forms.contains_key(*name)))
 }
 
-/// Steps to try a template with: one of each name that it has.
+/// Returns sample steps for validating a template, one for each step name that it defines.
 ///
 /// # Errors
-/// What is wrong with its names.
+/// Fails on an unknown step name, or if the template has no placeholder for the steps.
 pub(super) fn samples(template: &Json) -> Result<Value, String> {
     let known = NAMES.map(|(name, _)| name);
     let forms = forms_in(template);
@@ -75,17 +76,17 @@ pub(super) fn is_read(step: &Value) -> bool {
     parts(step).is_some_and(|(name, ..)| name == "r")
 }
 
-/// The beginning and the rest of a pointer to each result: what is around its `*`.
+/// Splits a result pointer into the parts before and after its `*`.
 pub(super) fn split(pointer: &str) -> Option<(&str, &str)> {
     let (list, rest) = pointer.split_once("/*")?;
     let is_whole = rest.is_empty() || rest.starts_with('/');
     (is_whole && !rest.contains('*')).then_some((list, rest))
 }
 
-/// The steps with what the reads found, by what stands at this pointer for each.
+/// Returns the steps with each read's result filled in from `pointer`.
 ///
 /// # Errors
-/// In what the answer is not what the pointer says: then nothing of it is taken for a result.
+/// Fails if any part of the response does not match the pointer. There are no partial results.
 pub(super) fn results(
     answer: Option<&Json>,
     pointer: &str,
@@ -117,7 +118,7 @@ pub(super) fn results(
     results.collect::<Result<_, _>>().map(Value::List)
 }
 
-/// What a read found.
+/// Decodes the result of a read.
 fn read(found: &Json, data: Data) -> Option<Value> {
     let whole = |item: &Json| match item {
         Json::Number(number) => number.as_i64().map(Value::Int),

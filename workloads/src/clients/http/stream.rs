@@ -1,4 +1,4 @@
-//! An answer that goes on: lines that come one by one, on a connection of their own.
+//! A streaming response, read line by line on its own connection.
 
 use std::net::SocketAddr;
 
@@ -10,31 +10,31 @@ use tokio::time::{Instant, timeout_at};
 use super::line::{Connection, Reply, Request};
 use crate::clients::tcp::ANSWER_BYTES_MAX;
 
-/// An answer of which more may come. Dropping it closes its connection.
+/// A streaming response. Dropping it closes its connection.
 #[derive(Debug)]
 pub struct Stream {
     body: Incoming,
-    /// What was read and not yet given out.
+    /// Bytes received but not yet returned.
     buffer: BytesMut,
     _connection: Connection,
 }
 
-/// What came of waiting for a line.
+/// The result of waiting for a line.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Next {
-    /// A line, without its end.
+    /// A line, without its newline.
     Line(Bytes),
-    /// None in time. It may come later.
+    /// No line arrived before the deadline. One may arrive later.
     Nothing,
-    /// There will be none any more, for this reason.
+    /// The stream closed, for this reason.
     Ended(String),
 }
 
 impl Stream {
-    /// Sends the request to the node at this address, once, and awaits the beginning of the answer.
+    /// Sends the request once and waits for the response headers.
     ///
     /// # Errors
-    /// What came instead of an answer of status 200.
+    /// Returns the reply if it is anything but a response with status 200.
     pub async fn open(
         address: SocketAddr,
         request: &Request,
@@ -54,7 +54,7 @@ impl Stream {
         })
     }
 
-    /// The next line, if it comes until then; one that is there already is given at any time.
+    /// Waits for the next line until the deadline. Returns a buffered line even after it.
     pub async fn next(&mut self, until: Instant) -> Next {
         loop {
             if let Some(end) = self.buffer.iter().position(|byte| *byte == b'\n') {
@@ -65,7 +65,7 @@ impl Stream {
             if self.buffer.len() > ANSWER_BYTES_MAX {
                 return Next::Ended(format!("a line of more than {ANSWER_BYTES_MAX} bytes"));
             }
-            // A frame that is not there yet is lost by nobody who stops waiting for it.
+            // This is cancel safe: a timeout does not lose a frame.
             match timeout_at(until, self.body.frame()).await {
                 Ok(Some(Ok(frame))) => {
                     if let Ok(data) = frame.into_data() {

@@ -1,4 +1,4 @@
-//! The client against servers that do what they should not.
+//! Tests the client against misbehaving servers.
 
 use std::net::SocketAddr;
 use std::sync::Arc;
@@ -12,7 +12,7 @@ use crate::clients::scripted::{Act, Scripted, answer, http, redirect};
 use crate::clients::{Node, Setting};
 use crate::{Client, Completion, Invocation, Outcome};
 
-/// Longer than any test runs: nothing ends by it.
+/// A timeout that no test reaches.
 const NEVER_MS: u64 = 60_000;
 /// Long enough for a request to reach a server on a busy machine, short enough to wait for.
 const SOON_MS: u64 = 500;
@@ -81,7 +81,7 @@ fn read() -> Invocation {
     invocation("read", Value::Nil)
 }
 
-/// A completion as `ok VALUE`, `fail WHY` or `info WHY`, with the path where there is one.
+/// Formats a completion as `ok VALUE`, `fail WHY` or `info WHY`, followed by its path, if any.
 fn short(completion: &Completion) -> String {
     let error = completion.error.as_deref().unwrap_or_default();
     let path = completion.path.join(" ");
@@ -97,7 +97,7 @@ fn short(completion: &Completion) -> String {
     }
 }
 
-/// An address where nobody listens.
+/// Returns an address that refuses connections.
 async fn refusing() -> SocketAddr {
     let listener = TcpListener::bind("127.0.0.1:0").await.expect("a free port");
     listener.local_addr().expect("it is bound")
@@ -235,7 +235,7 @@ async fn a_cas_by_version_reads_first_and_swaps_only_what_it_expects() {
         (7, answer(200, ""), "ok true", 2),
         (7, answer(409, "another version"), "fail n1: answer 409", 2),
         (7, Act::Close, "info n1: ", 2),
-        // What is there is the answer, and nothing is sent after it.
+        // The read finds a different value, so no write is sent.
         (6, answer(200, ""), "ok false", 1),
     ];
     for (old, act, expected, requests) in rows {
@@ -246,7 +246,7 @@ async fn a_cas_by_version_reads_first_and_swaps_only_what_it_expects() {
         let all = ["GET /kv/k", "PUT /kv/k?version=12 8"];
         assert_eq!(server.requests(), all[..requests]);
     }
-    // A read that is not answered leaves nothing in doubt.
+    // If the read gets no response, the cas fails definitely.
     let server = Scripted::start([Act::Close]).await;
     let found = short(&client(&[server.address], NEVER_MS).invoke(&pair(7)).await);
     assert!(found.starts_with("fail "), "{found}");

@@ -1,4 +1,4 @@
-//! A session with one node, and what its errors mean.
+//! A session with one node, and the classification of its errors.
 
 use std::net::SocketAddr;
 
@@ -20,11 +20,10 @@ const REGISTERS: (&str, &str) = (
     "CREATE TABLE IF NOT EXISTS ww_number (id varchar(64) PRIMARY KEY, val bigint NOT NULL)",
 );
 
-/// Errors of a statement that lost a conflict and had no effect: record changed since last read, duplicate key, lock
-/// wait timeout, deadlock. Galera reports a failed certification as a deadlock.
+/// Errors of a statement that lost a conflict and had no effect: record changed since last read,
+/// duplicate key, lock wait timeout, deadlock. Galera reports a failed certification as a deadlock.
 const CONFLICTS: [u16; 4] = [1020, 1062, 1205, 1213];
 
-/// A session.
 #[derive(Debug)]
 pub(super) struct Session {
     connection: Conn,
@@ -52,8 +51,8 @@ impl Session {
         }
     }
 
-    /// Sends SQL that begins or ends a transaction. After an error the transaction may still be open, and the next
-    /// `BEGIN` would commit it, so the session is given up.
+    /// Sends SQL that begins or ends a transaction. An error discards the session, because the
+    /// transaction may still be open and the next `BEGIN` would commit it.
     async fn delimit(&mut self, sql: &str, until: Instant) -> Step<()> {
         let sent = self.send(sql, until).await;
         self.is_idle = sent.is_ok();
@@ -171,7 +170,7 @@ impl sql::Session for Session {
     }
 }
 
-/// The statement of an operation on a register.
+/// Returns the SQL for a register operation.
 fn of_register(Invocation { f, key, value }: &Invocation) -> Option<String> {
     let id = Id::of(Ids::Text, key.as_ref()?.as_text()?)?;
     Some(match (&**f, value, value.as_list()) {
@@ -191,7 +190,7 @@ fn of_register(Invocation { f, key, value }: &Invocation) -> Option<String> {
     })
 }
 
-/// Runs one or more statements, and returns the first column of the rows that the first one found.
+/// Runs one or more statements, and returns the first column of the first result set.
 async fn query(connection: &mut Conn, sql: &str) -> Result<Vec<String>, Error> {
     let rows: Vec<Row> = connection.query(sql).await?;
     let text = |row: Row| match row.as_ref(0) {

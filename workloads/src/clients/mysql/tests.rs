@@ -1,4 +1,4 @@
-//! The client against MariaDB, where it is installed.
+//! Tests the client against MariaDB if it is installed.
 
 use std::net::SocketAddr;
 
@@ -13,7 +13,7 @@ use crate::clients::testing::{
     transaction,
 };
 
-/// A server, and a session with it that bypasses the client.
+/// Starts a server, and opens a session that bypasses the client.
 async fn start() -> Option<(Daemon, SocketAddr, Conn)> {
     let server = program("mariadbd", "mariadb-server")?;
     let [port] = free_ports();
@@ -113,7 +113,7 @@ async fn lists_and_registers_are_the_same_in_every_shape() {
     }
 }
 
-/// A lock wait timeout rolls back one statement only, and the next `BEGIN` would commit the ones before it.
+/// A lock wait timeout rolls back only one statement. The next `BEGIN` would commit earlier ones.
 #[tokio::test]
 async fn a_failed_transaction_leaves_nothing_behind() {
     let Some((_daemon, address, mut own)) = start().await else {

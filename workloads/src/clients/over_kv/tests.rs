@@ -1,5 +1,5 @@
-//! Every structure on a store that is right, slow and sometimes silent: what its clients see is
-//! valid. On one that is wrong it is not, so the checks would have seen it.
+//! Runs every structure on a correct store that is slow and sometimes silent. The histories must be
+//! valid. On a faulty store they must be invalid, which shows that the checks can detect bugs.
 
 use std::cell::RefCell;
 use std::collections::BTreeMap;
@@ -13,21 +13,21 @@ use seeds::{Purpose, Stream};
 use super::*;
 use crate::{Context, KeyRing, Options, Workload, by_name};
 
-/// What is wrong with a store.
+/// A bug injected into the store.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Flaw {
     None,
-    /// Now and then an acknowledged change is not made.
+    /// Sometimes loses an acknowledged write.
     Forgets,
-    /// Now and then a look sees what was there before the last change.
+    /// Sometimes reads the value from before the last write.
     IsStale,
-    /// Swaps whatever is there.
+    /// Swaps without comparing.
     SwapsBlindly,
 }
 
 type Shared = Arc<Mutex<BTreeMap<Value, [Value; 2]>>>;
 
-/// A client of a store in memory, which takes its time.
+/// A client of an in-memory store, with random delays.
 struct Memory {
     store: Shared,
     stream: Stream,
@@ -111,7 +111,7 @@ impl Client for Memory {
 const CLIENTS: u32 = 8;
 const OPERATIONS: usize = 24;
 
-/// What clients of this workload see.
+/// Runs the workload and returns its history.
 fn run(workload: &'static dyn Workload, seed: u64, flaw: Flaw, silent: bool) -> History {
     let options = Options {
         keys: 1,
@@ -207,7 +207,7 @@ fn run(workload: &'static dyn Workload, seed: u64, flaw: Flaw, silent: bool) -> 
     History::from_operations(&operations)
 }
 
-/// All futures side by side.
+/// Runs all futures concurrently.
 async fn join_all<F: Future<Output = ()>>(futures: Vec<F>) {
     let mut futures: Vec<_> = futures.into_iter().map(|one| Some(Box::pin(one))).collect();
     std::future::poll_fn(|context| {
@@ -227,7 +227,7 @@ async fn join_all<F: Future<Output = ()>>(futures: Vec<F>) {
     .await;
 }
 
-/// What the workload's own checks and its model say, one after the other.
+/// Yields the verdicts of the workload's own checks, then of its model.
 fn judge(
     workload: &'static dyn Workload,
     history: &History,

@@ -1,4 +1,4 @@
-//! What each structure's text is, and how operations read and change it: pure functions.
+//! Pure functions that read and update the string encoding of each structure.
 
 use histories::Value;
 
@@ -6,32 +6,32 @@ use super::NUMBERS;
 use crate::Invocation;
 use crate::bank::{ACCOUNTS, INITIAL_BALANCE};
 
-/// How an operation is done.
+/// The key-value requests that implement an operation.
 pub(super) enum Plan {
-    /// By one append of this text.
+    /// One `append` of this string.
     Append(String),
-    /// By one look; `None` where the text is none of this structure.
+    /// One `get`, decoded by this function. It returns `None` for a malformed string.
     Look(fn(Option<&str>) -> Option<Value>),
-    /// By looks and swaps.
+    /// A loop of `get` and `cas`.
     Change(Change),
 }
 
-/// What comes of the text that a look found; `None` where it is none of this structure.
+/// Computes the next step from the stored string. Returns `None` if the string is malformed.
 pub(super) type Change = Box<dyn Fn(Option<&str>) -> Option<Step> + Send + Sync>;
 
-/// What comes of a look.
+/// The step that follows a `get`.
 #[derive(Debug, PartialEq, Eq)]
 pub(super) enum Step {
-    /// Nothing is to be changed: the result is what was observed.
+    /// Return this result without writing.
     Nothing(Value),
-    /// The text is to be this one; then the result is this.
+    /// Swap in `new`, and return `result` if that succeeds.
     Swap { new: String, result: Value },
 }
 
-/// How an operation of this workload is done for this process.
+/// Plans an operation of this workload for `process`.
 ///
 /// # Errors
-/// In words: it is none of the workload's.
+/// Fails if the workload has no such operation, or the argument cannot be encoded.
 pub(super) fn plan(workload: &str, invocation: &Invocation, process: u64) -> Result<Plan, String> {
     let value = &invocation.value;
     let no_value = || format!("{} of {value} cannot be kept as text", invocation.f);
@@ -82,19 +82,19 @@ pub(super) fn plan(workload: &str, invocation: &Invocation, process: u64) -> Res
     })
 }
 
-/// An element as one word.
+/// Encodes an element as one word.
 fn word(value: &Value) -> Option<String> {
     match value {
         Value::Int(number) => Some(number.to_string()),
         Value::Text(text) if !text.is_empty() && !text.contains(char::is_whitespace) => {
-            // What looks like a number would be read back as one.
+            // A numeric string would be read back as a number.
             text.parse::<i64>().is_err().then(|| text.to_string())
         }
         _ => None,
     }
 }
 
-/// A word as an element: digits as they are written by us are a number.
+/// Decodes an element. An integer in canonical form becomes a number.
 fn element(word: &str) -> Value {
     match word.parse::<i64>() {
         Ok(number) if number.to_string() == word => Value::Int(number),
@@ -122,7 +122,7 @@ fn dequeue(text: Option<&str>) -> Option<Step> {
     })
 }
 
-/// The last token, and the holder.
+/// Decodes a lock's last token and its holder.
 fn lock(text: Option<&str>) -> Option<(i64, Option<u64>)> {
     let Some(text) = text else {
         return Some((0, None));
@@ -175,7 +175,7 @@ pub(super) fn numbers_key(process: u64) -> Value {
     format!("ids-{}", process % NUMBERS).into()
 }
 
-/// The ids of a key leave its number when divided by that of the keys.
+/// Issues an id. The ids from key `n` equal `n` modulo `NUMBERS`.
 fn next_id(text: Option<&str>, process: u64) -> Option<Step> {
     let given = number(text)?;
     let step = i64::try_from(NUMBERS).ok()?;
@@ -210,7 +210,7 @@ fn transfer(text: Option<&str>, from: u64, to: u64, amount: i64) -> Option<Step>
     })
 }
 
-/// The term, and its leader.
+/// Decodes the term and its leader.
 fn led(text: Option<&str>) -> Option<(i64, &str)> {
     let (term, leader) = text?.split_once(' ')?;
     Some((term.parse().ok()?, leader))

@@ -1,4 +1,4 @@
-//! A session with one node, and what its errors mean.
+//! A session with one node, and the classification of its errors.
 
 use std::collections::HashMap;
 use std::iter;
@@ -17,7 +17,7 @@ use crate::Invocation;
 use crate::clients::sql::{self, Id, Script, Step};
 use crate::clients::{Class, Data};
 
-/// The tables of all data but transactions, made where they are missing.
+/// Creates any missing tables for operations other than `txn`.
 const TABLES: &str = "
 CREATE TABLE IF NOT EXISTS ww_text (key text PRIMARY KEY, value text NOT NULL);
 CREATE TABLE IF NOT EXISTS ww_number (key text PRIMARY KEY, value bigint NOT NULL);
@@ -25,24 +25,23 @@ CREATE TABLE IF NOT EXISTS ww_element (key text, element text, PRIMARY KEY (key,
 CREATE TABLE IF NOT EXISTS ww_account (bank text, account bigint, balance bigint NOT NULL,
   PRIMARY KEY (bank, account));";
 
-/// What a session may be told when it makes tables while others do. It tries again, as not every database has a
-/// lock to wait for.
+/// The SQLSTATEs that concurrent table creation can raise. The session retries, because not every
+/// database offers a lock to wait on.
 const FORESTALLED_STATES: [&str; 4] = ["23505", "42P07", "40001", "40P01"];
 
 /// Parameters of a statement.
 pub(super) type Parameters<'a> = &'a [&'a (dyn ToSql + Sync)];
 
-/// A session.
 #[derive(Debug)]
 pub(super) struct Session {
     client: Client,
-    /// Moves its bytes.
+    /// The task that drives the connection.
     mover: JoinHandle<()>,
     /// Whether the node was a replica when the session began.
     is_replica: bool,
-    /// Whether an answer is still to come, or may be, or a transaction is open.
+    /// Whether a response may be pending or a transaction is open.
     is_busy: bool,
-    /// Statements that the server knows already, by their text.
+    /// Prepared statements by their SQL.
     prepared: HashMap<String, Statement>,
 }
 
@@ -70,7 +69,7 @@ impl sql::Session for Session {
         let refused = |error| format!("no session: {}", describe(&error));
         let (client, connection) = config.connect_raw(stream, NoTls).await.map_err(refused)?;
         let mover = tokio::spawn(async move { drop(connection.await) });
-        // From here on the mover ends with it.
+        // From here on, dropping the session aborts the task.
         let mut session = Session {
             client,
             mover,
@@ -179,7 +178,7 @@ impl Session {
         }
     }
 
-    /// Does a statement that is a transaction of its own; how many rows it changed.
+    /// Runs an autocommit statement and returns the number of rows changed.
     pub async fn execute(
         &mut self,
         statement: &str,
@@ -191,7 +190,7 @@ impl Session {
         self.answered(done).map_err(|error| error.of_a_commit())
     }
 
-    /// Reads, by a statement that is a transaction of its own.
+    /// Runs a read-only statement and returns its rows.
     pub async fn query(
         &mut self,
         statement: &str,
@@ -207,7 +206,7 @@ impl Session {
         self.answered(done).map_err(|error| error.of_no_commit())
     }
 
-    /// Does a statement inside a transaction.
+    /// Runs a statement inside a transaction.
     pub async fn execute_inside(
         &mut self,
         statement: &str,
@@ -228,7 +227,7 @@ impl Session {
         self.client.execute(&statement, parameters).await
     }
 
-    /// The statement as the server knows it: a text would be sent to it twice each time.
+    /// Returns a cached prepared statement. Passing SQL text would take two round trips each time.
     async fn prepare(&mut self, text: &str) -> Result<Statement, tokio_postgres::Error> {
         if let Some(known) = self.prepared.get(text) {
             return Ok(known.clone());
@@ -274,18 +273,17 @@ pub(super) enum Trouble {
     Lost(String),
 }
 
-/// An error that the server answered.
+/// An error from the server.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct Refusal {
     /// The SQLSTATE.
     pub state: String,
-    /// Whether it ended the session with it.
+    /// Whether the server also terminated the session.
     pub is_fatal: bool,
     pub message: String,
 }
 
-/// States by which the server says that it does not know, or that something broke inside: classes,
-/// by their first letters.
+/// The SQLSTATE prefixes that indicate an unknown outcome or an internal error.
 const UNKNOWN_STATES: [&str; 6] = ["08", "40003", "58", "F0", "XX", "57P0"];
 
 impl Refusal {
@@ -304,7 +302,7 @@ impl Refusal {
 }
 
 impl Trouble {
-    /// What is known of a transaction that the statement was to commit.
+    /// Classifies an error from a statement that commits.
     pub fn of_a_commit(self) -> Class {
         match self {
             Trouble::Lost(why) => Class::Unknown(why),
@@ -313,7 +311,7 @@ impl Trouble {
                     .iter()
                     .any(|class| refusal.state.starts_with(class));
                 match is_unknown || refusal.is_fatal {
-                    // What waits for a replica is committed already when the session is ended.
+                    // A session terminated while it waits for a replica has already committed.
                     true => Class::Unknown(refusal.told()),
                     false => Class::NotDone(refusal.told()),
                 }
@@ -321,7 +319,7 @@ impl Trouble {
         }
     }
 
-    /// The same of a statement before that: without `COMMIT` nothing stays.
+    /// Classifies an error before the commit. Without `COMMIT`, nothing takes effect.
     pub fn of_no_commit(self) -> Class {
         match self {
             Trouble::Lost(why) => Class::NotDone(format!("{why} (before the commit)")),
@@ -330,7 +328,7 @@ impl Trouble {
     }
 }
 
-/// An error with its causes: its own text often says only that something went wrong.
+/// Formats an error with its causes, because the top-level message is often vague.
 fn describe(error: &tokio_postgres::Error) -> String {
     let mut text = error.to_string();
     let mut source = std::error::Error::source(error);

@@ -12,7 +12,7 @@ use crate::clients::data::{element_in, element_text, text_of};
 use crate::clients::sql::{Script, Session as _, Step, finish};
 use crate::clients::{Class, Data};
 
-/// Does an operation other than `txn`.
+/// Performs an operation other than `txn`.
 pub(super) async fn perform(
     session: &mut Session,
     data: Data,
@@ -60,7 +60,7 @@ pub(super) async fn perform(
         }
         (Data::Kv, "append") => on.append(text(value)?).await,
         (Data::List, "append") => {
-            // One element a line.
+            // One element per line.
             let element = element_text(value).ok_or_else(refusal)?;
             on.append(format!("{element}\n")).await
         }
@@ -115,7 +115,7 @@ const TEXT: &str = "SELECT value FROM ww_text WHERE key = $1";
 const WRITE: &str = "INSERT INTO ww_number VALUES ($1, $2)
                      ON CONFLICT (key) DO UPDATE SET value = excluded.value";
 
-/// The statements of one operation: in one session, on one key, until one moment.
+/// The session, key and deadline of one operation.
 struct On<'a> {
     session: &'a mut Session,
     key: &'a str,
@@ -139,7 +139,7 @@ impl On<'_> {
         done.map(|_| Value::Nil)
     }
 
-    /// Whether the statement changed a row.
+    /// Runs the statement and returns whether it changed a row.
     async fn count(&mut self, statement: &str, parameters: Parameters<'_>) -> Step<Value> {
         let rows = self
             .session
@@ -185,13 +185,13 @@ impl On<'_> {
         }
     }
 
-    /// Moves an amount in one transaction; whether there was enough. A transaction that was not
-    /// committed goes with its session.
+    /// Transfers an amount in one transaction, and returns whether the balance sufficed. Closing
+    /// the session discards an uncommitted transaction.
     async fn transfer(&mut self, begin: &str, from: i64, to: i64, amount: i64) -> Step<Value> {
         let until = self.until;
         self.session.control(begin, until).await?;
         let moved = self.transfer_inside(from, to, amount).await;
-        // Also what was only looked at counts only once it is committed.
+        // Even a read-only result is valid only after the commit.
         finish(self.session, moved, until).await.map(Value::from)
     }
 
@@ -223,13 +223,12 @@ fn or_nil<T: Into<Value>>(found: Option<T>) -> Value {
     found.map_or(Value::Nil, Into::into)
 }
 
-/// A column of a row that was read.
 pub(super) fn column<T: for<'r> FromSql<'r>>(row: &Row, place: usize) -> Step<T> {
     row.try_get(place)
         .map_err(|error| Class::NotDone(format!("an unexpected row: {error}")))
 }
 
-/// Only reads make lists of elements.
+/// Decodes a list of elements. Only reads call this, so an error is a definite failure.
 fn elements<'a>(texts: impl Iterator<Item = &'a str>) -> Step<Value> {
     let elements = texts.map(|text| {
         let odd = || Class::NotDone(format!("unexpected element {text:?}"));

@@ -1,5 +1,5 @@
-//! The client against PostgreSQL itself where it is installed, also by way of a proxy that cuts
-//! connections at the worst moments.
+//! Tests the client against PostgreSQL if it is installed, both directly and through a proxy that
+//! cuts connections at critical moments.
 
 use std::net::SocketAddr;
 use std::num::NonZeroU8;
@@ -15,7 +15,7 @@ use crate::clients::testing::{
     Daemon, Proxy, free_ports, invocation, nodes, pair, program, refusing, short,
 };
 
-/// Long, but not for ever: a server that is starting may take a connection and not answer.
+/// A long but finite timeout: a server that is starting may accept a connection and not answer.
 const LONG_MS: u64 = 20_000;
 
 fn patient(data: Data) -> PostgresOptions {
@@ -37,7 +37,7 @@ async fn say(client: &mut Postgres, f: &str, value: impl Into<Value>) -> String 
     short(&client.invoke(&invocation(f, value)).await)
 }
 
-/// The folder of PostgreSQL's programs; nothing where it is not installed.
+/// Returns the folder of PostgreSQL's programs, or `None` if it is not installed.
 fn programs() -> Option<PathBuf> {
     let versions = std::fs::read_dir("/usr/lib/postgresql").ok();
     let folders = versions
@@ -52,8 +52,8 @@ fn programs() -> Option<PathBuf> {
     found
 }
 
-/// A server of its own. PostgreSQL refuses to run as the superuser, so it runs as somebody else in
-/// a user namespace.
+/// Starts a server for one test. PostgreSQL refuses to run as root, so it runs as another user in a
+/// user namespace.
 fn start() -> Option<(Daemon, SocketAddr)> {
     let bin = programs()?;
     let unshare = program("unshare", "util-linux")?;
@@ -126,7 +126,7 @@ async fn postgresql_does_what_it_is_asked() {
             list(vec![step("append", "a", 7.into()), read("a"), read("b")]),
             r#"ok [["append" "a" 7] ["r" "a" [5 7]] ["r" "b" nil]]"#,
         ),
-        // Whatever came before it is rolled back.
+        // The steps before an invalid one are rolled back.
         (
             "txn",
             list(vec![
@@ -211,8 +211,8 @@ fn shaped(address: SocketAddr, schema: &str, shape: Shape, data: Data) -> Postgr
     client(&[address], options)
 }
 
-/// Goal: every shape holds the same data, and holds them in the tables that it names. Method: the same
-/// transactions, and then a look at the tables by a session of our own.
+/// Checks that every shape stores the same data, in the expected tables. Runs the same transactions
+/// on each, then inspects the tables from a separate session.
 #[tokio::test]
 async fn lists_and_registers_are_the_same_in_every_shape() {
     let Some((daemon, address)) = start() else {
@@ -317,7 +317,7 @@ async fn lists_and_registers_are_the_same_in_every_shape() {
         );
         let has_index = shape.read_by == ReadBy::SecondaryIndex;
         assert_eq!(ask(question).await == "1", has_index, "{schema}");
-        // Who reads for an update waits for others that do.
+        // `SELECT … FOR UPDATE` waits for another session's row lock.
         let lock = format!("BEGIN; SELECT FROM {table} FOR UPDATE");
         own.batch_execute(&lock).await.expect("it is locked");
         lists.options.timeout_ms = 300;
@@ -331,7 +331,7 @@ async fn lists_and_registers_are_the_same_in_every_shape() {
     }
 }
 
-/// Goal: a database all of whose nodes take changes needs no code. Method: the first of two nodes is gone.
+/// Checks that a multi-primary database needs only configuration. The first of two nodes is down.
 #[tokio::test]
 async fn where_every_node_takes_changes_none_is_waited_for() {
     let Some((daemon, address)) = start() else {
@@ -349,7 +349,7 @@ async fn where_every_node_takes_changes_none_is_waited_for() {
             },
             ..patient(Data::Register)
         };
-        // The second client is at home at the second node.
+        // The second client's home is the second node.
         let mut second = Postgres::new(1, 1, nodes(&[refusing().await, address]), options);
         let found = say(&mut second, "write", 7).await;
         assert!(found.starts_with(expected), "{found}");
@@ -369,7 +369,7 @@ async fn what_is_lost_at_the_commit_is_unknown_and_what_is_lost_before_is_not_do
                 .starts_with("ok ")
         })
         .await;
-    // What it cuts at, whether that still reaches the server, the outcome, what was moved.
+    // Columns: the SQL to cut at, whether it reaches the server, the outcome, the total moved.
     let rows = [
         ("COMMIT", false, "info n1: ", 0),
         ("COMMIT", true, "info n1: ", 1),
@@ -381,7 +381,7 @@ async fn what_is_lost_at_the_commit_is_unknown_and_what_is_lost_before_is_not_do
         let mut cut = client(&[proxy.address], patient(Data::Bank));
         let found = say(&mut cut, "transfer", transfer(0, 1, 1)).await;
         assert!(found.starts_with(expected), "{at}: {found}");
-        // What reached the server is done in a moment; what did not, never.
+        // A commit that reached the server takes effect soon. Any other transfer never does.
         let balances = format!("ok {{0 {}, 1 {}, ", 10 - moved, 10 + moved);
         daemon
             .until(async || {
@@ -391,7 +391,7 @@ async fn what_is_lost_at_the_commit_is_unknown_and_what_is_lost_before_is_not_do
             })
             .await;
     }
-    // A statement that is a transaction of its own.
+    // An autocommit statement.
     let proxy = Proxy::start(address, "INSERT INTO ww_number", true).await;
     let mut cut = client(&[proxy.address], patient(Data::Register));
     let found = say(&mut cut, "write", 7).await;

@@ -9,45 +9,45 @@ use serde::{Deserialize, Deserializer};
 pub(super) struct Answer {
     #[serde(rename = "type")]
     pub kind: Kind,
-    /// The number of the line it answers.
+    /// The id of the request.
     pub id: u64,
-    /// The result; nothing where none is given, which is not the same as null.
+    /// The result. `None` means that the field is absent, which differs from null.
     #[serde(default, deserialize_with = "given")]
     pub value: Option<Value>,
-    /// Why it failed or is unknown.
+    /// The reason for a failed or unknown outcome.
     #[serde(default)]
     pub error: Option<String>,
     /// The node that was asked.
     #[serde(default)]
     pub node: Option<String>,
-    /// The position of the change that was made, or whose value was read, in the system's log.
+    /// The log position of the write that the operation made or read.
     #[serde(default)]
     pub position: Option<u64>,
-    /// That of the last change in the state that answered.
+    /// The position of the last write in the state that served the request.
     #[serde(default)]
     pub as_of: Option<u64>,
-    /// Whether that state may be an old one.
+    /// Whether that state may be stale.
     #[serde(default)]
     pub stale: bool,
-    /// Of `open`: what else the program heeds in an `invoke`.
+    /// In an answer to `open`: the optional `invoke` fields that the program supports.
     #[serde(default)]
     pub can: Vec<Ability>,
-    /// Of `open`: the operations that the program can do; all where it does not say.
+    /// In an answer to `open`: the supported operations. `None` means all.
     #[serde(default)]
     pub operations: Option<Vec<String>>,
 }
 
-/// A field of `invoke` that a program heeds only if it says so.
+/// An optional field of `invoke`. A program must declare support for it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub(super) enum Ability {
-    /// The node to ask, alone.
+    /// The only node to contact.
     Node,
-    /// Whether it is to answer from its own state.
+    /// Whether to read that node's local state.
     Stale,
 }
 
-/// How an operation ended.
+/// The outcome of an operation.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub(super) enum Kind {

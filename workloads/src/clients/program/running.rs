@@ -1,4 +1,4 @@
-//! The program while it runs.
+//! The child process of a client program.
 
 use std::fmt;
 use std::fs::{File, OpenOptions};
@@ -16,17 +16,17 @@ use tokio::time::timeout;
 use super::ProgramOptions;
 use super::answer::Answer;
 
-/// Bytes of a line that are read, at most.
+/// The size limit for a line.
 pub(super) const LINE_BYTES_MAX: u64 = 1 << 20;
-/// Characters of a line that was not understood that are worth keeping.
+/// How much of an unrecognized line an error message quotes.
 const QUOTED_CHARS_MAX: usize = 200;
-/// Bytes from the end of its standard error that are looked at.
+/// How much of the end of standard error is searched for the last line.
 const LAST_WORDS_BYTES_MAX: u64 = 400;
-/// How long a program that closed its output is waited for, to learn how it ended, in milliseconds.
+/// How long to wait for the exit status after a program closes its output.
 const END_TIMEOUT_MS: u64 = 1_000;
-/// How long a program may take to end when it is told to, in milliseconds.
+/// How long a program may take to exit after `close`.
 const CLOSE_TIMEOUT_MS: u64 = 500;
-/// How often it is looked whether it has, in milliseconds.
+/// The polling interval for that exit.
 const CLOSE_LOOK_MS: u64 = 5;
 
 /// Why there is no answer.
@@ -34,18 +34,18 @@ const CLOSE_LOOK_MS: u64 = 5;
 pub(super) enum Trouble {
     /// It could not be started.
     NotStarted(String),
-    /// It had ended before it was asked.
+    /// It exited before the request was sent.
     Gone(String),
-    /// It ended, or closed its output, when it was asked.
+    /// It exited or closed its output during the request.
     Ended(String),
-    /// It did not answer within so many milliseconds.
+    /// It did not answer within this many milliseconds.
     Silent(u64),
-    /// It wrote something that is no answer, or not to what was asked.
+    /// Its answer was invalid, or belonged to another request.
     Odd(String),
 }
 
 impl Trouble {
-    /// Whether it certainly was asked for nothing.
+    /// Returns whether the request was definitely not sent.
     pub fn is_unsent(&self) -> bool {
         matches!(self, Trouble::NotStarted(_) | Trouble::Gone(_))
     }
@@ -63,21 +63,21 @@ impl fmt::Display for Trouble {
     }
 }
 
-/// A program that was started; it is killed, with all that it started, when this is dropped.
+/// A running program. Dropping it kills its process group.
 #[derive(Debug)]
 pub(super) struct Running {
     child: Child,
     group: Option<Pid>,
-    /// Nothing once it was told to end.
+    /// `None` after `close`.
     stdin: Option<ChildStdin>,
     stdout: BufReader<ChildStdout>,
-    /// The number of the line asked last.
+    /// The id of the last request.
     asked: u64,
     log: Option<PathBuf>,
 }
 
 impl Running {
-    /// Starts the program. It is in the network namespace of the calling thread.
+    /// Starts the program in the network namespace of the calling thread.
     pub fn start(options: &ProgramOptions) -> Result<Self, Trouble> {
         let [program, arguments @ ..] = options.command.as_slice() else {
             return Err(Trouble::NotStarted("no command is given".to_owned()));
@@ -117,13 +117,13 @@ impl Running {
         })
     }
 
-    /// Writes a line, under the next number, and reads the answer to it, within so many milliseconds.
+    /// Sends a request with the next id, and waits up to `limit_ms` for the answer.
     pub async fn ask(
         &mut self,
         mut line: serde_json::Value,
         limit_ms: u64,
     ) -> Result<Answer, Trouble> {
-        // An answer that nobody asked for would be taken for the next one's.
+        // Unsolicited output would be mistaken for the answer to this request.
         if let Ok(Some(status)) = self.child.try_wait() {
             return Err(Trouble::Gone(describe(status)));
         }
@@ -177,7 +177,7 @@ impl Running {
         Ok(answer)
     }
 
-    /// How it ended, once its output is closed.
+    /// Describes how the program exited. Called after its output has closed.
     async fn end(&mut self) -> String {
         let limit = Duration::from_millis(END_TIMEOUT_MS);
         match timeout(limit, self.child.wait()).await {
@@ -187,7 +187,7 @@ impl Running {
         }
     }
 
-    /// Tells it to end, and gives it a moment to do so.
+    /// Sends `close` and waits briefly for the program to exit.
     pub fn close(mut self) {
         let stdin = self.stdin.take().map(ChildStdin::into_owned_fd);
         if let Some(Ok(stdin)) = stdin {
@@ -202,7 +202,7 @@ impl Running {
         }
     }
 
-    /// The end of what it said on its standard error.
+    /// Returns the last non-empty line of its standard error.
     pub fn last_words(&self) -> Option<String> {
         let mut log = File::open(self.log.as_ref()?).ok()?;
         let length = log.metadata().ok()?.len();
@@ -218,7 +218,7 @@ impl Running {
 
 impl Drop for Running {
     fn drop(&mut self) {
-        // All of its group: a shell's or an interpreter's own children too. It may be gone already.
+        // Kill the group to include the children of a shell or interpreter. It may already be gone.
         if let Some(group) = self.group {
             let _ = killpg(group, Signal::SIGKILL);
         }
@@ -229,7 +229,7 @@ fn describe(status: ExitStatus) -> String {
     status.to_string()
 }
 
-/// The beginning of what it wrote, quoted.
+/// Truncates and quotes the program's output.
 fn quoted(bytes: &[u8]) -> String {
     let text = String::from_utf8_lossy(bytes);
     let start: String = text.trim_end().chars().take(QUOTED_CHARS_MAX).collect();

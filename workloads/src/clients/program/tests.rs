@@ -1,4 +1,4 @@
-//! Programs that do as they should, and programs that do not.
+//! Tests with well-behaved and misbehaving client programs.
 
 use std::fs;
 
@@ -25,7 +25,7 @@ fn shell(script: &str) -> (Program, TempDir) {
     (client, folder)
 }
 
-/// A script that opens, and then does this with every further line (in `$line`, number `$id`).
+/// Returns a script that answers `open`, and runs `then` for other lines with `$line` and `$id`.
 fn opening(then: &str) -> String {
     let loop_head = r#"id=0; while read -r line; do id=$((id+1)); "#;
     let opens = r#"case "$line" in *'"open"'*) echo '{"type":"ok","id":'$id'}';; *) "#;
@@ -109,7 +109,7 @@ async fn what_is_no_answer_is_unknown_and_a_complaint() {
             "unexpected answer: a line of more than 1048576 bytes",
         ),
         (
-            // It waits for the line, lest it be gone before that is written.
+            // The script reads a line, so that it cannot exit before the request is written.
             "echo hello; read -r line".to_owned(),
             "fail",
             "unexpected answer: \"hello\"",
@@ -138,7 +138,7 @@ async fn what_is_no_answer_is_unknown_and_a_complaint() {
 
 #[tokio::test]
 async fn a_program_may_say_where_its_answers_stand_and_asks_one_node_if_it_can() {
-    // It answers with the line that it was asked.
+    // The script echoes the request.
     let echo = r#"printf '{"type":"ok","id":%s,"position":5,"as_of":9,"value":"%s"}\n' "$id" "$(echo "$line" | tr '"' .)""#;
     let opening =
         |can: &str| opening(echo).replace(r#""id":'$id'}"#, &format!(r#""id":'$id'{can}}}"#));
@@ -174,7 +174,7 @@ async fn a_read_must_say_what_it_found() {
     let completion = client.invoke(&invocation("read", Value::Nil)).await;
     let found = short(&completion);
     assert!(found.contains("an ok read without a value"), "{found}");
-    // What a transaction read would be nothing, and a finding.
+    // Treating missing read results as nil would report a false violation.
     for (value, expected) in [
         ("", "an ok txn without a value"),
         (
@@ -219,7 +219,7 @@ async fn a_program_that_does_not_open_is_to_blame() {
     assert!(client.options.complaints.first().is_some());
 }
 
-/// Silence is no evidence about the system, where a program never says anything.
+/// If a program never answers, its timeouts are no evidence about the system.
 #[tokio::test]
 async fn a_program_that_never_answers_is_to_blame() {
     let once = r#"if [ ! -e answered ]; then >answered; echo '{"type":"ok","id":'$id'}'; else sleep 1000; fi"#;
@@ -257,7 +257,7 @@ async fn a_program_that_cannot_be_started_has_done_nothing() {
 
 #[tokio::test]
 async fn silence_is_unknown_and_the_program_is_started_anew() {
-    // It tells the folder who it is; the first of its kind never answers.
+    // Each instance records its PID in the folder. The first never answers an operation.
     let script = "echo $$ >>pids; [ $(wc -l <pids) = 1 ] && hang=1; ";
     let script = script.to_owned()
         + &opening(r#"if [ "$hang" ]; then sleep 1000; fi; echo '{"type":"ok","id":'$id'}'"#);
@@ -279,7 +279,7 @@ async fn silence_is_unknown_and_the_program_is_started_anew() {
     let pids = fs::read_to_string(folder.path().join("pids")).expect("they were told");
     let pids: Vec<&str> = pids.lines().collect();
     assert_eq!(pids.len(), 2);
-    // The second ends when it is told to, and no longer runs when the client is gone.
+    // The second instance exits on `close`, before the client's drop returns.
     drop(client);
     let process = format!("/proc/{}", pids[1]);
     assert!(!std::path::Path::new(&process).exists());
@@ -289,7 +289,7 @@ async fn silence_is_unknown_and_the_program_is_started_anew() {
 async fn a_new_process_is_opened_in_the_same_program() {
     let (mut client, folder) = shell(&("cat >>lines & ".to_owned() + &opening("true")));
     drop(folder);
-    // What it is told, word by word.
+    // Record the exact lines that the program receives.
     let folder = tempfile::tempdir().expect("a folder");
     client.options.folder = Some(text(folder.path().to_owned()));
     client.options.log = None;
@@ -321,7 +321,7 @@ async fn a_new_process_is_opened_in_the_same_program() {
     assert_eq!(found, expected);
 }
 
-/// The examples, against a key-value server of this test.
+/// Runs an example client against this test's key-value server.
 async fn example(command: Vec<String>) {
     let server = key_value_server::start().await;
     let options = ProgramOptions {
@@ -380,7 +380,7 @@ async fn the_example_in_go_works() {
     let go = std::env::split_paths(&path)
         .map(|folder| folder.join("go"))
         .find(|go| go.is_file());
-    // Optional by nature: a compiler of half a gigabyte, for one example.
+    // Go is always optional: it takes half a gigabyte, and only one example needs it.
     let Some(go) = go else {
         eprintln!("left out: go is not installed (hint: apt-get install golang-go)");
         return;

@@ -1,4 +1,4 @@
-//! What is asked, and what an answer means: pure functions, no network.
+//! Builds raft-kv requests and classifies the responses. Does no I/O.
 
 use std::fmt::Write;
 use std::net::SocketAddr;
@@ -13,7 +13,7 @@ use crate::Invocation;
 use crate::clients::http::{self, Reply};
 use crate::clients::{Class, standing};
 
-/// An operation as HTTP says it.
+/// The HTTP request for an operation.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct Request {
     pub method: Method,
@@ -22,24 +22,24 @@ pub(super) struct Request {
     expected: Expected,
 }
 
-/// What the answer to a request is to hold.
+/// The expected contents of a response.
 #[derive(Debug, Clone, PartialEq, Eq)]
 enum Expected {
-    /// A whole number as text, or null.
+    /// An integer in a string, or null.
     Number,
-    /// A text, or null.
+    /// A string, or null.
     Text,
     /// Nothing.
     Nothing,
-    /// A truth value under this name.
+    /// A boolean field with this name.
     Truth(&'static str),
-    /// What the steps of a transaction have read.
+    /// The read results for these transaction steps.
     Steps(Vec<Value>),
 }
 
 impl Request {
-    /// The request that an invocation stands for, with reads that may be `stale`; what is wrong with
-    /// it where it stands for none.
+    /// Builds the request for an invocation, or explains why it is invalid. With `stale`, a read
+    /// uses the node's local state.
     pub fn new(invocation: &Invocation, stale: bool) -> Result<Request, String> {
         let Invocation { f, key, value } = invocation;
         if &**f == "txn" {
@@ -92,7 +92,7 @@ impl Request {
         })
     }
 
-    /// The request for the members that a node knows of.
+    /// Builds a request for a node's member list.
     pub fn members() -> Request {
         Request {
             method: Method::GET,
@@ -102,7 +102,7 @@ impl Request {
         }
     }
 
-    /// The request for a change of members.
+    /// Builds a request for a membership change.
     pub fn change_members(change: &Json) -> Request {
         Request {
             method: Method::POST,
@@ -111,7 +111,7 @@ impl Request {
         }
     }
 
-    /// What goes over the wire, in this session if in any.
+    /// Returns the HTTP message, with session headers if `session` is set.
     pub fn message(&self, session: Option<Session>) -> http::Request {
         let mut headers = vec![("content-type".to_owned(), "application/json".to_owned())];
         if let Some(session) = session {
@@ -134,13 +134,13 @@ impl Request {
         }
     }
 
-    /// Whether this result is that of a transaction which the cluster aborted.
+    /// Returns whether `result` indicates an aborted transaction.
     pub fn is_aborted(&self, result: &Value) -> bool {
         matches!(self.expected, Expected::Steps(_)) && result.is_nil()
     }
 }
 
-/// A value as raft-kv holds it: text, or null for nothing.
+/// Encodes a value for raft-kv: a string, or null for nil.
 fn as_json(value: &Value) -> Option<Json> {
     match value {
         Value::Nil => Some(Json::Null),
@@ -150,7 +150,7 @@ fn as_json(value: &Value) -> Option<Json> {
     }
 }
 
-/// A key as a segment of a path: what could be taken for something else is percent-encoded.
+/// Percent-encodes a key as a path segment.
 fn path_segment(key: &str) -> String {
     let mut segment = String::new();
     for byte in key.bytes() {
@@ -165,25 +165,24 @@ fn path_segment(key: &str) -> String {
     segment
 }
 
-/// The session of a change and its number there.
+/// The session id and request number of a write.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) struct Session {
     pub id: u64,
     pub request: u64,
 }
 
-/// What a reply means.
+/// The classification of a reply.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) enum Verdict {
-    /// Not done here: another node is to be asked.
+    /// The request had no effect and should go to this node.
     Redirect(SocketAddr),
-    /// Nobody else is to be asked.
+    /// The outcome of the attempt.
     Final(Class),
 }
 
-/// Decides what a reply to a request means. Certain that nothing happened is only a request that
-/// was never sent, or a server that says so of itself; an answer that is not understood is never
-/// taken for either.
+/// Classifies a reply. A failure is definite only if the request was never sent or the server says
+/// so. An unrecognized response has an unknown outcome.
 pub(super) fn classify(request: &Request, reply: &Reply) -> Verdict {
     let (status, location, body) = match reply {
         Reply::NotSent(why) => return Verdict::Final(Class::NotDone(why.clone())),
@@ -216,16 +215,16 @@ pub(super) fn classify(request: &Request, reply: &Reply) -> Verdict {
     }
 }
 
-/// Where an answer of success stands in the log, as its headers say.
+/// Reads the log position from the headers of a successful response.
 pub(super) fn position<'a>(header: impl Fn(&str) -> Option<&'a str>, stale: bool) -> Position {
     let index = |name| header(name)?.parse().ok();
     standing(index("change-index"), index("applied-index"), stale)
 }
 
-/// What the answer of success says; nothing when it does not say what it should.
+/// Returns the result of a successful response, or `None` if it is malformed.
 fn result(expected: &Expected, answer: &Json) -> Option<Value> {
     match expected {
-        // A server that puts an error into an answer of success is not believed.
+        // Do not trust a successful response that contains an error.
         Expected::Nothing => answer.get("error").is_none().then_some(Value::Nil),
         Expected::Truth(name) => answer.get(name)?.as_bool().map(Value::Bool),
         Expected::Steps(steps) => transactions::result(steps, answer),
@@ -238,7 +237,7 @@ fn result(expected: &Expected, answer: &Json) -> Option<Value> {
     }
 }
 
-/// A number, from its digits as they were written: "07" is not what anybody wrote.
+/// Parses an integer in canonical form. Rejects "07", which no client writes.
 pub(super) fn number(text: &str) -> Option<Value> {
     let number = text.parse::<i64>().ok()?;
     (number.to_string() == text).then_some(Value::Int(number))
@@ -250,7 +249,7 @@ fn address(location: &str) -> Option<SocketAddr> {
     rest.split('/').next()?.parse().ok()
 }
 
-/// Characters of an answer that was not understood that are worth keeping.
+/// How much of an unrecognized response an error message quotes.
 const QUOTED_CHARS_MAX: usize = 200;
 
 fn unexpected(status: u16, body: &[u8]) -> String {

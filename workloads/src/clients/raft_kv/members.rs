@@ -1,4 +1,4 @@
-//! The members of a cluster of raft-kv: what a node says of them, and changes of them.
+//! Queries and changes the membership of a raft-kv cluster.
 
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
@@ -16,40 +16,40 @@ use crate::clients::http::{Line, Reply};
 pub struct Members {
     /// Their addresses.
     pub members: BTreeMap<String, String>,
-    /// Those that have no vote.
+    /// The non-voting members.
     pub learners: Vec<String>,
 }
 
-/// How long a node is given to tell its members, in milliseconds.
+/// The timeout for a membership query.
 const MEMBERS_TIMEOUT_MS: u64 = 300;
 
-/// A node could not be asked for its members.
+/// A failed membership query.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("no members from {address}: {why}")]
 pub struct MembersError {
     /// The node asked.
     pub address: SocketAddr,
-    /// What went wrong.
+    /// The reason.
     pub why: String,
 }
 
-/// What came of asking a node for a change of members.
+/// The outcome of a membership change.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum ChangeAnswer {
     /// The cluster has agreed.
     Agreed,
-    /// Another node is said to lead.
+    /// The node redirected to this leader.
     Redirected(SocketAddr),
-    /// Nothing was done: why.
+    /// The change had no effect, for this reason.
     Refused(String),
-    /// It may have been done, or may yet be: why that is not known.
+    /// The change may have taken effect or still may. Holds the error.
     Unknown(String),
 }
 
-/// Asks the node at this address which members it knows of, within 300 ms.
+/// Fetches the member list from the node at `address`.
 ///
 /// # Errors
-/// It did not answer in time, or with something else.
+/// Fails unless a valid response arrives within 300 ms.
 pub async fn members(address: SocketAddr) -> Result<Members, MembersError> {
     let until = Instant::now() + Duration::from_millis(MEMBERS_TIMEOUT_MS);
     let reply = Line::default()
@@ -68,8 +68,8 @@ pub async fn members(address: SocketAddr) -> Result<Members, MembersError> {
     Err(MembersError { address, why })
 }
 
-/// Asks the node at this address, once, for a change such as `{"remove": "n3"}`, and waits at most
-/// so long for the answer.
+/// Sends a change such as `{"remove": "n3"}` to `address` once, and waits up to `wait_ms` for the
+/// response.
 pub async fn change_members(address: SocketAddr, change: &Json, wait_ms: u64) -> ChangeAnswer {
     let until = Instant::now() + Duration::from_millis(wait_ms);
     let request = Request::change_members(change);

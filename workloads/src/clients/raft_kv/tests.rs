@@ -1,4 +1,4 @@
-//! The client against servers that do what they should not.
+//! Tests the client against misbehaving servers.
 
 use std::net::SocketAddr;
 
@@ -24,7 +24,7 @@ fn patient() -> RaftKvOptions {
     }
 }
 
-/// Client 0 (at home at the first node), as process 40.
+/// Opens client 0 as process 40. Its home is the first node.
 fn client(addresses: &[SocketAddr], options: RaftKvOptions) -> RaftKv {
     let mut client = RaftKv::new(1, 0, nodes(addresses), options);
     client.open(40);
@@ -39,7 +39,7 @@ fn write(number: i64) -> Invocation {
     invocation("write", number)
 }
 
-/// One operation at a node that does this first; its completion must be one of these.
+/// Runs one operation against a node that performs `act`. The outcome must be one of `expected`.
 async fn check(act: Act, invocation: Invocation, expected: &[&str]) {
     let server = Scripted::start([act.clone()]).await;
     let completion = client(&[server.address], patient())
@@ -61,7 +61,7 @@ async fn check(act: Act, invocation: Invocation, expected: &[&str]) {
 async fn outcomes_tell_no_more_than_is_known() {
     for invocation in [read(), write(7)] {
         check(Act::Close, invocation.clone(), &["info n1: "]).await;
-        // Whether anything was sent before the connection closed is a race; both are true.
+        // Sending races with the close, so either outcome is correct.
         check(
             Act::CloseUnread,
             invocation.clone(),
@@ -106,7 +106,7 @@ async fn a_refused_connection_is_a_failure_and_the_next_operation_goes_elsewhere
         short(&completion).starts_with("fail n1: cannot connect: "),
         "{completion:?}"
     );
-    // One in five operations goes home again; the others go where the answers come from.
+    // One operation in five goes to the home node. The others go to the node that responds.
     let mut answered = 0;
     for _ in 0..20 {
         let completion = client.invoke(&read()).await;
@@ -153,7 +153,7 @@ async fn a_redirect_is_followed_and_remembered() {
     let completion = client.invoke(&write(1)).await;
     assert_eq!(short(&completion), "ok nil via n1 n2");
     assert_eq!(completion.node.as_deref(), Some("n2"));
-    // The same request, under the same number, and the home node is asked again now and then.
+    // A redirected request keeps its number. The client still visits its home node at times.
     let mut visits_home = 1;
     for number in 2..60 {
         match short(&client.invoke(&write(number)).await).as_str() {
@@ -265,7 +265,7 @@ async fn an_attempt_without_answer_is_repeated_under_the_same_number_elsewhere()
         assert_eq!(silent.requests(), [r#"PUT /kv/k [40/1] {"value":"7"}"#]);
         assert_eq!(serving.requests(), silent.requests());
 
-        // Without a session it would be done twice, so it is not sent twice.
+        // Without a session a retry could apply the write twice, so there is no retry.
         let options = RaftKvOptions {
             sessions: false,
             timeout_ms: 200,
@@ -324,7 +324,7 @@ async fn a_doubt_is_not_taken_away_by_a_later_failure() {
         found.starts_with("info n1: ") && found.contains("; n2: no leader"),
         "{found}"
     );
-    // But a failure before any doubt is one, and is not repeated.
+    // A failure on the first attempt is definite, and is not retried.
     assert!(client.keep_to(Some("n2"), false));
     assert_eq!(short(&client.invoke(&write(8)).await), "fail n2: no leader");
     assert_eq!((silent.requests().len(), refusing.requests().len()), (1, 2));
@@ -413,7 +413,7 @@ async fn a_transaction_comes_back_with_what_it_read_or_failed() {
 
     let aborted = answer(200, r#"{"committed":false}"#);
     check(aborted, mixed(), &["fail aborted"]).await;
-    // Too few reads, too many, what nobody wrote: not believed.
+    // Too few reads, too many reads and malformed values all give an unknown outcome.
     for reads in [
         "[null,null]",
         "[null,null,null,null]",

@@ -1,14 +1,14 @@
-//! What a transaction asks of raft-kv, and what its answer means.
+//! Encodes raft-kv transactions and decodes their results.
 //!
-//! A number is held as its digits, a list as those of its elements, each followed by a space: so the
-//! text under a key says which of the two it is.
+//! A number is stored as its digits. A list is stored as its elements, each followed by a space. So
+//! the trailing space distinguishes the two.
 
 use histories::Value;
 use serde_json::{Value as Json, json};
 
 use super::answer::number;
 
-/// The body of the request for a transaction of these steps; none where one is no step.
+/// Builds the request body for a transaction. Returns `None` if a step is invalid.
 pub(super) fn body(steps: &[Value]) -> Option<Json> {
     let steps: Option<Vec<Json>> = steps.iter().map(step).collect();
     Some(json!({ "steps": steps? }))
@@ -33,8 +33,8 @@ pub(super) fn is_read(step: &Value) -> bool {
     parts.first().and_then(Value::as_text) == Some("r")
 }
 
-/// The steps with what they have read, as this answer says; nil where the transaction was aborted, and
-/// none where the answer does not fit the steps.
+/// Returns the steps with their read results filled in, or nil if the transaction aborted. Returns
+/// `None` if the response does not match the steps.
 pub(super) fn result(steps: &[Value], answer: &Json) -> Option<Value> {
     if !answer.get("committed")?.as_bool()? {
         return Some(Value::Nil);
@@ -58,7 +58,7 @@ pub(super) fn result(steps: &[Value], answer: &Json) -> Option<Value> {
         .map(Value::List)
 }
 
-/// What stands under a key.
+/// Decodes a key's value.
 fn found(value: &Json) -> Option<Value> {
     let text = match value {
         Json::Null => return Some(Value::Nil),

@@ -1,4 +1,4 @@
-//! What an operation asks of Redis, and what an answer means: pure functions, no network.
+//! Builds Redis commands and classifies the responses. Does no I/O.
 
 use histories::Value;
 
@@ -7,7 +7,7 @@ use crate::Invocation;
 use crate::clients::data::{element_in, element_text, number_in, text_of};
 use crate::clients::{Class, Data};
 
-/// Errors by which Redis refuses a command before it does anything.
+/// The errors that Redis returns before a command has any effect.
 const CERTAIN: [&str; 19] = [
     "READONLY",
     "NOREPLICAS",
@@ -30,7 +30,7 @@ const CERTAIN: [&str; 19] = [
     "EXECABORT",
 ];
 
-/// Sets the key if it holds the expected value: `ARGV[1]` says whether it is to be there at all.
+/// Sets the key if it holds the expected value. `ARGV[1]` says whether the key should exist.
 const CAS: &str = "local held = redis.call('GET', KEYS[1])
 local fits = (ARGV[1] == 'missing' and not held) or (ARGV[1] == 'holds' and held == ARGV[2])
 if fits then redis.call('SET', KEYS[1], ARGV[3]) return 1 end
@@ -41,7 +41,7 @@ const RELEASE: &str = "if redis.call('GET', KEYS[1]) == ARGV[1] then
 return redis.call('DEL', KEYS[1]) end
 return 0";
 
-/// An operation as Redis says it.
+/// The Redis command for an operation.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct Request {
     /// The command and its arguments.
@@ -49,33 +49,33 @@ pub(super) struct Request {
     expected: Expected,
 }
 
-/// What the answer is to hold.
+/// The expected response.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Expected {
     /// `+OK`.
     Done,
-    /// Any number, which says nothing.
+    /// An integer, which is ignored.
     Length,
     /// 1 or 0.
     Truth,
-    /// A whole number as text, or nothing: then this.
+    /// An integer in a string. A nil response yields this default.
     Number(Option<i64>),
-    /// A text, or nothing.
+    /// A string, or nil.
     Text,
-    /// Elements, in this order or any.
+    /// The elements of a list or set.
     Elements,
-    /// An element, or nothing.
+    /// An element, or nil.
     Element,
-    /// `+OK`, or nothing.
+    /// `+OK`, or nil.
     Taken,
 }
 
 impl Request {
-    /// The request of an operation; `mark` is the client's own, under which it holds locks for
+    /// Builds the command for an operation. Locks have the owner `mark` and expire after
     /// `lock_ttl_ms`.
     ///
     /// # Errors
-    /// What is wrong with the operation.
+    /// Fails if the operation is unsupported or malformed.
     pub fn new(
         data: Data,
         invocation: &Invocation,
@@ -147,7 +147,7 @@ impl Request {
         )
     }
 
-    /// What an answer means.
+    /// Classifies a response.
     pub fn understand(&self, answer: &Resp) -> Class {
         if let Resp::Error(error) = answer {
             return refused(error);
@@ -181,7 +181,7 @@ impl Request {
     }
 }
 
-/// What an error says of the command that it answers.
+/// Classifies an error response.
 pub(super) fn refused(error: &str) -> Class {
     let code = error.split(' ').next().unwrap_or_default();
     match CERTAIN.contains(&code) {
@@ -190,8 +190,8 @@ pub(super) fn refused(error: &str) -> Class {
     }
 }
 
-/// What an answer to `WAIT` says of a change that the master has made: enough replicas have it, or
-/// nobody knows whether it stays.
+/// Classifies a write by the response to `WAIT`. If too few replicas have it, it may be lost, so
+/// the outcome is unknown.
 pub(super) fn waited(done: Class, answer: &Resp, wanted: u32) -> Class {
     match answer {
         Resp::Int(replicas) if *replicas >= i64::from(wanted) => done,

@@ -1,4 +1,4 @@
-//! RESP, the protocol of Redis, version 2: pure functions, no network.
+//! Encodes and parses RESP2, the Redis protocol. Does no I/O.
 
 /// How deep answers may be nested.
 const DEPTH_MAX: u32 = 8;
@@ -12,15 +12,15 @@ pub(super) enum Resp {
     Error(String),
     /// `:number`.
     Int(i64),
-    /// `$length`, and so many bytes.
+    /// `$length`, followed by that many bytes.
     Bulk(Vec<u8>),
     /// `$-1` or `*-1`.
     Nil,
-    /// `*length`, and so many answers.
+    /// `*length`, followed by that many values.
     Array(Vec<Resp>),
 }
 
-/// A command with its arguments.
+/// Encodes a command and its arguments.
 pub(super) fn command(parts: &[&str]) -> Vec<u8> {
     let mut bytes = format!("*{}\r\n", parts.len()).into_bytes();
     for part in parts {
@@ -29,10 +29,10 @@ pub(super) fn command(parts: &[&str]) -> Vec<u8> {
     bytes
 }
 
-/// The first answer in these bytes and how long it is; nothing while it is not whole.
+/// Returns the first response in `bytes` and its length, or `None` if it is incomplete.
 ///
 /// # Errors
-/// They are no answer.
+/// Fails on invalid RESP.
 pub(super) fn parse(bytes: &[u8]) -> Result<Option<(Resp, usize)>, String> {
     let mut reader = Reader { bytes, at: 0 };
     let answer = reader.answer(DEPTH_MAX)?;
@@ -97,7 +97,7 @@ impl Reader<'_> {
         Ok(Some(Resp::Array(answers)))
     }
 
-    /// The line that is next, without its end.
+    /// Reads the next line, without its CRLF.
     fn line(&mut self) -> Option<String> {
         let rest = self.bytes.get(self.at..)?;
         let length = rest.windows(2).position(|end| end == b"\r\n")?;

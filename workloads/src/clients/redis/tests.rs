@@ -1,5 +1,4 @@
-//! The client against servers that do what they should not, and against Redis itself where it is
-//! installed.
+//! Tests the client against misbehaving servers, and against Redis if it is installed.
 
 mod real;
 mod transactions;
@@ -227,7 +226,7 @@ async fn an_answer_that_comes_late_is_nobodys() {
         "ok nil"
     );
     assert_eq!(server.connections(), 2);
-    // Two answers to one request: the second is not taken for that of the next.
+    // A duplicate response must not be matched to the next request.
     let server = Server::start([reply("+OK\r\n+OK\r\n"), reply(":1\r\n")]).await;
     let mut client = super::tests::client(&[server.address], patient(Data::Kv));
     assert_eq!(
@@ -311,7 +310,7 @@ async fn a_sentinel_says_which_node_is_the_master() {
         "asked only when something went wrong"
     );
 
-    // Who keeps no connection asks each time.
+    // Without connection reuse, each operation queries the Sentinel.
     let server = Server::start([master(), reply("+OK\r\n"), master(), Step::Close]).await;
     let sentinel = Server::start([told(server.address)]).await;
     let hasty = RedisOptions {
@@ -344,7 +343,7 @@ async fn a_sentinel_says_which_node_is_the_master() {
     );
     assert_eq!(sentinel.requests().len(), 2);
 
-    // None that is up, one that knows no master, and one that names a stranger.
+    // The Sentinel is down, knows no master, or names an address outside the cluster.
     let unknown = Server::start([reply("*-1\r\n")]).await;
     let strange = Server::start([told(refusing().await)]).await;
     for (port, expected) in [

@@ -11,13 +11,13 @@ use super::{Wire, exchange};
 use crate::clients::Class;
 use crate::clients::transaction::{Effect, Transaction};
 
-/// Does a transaction: its result, or none where others were quicker and nothing was done.
+/// Runs a transaction. Returns `None` if it lost a conflict and had no effect.
 pub(super) async fn perform(
     wire: &mut Wire,
     transaction: &Transaction<'_>,
     until: Instant,
 ) -> Result<Option<Value>, Class> {
-    // Until then nothing was asked to be changed.
+    // No write has been sent yet, so any error here is a definite failure.
     let effect = look(wire, transaction, until).await;
     let effect = effect.map_err(Class::of_a_read)?;
     match effect.writes.is_empty() {
@@ -26,8 +26,7 @@ pub(super) async fn perform(
     }
 }
 
-/// Reads the keys that the transaction depends on, all at once. Where it writes they are watched from before
-/// that on.
+/// Reads the transaction's read set atomically. If the transaction writes, watches the keys first.
 async fn look<'a>(
     wire: &mut Wire,
     transaction: &Transaction<'a>,
@@ -70,7 +69,8 @@ async fn ask(wire: &mut Wire, command: &str, keys: &[&str], until: Instant) -> R
     }
 }
 
-/// Writes all or, if a key that is watched has changed, nothing. It is sent in one piece: only `EXEC` does it.
+/// Writes all keys, or none if a watched key has changed. The commands are pipelined, and take
+/// effect only at `EXEC`.
 async fn write(
     wire: &mut Wire,
     effect: Effect<'_>,
@@ -83,7 +83,7 @@ async fn write(
     bytes.extend(resp::command(&["EXEC"]));
     wire.send(&bytes, until).await.map_err(Class::Unknown)?;
     let mut last = Resp::Nil;
-    // What went wrong before `EXEC` is answered by it, too.
+    // The response to `EXEC` also reports earlier errors.
     for _ in 0..effect.writes.len() + 2 {
         let answer = wire.receive(until, resp::parse).await;
         last = answer.map_err(Class::Unknown)?;

@@ -1,10 +1,10 @@
-//! Isolation levels, and what differs between databases that speak the same protocol.
+//! Isolation levels, and differences between databases with the same protocol.
 
 use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 
-/// The isolation level that a database is asked for.
+/// The isolation level to request.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Isolation {
@@ -27,8 +27,8 @@ impl Isolation {
         }
     }
 
-    /// The level of read-only transactions. Replicas take no part in the primary's locks, so they cannot be
-    /// serializable.
+    /// Returns the level for read-only transactions. Replicas do not share the primary's locks, so
+    /// reads on them cannot be serializable.
     pub(crate) fn of_reads(self, read_replicas: bool) -> Self {
         match self {
             Isolation::Serializable if read_replicas => Isolation::RepeatableRead,
@@ -51,20 +51,20 @@ pub enum Promise {
     ReadCommitted,
 }
 
-/// What differs between databases that speak the same protocol.
+/// Settings that differ between databases with the same protocol.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, default)]
 pub struct Dialect {
     /// Statements at the beginning of every session.
     pub session: Vec<String>,
-    /// Whether every node takes changes, not only a primary.
+    /// Whether every node accepts writes, not only a primary.
     pub any_node_writes: bool,
-    /// What the database documents for each level, where it differs from PostgreSQL.
+    /// The documented guarantee of each level that differs from PostgreSQL's.
     pub promises: BTreeMap<Isolation, Promise>,
 }
 
 impl Dialect {
-    /// The consistency model promised for this level, by its name in the checkers.
+    /// Returns the checkers' name for the consistency model promised at this level.
     pub(crate) fn promise(&self, isolation: Isolation) -> &'static str {
         let usual = match isolation {
             Isolation::Serializable => Promise::Serializable,

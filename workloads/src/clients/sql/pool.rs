@@ -1,4 +1,4 @@
-//! One client's sessions, and which node gets an operation.
+//! A client's sessions, and the routing of operations to them.
 
 use std::time::Duration;
 
@@ -14,11 +14,11 @@ use crate::{Completion, Invocation};
 /// Which nodes get which operations.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Routing {
-    /// The primary gets all.
+    /// All operations go to the primary.
     Primary,
     /// Reads go to the client's home node, which may be a replica.
     ReadsAtHome,
-    /// Every node takes everything.
+    /// Any operation can go to any node.
     AnyNode,
 }
 
@@ -36,13 +36,13 @@ impl Routing {
 #[derive(Debug)]
 pub(crate) struct Pool<S> {
     pub route: Route,
-    /// Of the operation that ended last.
+    /// The position of the last completed operation.
     pub position: Position,
     routing: Routing,
     data: Data,
     script: Script,
     sessions: Vec<Option<S>>,
-    /// The place of the node taken for the primary.
+    /// The index of the presumed primary.
     primary: usize,
 }
 
@@ -64,7 +64,7 @@ impl<S: Session> Pool<S> {
         self.sessions.fill_with(|| None);
     }
 
-    /// Does one operation at one node.
+    /// Performs one operation on one node.
     pub async fn operate(
         &mut self,
         options: &S::Options,
@@ -96,7 +96,7 @@ impl<S: Session> Pool<S> {
         };
         let class = match opened {
             Err(why) => Class::NotDone(why),
-            // The session is not kept: the next one will tell if the node was promoted.
+            // Drop the session, so that the next one detects a promotion.
             Ok(session) if session.is_replica() && !any_node => {
                 Class::NotDone("it is a replica".to_owned())
             }
@@ -107,7 +107,7 @@ impl<S: Session> Pool<S> {
             }
         };
         if self.sessions[place].is_some() {
-            // The node serves, even if this transaction lost a conflict.
+            // The node is healthy, even if this transaction lost a conflict.
             return self.route.complete_at_once(place, class);
         }
         if !any_node && !self.route.is_kept() && !matches!(class, Class::Done(_)) {

@@ -1,4 +1,4 @@
-//! From the steps of a transaction to its SQL.
+//! Translates the steps of a transaction to SQL.
 
 use histories::Value;
 use serde::{Deserialize, Serialize};
@@ -9,14 +9,14 @@ use super::table::{Id, Syntax, Table};
 use crate::clients::Data;
 use crate::txn::is_read_only;
 
-/// All statements of a run's transactions. Clients execute it, and the history stores it once, so that a report
-/// can show the SQL of any transaction.
+/// All statements of a run's transactions. Clients execute them, and the history stores them once,
+/// so that a report can show the SQL of any transaction.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Script {
     pub(crate) begin: String,
     begin_read_only: String,
     ids: Ids,
-    /// Whether keys hold lists; else registers.
+    /// Whether keys hold lists rather than registers.
     pub(super) has_lists: bool,
     /// Empty if the workload has no transactions.
     pub(crate) tables: Vec<Table>,
@@ -27,13 +27,13 @@ pub struct Script {
 pub struct Statement {
     /// The SQL.
     pub sql: String,
-    /// The number of the step whose result it read, for a `SELECT`.
+    /// For a `SELECT`, the index of the step that it implements.
     pub reads: Option<usize>,
     /// Whether it ran only if the statement before it had changed no row.
     pub is_fallback: bool,
 }
 
-/// One step of a transaction, and where it goes.
+/// One step of a transaction, with its table and row.
 pub(super) struct Access<'a> {
     pub key: &'a str,
     pub id: Id<'a>,
@@ -43,7 +43,7 @@ pub(super) struct Access<'a> {
 }
 
 impl Script {
-    /// The script for this data, with the isolation levels of updates and of read-only transactions.
+    /// Builds the script. `levels` has the isolation of updates, then of read-only transactions.
     pub(crate) fn new(syntax: Syntax, shape: &Shape, data: Data, levels: [Isolation; 2]) -> Self {
         let [begin, begin_read_only] = levels.map(|level| match syntax {
             Syntax::Postgres => format!("BEGIN ISOLATION LEVEL {}", level.sql()),
@@ -64,7 +64,7 @@ impl Script {
         }
     }
 
-    /// The statements of a transaction from `BEGIN` to `COMMIT`; `None` if these are not the steps of one.
+    /// Returns a transaction's statements from `BEGIN` to `COMMIT`, or `None` if a step is invalid.
     pub fn statements(&self, steps: &[Value]) -> Option<Vec<Statement>> {
         let plain = |sql: String| Statement {
             sql,
@@ -93,7 +93,7 @@ impl Script {
         Some(statements)
     }
 
-    /// What begins a transaction of these steps.
+    /// Returns the SQL that begins a transaction with these steps.
     pub(super) fn begin(&self, steps: &[Value]) -> &str {
         match is_read_only(steps) {
             true => &self.begin_read_only,
@@ -101,7 +101,7 @@ impl Script {
         }
     }
 
-    /// What a step does; `None` if it is not one of this workload.
+    /// Parses a step. Returns `None` if it is invalid for this workload.
     pub(super) fn access<'a>(&'a self, step: &'a Value) -> Option<Access<'a>> {
         let [f, Value::Text(key), value] = step.as_list()? else {
             return None;

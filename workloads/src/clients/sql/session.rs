@@ -11,10 +11,11 @@ use crate::Invocation;
 use crate::clients::data::number_in;
 use crate::clients::{Class, Data};
 
-/// A result, or why the operation ends early.
+/// The result of one step. An error is the outcome of the whole operation.
 pub(crate) type Step<T> = Result<T, Class>;
 
-/// A session with one node. An error before the commit is [`Class::NotDone`]: without `COMMIT` nothing stays.
+/// A session with one node. An error before the commit is [`Class::NotDone`], because nothing takes
+/// effect without `COMMIT`.
 pub(crate) trait Session: Sized {
     type Options;
 
@@ -28,10 +29,10 @@ pub(crate) trait Session: Sized {
     /// Whether the node was a replica when the session began.
     fn is_replica(&self) -> bool;
 
-    /// Whether it can be used again: the connection is open, and every answer came.
+    /// Whether the session can be reused: the connection is open and no response is pending.
     fn is_idle(&self) -> bool;
 
-    /// Does an operation other than `txn`.
+    /// Performs an operation other than `txn`.
     async fn perform(
         &mut self,
         data: Data,
@@ -58,7 +59,7 @@ pub(crate) trait Session: Sized {
     async fn commit(&mut self, until: Instant) -> Step<()>;
 }
 
-/// Does a transaction. Returns its steps, with what the reads found.
+/// Runs a transaction. Returns its steps with the read results filled in.
 pub(super) async fn transact(
     session: &mut impl Session,
     script: &Script,
@@ -118,8 +119,8 @@ async fn take(
     Err(Class::NotDone(format!("{step} changed no row")))
 }
 
-/// The list or the register in these rows. Damaged data is kept as text, so that the check reports it as a value
-/// that was never written.
+/// Decodes the list or register in these rows. Damaged data is kept as text, so that the check
+/// reports it as a value that was never written.
 fn found_in(rows: &[String], is_list: bool) -> Value {
     let value = |text: &str| number_in(text.trim()).unwrap_or_else(|| text.into());
     match (rows, is_list) {

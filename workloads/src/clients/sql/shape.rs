@@ -1,25 +1,25 @@
-//! The tables of transactions: the same lists and registers in different shapes, for each takes other ways
-//! through the server, and each has met bugs of its own.
+//! Schema variants for transactions. They store the same lists and registers, but each exercises
+//! different code in the server and has exposed different bugs.
 
 use std::num::NonZeroU8;
 
 use serde::{Deserialize, Serialize};
 
-/// In what tables the lists and registers of transactions are, and by what statements they are read and written.
+/// The schema for a transaction's lists and registers, and the statements that access them.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, default)]
 pub struct Shape {
-    /// What a list is.
+    /// How a list is stored.
     pub lists: Lists,
-    /// What names a key in a table.
+    /// The type of the key column.
     pub ids: Ids,
     /// How a read finds the key.
     pub read_by: ReadBy,
-    /// Over how many tables the keys are spread.
+    /// The number of tables that the keys are spread over.
     pub tables: NonZeroU8,
-    /// Whether a read locks what it finds: `SELECT … FOR UPDATE`.
+    /// Whether a read locks its rows with `SELECT … FOR UPDATE`.
     pub for_update: bool,
-    /// How a row is written that may be new.
+    /// How to write a row that may not exist.
     pub upsert: Upsert,
 }
 
@@ -36,27 +36,27 @@ impl Default for Shape {
     }
 }
 
-/// What a list is in its table.
+/// How a list is stored.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Lists {
-    /// A text with commas, to which more is concatenated.
+    /// A comma-separated string, extended by concatenation.
     #[default]
     Text,
-    /// An array; in MySQL one of JSON.
+    /// An array, or a JSON array in MySQL.
     Array,
     /// A row for each element.
     Rows,
 }
 
-/// What names a key in a table.
+/// The type of the key column.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Ids {
     /// The key itself.
     #[default]
     Text,
-    /// A number: that of a fresh key is larger, so that new rows meet at the end of the index.
+    /// A number. Newer keys get larger numbers, so that inserts contend at the end of the index.
     Number,
 }
 
@@ -69,17 +69,17 @@ pub enum ReadBy {
     PrimaryKey,
     /// By another column, which has an index.
     SecondaryIndex,
-    /// By another column that has none: each row is looked at.
+    /// By an unindexed column, which forces a table scan.
     Predicate,
 }
 
-/// How a row is written that may be new.
+/// How to write a row that may not exist.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Upsert {
     /// By one statement: `INSERT … ON CONFLICT DO UPDATE`, in MySQL `ON DUPLICATE KEY UPDATE`.
     #[default]
     OnConflict,
-    /// `UPDATE`, and where that found no row, `INSERT`.
+    /// `UPDATE`, then `INSERT` if no row matched.
     UpdateFirst,
 }

@@ -8,7 +8,7 @@ use super::shape::{Ids, Lists, ReadBy, Shape, Upsert};
 use crate::SLOTS_MAX;
 use crate::clients::Data;
 
-/// Whose SQL a database speaks.
+/// The SQL syntax of a database.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Syntax {
     Postgres,
@@ -23,7 +23,8 @@ pub(crate) enum Id<'a> {
 }
 
 impl<'a> Id<'a> {
-    /// The id of a key. Workloads name keys `kSLOT-GENERATION`; a key that would need escaping has no id.
+    /// Returns the id of a key. Workloads name keys `kSLOT-GENERATION`. A key that would need
+    /// escaping has no id.
     pub fn of(ids: Ids, key: &'a str) -> Option<Self> {
         match ids {
             Ids::Text => {
@@ -39,7 +40,7 @@ impl<'a> Id<'a> {
         }
     }
 
-    /// The statement with this id for `$1`, and the written number for `$2`.
+    /// Substitutes this id for `$1` and the written number for `$2`.
     pub fn fill(self, statement: &str, written: Option<i64>) -> String {
         let statement = statement.replace("$1", &self.to_string());
         match written {
@@ -64,14 +65,14 @@ pub(crate) struct Table {
     pub name: String,
     /// Creates it if it is missing.
     pub create: String,
-    /// Finds the rows of a key. Each is a text of numbers, separated by commas.
+    /// Selects the rows of a key. Each is a string of comma-separated numbers.
     pub read: String,
     /// Tried in this order, until one has changed a row.
     pub write: Vec<String>,
 }
 
 impl Table {
-    /// The table with this number, for lists or registers.
+    /// Builds the statements of table `number`, for lists or registers.
     pub fn new(syntax: Syntax, shape: &Shape, data: Data, number: u8) -> Self {
         let lists = (data == Data::Lists).then_some(shape.lists);
         let name = match lists {
@@ -99,7 +100,7 @@ struct Column {
 }
 
 impl Column {
-    /// The column of such lists, or of a register.
+    /// Returns the column for this list encoding, or for a register if `lists` is `None`.
     fn new(syntax: Syntax, lists: Option<Lists>) -> Self {
         use Syntax::{Mysql, Postgres};
         let [sql_type, first, next, as_text] = match (syntax, lists) {
@@ -170,7 +171,8 @@ fn write(
     has_rows: bool,
 ) -> Vec<String> {
     if has_rows {
-        // Concurrent appends want the same place, and all but one are refused. So places are in commit order.
+        // Concurrent appends pick the same `place` and all but one fail, so `place` follows commit
+        // order.
         return vec![format!(
             "INSERT INTO {name} SELECT $1, $1, $2, coalesce(max(place), 0) + 1 FROM {name} WHERE id = $1"
         )];

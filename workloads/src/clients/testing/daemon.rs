@@ -9,14 +9,13 @@ use std::time::Duration;
 use tempfile::TempDir;
 use tokio::time::{Instant, sleep};
 
-/// How long a server is given, in seconds: much longer than it needs on a busy machine.
+/// How long to wait for a server. This is much longer than it needs, even on a busy machine.
 const PATIENCE_S: u64 = 60;
 
 /// Where Debian puts programs that an ordinary user's path may lack.
 const FOLDERS: [&str; 4] = ["/usr/bin", "/usr/sbin", "/usr/local/bin", "/sbin"];
 
-/// The program of this name. Where it is missing the test is left out, with the reason; in CI it
-/// must not be missing.
+/// Finds a program. If it is missing, prints why the test is skipped, or panics in CI.
 pub fn program(name: &str, package: &str) -> Option<PathBuf> {
     let path = std::env::var_os("PATH").unwrap_or_default();
     let found = std::env::split_paths(&path)
@@ -37,14 +36,14 @@ pub fn free_ports<const N: usize>() -> [u16; N] {
     listeners.map(|listener| listener.local_addr().expect("it is bound").port())
 }
 
-/// A server in a folder of its own; it ends, and the folder goes, when this is dropped.
+/// A server in a temporary folder. Dropping it kills the server and removes the folder.
 pub struct Daemon {
     child: Child,
     folder: TempDir,
 }
 
 impl Daemon {
-    /// Starts a program with the arguments that it needs for a folder.
+    /// Starts a program. `arguments` receives the temporary folder.
     pub fn start(program: &Path, arguments: impl FnOnce(&Path) -> Vec<String>) -> Daemon {
         let folder = tempfile::tempdir().expect("a folder");
         let log = File::create(folder.path().join("log")).expect("a log");
@@ -60,7 +59,7 @@ impl Daemon {
         Daemon { child, folder }
     }
 
-    /// Waits until this is true; with what the server said if it never is.
+    /// Waits until `ready` returns true. Panics with the server's log on timeout.
     pub async fn until(&self, mut ready: impl AsyncFnMut() -> bool) {
         let end = Instant::now() + Duration::from_secs(PATIENCE_S);
         while !ready().await {
@@ -75,7 +74,7 @@ impl Daemon {
 
 impl Drop for Daemon {
     fn drop(&mut self) {
-        // It may have ended by itself.
+        // It may have exited already.
         let _ = self.child.kill();
         let _ = self.child.wait();
     }

@@ -1,4 +1,4 @@
-//! A proxy that cuts the connection when it sees a text.
+//! A proxy that cuts the connection when it sees a given string.
 
 use std::net::SocketAddr;
 
@@ -12,8 +12,8 @@ pub struct Proxy {
 }
 
 impl Proxy {
-    /// Passes everything on until a client sends this text outside the statement that makes the
-    /// tables; then the client's connection is closed, and the text `reaches` the server or not.
+    /// Forwards traffic until a client sends `text` outside of table creation, then closes that
+    /// client's connection. `reaches` says whether the text is still delivered to the server.
     pub async fn start(server: SocketAddr, text: &str, reaches: bool) -> Proxy {
         let listener = TcpListener::bind("127.0.0.1:0").await.expect("a free port");
         let address = listener.local_addr().expect("it is bound");
@@ -59,7 +59,7 @@ async fn pass(
                     if reaches {
                         server.write_all(bytes).await?;
                         drop(client);
-                        // Until the server has answered, it may not have read.
+                        // Wait for the response, to be sure that the server has read the text.
                         let _ = server.read(&mut down).await?;
                     }
                     return Ok(());

@@ -1,4 +1,4 @@
-//! A server on a loopback port that answers bytes with bytes, as its script says.
+//! A scripted TCP server on a loopback port.
 
 use std::collections::VecDeque;
 use std::net::SocketAddr;
@@ -8,8 +8,8 @@ use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::task::JoinHandle;
 
-/// What the server does with the next request. A request is what one read gives: clients send it
-/// in one piece, and await its answer before the next.
+/// The server's reaction to the next request. Each read counts as one request, because clients send
+/// a request in one write and wait for its response.
 #[derive(Debug, Clone)]
 pub enum Step {
     /// Writes these bytes.
@@ -27,7 +27,7 @@ pub fn reply(text: &str) -> Step {
     Step::Reply(text.as_bytes().to_vec())
 }
 
-/// The server; it ends when dropped.
+/// The server. It stops when dropped.
 pub struct Server {
     pub address: SocketAddr,
     seen: Arc<Mutex<Seen>>,
@@ -83,7 +83,7 @@ impl Drop for Server {
     }
 }
 
-/// Serves a connection until it ends; whether it is to be left hanging.
+/// Serves one connection. Returns whether to leave it hanging.
 async fn talk(stream: &mut TcpStream, steps: &mut VecDeque<Step>, seen: &Mutex<Seen>) -> bool {
     let mut buffer = vec![0; 1 << 16];
     while let Ok(length @ 1..) = stream.read(&mut buffer).await {

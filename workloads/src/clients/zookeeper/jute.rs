@@ -1,7 +1,7 @@
-//! The wire format of ZooKeeper, jute: big-endian numbers, and texts and buffers after their length.
-//! Pure functions, no network.
+//! Jute, ZooKeeper's wire format: big-endian integers, and length-prefixed strings and buffers.
+//! Does no I/O.
 
-/// Writes what a message has, in order.
+/// Writes the fields of a message in order.
 #[derive(Debug, Default)]
 pub(super) struct Writer(Vec<u8>);
 
@@ -31,13 +31,13 @@ impl Writer {
         self.buffer(text.as_bytes())
     }
 
-    /// The message, after its length.
+    /// Returns the message with its length prefix.
     pub fn frame(self) -> Vec<u8> {
         Writer::default().buffer(&self.0).0
     }
 }
 
-/// Reads what a message has, in order; nothing where it is shorter.
+/// Reads the fields of a message in order. Methods return `None` if the message is too short.
 #[derive(Debug)]
 pub(super) struct Reader<'a>(pub &'a [u8]);
 
@@ -56,7 +56,7 @@ impl<'a> Reader<'a> {
         self.take(8)?.try_into().ok().map(i64::from_be_bytes)
     }
 
-    /// A length of -1 is no buffer, which is taken for an empty one.
+    /// Reads a buffer. A null buffer (length -1) is returned as empty.
     pub fn buffer(&mut self) -> Option<&'a [u8]> {
         match self.int()? {
             -1 => Some(&[]),
@@ -69,14 +69,14 @@ impl<'a> Reader<'a> {
     }
 }
 
-/// Bytes of a message, at most.
+/// The size limit for a message.
 const FRAME_BYTES_MAX: usize = 16 << 20;
 
-/// The first message in these bytes, without its length, and how long it is with it; nothing while
-/// it is not whole.
+/// Returns the payload of the first message in `bytes`, and its length including the prefix.
+/// Returns `None` if the message is incomplete.
 ///
 /// # Errors
-/// It is longer than any message.
+/// Fails if the length is negative or above the limit.
 pub(super) fn frame(bytes: &[u8]) -> Result<Option<(Vec<u8>, usize)>, String> {
     let mut reader = Reader(bytes);
     let Some(length) = reader.int() else {

@@ -1,4 +1,4 @@
-//! A session, the connection it is on, and its requests.
+//! A ZooKeeper session and its connection.
 
 use std::net::SocketAddr;
 use std::time::Duration;
@@ -9,14 +9,13 @@ use super::jute::{self, Reader, Writer};
 use crate::clients::Class;
 use crate::clients::tcp::Wire;
 
-/// Errors by which ZooKeeper says that a request did nothing.
+/// Error codes that mean the request had no effect.
 pub(super) const NO_NODE: i32 = -101;
 pub(super) const BAD_VERSION: i32 = -103;
 pub(super) const NODE_EXISTS: i32 = -110;
 pub(super) const SESSION_EXPIRED: i32 = -112;
 
-/// ZooKeeper's errors: the code, its name, and whether it says that the request did not take effect
-/// and never will.
+/// The code and name of each ZooKeeper error, and whether it is a definite failure.
 const ERRORS: [(i32, &str, bool); 26] = [
     (-1, "system error", false),
     (-2, "runtime inconsistency", false),
@@ -54,7 +53,7 @@ pub(super) enum Trouble {
     Error(i32),
     /// There was no connection or session to send it on.
     NotSent(String),
-    /// It was sent, perhaps in part, and no answer came that could be understood.
+    /// The request was sent, perhaps in part, and no valid response arrived.
     Lost(String),
 }
 
@@ -72,7 +71,7 @@ impl From<Trouble> for Class {
     }
 }
 
-/// A request's kind, by its number.
+/// The opcode of a request.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 #[repr(i32)]
 pub(super) enum Kind {
@@ -85,18 +84,18 @@ pub(super) enum Kind {
     Ping = 11,
 }
 
-/// The number of messages that are no answers: what a watch saw.
+/// The `xid` of watch notifications, which are not responses.
 const NOTIFICATION: i32 = -1;
-/// The number of every ping, and of its answer.
+/// The `xid` of pings and their responses.
 const PING: i32 = -2;
 
-/// A session: it outlives a broken connection, and ends when no server hears of it for its time.
+/// A session. It survives a broken connection, and expires if no server hears from it in time.
 #[derive(Debug)]
 pub(super) struct Session {
     id: i64,
     password: Vec<u8>,
     timeout_ms: i32,
-    /// The highest transaction seen: no server that is behind it takes the session on.
+    /// The highest `zxid` seen. A server that is behind it refuses the session.
     last_zxid: i64,
     xid: i32,
     /// A third of the timeout that the server granted.
@@ -105,14 +104,14 @@ pub(super) struct Session {
     wire: Option<Wire>,
 }
 
-/// A reply: the transaction it was served at, and what follows its head.
+/// The body of a reply, and the `zxid` at which it was served.
 pub(super) struct Reply {
     pub zxid: i64,
     pub body: Vec<u8>,
 }
 
 impl Session {
-    /// A session that is yet to be made, which ends after so long without a sign of life.
+    /// Creates a session with this timeout. The first request establishes it.
     pub fn new(timeout_ms: i32) -> Self {
         Session {
             id: 0,
@@ -126,12 +125,12 @@ impl Session {
         }
     }
 
-    /// Its number; 0 before it is made.
+    /// Returns the session id, or 0 before the session is established.
     pub fn id(&self) -> i64 {
         self.id
     }
 
-    /// Whether it should give a sign of life.
+    /// Returns whether a ping is due.
     pub fn needs_ping(&self) -> bool {
         self.answered.elapsed() >= self.ping_every
     }
@@ -142,8 +141,8 @@ impl Session {
         self.wire.as_ref().is_some_and(Wire::is_idle)
     }
 
-    /// Sends one request to the server at this address, once, and awaits the answer. The connection
-    /// is kept only after a whole answer.
+    /// Sends a request once and waits for the response. The connection is reused only after a
+    /// complete response.
     pub async fn ask(
         &mut self,
         address: SocketAddr,
@@ -191,7 +190,7 @@ impl Session {
         }
     }
 
-    /// Connects, and makes the session or goes on with it. Nothing is asked of the data by that.
+    /// Connects, and creates or resumes the session. This does not access any data.
     async fn connect(&mut self, address: SocketAddr, until: Instant) -> Result<Wire, String> {
         let mut wire = Wire::open(address, until).await?;
         let hello = Writer::default()
@@ -212,7 +211,7 @@ impl Session {
             return Err("no session: an unexpected answer".to_owned());
         };
         if id == 0 || timeout_ms <= 0 {
-            // The next operation makes another.
+            // The next operation creates a new session.
             *self = Session::new(self.timeout_ms);
             return Err("the session has expired".to_owned());
         }

@@ -1,5 +1,4 @@
-//! The client against servers that do what they should not, and against ZooKeeper itself where it
-//! is installed.
+//! Tests the client against misbehaving servers, and against ZooKeeper if it is installed.
 
 mod real;
 
@@ -22,7 +21,7 @@ fn client(addresses: &[SocketAddr], options: ZookeeperOptions) -> Zookeeper {
     client
 }
 
-/// The server takes the session on, under this number.
+/// The response that accepts a session with this id.
 fn welcome(id: i64) -> Step {
     let message = Writer::default().int(0).int(10_000).long(id);
     Step::Reply(message.buffer(&[7; 16]).bool(false).frame())
@@ -67,7 +66,7 @@ async fn run(
     (found, server.requests())
 }
 
-/// The kinds of the requests after the first, which makes the session.
+/// Returns the opcodes of the requests after the handshake.
 fn kinds(requests: &[Vec<u8>]) -> Vec<i32> {
     let kind = |request: &Vec<u8>| Reader(&request[8..]).int().expect("a kind");
     requests.iter().skip(1).map(kind).collect()
@@ -142,7 +141,7 @@ async fn operations_are_the_requests_they_should_be() {
             "ok true",
             vec![set, get, create],
         ),
-        // The version changed in between, so nothing is known of the value.
+        // The version changed in between, so the value must be read again.
         (
             Register,
             invocation("cas", pair(7, 8)),
@@ -275,7 +274,7 @@ async fn outcomes_tell_no_more_than_is_known() {
         .await;
         assert!(found.starts_with("fail n1: "), "{step:?} {found}");
     }
-    // Without a session nothing was asked.
+    // Without a session, the operation was never sent.
     for step in [Step::Close, torn(b"12"), torn(&whole[..9]), welcome(0)] {
         let (found, seen) = run(patient(Data::Register), vec![step.clone()], &write).await;
         assert!(found.starts_with("fail n1: "), "{step:?} {found}");
@@ -285,7 +284,7 @@ async fn outcomes_tell_no_more_than_is_known() {
         .invoke(&write)
         .await;
     assert!(short(&completion).starts_with("fail n1: cannot connect: "));
-    // A read before a change does nothing.
+    // The read before a write has no side effects.
     let (found, _) = run(
         patient(Data::Kv),
         vec![welcome(5), Step::Close],
@@ -331,7 +330,7 @@ async fn a_session_goes_on_over_another_connection_until_it_has_expired() {
     let mut client = client(&[server.address], patient(Data::Lock));
     let acquire = invocation("acquire", Value::Nil);
     assert_eq!(short(&client.invoke(&acquire).await), "ok true");
-    // Whether the client sees in time that an idle connection was closed is a race.
+    // Wait until the client notices the closed connection, to avoid a race.
     tokio::time::timeout(Duration::from_secs(60), async {
         while client.session.is_connected() {
             tokio::task::yield_now().await;
@@ -349,7 +348,7 @@ async fn a_session_goes_on_over_another_connection_until_it_has_expired() {
     }
     let found = short(&client.invoke(&acquire).await);
     assert_eq!(found, "fail n1: the session has expired");
-    // What it held went with it.
+    // The lock expired with the session.
     assert_eq!(short(&client.invoke(&acquire).await), "ok false");
     let release = invocation("release", Value::Nil);
     assert_eq!(short(&client.invoke(&release).await), "ok false");

@@ -1,9 +1,9 @@
-//! The client against etcd itself, on loopback.
+//! Tests the client against a real etcd on loopback.
 
 use super::*;
 use crate::clients::testing::{Daemon, free_ports, program};
 
-/// A cluster of one; nothing where etcd is not installed.
+/// Starts a single-node cluster. Returns `None` if etcd is not installed.
 pub(super) fn start() -> Option<(Daemon, SocketAddr)> {
     let etcd = program("etcd", "etcd-server")?;
     let [client, peer] = free_ports();
@@ -85,7 +85,7 @@ async fn an_answer_of_etcd_stands_at_the_revision_of_its_change() {
     let start = missing.as_of.expect("a revision");
     assert_eq!(missing.change, None);
     let mut other = client(&[address], patient(Data::Watch));
-    // What stands there: the change, and how far the state went, both since the start.
+    // The expected `change` and `as_of` are relative to the starting revision.
     let rows = [
         ("put", Value::from("a"), Some(1), Some(1)),
         ("append", "b".into(), Some(2), Some(2)),
@@ -143,7 +143,7 @@ async fn etcd_locks_exclude_until_the_lease_ends() {
     daemon
         .until(async || has(&say(&mut careless, "acquire", Value::Nil).await))
         .await;
-    // Nobody prolongs the first lease, so the lock is free again at some time.
+    // The first lease is not renewed, so the lock eventually becomes free.
     daemon
         .until(async || has(&say(&mut careful, "acquire", Value::Nil).await))
         .await;
@@ -177,7 +177,7 @@ async fn etcd_is_watched_from_any_revision_on() {
     assert_eq!(say(&mut writer, "put", "b").await, format!("ok {next}"));
     let expected = format!("ok [[{next} \"b\"]]");
     assert_eq!(say(&mut follower, "watch", next).await, expected);
-    // Who was told nothing begins at the start, and anybody may begin anew.
+    // Both a new client and an existing watcher can start from the first revision.
     let all = format!("ok [[{first} \"a\"] [{next} \"b\"]]");
     for mut late in [client(&[address], patient(Data::Watch)), follower] {
         assert_eq!(say(&mut late, "watch", 1).await, all);

@@ -1,4 +1,4 @@
-//! Transactions against a server that says what is wanted, and against etcd itself.
+//! Tests transactions against a scripted server and a real etcd.
 
 use super::real::start;
 use super::*;
@@ -6,7 +6,7 @@ use crate::clients::testing::{append_together, transaction};
 
 const APPEND: &str = r#"[["r","a",null],["append","b",3]]"#;
 
-/// What a read of `a` and `b` answers: `a` was never written.
+/// The response to a read of `a` and `b`, where `a` was never written.
 fn looked() -> Act {
     let range = |kvs: &str| format!(r#"{{"response_range":{{{HEADER}{kvs}}}}}"#);
     let b = r#","kvs":[{"key":"Yg==","mod_revision":"4","value":"MQo="}]"#;

@@ -1,4 +1,4 @@
-//! What is asked and what an answer means, row by row.
+//! Table-driven tests of request encoding and response classification.
 
 use super::*;
 
@@ -14,7 +14,7 @@ fn pair(old: impl Into<Value>, new: impl Into<Value>) -> Value {
     Value::List(vec![old.into(), new.into()])
 }
 
-/// The request of an operation, as `METHOD path body`.
+/// Checks an operation's request, formatted as `METHOD path body`.
 fn check_request(f: &str, value: Value, expected: &str) {
     let found = match Request::new(&invocation(f, value), false) {
         Ok(request) => {
@@ -68,7 +68,7 @@ fn operations_become_requests() {
     );
 }
 
-/// What an answer to an operation means: `ok VALUE`, `fail WHY`, `info WHY` or `to ADDRESS`.
+/// Checks the classification of a response: `ok VALUE`, `fail WHY`, `info WHY` or `to ADDRESS`.
 fn check(f: &str, (status, location, body): (u16, Option<&str>, &str), expected: &str) {
     let location = location.map(str::to_owned);
     check_reply(

@@ -1,9 +1,9 @@
-//! The client against Redis itself, on loopback.
+//! Tests the client against a real Redis on loopback.
 
 use super::*;
 use crate::clients::testing::{Daemon, free_ports, program};
 
-/// A server, with these settings besides; nothing where Redis is not installed.
+/// Starts a server with these extra settings. Returns `None` if Redis is not installed.
 pub(super) fn start(port: u16, settings: &[&str]) -> Option<Daemon> {
     let redis = program("redis-server", "redis-server")?;
     let port = port.to_string();

@@ -1,4 +1,4 @@
-//! Transactions against a server that says what is wanted, and against Redis itself.
+//! Tests transactions against a scripted server and a real Redis.
 
 use super::real::start;
 use super::*;
@@ -52,7 +52,7 @@ async fn a_transaction_is_unknown_only_once_it_was_to_write() {
         assert!(found.starts_with(expected), "{found}, not {expected}");
         assert_eq!(requests, asked, "nothing is sent twice");
     }
-    // What only reads watches nothing.
+    // A read-only transaction sends no `WATCH`.
     let read = transaction(r#"[["r","a",null],["r","b",null]]"#);
     let (found, requests) = run(patient(Data::Lists), vec![reply(HELD)], &read).await;
     assert_eq!(

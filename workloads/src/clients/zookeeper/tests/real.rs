@@ -1,12 +1,12 @@
-//! The client against ZooKeeper itself, on loopback.
+//! Tests the client against a real ZooKeeper on loopback.
 
 use super::*;
 use crate::clients::testing::{Daemon, free_ports, program};
 
-/// Where Debian puts ZooKeeper, with what it needs.
+/// Debian's ZooKeeper jar, which pulls in its dependencies.
 const CLASSES: &str = "/usr/share/java/zookeeper.jar";
 
-/// A server of its own; nothing where ZooKeeper is not installed.
+/// Starts a server for one test. Returns `None` if ZooKeeper is not installed.
 fn start() -> Option<(Daemon, SocketAddr)> {
     let java = program("java", "zookeeper")?;
     if !std::path::Path::new(CLASSES).is_file() {
@@ -65,7 +65,7 @@ async fn an_answer_of_zookeeper_stands_at_the_transaction_of_its_change() {
     assert_eq!(other.position(), standing(first.change, None, true));
     say(&mut kv, "cas", pair("x", "y")).await;
     assert_eq!((kv.position().change, kv.position().stale), (None, false));
-    // Changes of several clients at once: each stands where a read finds it.
+    // After concurrent writes, each read reports the position of the write that it saw.
     let mut clients = [(); 4].map(|()| client(&[address], options(true)));
     let mut last = first.change;
     for round in 0..20 {
@@ -152,7 +152,7 @@ async fn zookeeper_does_what_it_is_asked() {
         let client = if who == 0 { &mut holder } else { &mut other };
         assert_eq!(short(&client.invoke(&key(f)).await), expected, "{who} {f}");
     }
-    // A holder that is gone holds until its session ends.
+    // A disconnected holder keeps the lock until its session expires.
     drop(holder);
     daemon
         .until(async || short(&other.invoke(&key("acquire")).await) == "ok true")
