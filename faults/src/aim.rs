@@ -1,4 +1,4 @@
-//! Whom a fault hits: the nodes of a role, or links.
+//! Target selection: a fault acts on the nodes of a role or on links.
 
 use histories::Value;
 
@@ -7,7 +7,7 @@ use crate::packets::{Scope, links_value};
 use crate::standing::Standing;
 use crate::{Link, Name, Partition, Role};
 
-/// Whom a fault hits, as its parameters say.
+/// The targets of a fault, as its parameters specify them.
 #[derive(Debug, Clone, Copy)]
 pub(crate) enum Aim<'a> {
     /// The nodes of this role.
@@ -19,7 +19,7 @@ pub(crate) enum Aim<'a> {
 }
 
 impl Aim<'_> {
-    /// The field that says whom, and what stands there.
+    /// Returns the name and value of the field that selects the targets.
     pub fn choice(&self) -> (&'static str, String) {
         match self {
             Aim::Nodes(role) => ("target", role.to_string()),
@@ -28,13 +28,14 @@ impl Aim<'_> {
         }
     }
 
-    /// Whether these are a majority of the nodes.
+    /// Returns whether the targets are a majority of the nodes.
     pub fn is_majority(&self) -> bool {
         matches!(self, Aim::Nodes(role) if role.is_majority())
     }
 
-    /// The order in which nodes are chosen, given the plan's and what is in force: a node that is down
-    /// has nothing to take from it, and no packets. A partition sets nodes apart whatever they do.
+    /// Returns the order in which to choose nodes. Running nodes come first, because a node that is
+    /// down has no processes or packets to affect. A partition keeps the plan's order: it isolates
+    /// nodes in any state.
     pub fn preferred(&self, order: &[Name], standing: &Standing) -> Vec<Name> {
         match self {
             Aim::Nodes(_) | Aim::Packets(_) => standing.running_first(order),
@@ -42,8 +43,8 @@ impl Aim<'_> {
         }
     }
 
-    /// Whom that is, given the order of preference and the leader at this moment. Without targets
-    /// where so few nodes leave nothing to do.
+    /// Resolves the targets from the order of preference and the current leader. The result has no
+    /// targets if the cluster is too small for the fault.
     pub fn resolve(&self, order: &[Name], leader: Option<&str>) -> Prepared {
         match self {
             Aim::Nodes(role) => Prepared {
@@ -69,7 +70,7 @@ impl Aim<'_> {
     }
 }
 
-/// For a fault of links, which the history records under this name after the leader.
+/// Prepares a link fault. The history records the links under `name`, after the leader.
 fn on_links(
     targets: Vec<Name>,
     links: Vec<Link>,
@@ -84,8 +85,8 @@ fn on_links(
     }
 }
 
-/// What a history records of a choice that depended on who led: the leader at that moment. `nil`
-/// means that none was known and the first in the plan's order stood in for it.
+/// Returns the history entry for the current leader, if the choice of targets depended on it. `nil`
+/// means that no leader was known and the first node in the plan's order was used instead.
 pub(crate) fn leader_choice(about_leader: bool, leader: Option<&str>) -> Vec<(Value, Value)> {
     match about_leader {
         true => vec![("leader".into(), leader.map_or(Value::Nil, Value::from))],

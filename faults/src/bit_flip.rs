@@ -11,30 +11,30 @@ use crate::kind::{Effect, FaultKind, Prepared};
 use crate::standing::Standing;
 use crate::{Damage, Name, Role, Spot, Target, Unavailable, Undo};
 
-/// How many places are damaged at most.
+/// The maximum number of damaged positions.
 const COUNT_MAX: u64 = 1_000;
-/// How long a block is at most.
+/// The maximum length of a zeroed block.
 const BLOCK_BYTES_MAX: u64 = 1 << 20;
-/// Numbers in a plan are signed, and in other programs' hands perhaps floating.
+/// Plan integers are signed, and other programs may read them as floats.
 const POSITIONS_MAX: u64 = 1 << 52;
 const MILLION: u64 = 1_000_000;
 
-/// Damages files of nodes, on the disk and in the kernel's memory. It cannot be undone: what the
-/// program does not notice, and mend from elsewhere, stays.
+/// Corrupts the files of nodes, on disk and in the page cache. This cannot be undone: the damage
+/// remains unless the program detects it and repairs it from another copy.
 #[derive(Debug, Clone, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct BitFlip {
-    /// Which nodes.
+    /// The target nodes.
     pub target: Role,
     /// Which paths below the data folder: `*` stands for any characters, `?` for any one.
     pub path: String,
-    /// How many places are damaged.
+    /// The number of positions to damage.
     pub count: u64,
-    /// How many bytes from there on become zeros; 0 for one bit that is inverted.
+    /// The number of bytes to zero at each position, or 0 to flip one bit.
     pub zero_bytes: u64,
-    /// Only among so many bytes at the end of a file; 0 for anywhere.
+    /// Limits damage to this many bytes at the end of a file. 0 means the whole file.
     pub last_bytes: u64,
-    /// The number that files, offsets and bits are drawn from.
+    /// The seed for choosing files, offsets and bits.
     pub positions: u64,
 }
 
@@ -95,7 +95,7 @@ impl FaultKind for BitFlip {
         Aim::Nodes(self.target)
     }
 
-    /// The files of a node that is down are there all the same.
+    /// Keeps the plan's order, because a node that is down still has files.
     fn preferred(&self, order: &[Name], _: &Standing) -> Vec<Name> {
         order.to_vec()
     }

@@ -1,11 +1,11 @@
-//! Names for nodes by the part they played at one moment, such as the leader that was cut off.
+//! Aliases that name nodes by their role at one moment, such as the leader that was cut off.
 
 use std::collections::BTreeMap;
 
 use crate::Name;
 
-/// `leader@LABEL` or `followerN@LABEL`. The parts of a label are given out when the first fault that names one
-/// of them begins, and never change.
+/// `leader@LABEL` or `followerN@LABEL`. All aliases of a label are bound when the first fault that
+/// uses one of them begins. The bindings never change.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct Alias<'a> {
     /// 0 for the leader, then the followers.
@@ -40,7 +40,7 @@ impl<'a> Alias<'a> {
 pub(crate) struct Casts(BTreeMap<String, Vec<Name>>);
 
 impl Casts {
-    /// Gives out the parts of the new labels in a fault's order. The followers keep that order.
+    /// Binds the aliases of each new label in `order`. Followers are numbered in that order.
     pub fn give_out(&mut self, order: &[Name], leader: Option<&Name>) {
         for alias in order.iter().filter_map(|name| Alias::parse(name)) {
             self.0.entry(alias.label.to_owned()).or_insert_with(|| {
@@ -52,7 +52,7 @@ impl Casts {
         }
     }
 
-    /// The node that a name means; `None` for a part that is not given out yet.
+    /// Resolves a name to a node. Returns `None` for an alias that is not bound yet.
     pub fn node<'a>(&'a self, name: &'a Name) -> Option<&'a Name> {
         match Alias::parse(name) {
             Some(alias) => self.0.get(alias.label)?.get(alias.place),
@@ -60,7 +60,7 @@ impl Casts {
         }
     }
 
-    /// The same order with each node once, by its own name.
+    /// Returns `order` with aliases resolved and duplicates removed.
     pub fn resolve(&self, order: &[Name]) -> Vec<Name> {
         let mut nodes = Vec::new();
         for node in order.iter().filter_map(|name| self.node(name)) {

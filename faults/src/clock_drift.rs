@@ -6,30 +6,30 @@ use crate::clocks::OfClock;
 use crate::draws::Draws;
 use crate::{Clock, Distortion, Role};
 
-/// Drawn drifts. No crystal is so wrong, but no run so long that a real drift would add up.
+/// Rates for random schedules. They far exceed real drift, which would not add up within a run.
 const PPM: [i64; 4] = [-500_000, -50_000, 50_000, 1_000_000];
 
-/// Tenfold: beyond that a drift is a jump.
+/// Ten times the normal speed. A faster drift is effectively a jump.
 const PPM_MAX: i64 = 9_000_000;
 
-/// As slowly as a clock can go without going back.
+/// The lowest rate at which a clock does not run backwards.
 const PPM_MIN: i64 = -1_000_000;
 
-/// Lets the clocks of nodes run at another rate, and puts them right again.
+/// Changes the rate of nodes' clocks. Healing restores the true time.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct ClockDrift {
-    /// Which nodes.
+    /// The target nodes.
     pub target: Role,
-    /// What the clock gains, in microseconds for each second; loses if negative. The monotonic
-    /// clock can only lose: when the fault is healed, it would else go back.
+    /// Microseconds gained per second, or lost if negative. The monotonic clock can only lose time,
+    /// because healing would otherwise move it backwards.
     pub rate_ppm: i64,
-    /// Which clock.
+    /// The clock to change.
     pub clock: Clock,
 }
 
 impl Default for ClockDrift {
-    /// A twentieth too fast, by the clock of the day.
+    /// The wall clock runs 5% fast.
     fn default() -> Self {
         ClockDrift {
             target: Role::default(),

@@ -6,13 +6,13 @@ use crate::clocks::OfClock;
 use crate::draws::Draws;
 use crate::{Clock, Distortion, Role};
 
-/// Lets the clocks of nodes stand still, and go on from the true time.
+/// Stops the clocks of nodes. Healing restores the true time.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct ClockFreeze {
-    /// Which nodes.
+    /// The target nodes.
     pub target: Role,
-    /// Which clock.
+    /// The clock to change.
     pub clock: Clock,
 }
 

@@ -6,24 +6,24 @@ use crate::clocks::{self, OfClock};
 use crate::draws::Draws;
 use crate::{Clock, Distortion, Role};
 
-/// How far drawn jumps go: from the length of an election timeout to an hour, ahead and behind.
+/// Offsets for random schedules: from an election timeout to an hour, in both directions.
 const OFFSETS_MS: [i64; 6] = [200, -200, 5_000, -5_000, 3_600_000, -3_600_000];
 
-/// Puts the clocks of nodes ahead or behind, and right again.
+/// Moves the clocks of nodes forwards or backwards. Healing restores the true time.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct ClockJump {
-    /// Which nodes.
+    /// The target nodes.
     pub target: Role,
     /// How far ahead, in milliseconds; behind if negative.
     pub offset_ms: i64,
-    /// Which clock. A jump of the monotonic one is refused: what then waits for a time by it waits
-    /// for as long as the jump was.
+    /// The clock to change. The monotonic clock is rejected, because a jump would extend every wait
+    /// for a monotonic deadline by the offset.
     pub clock: Clock,
 }
 
 impl Default for ClockJump {
-    /// A minute ahead, by the clock of the day.
+    /// The wall clock is one minute ahead.
     fn default() -> Self {
         ClockJump {
             target: Role::default(),

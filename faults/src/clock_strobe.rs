@@ -1,4 +1,4 @@
-//! Clock strobe: the clock of a node's processes is right and wrong by turns.
+//! Clock strobe: the clock of a node's processes alternates between a wrong and the true time.
 
 use serde::{Deserialize, Serialize};
 
@@ -6,32 +6,32 @@ use crate::clocks::{self, OfClock};
 use crate::draws::Draws;
 use crate::{Clock, Distortion, Role};
 
-/// How far drawn strobes go.
+/// Offsets for random schedules.
 const OFFSETS_MS: [i64; 4] = [200, -200, 10_000, -10_000];
 
-/// How fast drawn strobes are.
+/// Periods for random schedules.
 const PERIODS_MS: [u64; 3] = [2, 20, 200];
 
 /// An hour.
 const PERIOD_MS_MAX: u64 = 3_600_000;
 
-/// Lets the clocks of nodes jump to and fro, and puts them right again.
+/// Makes the clocks of nodes jump back and forth. Healing restores the true time.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct ClockStrobe {
-    /// Which nodes.
+    /// The target nodes.
     pub target: Role,
     /// How far ahead the clock is in the first half of every period, in milliseconds; behind if
     /// negative. In the second half it is right.
     pub offset_ms: i64,
     /// The whole period, in milliseconds.
     pub period_ms: u64,
-    /// Which clock. The monotonic one is refused: it never goes back.
+    /// The clock to change. The monotonic clock is rejected, because it never goes backwards.
     pub clock: Clock,
 }
 
 impl Default for ClockStrobe {
-    /// Ten seconds ahead and right again, every 20 ms, by the clock of the day.
+    /// The wall clock jumps ten seconds ahead and back every 20 ms.
     fn default() -> Self {
         ClockStrobe {
             target: Role::default(),
@@ -59,7 +59,7 @@ impl OfClock for ClockStrobe {
     }
 
     fn shows_at_once(&self) -> bool {
-        // It begins with the wrong half, and the process is asked at once.
+        // A period starts with the offset applied, and the clock is sampled immediately.
         true
     }
 

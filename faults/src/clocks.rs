@@ -1,5 +1,5 @@
-//! What faults of clocks have in common: they distort one clock of some nodes, and leave it as the
-//! other faults of clocks in force have it.
+//! Shared code for clock faults. Each distorts one clock on some nodes. Healing it keeps the
+//! distortions of other active clock faults.
 
 use histories::Value;
 
@@ -12,21 +12,21 @@ use crate::{
     Unavailable, Undo,
 };
 
-/// A hundred years: further from now no clock can go in nanoseconds.
+/// A hundred years. The limit keeps clock values representable in nanoseconds.
 const OFFSET_MS_MAX: i64 = 100 * 365 * 24 * 3_600_000;
 
-/// A fault of a clock. Every one of them is a fault.
+/// A clock fault. `faults_of_clocks!` implements `FaultKind` on top of this trait.
 pub(crate) trait OfClock {
-    /// Which nodes.
+    /// The target nodes.
     fn target(&self) -> Role;
 
-    /// Which clock.
+    /// The clock to change.
     fn clock(&self) -> Clock;
 
-    /// What is wrong with it then.
+    /// The distortion to apply.
     fn distortion(&self) -> Distortion;
 
-    /// Whether a clock that is read right after shows it; some take a while.
+    /// Returns whether the distortion is measurable immediately after injection.
     fn shows_at_once(&self) -> bool;
 
     /// As [`FaultKind::draw`].
@@ -40,7 +40,7 @@ pub(crate) trait OfClock {
     }
 }
 
-/// Makes faults of clocks faults: a blanket implementation would leave no room for another family.
+/// Implements `FaultKind` for clock faults. A blanket impl would conflict with other families.
 macro_rules! faults_of_clocks {
     ($($fault:ident),+) => {
         $(
@@ -61,7 +61,7 @@ macro_rules! faults_of_clocks {
                 Aim::Nodes(self.target())
             }
 
-            /// Its nodes go on serving.
+            /// The target nodes keep serving.
             fn takes_majority_down(&self) -> bool {
                 false
             }
@@ -78,7 +78,7 @@ macro_rules! faults_of_clocks {
                 standing: &mut Standing,
             ) -> Effect {
                 let mut effect = Effect::on_each(&prepared.targets, |node| {
-                    // In force even if the call fails: some of the node's processes may be changed.
+                    // Record it even if the call fails: some processes may have been changed.
                     let clocks = standing
                         .clocks
                         .entry((node.clone(), self.clock()))
@@ -109,7 +109,7 @@ macro_rules! faults_of_clocks {
                     clocks.retain(|(fault, _)| *fault != id);
                     set(target, node, self.clock(), clocks)
                 });
-                // A strobe is healed in its right half as often as in the other.
+                // Half the time, a strobe is healed while its clock shows the true time.
                 effect.effective = match (effect.any(is_changed), self.shows_at_once()) {
                     (true, _) => Some(true),
                     (false, false) if effect.any(has_processes) => Some(false),
@@ -124,7 +124,7 @@ macro_rules! faults_of_clocks {
 
 faults_of_clocks!(ClockDrift, ClockFreeze, ClockJump, ClockStrobe);
 
-/// Why an offset is too large, if it is.
+/// Rejects an offset that is too large.
 pub(crate) fn too_far(field: &'static str, offset_ms: i64) -> Option<(&'static str, String)> {
     (offset_ms.unsigned_abs() > OFFSET_MS_MAX.unsigned_abs()).then(|| {
         (
@@ -134,7 +134,7 @@ pub(crate) fn too_far(field: &'static str, offset_ms: i64) -> Option<(&'static s
     })
 }
 
-/// Why the clock is not one for this fault, if it is not.
+/// Rejects the monotonic clock.
 pub(crate) fn only_realtime(clock: Clock, fault: &str) -> Option<(&'static str, String)> {
     (clock == Clock::Monotonic).then(|| {
         let why = format!(
@@ -157,7 +157,7 @@ fn set(
     clocks.set_distortions(node, clock, distortions)
 }
 
-/// The processes that evidence of one node tells of.
+/// Returns the processes listed in one node's evidence.
 fn processes(evidence: &Value) -> &[Value] {
     evidence
         .get("processes")
@@ -169,7 +169,7 @@ fn has_processes(evidence: &Value) -> bool {
     !processes(evidence).is_empty()
 }
 
-/// Whether any process of a node saw its clock change by more than the reading may be wrong.
+/// Returns whether any process saw its clock change by more than the measurement error.
 fn is_changed(evidence: &Value) -> bool {
     let is_changed = |process: &Value| {
         let number = |name| {

@@ -1,5 +1,5 @@
-//! Command: something that the system under test does when it is told to (compact, defragment, make a
-//! snapshot, move the leader), by its own program.
+//! Command: an administrative operation, run with the system's own program. Examples are
+//! compaction, defragmentation, snapshots and leadership transfer.
 
 use histories::Value;
 use serde::{Deserialize, Serialize};
@@ -10,13 +10,13 @@ use crate::kind::{Effect, FaultKind, Prepared};
 use crate::standing::Standing;
 use crate::{Role, Target, TargetError, Unavailable, Undo};
 
-/// Runs one of the commands that the system's definition has, once for each node.
+/// Runs a command from the system's definition, once for each target node.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct Command {
-    /// About which nodes.
+    /// The target nodes.
     pub target: Role,
-    /// Which, by its name; empty for one after the other.
+    /// The command's name. If empty, faults rotate through the commands.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub name: String,
 }
@@ -37,12 +37,12 @@ impl FaultKind for Command {
         Aim::Nodes(self.target)
     }
 
-    /// Its nodes go on serving.
+    /// The target nodes keep serving.
     fn takes_majority_down(&self) -> bool {
         false
     }
 
-    /// It is over at once; what lasts is what it led to.
+    /// A command is a one-off action, so the duration only covers its consequences.
     fn own_length_ms(&self, draws: &mut Draws<'_>) -> Option<u64> {
         Some(draws.between(50, 300))
     }
@@ -73,7 +73,7 @@ impl FaultKind for Command {
                 ("said".into(), said),
             ]))
         });
-        // One that fails is an error; one that ends well did what it was told.
+        // A failed command is an error, so any result counts as an effect.
         effect.effective = Some(effect.any(|_| true));
         effect
     }

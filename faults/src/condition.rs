@@ -1,4 +1,4 @@
-//! What a fault may wait for: something observed while the run goes on.
+//! Conditions that a fault can wait for during a run.
 
 use std::collections::BTreeSet;
 use std::fmt;
@@ -9,43 +9,45 @@ use serde::{Deserialize, Serialize};
 use crate::Name;
 use crate::cast::Casts;
 
-/// Something that comes about in a run. In a plan: `"leader elected"`, `"3 leaders elected"`, `"n1
-/// leads"`, `"2 nodes lead"`, `"1000 ok writes"`, `"500 ok reads"`, `"2000 ok operations"`, `"fault
-/// 2 injected"`, `"fault 2 healed"`, `"fault 2 began"`, `"fault 2 ended"`, `"all nodes follow"`, `"300ms"`,
+/// An event or state to wait for.
+///
+/// Plan syntax: `"leader elected"`, `"3 leaders elected"`, `"n1 leads"`, `"2 nodes lead"`,
+/// `"1000 ok writes"`, `"500 ok reads"`, `"2000 ok operations"`, `"fault 2 injected"`,
+/// `"fault 2 healed"`, `"fault 2 began"`, `"fault 2 ended"`, `"all nodes follow"`, `"300ms"`,
 /// `"leader elected or 2s"`.
 #[derive(Debug, Clone, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(try_from = "String", into = "String")]
 pub enum Condition {
-    /// So many changes of leader were seen.
+    /// This many leader changes were observed.
     Leaders(u64),
     /// This node is the newest leader known.
     Leads(Name),
-    /// So many nodes say at once that they lead.
+    /// This many nodes claim leadership at the same time.
     Leading(u64),
-    /// So many updates took effect.
+    /// This many updates took effect.
     Writes(u64),
-    /// So many reads were answered.
+    /// This many reads succeeded.
     Reads(u64),
-    /// So many operations, of any sort, were answered.
+    /// This many operations of any kind succeeded.
     Operations(u64),
-    /// The fault of this number was injected.
+    /// The fault with this ID was injected.
     Injected(u64),
-    /// The fault of this number was injected and healed.
+    /// The fault with this ID was injected and healed.
     Healed(u64),
-    /// The fault of this number had its turn, whether or not it could be injected.
+    /// The schedule reached the start of this fault, even if it could not be injected.
     Began(u64),
-    /// The fault of this number is over, whether or not it could be injected and healed.
+    /// The schedule reached the end of this fault, even if it could not be injected or healed.
     Ended(u64),
     /// Every node answers, and all agree on one leader.
     AllFollow,
-    /// So many milliseconds have passed.
+    /// This many milliseconds have passed.
     Time(u64),
-    /// This came about, or so many milliseconds have passed.
+    /// The inner condition was met, or this many milliseconds have passed.
     Within(Box<Condition>, u64),
 }
 
 impl Condition {
-    /// The number of the fault that it is about, if it is about one.
+    /// Returns the ID of the fault that the condition refers to, if any.
     pub fn fault(&self) -> Option<u64> {
         match self {
             Condition::Injected(id)
@@ -57,7 +59,7 @@ impl Condition {
         }
     }
 
-    /// The node that it is about, if it is about one.
+    /// Returns the node that the condition refers to, if any.
     pub fn node(&self) -> Option<&Name> {
         match self {
             Condition::Leads(node) => Some(node),
@@ -67,7 +69,7 @@ impl Condition {
     }
 }
 
-/// A text that is no [`Condition`].
+/// The error for a string that is not a valid [`Condition`].
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error(
     "{0:?} is nothing to wait for (hint: known: \"leader elected\", \"3 leaders elected\", \"n1 leads\", \"2 \
@@ -143,14 +145,14 @@ impl From<Condition> for String {
     }
 }
 
-/// What has been seen of a run so far.
+/// The observations of a run so far.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Observed {
-    /// Changes of leader since the start; the leader at the start is none.
+    /// Leader changes since the start. The initial leader does not count.
     pub leaders: u64,
     /// The newest leader known.
     pub leader: Option<Name>,
-    /// How many nodes say that they lead.
+    /// The number of nodes that claim leadership.
     pub leading: u64,
     /// Updates that took effect.
     pub ok_writes: u64,
@@ -162,7 +164,7 @@ pub struct Observed {
     pub healed: BTreeSet<u64>,
 }
 
-/// What an agenda knows besides what was [`Observed`].
+/// Agenda state that conditions need in addition to [`Observed`].
 #[derive(Debug, Default)]
 pub(crate) struct Course {
     pub now_ms: u64,
@@ -217,8 +219,8 @@ impl Mark {
     }
 }
 
-/// Conditions that must come about one after the other: each counts from when the one before it
-/// was met, the first from the start.
+/// A sequence of conditions that must be met in order. The first counts from the start, and each
+/// later one from the moment its predecessor was met.
 #[derive(Debug, Clone)]
 pub struct Waiting<'a> {
     left: &'a [Condition],
@@ -226,12 +228,12 @@ pub struct Waiting<'a> {
 }
 
 impl<'a> Waiting<'a> {
-    /// For these, in this order, from the start of the run on.
+    /// Waits for `conditions`, counting from the start of the run.
     pub fn new(conditions: &'a [Condition]) -> Self {
         Waiting::since(conditions, Observed::default())
     }
 
-    /// For these, in this order, from when this had been seen on.
+    /// Waits for `conditions`, counting from the observations in `since`.
     pub fn since(conditions: &'a [Condition], since: Observed) -> Self {
         Waiting::from(conditions, 0, &since)
     }
@@ -243,8 +245,8 @@ impl<'a> Waiting<'a> {
         }
     }
 
-    /// Takes in what has been seen by now; tells whether everything waited for has come. Only an
-    /// [`Agenda`](crate::Agenda) can decide conditions that need more than this, such as times.
+    /// Advances with the latest observations and returns whether all conditions are met. Only an
+    /// [`Agenda`](crate::Agenda) can evaluate conditions that need more state, such as the time.
     pub fn look(&mut self, now: &Observed) -> bool {
         self.follow(now, &Course::default())
     }
@@ -260,12 +262,12 @@ impl<'a> Waiting<'a> {
         true
     }
 
-    /// Whether there is nothing to wait for any more.
+    /// Returns whether all conditions are met.
     pub fn is_over(&self) -> bool {
         self.left.is_empty()
     }
 
-    /// What is waited for at this moment.
+    /// Returns the first unmet condition.
     pub fn next(&self) -> Option<&'a Condition> {
         self.left.first()
     }
@@ -319,7 +321,7 @@ mod tests {
         }
     }
 
-    /// The conditions, then what is seen step by step, and at which step all have come.
+    /// Feeds in `seen` step by step and checks that the conditions are met at step `met_at`.
     fn check(conditions: &[&str], seen: &[(u64, u64, u64, &[u64])], met_at: Option<usize>) {
         let conditions: Vec<Condition> = conditions
             .iter()
@@ -368,7 +370,7 @@ mod tests {
             ],
             Some(3),
         );
-        // Who leads counts as it is, since when does not matter.
+        // Only the current leader matters, not when it was elected.
         check(
             &["10 ok writes", "n2 leads"],
             &[(2, 9, 0, &[]), (1, 10, 0, &[]), (2, 10, 0, &[])],

@@ -1,16 +1,16 @@
-//! Corrupt: a bit of some packets is inverted.
+//! Corrupt: one bit is flipped in some packets.
 
 use crate::draws::Draws;
 use crate::packets::{DrawnScope, PacketFault, Scope, packet_fault, permille_problem};
 use crate::{Checksums, RuleCounts, Treatment};
 
 packet_fault! {
-    /// Inverts a bit. Drawn schedules leave the checksum wrong: no system that trusts its network
-    /// can stand wrong bytes that pass for right ones.
+    /// Flips a bit in packets. Random schedules leave the checksum invalid, because a system that
+    /// trusts its network cannot tolerate corruption with a valid checksum.
     Corrupt {
-        /// How many packets of a thousand.
+        /// Corrupted packets per thousand.
         permille: u32 = 50,
-        /// What becomes of the checksum.
+        /// Whether to recompute the checksum.
         checksums: Checksums = Checksums::Wrong,
     }
 }

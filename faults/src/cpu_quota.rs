@@ -1,4 +1,4 @@
-//! CPU quota: a node gets a small part of a processor, as on a host that is too busy.
+//! CPU quota: a node gets a small share of a CPU, as on an overloaded host.
 
 use serde::{Deserialize, Serialize};
 
@@ -9,20 +9,20 @@ use crate::limit::{impose, lift};
 use crate::standing::Standing;
 use crate::{Kind, Resource, Role, Target, Unavailable, Undo};
 
-/// Gives nodes less of a processor.
+/// Throttles the CPU use of nodes.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct CpuQuota {
-    /// Which nodes.
+    /// The target nodes.
     pub target: Role,
-    /// Percent of one processor that all processes of a node together get; from 1 to 100.
+    /// Percent of one CPU, from 1 to 100, shared by all processes of a node.
     pub percent: u64,
 }
 
-/// What is drawn: so little that a node with work to do is late.
+/// Quotas for random schedules, low enough to make a busy node fall behind.
 pub(crate) const PERCENT: &[u64] = &[1, 2, 3];
 
-/// What is wrong with so many percent.
+/// Rejects a percentage outside 1 to 100.
 pub(crate) fn percent_problem(percent: u64) -> Option<(&'static str, String)> {
     let is_wrong = !(1..=100).contains(&percent);
     is_wrong.then(|| ("percent", "from 1 to 100".to_owned()))

@@ -1,4 +1,4 @@
-//! Crash loop: a node that is killed again as soon as it has come up, again and again.
+//! Crash loop: a node is repeatedly killed soon after it starts.
 
 use histories::Value;
 use serde::{Deserialize, Serialize};
@@ -10,11 +10,11 @@ use crate::kind::{Effect, FaultKind, Prepared};
 use crate::standing::Standing;
 use crate::{Name, Role, Target, Unavailable, Undo};
 
-/// Kills nodes, starts them, kills them again…
+/// Kills and restarts nodes repeatedly.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct CrashLoop {
-    /// Which nodes: the same all the time.
+    /// The target nodes. Every round hits the same ones.
     pub target: Role,
     /// How long they run between a start and the next kill.
     pub up_ms: u64,
@@ -59,7 +59,7 @@ impl FaultKind for CrashLoop {
     fn own_length_ms(&self, draws: &mut Draws<'_>) -> Option<u64> {
         let rounds = draws.between(2, 5);
         let round_ms = self.up_ms.saturating_add(self.down_ms);
-        // The last crash is half a time down before the end.
+        // The last crash happens `down_ms / 2` before the fault is healed.
         Some(
             rounds
                 .saturating_mul(round_ms)
@@ -67,7 +67,7 @@ impl FaultKind for CrashLoop {
         )
     }
 
-    /// Down and up in turns.
+    /// Alternates between `down_ms` and `up_ms`.
     fn next_beat_ms(&self, beats: u64) -> Option<u64> {
         Some(if is_start(beats) {
             self.down_ms
@@ -89,7 +89,7 @@ impl FaultKind for CrashLoop {
     ) -> Effect {
         let effect = crash(id, &prepared.targets, target, standing);
         Effect {
-            // One crash is no loop.
+            // The fault counts as effective only after a second crash.
             effective: None,
             ..effect
         }
@@ -141,12 +141,12 @@ impl FaultKind for CrashLoop {
     }
 }
 
-/// Whether the beat after so many others is a start; else it is a kill.
+/// Returns whether the next beat starts the nodes. Otherwise it kills them.
 fn is_start(beats: u64) -> bool {
     beats.is_multiple_of(2)
 }
 
-/// Kills these nodes, and notes of which there was something to kill.
+/// Kills the nodes and records a crash for each one that was running.
 fn crash(id: u64, nodes: &[Name], target: &dyn Target, standing: &mut Standing) -> Effect {
     let effect = kill(id, nodes, target, standing);
     if let Value::Map(found) = &effect.evidence {

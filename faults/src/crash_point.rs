@@ -1,5 +1,5 @@
-//! Crash point: a node crashes at a certain operation on its disk. Random kills miss what is open
-//! for microseconds only, such as the time between a rename and the fsync of its folder.
+//! Crash point: a node crashes at a chosen disk operation. Random kills miss windows that last only
+//! microseconds, such as the one between a rename and the fsync of its directory.
 
 use serde::{Deserialize, Serialize};
 
@@ -9,11 +9,11 @@ use crate::names::named;
 use crate::{Crash, DiskOperation, DiskRule, Role};
 
 named! {
-    /// On which side of an operation a node crashes.
+    /// Whether a node crashes before or after the operation.
     Moment, "moment" {
-        /// Just before it is done.
+        /// Just before the operation.
         Before = "before",
-        /// Just after it was done, before the node knows.
+        /// Just after the operation, before the node sees the result.
         After = "after",
     }
 }
@@ -21,31 +21,31 @@ named! {
 named! {
     /// How a node crashes at an operation.
     CrashKind, "crash" {
-        /// It is killed; what it wrote stays.
+        /// The node is killed. Its writes survive.
         Kill = "kill",
-        /// Its power fails; what is not durable is lost.
+        /// The node loses power. Unsynced data is lost.
         PowerLoss = "power-loss",
     }
 }
 
-/// The nth operation at which a node crashes, at most.
+/// The maximum value of `nth`.
 pub(crate) const NTH_MAX: u64 = 1_000_000_000;
 
-/// Lets nodes crash at an operation, and starts them again.
+/// Crashes nodes at a disk operation. Healing restarts them.
 #[derive(Debug, Clone, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct CrashPoint {
-    /// Which nodes; each crashes at its own operation.
+    /// The target nodes. Each counts its own operations.
     pub target: Role,
-    /// At which sort of operation.
+    /// The kind of operation to crash at.
     pub operation: DiskOperation,
-    /// On which paths below the data folder: `*` stands for any characters, `?` for any one.
+    /// A pattern for paths in the data directory. `*` matches any string, `?` any one character.
     pub path: String,
-    /// At which of those operations, from 1, counted from now.
+    /// Crash at the nth matching operation after injection, counting from 1.
     pub nth: u64,
-    /// Just before or just after it.
+    /// Whether to crash before or after the operation.
     pub moment: Moment,
-    /// How.
+    /// The kind of crash.
     pub crash: CrashKind,
 }
 
@@ -62,7 +62,7 @@ impl Default for CrashPoint {
     }
 }
 
-/// Operations of drawn crash points, by weight. Renames are few, and every one of them matters.
+/// Operations for random schedules, repeated by weight. Renames are rare, and each one matters.
 const OPERATIONS: [DiskOperation; 5] = [
     DiskOperation::Write,
     DiskOperation::Write,

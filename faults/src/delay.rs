@@ -1,4 +1,4 @@
-//! Delay: every packet is held for a while, by chance longer or shorter.
+//! Delay: every packet is delayed, with random jitter.
 
 use crate::draws::Draws;
 use crate::packets::{
@@ -7,15 +7,15 @@ use crate::packets::{
 use crate::{Delays, Distribution, RuleCounts, Treatment};
 
 packet_fault! {
-    /// Holds packets. The delays of several such faults on one link add up.
+    /// Delays packets. Several delays on one link add up.
     Delay {
-        /// For how long on average.
+        /// The mean delay.
         mean_ms: u64 = 50,
-        /// How far from the mean.
+        /// The spread around the mean.
         jitter_ms: u64 = 10,
         /// How delays are spread around the mean.
         distribution: Distribution = Distribution::Uniform,
-        /// How likely, in a thousand, a packet is held as long as the one before it.
+        /// The probability, per thousand, that a packet gets the same delay as the previous one.
         correlation_permille: u32 = 0,
         /// Whether packets of a link arrive in the order in which they were sent. Otherwise jitter
         /// reorders them.

@@ -1,5 +1,5 @@
-//! What the faults of disks that last have in common: a rule is imposed on each node's disk, and
-//! lifted; a node that ended of it is started.
+//! Shared code for rule-based disk faults. Injection installs a rule on each target's disk. Healing
+//! removes the rule and restarts nodes that exited.
 
 use crate::aim::Aim;
 use crate::draws::Draws;
@@ -10,7 +10,7 @@ use crate::{
     TornWrite, Unavailable, Undo,
 };
 
-/// Whom faults of single disks hit, by weight.
+/// Target roles for disk faults, repeated by weight.
 pub(crate) const TARGETS: [Role; 6] = [
     Role::Leader,
     Role::Leader,
@@ -20,25 +20,24 @@ pub(crate) const TARGETS: [Role; 6] = [
     Role::Majority,
 ];
 
-/// A fault that is a rule of a disk, and nothing more.
+/// A fault that consists of one disk rule.
 pub(crate) trait DiskFault: Sized {
-    /// One for a drawn schedule.
+    /// Draws random parameters.
     fn draw(draws: &mut Draws<'_>) -> Option<Self>;
 
-    /// Which nodes.
+    /// The target nodes.
     fn target(&self) -> Role;
 
-    /// What is imposed on their disks.
+    /// Returns the rule to install on the targets' disks.
     fn rule(&self) -> DiskRule;
 
-    /// What is wrong with parameters written by hand.
+    /// Validates the parameters. Returns the invalid field and the reason, if any.
     fn problem(&self) -> Option<(&'static str, String)> {
         None
     }
 }
 
-/// What holds for every fault that is a rule of a disk. A generic implementation would contradict
-/// that of the clocks' faults, for all the compiler knows.
+/// Implements `FaultKind` for disk faults. A blanket impl would conflict with other families.
 macro_rules! disk_faults {
     ($($kind:ident),+) => {$(
         impl FaultKind for $kind {
@@ -104,18 +103,18 @@ disk_faults!(
     CrashPoint, DiskFull, IoError, LyingFsync, SlowFsync, TornWrite
 );
 
-/// The disks, which were there when the run began.
+/// Returns the disks. They were available when the run began.
 pub(crate) fn disks(target: &dyn Target) -> Result<&dyn crate::Disks, TargetError> {
     target.disks().map_err(|why| TargetError(why.to_string()))
 }
 
-/// What is wrong with a pattern: an empty one matches nothing.
+/// Rejects an empty pattern, which would match nothing.
 pub(crate) fn pattern_problem(path: &str) -> Option<(&'static str, String)> {
     path.is_empty()
         .then(|| ("path", "a pattern such as \"*\" or \"wal/*\"".to_owned()))
 }
 
-/// What is wrong with a number that must lie in a range.
+/// Rejects a value outside `range`.
 pub(crate) fn range_problem(
     field: &'static str,
     value: u64,

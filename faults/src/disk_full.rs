@@ -1,4 +1,4 @@
-//! Disk full: nothing on a node's disk can grow or be made.
+//! Disk full: a node cannot create or extend files.
 
 use serde::{Deserialize, Serialize};
 
@@ -6,11 +6,11 @@ use crate::disk_fault::{DiskFault, TARGETS};
 use crate::draws::Draws;
 use crate::{DiskRule, Role};
 
-/// Fills the disks of nodes: what would take space fails with ENOSPC.
+/// Simulates full disks: operations that need space fail with ENOSPC.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct DiskFull {
-    /// Which nodes.
+    /// The target nodes.
     pub target: Role,
 }
 

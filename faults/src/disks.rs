@@ -1,4 +1,4 @@
-//! What a fault may do to the disks of the nodes.
+//! The interface between faults and the nodes' disks.
 
 use histories::Value;
 
@@ -6,129 +6,128 @@ use crate::TargetError;
 use crate::names::named;
 
 named! {
-    /// What a node does to its disk.
+    /// An operation that a node performs on its disk.
     DiskOperation, "disk operation" {
-        /// Reads from a file, as far as the kernel does not remember what is in it.
+        /// A read that misses the page cache.
         Read = "read",
-        /// Writes to a file, or makes it longer or shorter.
+        /// A write to a file or a change of its length.
         Write = "write",
-        /// Makes a file, or the names in a folder, durable.
+        /// An fsync of a file or directory.
         Fsync = "fsync",
-        /// Gives a file another name.
+        /// A rename of a file.
         Rename = "rename",
     }
 }
 
-/// The disks of the nodes: of each, the file system below its data folder.
+/// The nodes' disks. A node's disk is the file system under its data directory.
 ///
-/// A path is one below the data folder, `.` the folder itself; in a pattern `*` stands for any
-/// characters and `?` for any one.
+/// Paths are relative to the data directory, which is itself `.`. In a pattern, `*` matches any
+/// string and `?` any one character.
 pub trait Disks {
-    /// From now on the node's power fails as soon as it has something that is not durable: what it
-    /// asks of its disk after that moment is not answered any more. To be followed by
+    /// Arms a power failure that triggers as soon as the node has unsynced data. The disk answers
+    /// no requests after that. The caller must follow this with
     /// [`lose_power`](Disks::lose_power).
     fn arm_power_loss(&self, node: &str) -> Result<(), TargetError>;
 
-    /// Cuts the node's power: kills it as [`Target::kill`](crate::Target::kill) does and drops
-    /// everything that it had not made durable. Armed before, it waits for the moment, but not longer
-    /// than `wait_ms`. With a node that does not run, drops what it left.
+    /// Cuts the node's power: kills it like [`Target::kill`](crate::Target::kill) and drops its
+    /// unsynced data. If a power failure is armed, first waits up to `wait_ms` for it to trigger.
+    /// If the node is not running, drops the unsynced data it left behind.
     ///
     /// Returns evidence: `{"gone" [412] "lost_bytes" 96 "lost_names" 1 "lost_truncations" 0 "files"
     /// {"log" 96} "names" ["create log.new"]}`.
     fn lose_power(&self, node: &str, wait_ms: u64) -> Result<Value, TargetError>;
 
-    /// From now on this rule is in force on the node's disk, through restarts too, for this fault.
+    /// Installs a rule for `fault` on the node's disk. The rule persists across restarts.
     fn impose(&self, node: &str, fault: u64, rule: &DiskRule) -> Result<Value, TargetError>;
 
-    /// Ends the rule of this fault, which may have none. A crash that it began is complete then.
+    /// Removes the rule of `fault`, if any. A crash that the rule triggered is complete on return.
     ///
-    /// Returns evidence: `{"hits" 3 "first" "log"}`, the operations that it changed and the path of
-    /// the first; of a crash also what `lose_power` returns, under `"crash"`.
+    /// Returns the number of affected operations and the path of the first as evidence:
+    /// `{"hits" 3 "first" "log"}`. After a crash, `"crash"` holds the evidence of `lose_power`.
     fn lift(&self, node: &str, fault: u64) -> Result<Value, TargetError>;
 
-    /// Changes what is in those of the node's files that match, on the disk and in the kernel's
-    /// memory.
+    /// Corrupts the node's files that match `path`, on disk and in the page cache.
     ///
-    /// Returns evidence: `[{"path" "log" "offset" 17 "bit" 3}]`, nothing where no file matches.
+    /// Returns evidence: `[{"path" "log" "offset" 17 "bit" 3}]`. It is empty if no file matches.
     fn damage(&self, node: &str, path: &str, spots: &[Spot]) -> Result<Value, TargetError>;
 }
 
-/// A fault of a disk that lasts.
+/// A disk fault that stays installed until it is lifted.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum DiskRule {
-    /// Once: the node crashes at an operation.
+    /// The node crashes once, at a matching operation.
     Crash {
-        /// At which.
+        /// The kind of operation to crash at.
         operation: DiskOperation,
-        /// On which paths; a rename is on both of its.
+        /// The path pattern. A rename matches on either of its paths.
         path: String,
-        /// At which of those from now on, from 1.
+        /// Crash at the nth matching operation after installation, counting from 1.
         nth: u64,
-        /// Just after it was done, before the node knows, instead of just before.
+        /// If true, the operation completes first, but the node never sees the result.
         after: bool,
-        /// What happens.
+        /// The kind of crash.
         crash: Crash,
     },
     /// Operations fail with EIO.
     Fail {
-        /// Which.
+        /// The kind of operation that fails.
         operation: DiskOperation,
-        /// On which paths.
+        /// The path pattern.
         path: String,
-        /// Only the first.
+        /// Whether only the first matching operation fails.
         once: bool,
     },
-    /// Nothing can grow or be made: ENOSPC.
+    /// Operations that need space fail with ENOSPC.
     Full,
-    /// An fsync takes this much longer.
+    /// Fsyncs are delayed.
     SlowFsync {
-        /// On which paths.
+        /// The path pattern.
         path: String,
-        /// How much.
+        /// The delay added to each fsync.
         delay_ms: u64,
     },
-    /// An fsync says that it succeeded and makes nothing durable.
+    /// Fsyncs report success but make nothing durable.
     LyingFsync {
-        /// On which paths.
+        /// The path pattern.
         path: String,
     },
 }
 
-/// What happens to a node at an operation.
+/// How a node crashes at an operation.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Crash {
-    /// It is killed: everything it wrote stays.
+    /// The node is killed. All its writes survive.
     Kill,
-    /// Its power fails: everything that is not durable is lost.
+    /// The node loses power. All unsynced data is lost.
     PowerLoss,
-    /// Its power fails while its writes are on their way to the disk: of the file at which it
-    /// crashes, a first part of what was not durable is on the disk all the same.
+    /// The node loses power with writes in flight. In the file that triggered the crash, a prefix
+    /// of the unsynced data survives.
     TornWrite {
-        /// How much, in thousandths of those bytes, in the order in which they were written.
+        /// The surviving share of those bytes, in thousandths, taken in write order.
         keep_permille: u64,
-        /// Rounded down to a multiple of this offset in the file.
+        /// The file offset of the tear is rounded down to a multiple of this.
         boundary_bytes: u64,
     },
 }
 
-/// A place among the files that match a pattern.
+/// A position in one of the files that match a pattern.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Spot {
-    /// In which of them, in the order of their paths, in millionths.
+    /// The file's position among the matches sorted by path, in millionths.
     pub file_ppm: u64,
-    /// Only among so many bytes at its end; 0 for anywhere.
+    /// Limits the range to this many bytes at the end of the file. 0 means the whole file.
     pub last_bytes: u64,
-    /// Where in it, or among those, in millionths of their number.
+    /// The offset within that range, in millionths of its length.
     pub offset_ppm: u64,
-    /// What is done there.
+    /// The damage to apply.
     pub damage: Damage,
 }
 
-/// What is done to a place in a file.
+/// The damage done at a position in a file.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Damage {
-    /// One bit of the byte is inverted, 0 to 7.
+    /// Flips this bit of the byte, 0 to 7.
     Bit(u8),
-    /// So many bytes from there on, as far as the file reaches, become zeros.
+    /// Zeroes this many bytes, stopping at the end of the file.
     Zeros(u64),
 }

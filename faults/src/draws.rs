@@ -1,4 +1,4 @@
-//! What a kind of fault draws its parameters from: the seed's stream, and decks of choices.
+//! Randomness for fault parameters: a seeded stream and shuffled decks of choices.
 
 use std::collections::BTreeMap;
 
@@ -6,8 +6,8 @@ use seeds::Stream;
 
 use crate::{Kind, Name, Role};
 
-/// Whom faults of nodes hit, by weight: the leader about half the time, for most of what can go
-/// wrong in Raft goes wrong around a change of leader.
+/// Target roles for node faults, repeated by weight. The leader is hit about half the time, because
+/// most Raft bugs appear around a leader change.
 const TARGETS: [Role; 9] = [
     Role::Leader,
     Role::Leader,
@@ -20,26 +20,26 @@ const TARGETS: [Role; 9] = [
     Role::All,
 ];
 
-/// Cards of one kind in a deck, at most.
+/// The maximum number of cards of one kind in a deck.
 const WEIGHT_MAX: u32 = 100;
 
-/// A kind as often as its weight says.
+/// Repeats a kind according to its weight.
 pub(crate) fn cards((kind, weight): (&Kind, &u32)) -> std::iter::RepeatN<Kind> {
     std::iter::repeat_n(*kind, (*weight).clamp(1, WEIGHT_MAX) as usize)
 }
 
-/// Chance for one schedule.
+/// The source of randomness for one schedule.
 pub(crate) struct Draws<'a> {
-    /// The stream of the seed.
+    /// The seeded random stream.
     pub stream: Stream,
     /// The cluster's nodes.
     pub nodes: &'a [Name],
-    /// For each kind of choice, the cards left, as places in the full deck.
+    /// The remaining cards of each deck, as indexes into the full deck.
     decks: BTreeMap<&'static str, Vec<usize>>,
 }
 
 impl<'a> Draws<'a> {
-    /// From this stream, for these nodes.
+    /// Creates a source with no cards dealt yet.
     pub fn new(stream: Stream, nodes: &'a [Name]) -> Self {
         Draws {
             stream,
@@ -48,9 +48,9 @@ impl<'a> Draws<'a> {
         }
     }
 
-    /// The next card of the deck of this name, which is shuffled anew when it has run out, so that
-    /// no choice is missed for long. The same name must always mean the same cards. `None` when
-    /// there are none.
+    /// Deals the next card of the named deck, or `None` if `cards` is empty. The deck is reshuffled
+    /// only when it runs out, so every choice comes up regularly. Callers must always pass the same
+    /// cards for the same name.
     pub fn deal<T: Clone>(&mut self, deck: &'static str, cards: &[T]) -> Option<T> {
         let left = self.decks.entry(deck).or_default();
         if left.is_empty() {
@@ -60,12 +60,12 @@ impl<'a> Draws<'a> {
         cards.get(left.pop()?).cloned()
     }
 
-    /// The role that a fault of nodes hits, from a deck of its own.
+    /// Deals a target role for a node fault from the named deck.
     pub fn target(&mut self, deck: &'static str) -> Option<Role> {
         self.target_among(deck, &TARGETS)
     }
 
-    /// The role that a fault of nodes hits, among these, from a deck of its own.
+    /// Deals one of `roles` from the named deck, omitting roles that select no node.
     pub fn target_among(&mut self, deck: &'static str, roles: &[Role]) -> Option<Role> {
         let leader = self.nodes.first().map(|node| &**node);
         let possible = |role: &&Role| !role.resolve(self.nodes, leader).is_empty();
@@ -73,7 +73,7 @@ impl<'a> Draws<'a> {
         self.deal(deck, &roles)
     }
 
-    /// A whole number from `least` to `most`, each equally likely.
+    /// Draws uniformly from `least..=most`.
     pub fn between(&mut self, least: u64, most: u64) -> u64 {
         least.saturating_add(
             self.stream

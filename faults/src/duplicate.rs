@@ -9,9 +9,9 @@ use crate::{RuleCounts, Treatment};
 packet_fault! {
     /// Sends packets twice.
     Duplicate {
-        /// How many of a thousand.
+        /// Duplicated packets per thousand.
         permille: u32 = 200,
-        /// The second arrives up to so many milliseconds after the first, drawn evenly.
+        /// The maximum delay of the copy after the original. The delay is drawn uniformly.
         apart_ms: u64 = 50,
     }
 }

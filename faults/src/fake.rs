@@ -12,7 +12,7 @@ use crate::{
     TargetError, Unavailable, Versions,
 };
 
-/// A shared log: what the cluster was told and what the ledger noted, in one order.
+/// A shared log of cluster calls and ledger lines, in the order they happened.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Log(Arc<Mutex<Vec<String>>>);
 
@@ -31,7 +31,7 @@ impl Log {
             .clone()
     }
 
-    /// What was written to the log as a ledger.
+    /// Returns only the ledger's lines.
     pub fn ledger_text(&self) -> String {
         let lines = self.lines();
         lines
@@ -80,12 +80,12 @@ struct State {
     clocks: BTreeMap<(Name, Clock), Vec<(u64, Distortion)>>,
     rules: Vec<Rule>,
     counts: BTreeMap<u64, RuleCounts>,
-    /// What the next power failure takes.
+    /// The bytes that the next power failure loses.
     unsynced_bytes: i64,
-    /// The rules of disks, by node and fault, with how often each changed something.
+    /// The hit count of each disk rule, by node and fault.
     disk_rules: BTreeMap<(Name, u64), i64>,
     parts: BTreeMap<Name, Part>,
-    /// The amount that stands, and whether it was reached since it was set.
+    /// Each current limit, and whether it was reached since it was set.
     limits: BTreeMap<(Resource, Name), (u64, bool)>,
     /// The version that each node is started with, and the one that it runs.
     versions: BTreeMap<Name, (String, String)>,
@@ -103,7 +103,7 @@ pub(crate) struct Fake {
 }
 
 impl Fake {
-    /// Nodes n1, n2, … all running, all links whole.
+    /// Creates running nodes n1, n2, … with no links cut.
     pub fn new(nodes: usize) -> Self {
         let names: Vec<Name> = (1..=nodes).map(|i| format!("n{i}").into()).collect();
         let running = |(i, name): (usize, &Name)| (name.clone(), (NodeState::Running, i as i64));
@@ -141,7 +141,7 @@ impl Fake {
         }
     }
 
-    /// From now on so many calls succeed and all after them fail; `None` for all succeed.
+    /// Makes every call fail after `calls` more have succeeded. With `None`, all calls succeed.
     pub fn fail_after(&self, calls: Option<usize>) {
         self.lock().calls_left = calls;
     }
@@ -157,7 +157,7 @@ impl Fake {
         }
     }
 
-    /// Every node writes something and does not sync it; so every rule of a disk changes something.
+    /// Simulates an unsynced write on every node, which hits every disk rule.
     pub fn write(&self) {
         let mut state = self.lock();
         state.unsynced_bytes += 8;
@@ -188,7 +188,7 @@ impl Fake {
         links.into_iter().cloned().collect()
     }
 
-    /// This node has used what it may; of memory and descriptors so that it ends.
+    /// Makes the node reach its limit. Running out of memory or descriptors also makes it exit.
     pub fn use_up(&self, node: &str, resource: Resource) {
         let mut state = self.lock();
         if let Some((_, was_reached)) = state.limits.get_mut(&(resource, node.into())) {
@@ -205,7 +205,7 @@ impl Fake {
         limit.map(|(amount, _)| *amount)
     }
 
-    /// Every node running without limits, none stopped, no link cut.
+    /// Returns whether all nodes are running and no rules, distortions or limits remain.
     pub fn is_whole(&self) -> bool {
         let state = self.lock();
         state.rules.is_empty()
@@ -393,7 +393,7 @@ impl Versions for Fake {
 }
 
 impl Boots for Fake {
-    /// It takes 2 ms.
+    /// Simulates a start that takes 2 ms.
     fn start_booted(&self, node: &str, uptime_ms: u64) -> Result<Value, TargetError> {
         let was_dead = self.state_of(node) == NodeState::Dead;
         let pid = self.start(node)?;
@@ -422,7 +422,7 @@ impl Clocks for Fake {
             let of = |(_, distortion): &(u64, Distortion)| match distortion {
                 Distortion::Offset { ms } => ms * 1000,
                 Distortion::Strobe { offset_ms, .. } => offset_ms * 1000,
-                // As if each had gone on for a second.
+                // Assume that each has been active for one second.
                 Distortion::Drift { ppm } => *ppm,
                 Distortion::Freeze => -1_000_000,
             };
@@ -479,7 +479,7 @@ impl Disks for Fake {
 }
 
 impl Limits for Fake {
-    /// Of descriptors, none to spare is reached at once.
+    /// A limit of zero spare descriptors is reached immediately.
     fn limit(
         &self,
         node: &str,

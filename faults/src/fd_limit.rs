@@ -1,4 +1,4 @@
-//! File-descriptor limit: the processes of a node can open hardly any descriptor besides those they have.
+//! File descriptor limit: a node's processes can open few or no additional descriptors.
 
 use serde::{Deserialize, Serialize};
 
@@ -10,11 +10,11 @@ use crate::limit::{impose, lift};
 use crate::standing::Standing;
 use crate::{Kind, Resource, Role, Target, Unavailable, Undo};
 
-/// Gives nodes no more file descriptors.
+/// Limits the file descriptors of nodes.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct FdLimit {
-    /// Which nodes.
+    /// The target nodes.
     pub target: Role,
     /// Descriptors that each process can open besides those open when the fault begins.
     pub spare: u64,

@@ -1,4 +1,4 @@
-//! The injector: takes planned faults through their lives, and tells what happened as it does.
+//! The injector runs the lifecycle of each planned fault and returns an event for each phase.
 
 use histories::{Fault, FaultPhase, Value};
 
@@ -6,23 +6,23 @@ use crate::kind::{Effect, Prepared, parameters};
 use crate::standing::Standing;
 use crate::{Action, Kind, Ledger, Name, Planned, Target};
 
-/// The faults under way. The controller's walker calls [`begin`](Injector::begin), then
-/// [`inject`](Injector::inject), and when the time has come [`heal`](Injector::heal), and records
-/// the event that each returns; [`heal_all`](Injector::heal_all) ends every run.
+/// Tracks the active faults. The controller's walker calls [`begin`](Injector::begin),
+/// [`inject`](Injector::inject) and later [`heal`](Injector::heal), and records the event that each
+/// returns. It calls [`heal_all`](Injector::heal_all) at the end of every run.
 pub struct Injector {
     ledger: Ledger,
     standing: Standing,
     active: Vec<Active>,
 }
 
-/// A fault whose undo is noted and that is not healed yet.
+/// A fault that has an undo in the ledger and is not healed yet.
 struct Active {
     id: u64,
     action: Action,
     prepared: Prepared,
-    /// What injecting it did; `None` until it was injected.
+    /// The result of injection, or `None` before injection.
     injected: Option<Effect>,
-    /// How many beats it has had since.
+    /// The number of beats since injection.
     beats: u64,
 }
 
@@ -46,7 +46,7 @@ impl Active {
 }
 
 impl Injector {
-    /// An injector with nothing in force, which notes its undos in this ledger.
+    /// Creates an injector that records its undos in `ledger`.
     pub fn new(ledger: Ledger) -> Self {
         Injector {
             ledger,
@@ -55,12 +55,12 @@ impl Injector {
         }
     }
 
-    /// Decides whom the fault will hit and notes its undo; does nothing to the cluster yet. The
-    /// event's phase is `Begin`, or `Error` when the undo could not be noted or a fault of the
-    /// same number is under way: then it is not to be injected, and [`inject`](Self::inject) will
-    /// not.
+    /// Chooses the fault's targets and records its undo, without touching the cluster.
+    ///
+    /// Returns a `Begin` event, or an `Error` event if the undo could not be written or the ID is
+    /// already active. After an error, [`inject`](Self::inject) will not inject this fault.
     pub fn begin(&mut self, planned: &Planned, leader: Option<&str>) -> Fault {
-        // A leader that was killed, or is no node of the order, is as good as none.
+        // Ignore a leader that was killed or is not in the order.
         let leader = leader.filter(|leader| {
             planned
                 .order
@@ -102,10 +102,10 @@ impl Injector {
         }
     }
 
-    /// Injects the fault begun under this number. The event's phase is `Inject`, or `Error` when
-    /// something failed: part of it may be in force then, and it is to be healed like any other.
+    /// Injects the fault that was begun with this ID. Returns an `Inject` event, or an `Error`
+    /// event on failure. A failed injection may be partly applied and must still be healed.
     ///
-    /// `None` when no such fault has begun, or it was injected already.
+    /// Returns `None` if the fault has not begun or was already injected.
     pub fn inject(&mut self, id: u64, target: &dyn Target) -> Option<Fault> {
         let active = self
             .active
@@ -118,10 +118,9 @@ impl Injector {
         Some(event)
     }
 
-    /// Does again what the fault in force under this number does again and again. Returns an event,
-    /// of phase `Error`, only when something failed.
+    /// Runs the next step of a repeating fault, such as a crash loop.
     ///
-    /// `None` also when no such fault is in force.
+    /// Returns an `Error` event on failure, and `None` on success or if the fault is not active.
     pub fn beat(&mut self, id: u64, target: &dyn Target) -> Option<Fault> {
         let active = self
             .active
@@ -137,11 +136,11 @@ impl Injector {
         (!effect.errors.is_empty()).then(|| active.event(FaultPhase::Error, &effect))
     }
 
-    /// Takes back the fault begun under this number, as far as no other fault still in force
-    /// holds the same nodes or links. The event's phase is `Heal`, or `Error` when something
-    /// failed: the fault stays open and can be healed again.
+    /// Heals the fault with this ID. Nodes and links that another active fault holds stay held.
+    /// Returns a `Heal` event, or an `Error` event on failure. After a failure the fault stays open
+    /// and healing can be retried.
     ///
-    /// `None` when there is nothing to heal under this number, so that healing twice is harmless.
+    /// Returns `None` if the fault is not open, so healing twice is harmless.
     pub fn heal(&mut self, id: u64, target: &dyn Target) -> Option<Fault> {
         let place = self.active.iter().position(|active| active.id == id)?;
         let active = &self.active[place];
@@ -155,15 +154,15 @@ impl Injector {
         if effect.errors.is_empty() {
             self.active.remove(place);
             if let Err(error) = self.ledger.done(id) {
-                // Healed all the same; the ledger claims too much rather than too little.
+                // The fault is healed. The ledger file lists it as open, which is the safe error.
                 add_evidence(&mut event.evidence, "ledger", error.to_string().into());
             }
         }
         Some(event)
     }
 
-    /// Takes back everything still open, the newest first, not stopping at errors. An event of
-    /// phase `Error` is a fault that could not be taken back; calling again tries it again.
+    /// Heals all open faults, newest first, and continues after errors. Each `Error` event marks a
+    /// fault that is still open. Another call retries those faults.
     pub fn heal_all(&mut self, target: &dyn Target) -> Vec<Fault> {
         let ids: Vec<u64> = self.active.iter().rev().map(|active| active.id).collect();
         ids.into_iter()
@@ -171,20 +170,20 @@ impl Injector {
             .collect()
     }
 
-    /// The faults begun and not healed, oldest first: number, kind and the nodes acted on.
+    /// Returns the ID, kind and targets of each open fault, oldest first.
     pub fn active(&self) -> impl Iterator<Item = (u64, Kind, &[Name])> {
         self.active
             .iter()
             .map(|active| (active.id, active.action.kind(), &*active.prepared.targets))
     }
 
-    /// What is noted and not yet taken back.
+    /// Returns the ledger of pending undos.
     pub fn ledger(&self) -> &Ledger {
         &self.ledger
     }
 }
 
-/// The evidence of something that failed: what was found besides, and the errors.
+/// Returns the effect's evidence with its errors added.
 fn error_evidence(effect: &Effect) -> Value {
     let mut evidence = effect.evidence.clone();
     let errors = effect

@@ -6,18 +6,17 @@ use crate::disk_fault::{DiskFault, TARGETS, pattern_problem};
 use crate::draws::Draws;
 use crate::{DiskOperation, DiskRule, Role};
 
-/// Lets operations on the disks of nodes fail. What an fsync that failed should have made durable, no
-/// later one will.
+/// Makes disk operations fail. After a failed fsync, no later fsync makes that data durable.
 #[derive(Debug, Clone, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct IoError {
-    /// Which nodes.
+    /// The target nodes.
     pub target: Role,
-    /// Which operations.
+    /// The kind of operation that fails.
     pub operation: DiskOperation,
-    /// On which paths below the data folder: `*` stands for any characters, `?` for any one.
+    /// A pattern for paths in the data directory. `*` matches any string, `?` any one character.
     pub path: String,
-    /// Only the first, instead of all while the fault lasts.
+    /// Whether only the first matching operation fails. Otherwise all fail until healing.
     pub once: bool,
 }
 
@@ -32,8 +31,8 @@ impl Default for IoError {
     }
 }
 
-/// Operations of drawn errors. Reads are left out: a program that has read its files at its start
-/// reads no more.
+/// Operations for random schedules. Reads are omitted, because a program that loads its files at
+/// startup does not read them again.
 const OPERATIONS: [DiskOperation; 2] = [DiskOperation::Write, DiskOperation::Fsync];
 
 impl DiskFault for IoError {

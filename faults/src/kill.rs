@@ -13,7 +13,7 @@ use crate::{Name, Role, Target, TargetError, Unavailable, Undo};
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct Kill {
-    /// Which nodes.
+    /// The target nodes.
     pub target: Role,
 }
 
@@ -31,8 +31,8 @@ impl FaultKind for Kill {
         Aim::Nodes(self.target)
     }
 
-    /// One kill in three is healed almost at once: a node that is back within the same election
-    /// shows what it has forgotten.
+    /// One kill in three is healed almost immediately. A restart within the same election exposes
+    /// state that the node failed to persist.
     fn own_length_ms(&self, draws: &mut Draws<'_>) -> Option<u64> {
         brief_length_ms(draws)
     }
@@ -62,12 +62,12 @@ impl FaultKind for Kill {
     }
 }
 
-/// One time in three a length within an election.
+/// Returns a duration shorter than an election, with probability 1/3.
 pub(crate) fn brief_length_ms(draws: &mut Draws<'_>) -> Option<u64> {
     (draws.stream.chance(1, 3)).then(|| draws.between(50, 299))
 }
 
-/// Whether evidence of a kill shows a process that is gone.
+/// Returns whether the evidence lists a killed process.
 pub(crate) fn shows_gone(gone: &Value) -> bool {
     gone.get("gone")
         .is_some_and(|gone| facts(gone).iter().any(|pid| pid.as_int().is_some()))
@@ -93,7 +93,7 @@ pub(crate) fn kill(
     effect
 }
 
-/// Starts those of these nodes that no other fault holds down.
+/// Releases this fault's hold on the nodes, and starts those that no other fault holds down.
 pub(crate) fn start(
     id: u64,
     nodes: &[Name],
@@ -109,8 +109,8 @@ pub(crate) fn start(
     })
 }
 
-/// Starts those of these nodes that ended because of the fault just healed. None that another fault
-/// holds down; a node that runs is left alone.
+/// Restarts nodes that exited because of the fault just healed. Skips nodes that are running or
+/// that another fault holds down.
 pub(crate) fn start_ended(
     nodes: &[Name],
     target: &dyn Target,

@@ -1,4 +1,4 @@
-//! Kill at start: a node that is killed, and killed again while it recovers from that.
+//! Kill at start: a node is killed, then killed again during recovery.
 
 use serde::{Deserialize, Serialize};
 
@@ -13,17 +13,17 @@ use crate::{Role, Target, Unavailable, Undo};
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct KillAtStart {
-    /// Which nodes.
+    /// The target nodes.
     pub target: Role,
-    /// How long after the start the second kill comes. When there is nothing to kill yet, the node
-    /// gets twice as long, and so on.
+    /// The delay from the restart to the second kill. If there is no process to kill yet, each
+    /// retry doubles the delay.
     pub after_ms: u64,
 }
 
-/// How often the second kill is tried.
+/// The maximum number of attempts at the second kill.
 const ATTEMPTS_MAX: u64 = 4;
 
-/// Later than this no node is starting any more.
+/// Any node has finished starting by this time.
 const AFTER_MS_MAX: u64 = 10_000;
 
 impl Default for KillAtStart {
@@ -81,7 +81,7 @@ impl FaultKind for KillAtStart {
         let started = start(id, &prepared.targets, target, standing);
         Effect {
             evidence: killed.evidence,
-            // That shows with the second kill.
+            // The second kill determines whether the fault is effective.
             effective: None,
             errors: [killed.errors, started.errors].concat(),
         }

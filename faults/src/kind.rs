@@ -1,5 +1,5 @@
-//! What every kind of fault has in common: one file per kind implements [`FaultKind`], one line
-//! here names it.
+//! The common interface of all faults. Each kind implements [`FaultKind`] in its own file and is
+//! registered by one line here.
 
 use histories::Value;
 use serde::{Deserialize, Serialize};
@@ -27,8 +27,8 @@ macro_rules! kinds {
             }
         }
 
-        /// A fault with its parameters, before it is known whom it will hit. In a plan: the kind as
-        /// `fault`, its parameters beside it; those left out have their defaults.
+        /// A fault and its parameters, before its targets are resolved. In a plan, `fault` names
+        /// the kind and the parameters are sibling fields. Omitted parameters take their defaults.
         #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
         #[serde(tag = "fault")]
         pub enum Action {
@@ -36,14 +36,14 @@ macro_rules! kinds {
         }
 
         impl Action {
-            /// Its kind.
+            /// Returns the kind of fault.
             pub fn kind(&self) -> Kind {
                 match self {
                     $(Action::$kind(_) => Kind::$kind),+
                 }
             }
 
-            /// How it is done.
+            /// Returns the fault's implementation.
             pub(crate) fn fault(&self) -> &dyn FaultKind {
                 match self {
                     $(Action::$kind(fault) => fault),+
@@ -52,17 +52,17 @@ macro_rules! kinds {
         }
 
         impl Kind {
-            /// Whether this kind can be injected into this cluster at all.
+            /// Checks that the cluster supports this kind of fault.
             ///
             /// # Errors
-            /// What is missing, and what to do about it.
+            /// Returns the missing requirement and a remedy.
             pub fn available(self, target: &dyn Target) -> Result<(), Unavailable> {
                 match self {
                     $(Kind::$kind => $kind::available(target)),+
                 }
             }
 
-            /// A fault of this kind for a drawn schedule; `None` where these nodes are too few.
+            /// Draws a random fault of this kind. Returns `None` if there are too few nodes.
             pub(crate) fn draw(self, draws: &mut Draws<'_>) -> Option<Action> {
                 match self {
                     $(Kind::$kind => $kind::draw(draws).map(Action::$kind)),+
@@ -73,82 +73,81 @@ macro_rules! kinds {
 }
 
 kinds! {
-    /// SIGKILL to a node's processes, and a restart on the data left behind.
+    /// Kills a node's processes with SIGKILL, then restarts it on its existing data.
     Kill = "kill",
-    /// SIGSTOP to a node's processes, and SIGCONT.
+    /// Stops a node's processes with SIGSTOP, then resumes them with SIGCONT.
     Pause = "pause",
-    /// Links cut, and joined again.
+    /// Cuts links, then restores them.
     Partition = "partition",
-    /// Packets held for a while.
+    /// Delays packets.
     Delay = "delay",
-    /// Packets dropped by chance.
+    /// Drops packets at random.
     Loss = "loss",
-    /// Packets sent twice.
+    /// Sends packets twice.
     Duplicate = "duplicate",
-    /// Packets held so that later ones go ahead.
+    /// Delays some packets so that later ones overtake them.
     Reorder = "reorder",
-    /// Packets with a bit inverted.
+    /// Flips a bit in packets.
     Corrupt = "corrupt",
-    /// Links made slow.
+    /// Limits the bandwidth of links.
     RateLimit = "rate-limit",
-    /// New TCP connections refused.
+    /// Refuses new TCP connections.
     RefuseConnections = "refuse-connections",
-    /// TCP connections ended by the kernel.
+    /// Makes the kernel abort TCP connections.
     ResetConnections = "reset-connections",
-    /// A clock of a node's processes ahead or behind, and right again.
+    /// Temporarily moves a node's clock forwards or backwards.
     ClockJump = "clock-jump",
-    /// A clock of a node's processes at another rate, and right again.
+    /// Temporarily changes the rate of a node's clock.
     ClockDrift = "clock-drift",
-    /// A clock of a node's processes that stands still, and goes on.
+    /// Temporarily stops a node's clock.
     ClockFreeze = "clock-freeze",
-    /// A clock of a node's processes that jumps to and fro, and is right again.
+    /// Temporarily makes a node's clock jump back and forth.
     ClockStrobe = "clock-strobe",
-    /// SIGTERM to a node's program, SIGKILL to what has not ended in time, and a start.
+    /// Sends a node SIGTERM, then SIGKILL if it does not exit in time, and restarts it.
     Restart = "restart",
-    /// A node killed and started, again and again.
+    /// Kills and restarts a node repeatedly.
     CrashLoop = "crash-loop",
-    /// A node killed, and killed again while it starts.
+    /// Kills a node, then kills it again during startup.
     KillAtStart = "kill-at-start",
-    /// A node killed, and started as on a machine that was just switched on.
+    /// Kills a node and restarts it as if its machine had rebooted.
     Reboot = "reboot",
-    /// Less of a processor for a node.
+    /// Throttles a node's CPU use.
     CpuQuota = "cpu-quota",
-    /// A node killed and started with less of a processor.
+    /// Kills a node and restarts it with a CPU quota.
     SlowStart = "slow-start",
-    /// No more memory for a node.
+    /// Limits a node's memory.
     MemoryLimit = "memory-limit",
-    /// No more file descriptors for a node's processes.
+    /// Limits the file descriptors of a node's processes.
     FdLimit = "fd-limit",
-    /// A node killed, and everything lost that it had not made durable.
+    /// Kills a node and drops its unsynced data.
     PowerLoss = "power-loss",
-    /// A node that crashes at a certain operation on its disk.
+    /// Crashes a node at a chosen disk operation.
     CrashPoint = "crash-point",
-    /// A power failure at a write, of which a first part reaches the disk.
+    /// Cuts the power during a write, so that only a prefix reaches the disk.
     TornWrite = "torn-write",
-    /// Bits inverted in a node's files, or blocks that become zeros.
+    /// Flips bits or zeroes blocks in a node's files.
     BitFlip = "bit-flip",
-    /// Reads, writes or fsyncs that fail with EIO.
+    /// Fails reads, writes or fsyncs with EIO.
     IoError = "io-error",
-    /// A disk on which nothing can grow or be made.
+    /// Fails operations that need disk space.
     DiskFull = "disk-full",
-    /// Fsyncs that take long, or hang.
+    /// Makes fsyncs slow or hang.
     SlowFsync = "slow-fsync",
-    /// Fsyncs that succeed and make nothing durable.
+    /// Makes fsyncs succeed without persisting anything.
     LyingFsync = "lying-fsync",
-    /// Nodes that leave the cluster, or lose their vote, and are given it back.
+    /// Removes nodes from the cluster or demotes them to learners, then makes them voters again.
     MemberChange = "member-change",
-    /// What the system does when it is told to, by its own commands.
+    /// Runs one of the system's own administrative commands.
     Command = "command",
-    /// Nodes ended and started with the next version of their program, one at a time.
+    /// Restarts nodes one at a time on the next version of their program.
     Upgrade = "upgrade",
-    /// Upgraded nodes ended and started with the version before, and upgraded again.
+    /// Restarts upgraded nodes on the previous version, then upgrades them again.
     Rollback = "rollback",
 }
 
 impl Kind {
-    /// The kinds that are drawn for nodes with disks of their own when nobody says which: those
-    /// that a correct system must stand. A disk that lies, or forgets, takes what a correct system
-    /// acknowledged.
+    /// The default disk faults for nodes with their own disks. A correct system must tolerate
+    /// these. The others can make even a correct system lose acknowledged data.
     pub const OF_SOUND_DISKS: [Kind; 6] = [
         Kind::PowerLoss,
         Kind::CrashPoint,
@@ -158,8 +157,8 @@ impl Kind {
         Kind::SlowFsync,
     ];
 
-    /// Whether a correct node may end by itself when this hits it: one that cannot write, or whose
-    /// data is damaged, had better, and one that gets no memory or descriptor may have to.
+    /// Returns whether a correct node may exit under this fault. A node should exit if it cannot
+    /// write or its data is corrupt. It may have to if it runs out of memory or descriptors.
     pub fn may_end_nodes(self) -> bool {
         matches!(
             self,
@@ -167,13 +166,12 @@ impl Kind {
         )
     }
 
-    /// Whether it needs nodes that have several versions of their program.
+    /// Returns whether the fault needs several versions of the nodes' program.
     pub fn needs_versions(self) -> bool {
         matches!(self, Kind::Upgrade | Kind::Rollback)
     }
 
-    /// Whether it needs nodes with disks of their own: a file system below each node's data folder
-    /// that can fail.
+    /// Returns whether the fault needs a fault-injecting file system on each node's data directory.
     pub fn needs_disk(self) -> bool {
         matches!(self, Kind::BitFlip | Kind::LyingFsync) || Kind::OF_SOUND_DISKS.contains(&self)
     }
@@ -181,47 +179,47 @@ impl Kind {
 
 /// A kind of fault: how to prepare, inject and heal it. Every call blocks until it is done.
 ///
-/// Faults of one kind may overlap. Each notes in [`Standing`] what it holds down, stopped or cut,
-/// and heals only what no other fault still holds.
+/// Faults may overlap. Each records the nodes and links it holds in [`Standing`], and restores only
+/// those that no other fault still holds.
 pub(crate) trait FaultKind {
-    /// Whether this kind can be injected into this cluster at all.
+    /// Checks that the cluster supports this kind of fault.
     fn available(target: &dyn Target) -> Result<(), Unavailable>
     where
         Self: Sized;
 
-    /// One of this kind for a drawn schedule; `None` where these nodes are too few for any. Draws
-    /// all that its parameters leave open.
+    /// Draws a random fault, making all its random choices. Returns `None` if there are too few
+    /// nodes.
     fn draw(draws: &mut Draws<'_>) -> Option<Self>
     where
         Self: Sized;
 
-    /// What is wrong with parameters written by hand: the field, and what it should be.
+    /// Validates the parameters. Returns the invalid field and the reason, if any.
     fn problem(&self) -> Option<(&'static str, String)> {
         None
     }
 
-    /// Whom it hits.
+    /// Returns the fault's target selection.
     fn aim(&self) -> Aim<'_>;
 
-    /// Whether fewer than a majority of the nodes can serve while it is in force: then it is
-    /// shorter, and some calm follows it.
+    /// Returns whether the fault leaves less than a majority able to serve. Random schedules keep
+    /// such a fault short and follow it with a recovery period.
     fn takes_majority_down(&self) -> bool {
         self.aim().is_majority()
     }
 
-    /// How long it lasts in a drawn schedule, if that is not as long as others do, in milliseconds.
+    /// Draws the duration for a random schedule. `None` selects the default distribution.
     fn own_length_ms(&self, _draws: &mut Draws<'_>) -> Option<u64> {
         None
     }
 
-    /// How long after it was injected (`beats` is 0), or after that many [beats](Self::beat), the
-    /// next beat is due, in milliseconds; `None` for none.
+    /// Returns the delay until the next [beat](Self::beat), or `None` if no beat follows. The delay
+    /// counts from the previous beat, or from injection if `beats` is 0.
     fn next_beat_ms(&self, _beats: u64) -> Option<u64> {
         None
     }
 
-    /// Does what is to be done again and again while it is in force. `beats` counts those before.
-    /// An effect that this shows is an effect of the fault.
+    /// Runs one step (a beat) of a repeating fault. `beats` is the number of earlier beats. If a
+    /// beat is effective, so is the fault.
     fn beat(
         &self,
         _id: u64,
@@ -233,21 +231,21 @@ pub(crate) trait FaultKind {
         Effect::default()
     }
 
-    /// The order in which nodes are chosen, given the plan's and what is in force.
+    /// Returns the order in which to choose nodes, given the plan's order and the active faults.
     fn preferred(&self, order: &[Name], standing: &Standing) -> Vec<Name> {
         self.aim().preferred(order, standing)
     }
 
-    /// Who will be hit and how, given the order of preference and the leader at this moment. Pure:
-    /// does nothing and draws nothing. Without targets where so few nodes leave nothing to do.
+    /// Resolves the targets from the order of preference and the current leader, without side
+    /// effects or randomness. The result has no targets if the cluster is too small for the fault.
     fn prepare(&self, order: &[Name], leader: Option<&str>) -> Prepared {
         self.aim().resolve(order, leader)
     }
 
-    /// What will take it back, known before anything is done.
+    /// Returns the undo, which must be known before injection.
     fn undo(&self, prepared: &Prepared) -> Undo;
 
-    /// Does it.
+    /// Applies the fault to the cluster.
     fn inject(
         &self,
         id: u64,
@@ -256,8 +254,8 @@ pub(crate) trait FaultKind {
         standing: &mut Standing,
     ) -> Effect;
 
-    /// Takes it back, as far as no other fault is in the way. Harmless when done twice, and when
-    /// the fault was never injected.
+    /// Undoes the fault, except where another fault has a hold. It is harmless to call this twice
+    /// or for a fault that was never injected.
     fn heal(
         &self,
         id: u64,
@@ -267,60 +265,59 @@ pub(crate) trait FaultKind {
     ) -> Effect;
 }
 
-/// A fault about to be injected: every choice made.
+/// The resolved targets of a fault that is about to be injected.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Prepared {
     /// The nodes it acts on; none when there is nothing to do.
     pub targets: Vec<Name>,
     /// The links it acts on.
     pub links: Vec<Link>,
-    /// What the history records of the choices besides the fault's own parameters: names and
-    /// values.
+    /// Named choices that the history records in addition to the fault's parameters.
     pub choices: Vec<(Value, Value)>,
 }
 
-/// What takes a fault back: data, so that it can be written down before the fault is injected.
+/// The action that undoes a fault. It is plain data, so it can be recorded before injection.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Undo {
     /// Start these nodes.
     Start(Vec<Name>),
-    /// Let these nodes go on.
+    /// Resume these nodes.
     Resume(Vec<Name>),
     /// Join these links again.
     Rejoin(Vec<Link>),
-    /// Let the clocks of these nodes show the true time.
+    /// Restore the true time on these nodes.
     TrueTime(Vec<Name>),
-    /// Treat the packets of these links as ever again.
+    /// Restore normal packet delivery on these links.
     Clear(Vec<Link>),
-    /// Nothing: what was done is over at once.
+    /// Do nothing, because the fault was a one-off action.
     Nothing,
-    /// Let the disks of these nodes work again, and start those nodes that ended of it.
+    /// Remove the disk rule from these nodes, and restart those that exited.
     Mend(Vec<Name>),
-    /// Make these nodes members with a vote again.
+    /// Make these nodes voters again.
     Readmit(Vec<Name>),
-    /// Lift the limit of this kind of fault from these nodes, and start those that ended.
+    /// Remove this kind of limit from these nodes, and restart those that exited.
     Lift(Kind, Vec<Name>),
     /// Give every node the version that the cluster is being upgraded to.
     FinishUpgrade,
-    /// Give these nodes the version again that they were upgraded to.
+    /// Return these nodes to their upgraded version.
     UpgradeAgain(Vec<Name>),
 }
 
-/// What injecting or healing a fault did.
+/// The result of injecting or healing a fault.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Effect {
-    /// What shows it.
+    /// The observations to record in the history.
     pub evidence: Value,
-    /// Whether the evidence shows that the fault took effect, where it can tell.
+    /// Whether the fault took effect, or `None` if the evidence is inconclusive.
     pub effective: Option<bool>,
-    /// What went wrong, for each node or for the network.
+    /// Errors from individual nodes or from the network.
     pub errors: Vec<TargetError>,
 }
 
 impl Effect {
-    /// Does something to each node in turn, not stopping at errors; the evidence is a map from
-    /// node to what each call returned.
+    /// Calls `act` for each node and continues after errors. The evidence maps each node to the
+    /// value that its call returned.
     pub fn on_each(
         nodes: &[Name],
         mut act: impl FnMut(&Name) -> Result<Value, TargetError>,
@@ -337,7 +334,7 @@ impl Effect {
         effect
     }
 
-    /// Whether what `on_each` found of any node passes this test.
+    /// Returns whether any node's evidence from `on_each` satisfies the predicate.
     pub fn any(&self, shows_effect: impl Fn(&Value) -> bool) -> bool {
         match &self.evidence {
             Value::Map(nodes) => nodes.iter().any(|(_, found)| shows_effect(found)),
@@ -346,7 +343,7 @@ impl Effect {
     }
 }
 
-/// The numbers and texts that evidence holds, at any depth, without the names they stand under.
+/// Returns the non-nil leaf values of the evidence, without map keys.
 pub(crate) fn facts(evidence: &Value) -> Vec<&Value> {
     match evidence {
         Value::List(values) => values.iter().flat_map(facts).collect(),
@@ -356,10 +353,10 @@ pub(crate) fn facts(evidence: &Value) -> Vec<&Value> {
     }
 }
 
-/// The exact parameters of a fault as a history records them: its own, then what was chosen.
+/// Returns the fault's parameters followed by its resolved choices, as the history records them.
 pub(crate) fn parameters(action: &Action, prepared: &Prepared) -> Value {
     let mut entries = Vec::new();
-    // Plain data with text keys, which can always be expressed.
+    // Serialization cannot fail: an action is plain data with string keys.
     if let Ok(serde_json::Value::Object(fields)) = serde_json::to_value(action) {
         let own = fields.into_iter().filter(|(name, _)| name != "fault");
         entries.extend(own.map(|(name, field)| (name.into(), recorded(field))));

@@ -10,9 +10,9 @@ use crate::Undo;
 #[derive(Debug, Serialize, Deserialize)]
 #[serde(tag = "note", rename_all = "kebab-case", deny_unknown_fields)]
 enum Note {
-    /// This is what takes back the fault that follows.
+    /// The undo of a fault that is about to be injected.
     Undo { id: u64, undo: Undo },
-    /// It has been taken back.
+    /// The fault was undone.
     Done { id: u64 },
 }
 
@@ -22,26 +22,26 @@ pub enum LedgerError {
     /// Writing failed, now or earlier; from then on no fault may be injected.
     #[error("cannot write the ledger of undos: {0}")]
     Write(String),
-    /// A line that is no note.
+    /// A line could not be parsed.
     #[error("line {line} of the ledger is no undo note: {why}")]
     Read {
-        /// The line, from 1.
+        /// The 1-based line number.
         line: usize,
-        /// What is wrong with it.
+        /// The parse error.
         why: String,
     },
 }
 
-/// What takes back each fault that has been announced and not yet healed.
+/// The undos of all faults that have begun and are not healed yet.
 pub struct Ledger {
     lines: Box<dyn Write + Send>,
     open: Vec<(u64, Undo)>,
-    /// Why writing failed: what was written last may be torn, so nothing may follow it.
+    /// The first write error. The last line may be torn, so nothing may be appended after it.
     broken: Option<String>,
 }
 
 impl Ledger {
-    /// A ledger that writes its lines there (the run folder's `ledger.jsonl`), each at once.
+    /// Creates a ledger that flushes each line to `lines`, the run folder's `ledger.jsonl`.
     pub fn new(lines: impl Write + Send + 'static) -> Self {
         Ledger {
             lines: Box::new(lines),
@@ -50,8 +50,7 @@ impl Ledger {
         }
     }
 
-    /// Notes what will take this fault back. Only when this has returned `Ok` may the fault be
-    /// injected.
+    /// Records the undo of a fault. The fault must not be injected until this returns `Ok`.
     ///
     /// # Errors
     /// The note could not be written.
@@ -64,7 +63,7 @@ impl Ledger {
         Ok(())
     }
 
-    /// Marks this fault as taken back. It is no longer open even if that cannot be written.
+    /// Marks a fault as undone. The fault is no longer open even if the write fails.
     ///
     /// # Errors
     /// The mark could not be written.
@@ -73,7 +72,7 @@ impl Ledger {
         self.write(&Note::Done { id })
     }
 
-    /// The faults not yet taken back, oldest first.
+    /// Returns the faults that are not undone yet, oldest first.
     pub fn open(&self) -> &[(u64, Undo)] {
         &self.open
     }
@@ -92,11 +91,11 @@ impl Ledger {
     }
 }
 
-/// The faults that a ledger's text leaves open, oldest first: what a run that ended in the middle
-/// had not taken back. A torn last line is no note yet, so its fault was never injected.
+/// Parses a ledger and returns the faults that an interrupted run left open, oldest first. A torn
+/// last line is ignored: a fault is never injected before its undo is fully written.
 ///
 /// # Errors
-/// A line that is no note.
+/// Fails if a complete line cannot be parsed.
 pub fn open_undos(text: &str) -> Result<Vec<(u64, Undo)>, LedgerError> {
     let whole = text.rfind('\n').map_or("", |end| &text[..end]);
     let mut open: Vec<(u64, Undo)> = Vec::new();

@@ -1,16 +1,16 @@
-//! What goes wrong: the kinds of faults, the schedule drawn from the seed, the ledger of undos.
+//! Fault injection: the kinds of faults, the seeded schedule and the undo ledger.
 //!
-//! - [`Schedule`]: which fault happens when and to whom; drawn once, by the rhythm of a [`Profile`], or
-//!   written by hand; stored in the plan. [`Agenda`] says what it asks for next.
-//! - [`Scenario`]: a sequence of faults with drawn parameters, which becomes part of a schedule.
-//! - [`Injector`]: takes each [`Planned`] fault through its life (undo noted, injected, healed)
-//!   and returns the event to record, with evidence that it took effect.
-//! - [`Ledger`]: the undos, written down before the faults.
-//! - [`Target`]: what a fault may do to a cluster; the cluster implements it.
+//! - [`Schedule`] lists the faults with their times and targets, and is stored in the plan. It is
+//!   drawn once with the rhythm of a [`Profile`], or written by hand. [`Agenda`] steps through it.
+//! - [`Scenario`] is a sequence of faults with random parameters that becomes part of a schedule.
+//! - [`Injector`] records the undo of each [`Planned`] fault, injects it and heals it. It returns
+//!   the events to record, with evidence that the fault took effect.
+//! - [`Ledger`] stores each undo before its fault is injected.
+//! - [`Target`] is the interface through which faults act. The cluster implements it.
 //!
-//! A kind of fault is one file and one line in `kind.rs`: [`kill`](Kill), [`pause`](Pause), …
-//! Nothing here reads a clock or knows of workloads; calls block until the cluster has done what
-//! it was told.
+//! Each kind of fault, such as [`kill`](Kill) or [`pause`](Pause), has one file and one line in
+//! `kind.rs`. This crate reads no clock and does not depend on workloads. Calls block until the
+//! cluster has completed the action.
 
 mod aim;
 mod bit_flip;

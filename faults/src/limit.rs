@@ -1,4 +1,4 @@
-//! Limits that faults put on nodes: several at once, the least of which stands.
+//! Resource limits on nodes. If several faults limit the same resource, the lowest limit applies.
 
 use histories::Value;
 
@@ -11,11 +11,11 @@ use crate::{LimitShown, Limits, Name, Resource, Target, TargetError};
 pub(crate) struct Limited {
     fault: u64,
     amount: u64,
-    /// Whether a limit that stood while this one was asked for was reached.
+    /// Whether the node reached the applied limit while this fault was active.
     was_reached: bool,
 }
 
-/// Limits these nodes for this fault. Whether it takes effect is not known before it is reached.
+/// Applies this fault's limit to the nodes. Its effect is unknown until a node reaches the limit.
 pub(crate) fn impose(
     id: u64,
     nodes: &[Name],
@@ -25,7 +25,7 @@ pub(crate) fn impose(
 ) -> Effect {
     let mut is_reached = false;
     let mut effect = Effect::on_each(nodes, |node| {
-        // A node that is down has nothing to limit but its next start.
+        // Only a CPU quota carries over to the next start of a node that is down.
         if standing.down.is_held(node) && resource != Resource::CpuPercent {
             return Ok(Value::Nil);
         }
@@ -55,7 +55,7 @@ pub(crate) fn impose(
     effect
 }
 
-/// Lifts this fault's limits, as far as no other fault asks for one.
+/// Removes this fault's limits. The limits of other faults remain.
 pub(crate) fn lift(
     id: u64,
     nodes: &[Name],
@@ -85,7 +85,7 @@ pub(crate) fn lift(
     effect
 }
 
-/// Makes the least of what is asked for stand; no limit where nothing is.
+/// Applies the lowest limit in `held`, or removes the limit if `held` is empty.
 fn set(
     node: &Name,
     resource: Resource,

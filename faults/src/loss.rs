@@ -1,4 +1,4 @@
-//! Loss: packets are dropped by chance, one by one or in runs.
+//! Loss: packets are dropped at random, singly or in bursts.
 
 use crate::draws::Draws;
 use crate::packets::{
@@ -7,13 +7,13 @@ use crate::packets::{
 use crate::{RuleCounts, Treatment};
 
 packet_fault! {
-    /// Drops packets by chance. Of several such faults on one link, each drops some of what those
-    /// before it let through.
+    /// Drops packets at random. With several loss faults on one link, each applies to the packets
+    /// that the earlier ones let through.
     Loss {
-        /// How many of a thousand.
+        /// Dropped packets per thousand.
         permille: u32 = 100,
-        /// How likely, in a thousand, a packet shares the fate of the one before it: losses come in
-        /// runs then, of 1000 / (1000 - correlation) packets and more.
+        /// The probability, per thousand, that a packet has the same outcome as the previous one.
+        /// Loss bursts then average at least 1000 / (1000 - correlation) packets.
         correlation_permille: u32 = 0,
     }
 }

@@ -1,8 +1,7 @@
-//! Lying fsync: it succeeds and makes nothing durable, as disks with a volatile cache do that say
-//! they have none.
+//! Lying fsync: fsync succeeds but persists nothing, as on a disk that hides its volatile cache.
 //!
-//! With a power failure after it even a correct system loses what it acknowledged, unless enough
-//! other nodes still have it: such a violation says something of the disk, not of the system.
+//! If a power failure follows, even a correct system loses acknowledged data unless enough other
+//! nodes still have it. Such a violation is the fault of the disk, not the system.
 
 use serde::{Deserialize, Serialize};
 
@@ -10,13 +9,13 @@ use crate::disk_fault::{DiskFault, pattern_problem};
 use crate::draws::Draws;
 use crate::{DiskRule, Role};
 
-/// Lets the fsyncs of nodes lie.
+/// Makes fsyncs report success without persisting anything.
 #[derive(Debug, Clone, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct LyingFsync {
-    /// Which nodes.
+    /// The target nodes.
     pub target: Role,
-    /// On which paths below the data folder: `*` stands for any characters, `?` for any one.
+    /// A pattern for paths in the data directory. `*` matches any string, `?` any one character.
     pub path: String,
 }
 

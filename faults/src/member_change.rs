@@ -1,5 +1,5 @@
-//! Member-change: nodes leave the cluster, or lose their vote in it, through the system's own
-//! interface; healed by giving it back.
+//! Member change: nodes are removed or demoted to learners through the system's own interface.
+//! Healing makes them voters again.
 
 use histories::Value;
 use serde::{Deserialize, Serialize};
@@ -10,21 +10,21 @@ use crate::kind::{Effect, FaultKind, Prepared};
 use crate::standing::Standing;
 use crate::{Name, Part, Role, Target, TargetError, Unavailable, Undo};
 
-/// How long a change is waited for when it is taken back, in milliseconds.
+/// The timeout for each change during healing.
 const HEAL_WAIT_MS: u64 = 3_000;
-/// The longest that a change may be waited for, in milliseconds.
+/// The maximum value of `wait_ms`.
 const WAIT_MS_MAX: u64 = 60_000;
 
-/// Takes nodes out of the cluster, or their vote, and gives it back. Their processes run on.
+/// Temporarily removes or demotes cluster members. Their processes keep running.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct MemberChange {
-    /// Which nodes, one after the other.
+    /// The target nodes, changed one at a time.
     pub target: Role,
-    /// Whether they stay as learners, which are sent everything and have no vote.
+    /// Whether the nodes stay as learners, which receive all data but do not vote.
     pub learner: bool,
-    /// How long to wait until the cluster has agreed to each change, in milliseconds. What has been
-    /// asked for by then may still come about.
+    /// How long to wait for the cluster to agree to each change, in milliseconds. A change may
+    /// still take effect after the timeout.
     pub wait_ms: u64,
 }
 
@@ -75,14 +75,14 @@ impl FaultKind for MemberChange {
         Aim::Nodes(self.target)
     }
 
-    /// A node that is down is a member all the same.
+    /// Keeps the plan's order, because a node that is down is still a member.
     fn preferred(&self, order: &[Name], _: &Standing) -> Vec<Name> {
         order.to_vec()
     }
 
     fn prepare(&self, order: &[Name], leader: Option<&str>) -> Prepared {
         Prepared {
-            // It is the leader that is asked, whomever it is about.
+            // The request goes to the leader, regardless of the target.
             choices: leader_choice(true, leader),
             ..self.aim().resolve(order, leader)
         }
@@ -105,7 +105,7 @@ impl FaultKind for MemberChange {
             .find(|(name, _)| *name == "leader".into());
         let leader = leader.and_then(|(_, node)| node.as_text());
         let mut effect = Effect::on_each(&prepared.targets, |node| {
-            // Held even if the call fails: the change may yet come about.
+            // Held even if the call fails: the change may still take effect.
             standing.without_vote.hold(node, id);
             let members = target.membership().map_err(unavailable)?;
             members.change(node, self.part(), leader, self.wait_ms)
@@ -143,7 +143,7 @@ fn unavailable(why: Unavailable) -> TargetError {
     TargetError(why.to_string())
 }
 
-/// The part that a node plays, as a report of the members says.
+/// Returns a node's status according to a membership report.
 fn part_in(report: &Value, node: &str) -> Option<Part> {
     let Value::Map(entries) = report else {
         return None;

@@ -1,4 +1,4 @@
-//! Memory limit: a node gets hardly any memory besides what it has.
+//! Memory limit: a node can allocate little or no additional memory.
 
 use serde::{Deserialize, Serialize};
 
@@ -10,13 +10,13 @@ use crate::limit::{impose, lift};
 use crate::standing::Standing;
 use crate::{Kind, Resource, Role, Target, Unavailable, Undo};
 
-/// Gives nodes no more memory.
+/// Limits the memory of nodes.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct MemoryLimit {
-    /// Which nodes.
+    /// The target nodes.
     pub target: Role,
-    /// KiB that a node may get besides the memory it has when the fault begins.
+    /// The KiB that a node may allocate beyond its usage when the fault begins.
     pub headroom_kib: u64,
 }
 

@@ -1,18 +1,18 @@
-//! Closed sets of names, as a plan or a command line has them.
+//! Enums that are parsed by name from plans and command lines.
 
-/// A name that is not in the set it should be from.
+/// The error for an unrecognized name.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("unknown {what} {name:?} (hint: {}known: {})", nearest(name, known), known.join(", "))]
 pub struct UnknownName {
-    /// What is being named: `fault`, `target` or `shape`.
+    /// The category of the name, such as `fault`, `target` or `shape`.
     pub what: &'static str,
     /// The name as it was given.
     pub name: String,
-    /// Every name there is.
+    /// All valid names.
     pub known: Vec<&'static str>,
 }
 
-/// Edits beyond which a name is no longer taken for a mistyped one.
+/// The maximum edit distance for a "did you mean" suggestion.
 const EDITS_MAX: usize = 3;
 
 fn nearest(name: &str, known: &[&'static str]) -> String {
@@ -43,10 +43,10 @@ macro_rules! named {
         }
 
         impl $type {
-            /// All of them.
+            /// All variants.
             pub const ALL: &[$type] = &[$($type::$variant),+];
 
-            /// Its name.
+            /// Returns the variant's name.
             pub fn name(self) -> &'static str {
                 match self {
                     $($type::$variant => $name),+

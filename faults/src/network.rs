@@ -1,4 +1,4 @@
-//! The network between the nodes and the clients, as faults see it: rules about packets.
+//! The interface between faults and the network: rules for packets between nodes and clients.
 
 use histories::Value;
 use serde::{Deserialize, Serialize};
@@ -15,132 +15,128 @@ pub struct Link {
     pub to: Name,
 }
 
-/// What one fault asks of the network: something done to the packets of some links.
+/// One fault's treatment of the packets on some links.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Rule {
-    /// The fault's number. Its counts are kept under it, and its chances drawn from it.
+    /// The fault's ID. It keys the rule's counters and seeds its random choices.
     pub fault: u64,
     /// The directed links.
     pub links: Vec<Link>,
-    /// Only packets to or from one of these TCP or UDP ports; every packet where this is empty.
+    /// Matches only packets to or from these TCP or UDP ports. If empty, matches all packets.
     pub ports: Vec<u16>,
-    /// What is done to them.
+    /// The action for matching packets.
     pub treatment: Treatment,
 }
 
-/// What is done to packets. Chances and delays are drawn for each packet from the run's seed, the
-/// directed link, the fault's number, and the packet's number on that link since the rule is there.
+/// An action on packets. The random choices for a packet derive from the run's seed, the directed
+/// link, the fault's ID and the packet's number on that link since the rule was installed.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Treatment {
     /// Every packet is dropped.
     Cut {
-        /// Dropped in the first half of each period of so many milliseconds and forwarded in the
-        /// second half; 0 for dropped all the time.
+        /// The flapping period. Packets are dropped in its first half and forwarded in its second.
+        /// 0 drops them all the time.
         flap_period_ms: u64,
     },
     /// A packet that opens a TCP connection is answered with a reset, and not forwarded.
     Refuse {
-        /// How many of a thousand.
+        /// Refused attempts per thousand.
         permille: u32,
     },
-    /// Packets are dropped by chance.
+    /// Packets are dropped at random.
     Lose {
-        /// How many of a thousand.
+        /// Dropped packets per thousand.
         permille: u32,
-        /// How likely, in a thousand, a packet shares the fate of the one before it instead of
-        /// drawing its own.
+        /// The probability, per thousand, that a packet reuses the previous packet's outcome.
         correlation_permille: u32,
     },
-    /// A bit of some packets is inverted.
+    /// One bit is flipped in some packets.
     Corrupt {
-        /// How many packets of a thousand.
+        /// Corrupted packets per thousand.
         permille: u32,
-        /// What becomes of the checksum.
+        /// Whether to recompute the checksum.
         checksums: Checksums,
     },
     /// Packets are sent more than once.
     Duplicate {
-        /// How many of a thousand.
+        /// Duplicated packets per thousand.
         permille: u32,
-        /// The second arrives up to so many microseconds after the first, drawn evenly.
+        /// The maximum delay of the copy after the original. The delay is drawn uniformly.
         apart_us: u64,
     },
-    /// Packets pass one after the other at a limited speed, and wait in a queue for it.
+    /// Packets are queued and forwarded at a limited rate.
     Limit {
-        /// The speed.
+        /// The bandwidth.
         kbit_per_s: u64,
         /// A packet that would wait longer is dropped.
         queue_ms: u64,
     },
-    /// Every packet is held for a while.
+    /// Every packet is delayed.
     Delay(Delays),
-    /// Some packets are held, and those after them go ahead.
+    /// Some packets are delayed so that later ones overtake them.
     Reorder {
-        /// How many of a thousand are held.
+        /// Delayed packets per thousand.
         permille: u32,
-        /// For how long.
+        /// The delay of those packets.
         hold_us: u64,
     },
 }
 
-/// How long packets are held.
+/// The parameters of a packet delay.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Delays {
-    /// On average, in microseconds.
+    /// The mean delay, in microseconds.
     pub mean_us: u64,
-    /// How far from the mean: what that means is said at [`Distribution`].
+    /// The spread around the mean, as defined by the [`Distribution`].
     pub jitter_us: u64,
     /// How delays are spread around the mean.
     pub distribution: Distribution,
-    /// How likely, in a thousand, a packet is held as long as the one before it instead of drawing
-    /// its own delay.
+    /// The probability, per thousand, that a packet reuses the previous packet's delay.
     pub correlation_permille: u32,
     /// Whether packets leave a link in the order in which they came.
     pub keep_order: bool,
 }
 
 named! {
-    /// How delays are spread around their mean. None is below 0.
+    /// The distribution of delays around their mean. Delays are never negative.
     Distribution, "distribution" {
-        /// Evenly from `mean - jitter` to `mean + jitter`.
+        /// Uniform from `mean - jitter` to `mean + jitter`.
         Uniform = "uniform",
-        /// Normally, with the jitter as standard deviation, and none further away than six.
+        /// Normal, with the jitter as standard deviation, limited to six standard deviations.
         Normal = "normal",
-        /// From `mean - jitter` with a heavy tail (Pareto's, of exponent 2): one packet in a
-        /// hundred is held longer than `mean + 8 jitter`, and none longer than `mean + 100 jitter`.
+        /// Pareto with exponent 2, starting at `mean - jitter`. One delay in a hundred exceeds
+        /// `mean + 8 jitter`, and none exceeds `mean + 100 jitter`.
         Pareto = "pareto",
     }
 }
 
 named! {
-    /// What becomes of the checksum of a corrupted packet.
+    /// How the checksum of a corrupted packet is handled.
     Checksums, "checksums" {
-        /// It stays as it was, so that the receiving kernel notices and drops the packet, as on a
-        /// real network.
+        /// The checksum is unchanged. The receiving kernel drops the packet, as on a real network.
         Wrong = "wrong",
-        /// It is made good again, so that the application receives wrong bytes. Only payload is
-        /// corrupted then.
+        /// The checksum is recomputed, so the application receives wrong bytes. Only the payload is
+        /// corrupted in this mode.
         Repaired = "repaired",
     }
 }
 
-/// What the rules of one fault have done.
+/// The packet counters of one fault's rules.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct RuleCounts {
-    /// Packets they were about.
+    /// Packets that matched.
     pub packets: u64,
-    /// Packets that something was done to: dropped, refused, corrupted, sent twice, held, made to
-    /// wait.
+    /// Packets that were dropped, refused, corrupted, duplicated, delayed or queued.
     pub affected: u64,
-    /// Packets dropped because the queue of a speed limit, or the switch's own, was full.
+    /// Packets dropped because a rate limit's queue or the switch's queue was full.
     pub overflowed: u64,
-    /// Packets held by a reordering that others did overtake.
+    /// Packets that were delayed for reordering and actually overtaken.
     pub overtaken: u64,
-    /// How long all packets together were held, in microseconds.
+    /// The total delay of all packets, in microseconds.
     pub held_us: u64,
 }
 
-/// Something a network may or may not be able to do.
+/// An optional capability of a network.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum NetworkAbility {
     /// [`Treatment::Cut`].
@@ -153,35 +149,33 @@ pub enum NetworkAbility {
 
 /// The network between the nodes and the clients.
 pub trait Network {
-    /// Whether this is possible here.
+    /// Checks that the network has this capability.
     ///
     /// # Errors
-    /// What is missing, and what to do about it.
+    /// Returns the missing requirement and a remedy.
     fn can(&self, ability: NetworkAbility) -> Result<(), Unavailable>;
 
-    /// From now on treats packets by these rules and by no others: one atomic swap, established
-    /// connections included. No rules heal everything: what a delay still holds then goes on at
-    /// once.
+    /// Atomically replaces all rules, including for established connections. An empty list heals
+    /// the network and immediately releases delayed packets.
     ///
-    /// Where several rules are about a packet, cuts come first, then refusals, losses, corruption,
-    /// duplication, speed limits, delays and reordering. So losses combine and delays add up. Rules
-    /// that stay keep counting where they were.
+    /// Rules that match the same packet apply in this order: cuts, refusals, losses, corruption,
+    /// duplication, rate limits, delays, reordering. Losses therefore combine and delays add up.
+    /// Rules that remain installed keep their counters.
     ///
     /// # Errors
-    /// Then nothing has changed.
+    /// On error, the rules are unchanged.
     fn set_rules(&self, rules: &[Rule]) -> Result<(), TargetError>;
 
-    /// What the rules of this fault have done so far, also when they are no more.
+    /// Returns the counters of this fault's rules, even after the rules are removed.
     fn counts(&self, fault: u64) -> RuleCounts;
 
-    /// Ends the TCP connections of a node to these others, as the kernel does when it gives one
-    /// up: both ends get an error at once. Only connections to or from one of these ports, all
-    /// where there are none.
+    /// Aborts the TCP connections between `node` and `others`. Both ends get an error immediately.
+    /// If `ports` is not empty, only connections to or from those ports are aborted.
     ///
-    /// Returns how many were ended: `{"reset" 4}`.
+    /// Returns the number of aborted connections: `{"reset" 4}`.
     ///
     /// # Errors
-    /// Some may have been ended.
+    /// On error, some connections may already have been aborted.
     fn reset_connections(
         &self,
         node: &str,

@@ -1,4 +1,4 @@
-//! What the faults of packets have in common: whose packets, and a rule of the network.
+//! Shared code for packet faults: selecting links and installing network rules.
 
 use std::collections::BTreeSet;
 
@@ -15,20 +15,20 @@ use crate::{
 };
 
 named! {
-    /// Whose connections with the nodes that a fault is about.
+    /// The peers whose traffic with the target nodes is affected.
     Peers, "peers" {
-        /// The other nodes'.
+        /// The other nodes.
         Nodes = "nodes",
-        /// The clients'.
+        /// The clients.
         Clients = "clients",
-        /// The other nodes' and the clients'.
+        /// The other nodes and the clients.
         All = "all",
     }
 }
 
 impl Default for Peers {
-    /// Clients go on reaching every node, so that a node that is alone is still asked and can
-    /// still give a wrong answer.
+    /// Clients can still reach every node, so an isolated node keeps receiving requests and can
+    /// give a wrong answer.
     fn default() -> Self {
         Peers::Nodes
     }
@@ -47,8 +47,7 @@ impl Peers {
 /// The most TCP or UDP ports that a fault may name.
 const PORTS_MAX: usize = 64;
 
-/// Declares the parameters of a fault of packets: its own, with their defaults, after those that
-/// all have.
+/// Declares the struct of a packet fault: the common fields, then its own with their defaults.
 macro_rules! packet_fault {
     ($(#[$about:meta])* $name:ident $(for $peers:ident)? {
         $($(#[$field_about:meta])* $field:ident: $type:ty = $default:expr),* $(,)?
@@ -57,16 +56,17 @@ macro_rules! packet_fault {
         #[derive(Debug, Clone, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
         #[serde(default, deny_unknown_fields)]
         pub struct $name {
-            /// Which nodes.
+            /// The target nodes.
             pub target: $crate::Role,
-            /// Whose connections with them.
+            /// The peers whose traffic with the targets is affected.
             pub peers: $crate::Peers,
-            /// Packets to these nodes, from them, or both.
+            /// Whether to affect packets to the targets, from them, or both.
             pub direction: $crate::Direction,
-            /// Exactly these directed links instead, as `[from, to]`: names of nodes, or `clients`.
+            /// Explicit directed links, which override the fields above. Each is `[from, to]`, with
+            /// node names or `clients`.
             #[serde(skip_serializing_if = "Vec::is_empty")]
             pub links: Vec<(crate::Name, crate::Name)>,
-            /// Only packets to or from one of these TCP or UDP ports; none for all packets.
+            /// Affects only packets to or from these TCP or UDP ports. Empty means all packets.
             #[serde(skip_serializing_if = "Vec::is_empty")]
             pub ports: Vec<u16>,
             $($(#[$field_about])* pub $field: $type,)*
@@ -76,7 +76,7 @@ macro_rules! packet_fault {
             fn default() -> Self {
                 Self {
                     target: $crate::Role::default(),
-                    // The first of these counts.
+                    // Use the macro's `for` argument if given, otherwise the default.
                     peers: [$($crate::Peers::$peers,)? $crate::Peers::default()][0],
                     direction: $crate::Direction::default(),
                     links: Vec::new(),
@@ -87,7 +87,6 @@ macro_rules! packet_fault {
         }
 
         impl $name {
-            /// Whose packets.
             fn scope_of(&self) -> $crate::packets::Scope<'_> {
                 $crate::packets::Scope {
                     target: self.target,
@@ -98,7 +97,7 @@ macro_rules! packet_fault {
                 }
             }
 
-            /// For these nodes' packets, with every other parameter as by default.
+            /// Creates a fault with this scope and default parameters.
             fn drawn(scope: $crate::packets::DrawnScope) -> Self {
                 Self {
                     target: scope.target,
@@ -112,7 +111,7 @@ macro_rules! packet_fault {
 }
 pub(crate) use packet_fault;
 
-/// Whose packets a fault is about.
+/// The packets that a fault affects.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Scope<'a> {
     pub target: Role,
@@ -122,7 +121,7 @@ pub(crate) struct Scope<'a> {
     pub ports: &'a [u16],
 }
 
-/// Whose packets a drawn fault is about.
+/// A randomly drawn scope.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct DrawnScope {
     pub target: Role,
@@ -131,7 +130,7 @@ pub(crate) struct DrawnScope {
 }
 
 impl DrawnScope {
-    /// Draws from decks of their own for each kind; `None` where a node has no peers.
+    /// Draws a scope from the kind's own decks. Returns `None` with fewer than two nodes.
     pub fn draw(draws: &mut Draws<'_>, decks: [&'static str; 3]) -> Option<Self> {
         use Role::{All, Follower, Leader, Minority, One};
         if draws.nodes.len() < 2 {
@@ -155,7 +154,7 @@ impl DrawnScope {
 }
 
 impl Scope<'_> {
-    /// The nodes and the links meant, given the order of preference and the leader.
+    /// Returns the selected nodes and links, given the order of preference and the leader.
     pub fn resolve(&self, order: &[Name], leader: Option<&str>) -> (Vec<Name>, Vec<Link>) {
         if !self.links.is_empty() {
             return self.given(order);
@@ -176,7 +175,7 @@ impl Scope<'_> {
                 links.extend(self.direction.includes(false).then(|| link(peer, node)));
             }
         }
-        // Between two targets each link is meant by both.
+        // A link between two targets may have been added twice.
         links.sort();
         links.dedup();
         if links.is_empty() {
@@ -185,7 +184,7 @@ impl Scope<'_> {
         (targets, links)
     }
 
-    /// The links that were given, and their nodes; none where one is not there.
+    /// Returns the nodes and links of the explicit list. Both are empty if any link is invalid.
     fn given(&self, order: &[Name]) -> (Vec<Name>, Vec<Link>) {
         let is_there = |name: &Name| order.contains(name) || &**name == CLIENTS;
         let is_link = |(from, to): &(Name, Name)| from != to && is_there(from) && is_there(to);
@@ -201,12 +200,12 @@ impl Scope<'_> {
         (order.iter().filter(is_end).cloned().collect(), links)
     }
 
-    /// Whether it depends on who leads.
+    /// Returns whether the selection depends on the leader.
     pub fn is_about_leader(&self) -> bool {
         self.links.is_empty() && self.target.is_about_leader()
     }
 
-    /// The field that says whose, and what stands there.
+    /// Returns the name and value of the field that selects the links.
     pub fn choice(&self) -> (&'static str, String) {
         if self.links.is_empty() {
             return ("target", self.target.to_string());
@@ -218,7 +217,7 @@ impl Scope<'_> {
         ("links", links.collect::<Vec<_>>().join(", "))
     }
 
-    /// What is wrong with it, where that can be told without knowing the nodes.
+    /// Validates the parts of the scope that do not depend on the nodes.
     fn problem(&self) -> Option<(&'static str, String)> {
         ports_problem(self.ports)
     }
@@ -232,13 +231,13 @@ pub(crate) fn ports_problem(ports: &[u16]) -> Option<(&'static str, String)> {
     (count > PORTS_MAX).then(|| ("ports", format!("{count} are more than {PORTS_MAX}")))
 }
 
-/// Refuses a share above all or none at all.
+/// Rejects a rate outside 1 to 1000.
 pub(crate) fn permille_problem(permille: u32) -> Option<(&'static str, String)> {
     let is_share = (1..=1000).contains(&permille);
     (!is_share).then(|| ("permille", format!("{permille}, expected 1 to 1000")))
 }
 
-/// Refuses a correlation that would never end.
+/// Rejects a correlation that would repeat one outcome forever.
 pub(crate) fn correlation_problem(permille: u32) -> Option<(&'static str, String)> {
     (permille > 999).then(|| {
         let why = format!("{permille}, expected 0 to 999");
@@ -246,36 +245,36 @@ pub(crate) fn correlation_problem(permille: u32) -> Option<(&'static str, String
     })
 }
 
-/// Refuses a time beyond an hour.
+/// Rejects a duration longer than an hour.
 pub(crate) fn time_problem(field: &'static str, ms: u64) -> Option<(&'static str, String)> {
     (ms > 3_600_000).then(|| (field, format!("{ms} ms is more than an hour")))
 }
 
-/// A fault that is a rule about packets.
+/// A fault that consists of one packet rule.
 pub(crate) trait PacketFault {
-    /// One of this kind for a drawn schedule.
+    /// Draws random parameters.
     fn draw(draws: &mut Draws<'_>) -> Option<Self>
     where
         Self: Sized;
 
-    /// What is wrong with its own parameters.
+    /// Validates the parameters specific to this kind.
     fn problem(&self) -> Option<(&'static str, String)>;
 
-    /// Whose packets.
+    /// Returns the packets that the fault affects.
     fn scope(&self) -> Scope<'_>;
 
-    /// What is done to them.
+    /// Returns the action for those packets.
     fn treatment(&self) -> Treatment;
 
-    /// What is to be done besides, once the rule is in force, and what shows it.
+    /// Runs any extra action after the rule is installed, and returns its evidence.
     fn once_in_force(&self, _: &Prepared, _: &dyn Target) -> Vec<(Value, Value)> {
         Vec::new()
     }
 
-    /// What shows what it did: names and numbers.
+    /// Returns the named counters to record as evidence.
     fn evidence(&self, counts: &RuleCounts) -> Vec<(&'static str, u64)>;
 
-    /// Whether it did anything.
+    /// Returns whether the counters show an effect.
     fn was_effective(&self, counts: &RuleCounts) -> bool {
         counts.affected > 0
     }
@@ -330,7 +329,7 @@ impl<T: PacketFault> FaultKind for T {
     }
 }
 
-/// Adds a rule to those that stand. Whether it takes effect shows when packets come.
+/// Adds a rule to the active rules. Its effect is unknown until packets match it.
 pub(crate) fn impose(rule: Rule, target: &dyn Target, standing: &mut Standing) -> Effect {
     let (fault, links) = (rule.fault, rule.links.len() as u64);
     standing.rules.insert(fault, rule);
@@ -340,7 +339,7 @@ pub(crate) fn impose(rule: Rule, target: &dyn Target, standing: &mut Standing) -
             ..Effect::default()
         },
         Err(error) => {
-            // Not in force, so the next swap by another fault must not bring it in.
+            // The rule was not installed, and another fault's update must not install it.
             standing.rules.remove(&fault);
             Effect {
                 effective: Some(false),
@@ -351,7 +350,7 @@ pub(crate) fn impose(rule: Rule, target: &dyn Target, standing: &mut Standing) -
     }
 }
 
-/// Takes a fault's rule away, and tells what it did.
+/// Removes a fault's rule and reports its effect.
 pub(crate) fn lift(
     fault: u64,
     target: &dyn Target,
@@ -402,7 +401,7 @@ pub(crate) fn link(from: &Name, to: &Name) -> Link {
     }
 }
 
-/// Links as a history records them.
+/// Converts links to their representation in a history.
 pub(crate) fn links_value(links: &[Link]) -> Value {
     let link = |link: &Link| {
         Value::List(vec![

@@ -1,4 +1,4 @@
-//! Partition: directed links cut in one swap; healed by a swap without them.
+//! Partition: directed links are cut atomically, and restored atomically by healing.
 
 use serde::{Deserialize, Serialize};
 
@@ -16,22 +16,22 @@ use crate::{
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct Partition {
-    /// How.
+    /// How the nodes are divided.
     pub shape: Shape,
-    /// Whether both directions are cut, or only what comes to the nodes set apart or from them.
+    /// Whether to drop packets to the isolated nodes, from them, or both.
     pub direction: Direction,
-    /// Whom they are cut off from: the other nodes, the clients, or both.
+    /// Whether the nodes are cut off from the other nodes, the clients, or both.
     pub peers: Peers,
-    /// Only packets to or from one of these TCP or UDP ports; none for all packets.
+    /// Drops only packets to or from these TCP or UDP ports. Empty means all packets.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub ports: Vec<u16>,
-    /// Cut in the first half of each period of so many milliseconds and joined in the second; 0 for
-    /// cut all the time.
+    /// The flapping period. Links are cut in its first half and restored in its second. 0 keeps
+    /// them cut.
     pub flap_period_ms: u64,
 }
 
 impl Partition {
-    /// The links that it cuts, given the order of preference and the leader.
+    /// Returns the links to cut, given the order of preference and the leader.
     pub(crate) fn links(&self, order: &[Name], leader: Option<&str>) -> Vec<Link> {
         let mut links = self.shape.cuts(self.direction, order, leader);
         if links.is_empty() {
@@ -61,11 +61,11 @@ impl FaultKind for Partition {
         use Direction::{Both, In, Out};
         let divides = |shape: &&Shape| !shape.cuts(Both, draws.nodes, None).is_empty();
         let mut shapes: Vec<Shape> = Shape::ALL.iter().filter(divides).copied().collect();
-        // A star around the leader would cut nothing that is in use. Scenarios know where to put one.
+        // A star around the leader would cut no link in use, so stars are left to scenarios.
         shapes.retain(|shape| *shape != Shape::Star);
         let shape = draws.deal("partition", &shapes)?;
         let direction = draws.deal("partition direction", &[Both, Both, Both, Both, In, Out])?;
-        // Clients that still ask a node set apart are what finds wrong answers.
+        // Clients usually stay connected, because requests to isolated nodes expose wrong answers.
         let reach = [[Peers::Nodes; 7].as_slice(), &[Peers::All]].concat();
         let peers = draws.deal("partition peers", &reach)?;
         let flaps = draws.deal(

@@ -10,11 +10,11 @@ use crate::kind::{Effect, FaultKind, Prepared, facts};
 use crate::standing::Standing;
 use crate::{Role, Target, Unavailable, Undo};
 
-/// Stops nodes and lets them go on.
+/// Pauses nodes. Healing resumes them.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct Pause {
-    /// Which nodes.
+    /// The target nodes.
     pub target: Role,
 }
 
@@ -73,7 +73,7 @@ impl FaultKind for Pause {
     }
 }
 
-/// Whether there are processes, and the kernel says of each that it is stopped.
+/// Returns whether there is at least one process and the kernel reports all as stopped.
 fn all_stopped(states: &Value) -> bool {
     let states: Vec<&str> = facts(states)
         .into_iter()

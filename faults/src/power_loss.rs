@@ -14,14 +14,14 @@ use crate::{Role, Target, Unavailable, Undo};
 /// How long an armed power failure may wait.
 const WAIT_MS_MAX: u64 = 60_000;
 
-/// Cuts the power of nodes, of all of them at once, and starts them again.
+/// Cuts the power of all target nodes at once. Healing restarts them.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct PowerLoss {
-    /// Which nodes.
+    /// The target nodes.
     pub target: Role,
-    /// How long to wait for a moment in which the node has something to lose, in milliseconds: a
-    /// program that syncs after each write has for a few microseconds at a time only.
+    /// How long to wait for the node to have unsynced data, in milliseconds. A program that syncs
+    /// after each write has such data for only microseconds at a time.
     pub wait_ms: u64,
 }
 
@@ -55,8 +55,8 @@ impl FaultKind for PowerLoss {
         Aim::Nodes(self.target)
     }
 
-    /// Half of them are healed almost at once: a node that is back within the same election shows
-    /// what it has forgotten.
+    /// Half of all power losses are healed almost immediately. A restart within the same election
+    /// exposes state that the node failed to persist.
     fn own_length_ms(&self, draws: &mut Draws<'_>) -> Option<u64> {
         (draws.stream.chance(1, 2)).then(|| draws.between(50, 299))
     }
@@ -72,7 +72,7 @@ impl FaultKind for PowerLoss {
         target: &dyn Target,
         standing: &mut Standing,
     ) -> Effect {
-        // All before any is killed: else the others would notice, and have nothing to lose.
+        // Arm all nodes first. Otherwise the rest would notice the kill and have no data to lose.
         let armed = Effect::on_each(&prepared.targets, |node| {
             disks(target)?.arm_power_loss(node).map(|()| Value::Nil)
         });
@@ -100,7 +100,7 @@ impl FaultKind for PowerLoss {
     }
 }
 
-/// A power failure that took nothing was a mere kill.
+/// Returns whether data was lost. Otherwise the power failure was only a kill.
 fn lost_something(evidence: &Value) -> bool {
     let lost = |name| evidence.get(name).and_then(Value::as_int).unwrap_or(0);
     ["lost_bytes", "lost_names", "lost_truncations"]

@@ -1,4 +1,4 @@
-//! Profiles: which kinds of faults, how often and how many at once, for a purpose.
+//! Profiles: presets for the kinds, frequency and overlap of faults.
 
 use std::collections::BTreeMap;
 
@@ -6,18 +6,18 @@ use crate::names::named;
 use crate::{Kind, Rhythm};
 
 named! {
-    /// What drawn faults are for.
+    /// A preset for random schedules.
     Profile, "profile" {
         /// Now and then a node is killed or paused or cut off, never two faults at once.
         Gentle = "gentle",
-        /// Kills, pauses and partitions: what every consensus system must stand.
+        /// Kills, pauses and partitions, which every consensus system must tolerate.
         Default = "default",
-        /// Everything that a correct system must stand and that needs no special file system, more
-        /// often, and several at once.
+        /// Frequent, overlapping faults of the kinds that a correct system must tolerate and that
+        /// need no special file system.
         Hostile = "hostile",
         /// Power failures, torn writes, full and failing disks, while leaders change.
         Disk = "disk",
-        /// Clocks that are wrong in every way, while leaders change.
+        /// All kinds of clock faults, combined with leader changes.
         Clock = "clock",
         /// Scenarios with faults of every family, as far as the system and the machine allow them.
         Explore = "explore",
@@ -25,13 +25,13 @@ named! {
 }
 
 impl Default for Profile {
-    /// What every consensus system must stand.
+    /// The faults that every consensus system must tolerate.
     fn default() -> Self {
         Profile::Default
     }
 }
 
-/// What a hostile world has besides kills, pauses and partitions.
+/// The kinds that the hostile profile adds to kills, pauses and partitions.
 const HOSTILE: [Kind; 17] = [
     Kind::Restart,
     Kind::Reboot,
@@ -52,7 +52,7 @@ const HOSTILE: [Kind; 17] = [
     Kind::ClockDrift,
 ];
 
-/// Faults that scenarios use, and some that a correct system stands anywhere.
+/// The faults that scenarios use, plus some that a correct system always tolerates.
 const EXPLORED: [(Kind, u32); 21] = [
     (Kind::Kill, 3),
     (Kind::Pause, 1),
@@ -78,9 +78,9 @@ const EXPLORED: [(Kind, u32); 21] = [
 ];
 
 impl Profile {
-    /// The kinds it draws from, with their weights.
+    /// Returns the profile's fault kinds and their weights.
     pub fn kinds(self) -> BTreeMap<Kind, u32> {
-        // Partitions come twice as often: of them there are most sorts.
+        // Partitions get double weight because they have the most variants.
         let basic = [(Kind::Kill, 1), (Kind::Pause, 1), (Kind::Partition, 2)];
         match self {
             Profile::Gentle | Profile::Default => BTreeMap::from(basic),
@@ -93,7 +93,7 @@ impl Profile {
             Profile::Disk => {
                 let mut kinds = BTreeMap::from([(Kind::Kill, 1), (Kind::Partition, 1)]);
                 kinds.extend(Kind::OF_SOUND_DISKS.map(|kind| (kind, 1)));
-                // Of crash points there are most sorts, and power failures show most.
+                // Crash points have the most variants, and power failures reveal the most.
                 kinds.extend([(Kind::CrashPoint, 2), (Kind::PowerLoss, 3)]);
                 kinds
             }
@@ -109,7 +109,7 @@ impl Profile {
         }
     }
 
-    /// When they begin and end.
+    /// Returns the timing of the profile's faults.
     pub fn rhythm(self) -> Rhythm {
         match self {
             Profile::Gentle => Rhythm {

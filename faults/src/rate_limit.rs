@@ -1,11 +1,11 @@
-//! Rate limit: a link lets only so much pass, and the rest waits in a queue or is dropped.
+//! Rate limit: a link has limited bandwidth, and excess packets are queued or dropped.
 
 use crate::draws::Draws;
 use crate::packets::{DrawnScope, PacketFault, Scope, packet_fault, time_problem};
 use crate::{RuleCounts, Treatment};
 
 packet_fault! {
-    /// Makes links slow.
+    /// Limits the bandwidth of links.
     RateLimit {
         /// The speed of each directed link, in kilobits (1000 bits) per second.
         kbit_per_s: u64 = 1_000,
@@ -14,7 +14,7 @@ packet_fault! {
     }
 }
 
-/// Nothing is slower than a byte per second or faster than 100 Gbit/s.
+/// 100 Gbit/s.
 const KBIT_PER_S_MAX: u64 = 100_000_000;
 
 impl PacketFault for RateLimit {

@@ -1,4 +1,4 @@
-//! Reboot: a node that is killed, and started as on a machine that was switched on a moment ago.
+//! Reboot: a node is killed and restarted as if its machine had rebooted.
 
 use histories::Value;
 use serde::{Deserialize, Serialize};
@@ -10,22 +10,22 @@ use crate::kind::{Effect, FaultKind, Prepared};
 use crate::standing::Standing;
 use crate::{Role, Target, TargetError, Unavailable, Undo};
 
-/// Kills nodes and starts them with clocks of elapsed time that began anew, as they do when a
-/// machine is switched on: a restart of a program alone never shows that.
+/// Kills nodes and restarts them with their monotonic clocks reset, as after a reboot. A process
+/// restart alone never resets these clocks.
 ///
-/// What the node sees of `CLOCK_MONOTONIC` and `CLOCK_BOOTTIME` stays so through every later start,
-/// as that of a machine does, until its next reboot.
+/// As on a real machine, the node's `CLOCK_MONOTONIC` and `CLOCK_BOOTTIME` keep their new origin
+/// across later restarts, until its next reboot.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct Reboot {
-    /// Which nodes.
+    /// The target nodes.
     pub target: Role,
-    /// For how long its machine seems to have run when the node starts.
+    /// The apparent uptime of the machine when the node starts.
     pub uptime_ms: u64,
 }
 
-/// What is drawn: a machine that has just started, and those that have run for a few seconds less
-/// than 31 and 32 bits of milliseconds can count.
+/// Uptimes for random schedules: just after boot, and a few seconds before a 31-bit or 32-bit
+/// millisecond counter overflows.
 const UPTIMES_MS: &[u64] = &[5_000, (1 << 31) - 4_000, (1 << 32) - 4_000];
 
 /// A hundred years.
@@ -77,7 +77,7 @@ impl FaultKind for Reboot {
         standing: &mut Standing,
     ) -> Effect {
         let mut killed = kill(id, &prepared.targets, target, standing);
-        // The other half of it shows when it starts.
+        // The clock reset can only be verified when the node restarts.
         if killed.effective == Some(true) {
             killed.effective = None;
         }
@@ -104,7 +104,7 @@ impl FaultKind for Reboot {
     }
 }
 
-/// Whether a process of the node is shown the uptime that was asked for, and what has passed since.
+/// Returns whether the node sees the requested uptime, allowing for the time elapsed since.
 fn shows_uptime(node: &Value, asked_ms: u64) -> bool {
     let number = |name: &str| node.get(name).and_then(Value::as_int);
     let (Some(uptime_ms), Some(passed_ms)) = (number("uptime_ms"), number("passed_ms")) else {

@@ -1,5 +1,4 @@
-//! Refuse connections: whoever opens a TCP connection gets a reset, as from a host on which nobody
-//! listens.
+//! Refuse connections: TCP connection attempts get a reset, as from a closed port.
 
 use histories::Value;
 
@@ -9,12 +8,11 @@ use crate::packets::{DrawnScope, PacketFault, Scope, packet_fault, permille_prob
 use crate::{Direction, Name, Peers, RuleCounts, Target, Treatment};
 
 packet_fault! {
-    /// Refuses new TCP connections. The direction is that in which they are opened.
+    /// Refuses new TCP connections. `direction` refers to the packet that opens the connection.
     RefuseConnections for All {
-        /// How many attempts of a thousand.
+        /// Refused attempts per thousand.
         permille: u32 = 1_000,
-        /// Whether the connections that exist are ended first, so that new ones are needed, where
-        /// the kernel can.
+        /// Whether to also reset existing connections to force reconnects, if the kernel can.
         reset: bool = true,
     }
 }
@@ -26,7 +24,7 @@ impl PacketFault for RefuseConnections {
         let permille = draws.deal("refuse share", &[1_000, 500])?;
         Some(RefuseConnections {
             permille,
-            // Few connect, so that less would seldom show anything.
+            // Connection attempts are rare, so a narrower scope would seldom have an effect.
             peers: Peers::All,
             direction: Direction::Both,
             ..Self::drawn(scope)
@@ -58,7 +56,7 @@ impl PacketFault for RefuseConnections {
                 _ => None,
             });
             let others: Vec<Name> = others.collect();
-            // A kernel that cannot says so here; refusing is what was asked for.
+            // A failed reset only goes into the evidence, because the refusals still work.
             let done = network.reset_connections(node, &others, &self.ports);
             (
                 node.clone(),

@@ -1,4 +1,4 @@
-//! Reorder: some packets are held, and those that were sent after them arrive before them.
+//! Reorder: some packets are delayed so that later ones overtake them.
 
 use crate::draws::Draws;
 use crate::packets::{
@@ -9,9 +9,9 @@ use crate::{RuleCounts, Treatment};
 packet_fault! {
     /// Lets packets overtake others.
     Reorder {
-        /// How many of a thousand are held.
+        /// Delayed packets per thousand.
         permille: u32 = 200,
-        /// For how long.
+        /// The delay of those packets.
         hold_ms: u64 = 20,
     }
 }

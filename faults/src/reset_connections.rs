@@ -1,5 +1,5 @@
-//! Reset connections: the kernel ends the TCP connections of a node, once. Both ends get an error at
-//! once, and may connect again.
+//! Reset connections: the kernel aborts a node's TCP connections once. Both ends get an error
+//! immediately and may reconnect.
 
 use serde::{Deserialize, Serialize};
 
@@ -10,15 +10,15 @@ use crate::packets::ports_problem;
 use crate::standing::Standing;
 use crate::{CLIENTS, Name, NetworkAbility, Peers, Role, Target, TargetError, Unavailable, Undo};
 
-/// Ends the TCP connections of nodes.
+/// Aborts the TCP connections of nodes.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct ResetConnections {
-    /// Which nodes.
+    /// The target nodes.
     pub target: Role,
-    /// Whose connections with them.
+    /// The peers whose connections with the targets are aborted.
     pub peers: Peers,
-    /// Only connections to or from one of these ports; none for all.
+    /// Aborts only connections to or from these ports. Empty means all connections.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub ports: Vec<u16>,
 }
@@ -44,7 +44,7 @@ impl FaultKind for ResetConnections {
         let peers = draws.deal("reset peers", &[Peers::All, Peers::All, Peers::Nodes])?;
         Some(ResetConnections {
             target,
-            // A node alone has connections with clients only.
+            // A single node has only client connections.
             peers: if draws.nodes.len() < 2 {
                 Peers::Clients
             } else {
@@ -62,12 +62,12 @@ impl FaultKind for ResetConnections {
         Aim::Nodes(self.target)
     }
 
-    /// Its nodes go on serving.
+    /// The target nodes keep serving.
     fn takes_majority_down(&self) -> bool {
         false
     }
 
-    /// It is over at once; what lasts is what it led to.
+    /// A reset is a one-off action, so the duration only covers its consequences.
     fn own_length_ms(&self, draws: &mut Draws<'_>) -> Option<u64> {
         Some(draws.between(50, 300))
     }

@@ -1,4 +1,4 @@
-//! Restart: a node asked to end (SIGTERM), and started again on the data it left in good order.
+//! Restart: a node is shut down gracefully with SIGTERM and restarted on its existing data.
 
 use serde::{Deserialize, Serialize};
 
@@ -9,17 +9,17 @@ use crate::kind::{Effect, FaultKind, Prepared};
 use crate::standing::Standing;
 use crate::{Role, Target, Unavailable, Undo};
 
-/// Restarts nodes gracefully: they are asked to end, and ended by SIGKILL if they have not in time.
+/// Restarts nodes gracefully. A node that does not exit in time gets SIGKILL.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct Restart {
-    /// Which nodes.
+    /// The target nodes.
     pub target: Role,
-    /// How long each may take to end by itself.
+    /// How long each node may take to exit after SIGTERM.
     pub grace_ms: u64,
 }
 
-/// While a node takes its time, no other fault begins or ends.
+/// The grace period is limited because no other fault can begin or end during it.
 const GRACE_MS_MAX: u64 = 60_000;
 
 impl Default for Restart {
@@ -68,7 +68,7 @@ impl FaultKind for Restart {
     ) -> Effect {
         let mut effect = Effect::on_each(&prepared.targets, |node| {
             standing.down.hold(node, id);
-            // One that a pause holds stopped cannot answer, so it is not waited for.
+            // A paused node cannot handle SIGTERM, so it gets no grace period.
             let is_stopped = standing.stopped.is_held(node);
             let grace_ms = if is_stopped { 0 } else { self.grace_ms };
             let ended = target.terminate(node, grace_ms)?;
@@ -90,7 +90,7 @@ impl FaultKind for Restart {
     }
 }
 
-/// What is wrong with the time that a node may take to end by itself.
+/// Rejects a grace period that is too long.
 pub(crate) fn grace_problem(grace_ms: u64) -> Option<(&'static str, String)> {
     let too_long = grace_ms > GRACE_MS_MAX;
     too_long.then(|| ("grace_ms", format!("at most {GRACE_MS_MAX}")))

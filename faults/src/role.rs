@@ -1,23 +1,22 @@
-//! Which nodes a fault acts on, by the part they play.
+//! Selection of target nodes by role.
 
 use crate::Name;
 use crate::names::named;
 
 named! {
-    /// Which nodes a kill or a pause acts on.
+    /// The nodes that a fault acts on.
     Role, "target" {
         /// The leader; the first in the plan's order when no leader is known.
         Leader = "leader",
         /// The first in the plan's order that is not the leader.
         Follower = "follower",
-        /// Every node but the leader; every node but the first in the plan's order when no leader is
-        /// known.
+        /// Every node but the leader, or but the first in the plan's order if no leader is known.
         Followers = "followers",
-        /// As many as can be lost while a majority goes on: 2 of 5, 1 of 4.
+        /// The largest minority: 2 of 5, 1 of 4.
         Minority = "minority",
         /// The smallest majority: 3 of 5, 3 of 4.
         Majority = "majority",
-        /// One node, whatever its part.
+        /// One node, regardless of its role.
         One = "one",
         /// Every node.
         All = "all",
@@ -25,8 +24,8 @@ named! {
 }
 
 impl Role {
-    /// The nodes meant, given the plan's order of preference and the leader at this moment. Draws
-    /// nothing, so that a replay chooses alike. Empty where there is no such node.
+    /// Returns the selected nodes, which may be none, given the plan's order and the current
+    /// leader. It uses no randomness, so a replay makes the same choice.
     pub fn resolve(self, order: &[Name], leader: Option<&str>) -> Vec<Name> {
         let minority = order.len().saturating_sub(1) / 2;
         let first = |count: usize| order.iter().take(count).cloned().collect();
@@ -55,25 +54,25 @@ impl Role {
 }
 
 impl Role {
-    /// Whether a majority of the nodes is meant, or more (of two nodes, one of them).
+    /// Returns whether the role selects at least a majority, or one node of two for `Followers`.
     pub fn is_majority(self) -> bool {
         matches!(self, Role::Followers | Role::Majority | Role::All)
     }
 
-    /// Whether the nodes meant depend on who leads.
+    /// Returns whether the selection depends on the leader.
     pub fn is_about_leader(self) -> bool {
         matches!(self, Role::Leader | Role::Follower | Role::Followers)
     }
 }
 
 impl Default for Role {
-    /// One node, whatever its part.
+    /// One node, regardless of its role.
     fn default() -> Self {
         Role::One
     }
 }
 
-/// The leader where it is one of `order`, else the first of `order`.
+/// Returns the leader if it is in `order`, otherwise the first node of `order`.
 pub(crate) fn leader_or_first<'a>(order: &'a [Name], leader: Option<&str>) -> Option<&'a Name> {
     order
         .iter()
@@ -85,7 +84,7 @@ pub(crate) fn leader_or_first<'a>(order: &'a [Name], leader: Option<&str>) -> Op
 mod tests {
     use super::*;
 
-    /// Nodes that `role` means, with n2 as the leader, written without their `n`.
+    /// Checks the nodes that `role` selects. `order` and `expected` omit the `n` of node names.
     fn check(role: Role, order: &str, leader: Option<&str>, expected: &str) {
         let order: Vec<Name> = order
             .chars()

@@ -1,5 +1,4 @@
-//! Rollback: an upgraded node is ended and started with the version before, on the data that the newer
-//! one has left.
+//! Rollback: an upgraded node restarts on the previous version, with the newer version's data.
 
 use histories::Value;
 use serde::{Deserialize, Serialize};
@@ -16,16 +15,16 @@ use crate::{Name, Role, Target, Unavailable, Undo};
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct Rollback {
-    /// Which nodes; those that were upgraded before others.
+    /// The target nodes. Upgraded nodes are preferred.
     pub target: Role,
-    /// How long each may take to end by itself.
+    /// How long each node may take to exit after SIGTERM.
     pub grace_ms: u64,
 }
 
-/// What is said of a node that has the oldest version.
+/// The evidence for a node that is on the oldest version.
 const NOTHING_BEFORE: &str = "not upgraded: there is no version to go back to";
 
-/// Who is rolled back, by weight: one node, or all.
+/// Target roles, repeated by weight: one node or all.
 const TARGETS: [Role; 4] = [Role::One, Role::One, Role::Leader, Role::All];
 
 impl Default for Rollback {
@@ -57,12 +56,12 @@ impl FaultKind for Rollback {
         Aim::Nodes(self.target)
     }
 
-    /// They are back at once, unless they refuse the data.
+    /// The nodes restart immediately, unless they reject the data.
     fn takes_majority_down(&self) -> bool {
         false
     }
 
-    /// Those first that have a version to go back to; of these, those that run.
+    /// Prefers nodes that can be rolled back, and among those the running ones.
     fn preferred(&self, order: &[Name], standing: &Standing) -> Vec<Name> {
         let mut order = standing.running_first(order);
         let versions = &standing.versions;
@@ -86,7 +85,7 @@ impl FaultKind for Rollback {
                 return Ok(Value::from(NOTHING_BEFORE));
             }
             let was_back = standing.versions.back.is_held(node);
-            // Held even if what follows fails: the node may have the older version by then.
+            // Held even if the restart fails: the node may already have the older version.
             standing.versions.back.hold(node, id);
             match was_back {
                 true => Ok(Value::from("rolled back by another fault")),
@@ -114,12 +113,12 @@ impl FaultKind for Rollback {
             }
             let brought = bring(node, self.change(WAIT_MS), target, standing);
             if brought.is_err() {
-                // It is tried again.
+                // Keep the hold so that healing can be retried.
                 standing.versions.back.hold(node, id);
             }
             brought
         });
-        // One that was down when it began came back with the older version since.
+        // A node that was down at injection may since have restarted on the older version.
         let ran = |seen: &Value| seen.get("before")?.get("version").cloned();
         effect.effective = effect.any(|seen| ran(seen).is_some()).then_some(true);
         effect

@@ -1,8 +1,8 @@
-//! The schedule: which fault happens when and to whom, as data of the plan.
+//! The schedule: the part of the plan that lists faults with their times and targets.
 //!
-//! Everything is chosen when the schedule is drawn, but for who leads at that moment: each entry
-//! carries the nodes in an order drawn from the seed, and every later choice takes the first in
-//! that order that fits. So a replay draws nothing.
+//! Drawing a schedule fixes everything except which node will be the leader. Each entry lists the
+//! nodes in a seeded random order, and later choices take the first suitable node in that order.
+//! A replay therefore needs no randomness.
 
 mod agenda;
 mod draw;
@@ -29,7 +29,7 @@ use crate::{Action, Condition, Name};
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(transparent)]
 pub struct Schedule {
-    /// The faults, sorted by when they begin when drawn; in any order when written by hand.
+    /// The faults. A drawn schedule is sorted by start time. A handwritten one need not be.
     pub faults: Vec<Planned>,
 }
 
@@ -37,27 +37,27 @@ pub struct Schedule {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(try_from = "Entry", into = "Entry")]
 pub struct Planned {
-    /// Its number in the run: the history's events of this fault carry it. 0 until
-    /// [`complete`](Schedule::complete) has given one to a fault written without.
+    /// The ID that the fault's events carry in the history. If the plan omits it, it is 0 until
+    /// [`complete`](Schedule::complete) assigns one.
     pub id: u64,
-    /// When it begins at the earliest, in milliseconds after the start of the clients.
+    /// The earliest start time, in milliseconds after the clients start.
     pub at_ms: u64,
-    /// What must come about before it begins, in this order.
+    /// Conditions that must be met, in order, before the fault begins.
     pub after: Vec<Condition>,
-    /// How long after that it begins, in milliseconds.
+    /// An extra delay after `at_ms` and `after` are satisfied, in milliseconds.
     pub delay_ms: u64,
-    /// How long it lasts at most, in milliseconds.
+    /// The maximum duration, in milliseconds.
     pub for_ms: u64,
-    /// What ends it before that, when all of it has come about, in this order, since it began; none
-    /// for only the time.
+    /// Conditions that end the fault early once all are met, in order, counting from its start. If
+    /// empty, only `for_ms` applies.
     pub until: Vec<Condition>,
-    /// What is done.
+    /// The fault and its parameters.
     pub action: Action,
-    /// The nodes in the order in which they are preferred for it. Names such as `leader@old` may come first.
+    /// The nodes in order of preference as targets. Aliases such as `leader@old` may come first.
     pub order: Vec<Name>,
 }
 
-/// Everything that is wrong with a schedule.
+/// All validation errors of a schedule.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub struct ScheduleError {
     /// The problems, in the order of the schedule.
@@ -73,27 +73,27 @@ impl fmt::Display for ScheduleError {
     }
 }
 
-/// One thing wrong with one entry of a schedule.
+/// A validation error in one entry of a schedule.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("schedule[{entry}].{field}: {why}")]
 pub struct Problem {
-    /// The entry, from 0.
+    /// The 0-based index of the entry.
     pub entry: usize,
-    /// The field to be put right.
+    /// The invalid field.
     pub field: &'static str,
-    /// What is wrong with it.
+    /// The reason it is invalid.
     pub why: String,
 }
 
 impl Schedule {
-    /// Fills in what a schedule written by hand leaves open: numbers by position, and from the seed
-    /// the order of the nodes that an entry does not name. Changes nothing that is there.
+    /// Completes a handwritten schedule. Assigns missing IDs by position, and appends the nodes
+    /// that an entry omits in a seeded random order. Existing values are kept.
     pub fn complete(&mut self, seed: u64, nodes: &[Name]) {
         for (number, planned) in (1..).zip(&mut self.faults) {
             if planned.id == 0 {
                 planned.id = number;
             }
-            // A stream for each entry: what one says of its nodes changes nothing for the others.
+            // Each entry has its own stream, so editing one order does not affect the others.
             let mut stream = Stream::new(seed, Purpose::Schedule, number as u32);
             let mut rest: Vec<Name> = nodes.to_vec();
             rest.retain(|node| !planned.order.contains(node));
@@ -105,7 +105,7 @@ impl Schedule {
     /// Checks a schedule, which may have been edited by hand, against the run it is for.
     ///
     /// # Errors
-    /// Every problem, with the entry and the field.
+    /// Returns every problem, each with its entry and field.
     pub fn validate(&self, nodes: &[Name], duration_ms: u64) -> Result<(), ScheduleError> {
         let mut problems = Vec::new();
         let mut ids = BTreeSet::new();
@@ -178,7 +178,7 @@ impl Planned {
         }
     }
 
-    /// Whether it would do nothing with these nodes, whoever leads.
+    /// Returns whether the fault has no targets among these nodes, regardless of the leader.
     fn hits_nothing(&self, order: &[Name]) -> bool {
         let leader = order.first().map(|node| &**node);
         let prepared = self.action.fault().prepare(order, leader);
@@ -190,7 +190,7 @@ fn no_node(stranger: &Name, nodes: &[Name]) -> String {
     format!("no node {stranger:?} (known: {})", nodes.join(", "))
 }
 
-/// Why `order` does not name each of these nodes once, if it does not.
+/// Returns an error message unless `order` names each node exactly once.
 fn why_no_permutation(order: &[Name], nodes: &[Name]) -> Option<String> {
     if let Some(stranger) = order.iter().find(|name| !nodes.contains(name)) {
         return Some(no_node(stranger, nodes));

@@ -28,13 +28,13 @@ named! {
 }
 
 named! {
-    /// Which packets a fault is about, as seen from the nodes that it sets apart or targets.
+    /// The direction of the affected packets, relative to the isolated or targeted nodes.
     Direction, "direction" {
-        /// All between them and the others.
+        /// Packets in both directions.
         Both = "both",
-        /// Those to them: where they are dropped, these nodes hear nobody and are heard.
+        /// Incoming packets. If these are dropped, the nodes can send but not receive.
         In = "in",
-        /// Those from them: where they are dropped, nobody hears these nodes and they hear.
+        /// Outgoing packets. If these are dropped, the nodes can receive but not send.
         Out = "out",
     }
 }
@@ -54,7 +54,7 @@ impl Default for Direction {
 }
 
 impl Direction {
-    /// Whether a packet is meant that leaves the nodes set apart, or comes to them.
+    /// Returns whether this direction covers an outgoing (`is_outward`) or incoming packet.
     pub(crate) fn includes(self, is_outward: bool) -> bool {
         match self {
             Direction::Both => true,
@@ -65,10 +65,10 @@ impl Direction {
 }
 
 impl Shape {
-    /// The directed links this shape cuts among the nodes of `order`. Where the shape is about the
-    /// leader and none is known, the first of `order` takes its place. Pure: draws nothing.
+    /// Returns the directed links that this shape cuts among the nodes of `order`. It uses no
+    /// randomness. If the shape needs a leader and none is known, it uses the first node.
     ///
-    /// Empty where so few nodes cannot be divided in this way.
+    /// The result is empty if there are too few nodes for the shape.
     pub fn cuts(self, direction: Direction, order: &[Name], leader: Option<&str>) -> Vec<Link> {
         let nodes = self.arrange(order, leader);
         let mut links = Vec::new();
@@ -88,19 +88,19 @@ impl Shape {
         links
     }
 
-    /// The nodes set apart from the others: the one, the smaller side, or all.
+    /// Returns the isolated nodes: a single node, the smaller side, or all nodes.
     pub fn targets(self, order: &[Name], leader: Option<&str>) -> Vec<Name> {
         let nodes = self.arrange(order, leader);
         let apart = self.apart(nodes.len());
         nodes.into_iter().take(apart).cloned().collect()
     }
 
-    /// Whether its effect depends on who leads.
+    /// Returns whether the cut links depend on the leader.
     pub fn is_about_leader(self) -> bool {
         self.sets_leader_apart() || matches!(self, Shape::Bridge | Shape::MajoritiesRing)
     }
 
-    /// Whether there is a side that is set apart; in a ring or a star there is none.
+    /// Returns whether the shape isolates one side. Rings and stars do not.
     pub fn has_sides(self) -> bool {
         !matches!(self, Shape::MajoritiesRing | Shape::Star)
     }
@@ -109,9 +109,9 @@ impl Shape {
         matches!(self, Shape::LeaderAlone | Shape::MajorityMinority)
     }
 
-    /// The nodes in order, but the leader where the shape wants it: first, or not in the middle,
-    /// where in a bridge (or a ring of three) it would reach everyone it talks to, so that the
-    /// links cut would carry nothing.
+    /// Returns the nodes in order, with the leader moved to the front or out of the middle as the
+    /// shape requires. In the middle of a bridge or a ring of three, the leader would reach every
+    /// node and the cut links would carry no traffic.
     fn arrange<'a>(self, order: &'a [Name], leader: Option<&str>) -> Vec<&'a Name> {
         let mut nodes: Vec<&Name> = order.iter().collect();
         let leader = leader_or_first(order, leader);
@@ -127,7 +127,7 @@ impl Shape {
         nodes
     }
 
-    /// How many nodes, the first ones, are set apart.
+    /// Returns the number of isolated nodes, which come first in the arrangement.
     fn apart(self, nodes: usize) -> usize {
         match self {
             Shape::One | Shape::LeaderAlone | Shape::Star => 1,
@@ -151,9 +151,9 @@ impl Shape {
         }
     }
 
-    /// Whether a packet from one position to another leaves the nodes set apart. In a ring, where
-    /// none are: whether it goes the shorter way forwards, so that every node loses some of what
-    /// it sends and some of what it is sent.
+    /// Returns whether a packet between these positions leaves the isolated side. A ring has no
+    /// sides, so a packet is outward if its shorter path runs forwards. Every node then loses some
+    /// outgoing and some incoming packets.
     fn is_outward(self, from: usize, to: usize, nodes: usize) -> bool {
         if self.has_sides() {
             return from < self.apart(nodes);
@@ -168,10 +168,10 @@ impl Shape {
 /// Connectivity of a Graph", 1962) in which every node has as many neighbours as a majority has
 /// members besides itself.
 ///
-/// Each node is joined to its nearest on both sides of the ring; an odd number of neighbours needs
-/// the node opposite besides. When both that number and the number of nodes are odd no graph gives
-/// every node exactly so many, and one node has one more. Links go both ways. Of two nodes no
-/// division can give each a majority of its own, and none is made.
+/// Links are bidirectional. Each node is joined to its nearest neighbours on both sides, and to the
+/// opposite node if the degree is odd. If both the degree and the node count are odd, no regular
+/// graph exists and one node has an extra neighbour. Two nodes cannot have distinct majorities, so
+/// they stay connected.
 fn ring_neighbours(a: usize, b: usize, nodes: usize) -> bool {
     let degree = nodes / 2;
     let apart = a.abs_diff(b);

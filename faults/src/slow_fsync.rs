@@ -1,4 +1,4 @@
-//! Slow fsync: making something durable takes long, or as good as for ever.
+//! Slow fsync: fsync is delayed or hangs.
 
 use serde::{Deserialize, Serialize};
 
@@ -6,18 +6,18 @@ use crate::disk_fault::{DiskFault, TARGETS, pattern_problem, range_problem};
 use crate::draws::Draws;
 use crate::{DiskRule, Role};
 
-/// How long an fsync may take, at most: until it is healed for all that matters.
+/// The maximum delay. In practice, it blocks an fsync until the fault is healed.
 const DELAY_MS_MAX: u64 = 3_600_000;
 
-/// Delays the fsyncs of nodes. Those under way are done when the fault is healed.
+/// Delays the fsyncs of nodes. Pending fsyncs complete when the fault is healed.
 #[derive(Debug, Clone, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct SlowFsync {
-    /// Which nodes.
+    /// The target nodes.
     pub target: Role,
-    /// On which paths below the data folder: `*` stands for any characters, `?` for any one.
+    /// A pattern for paths in the data directory. `*` matches any string, `?` any one character.
     pub path: String,
-    /// How much longer each takes, in milliseconds; 3600000 for stuck.
+    /// The delay added to each fsync, in milliseconds. Use 3600000 for a hang.
     pub added_ms: u64,
 }
 

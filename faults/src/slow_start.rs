@@ -1,4 +1,4 @@
-//! Slow start: a node that is killed, and has a small part of a processor to recover with.
+//! Slow start: a node is killed and must recover with a small share of a CPU.
 
 use serde::{Deserialize, Serialize};
 
@@ -11,13 +11,13 @@ use crate::limit::{impose, lift};
 use crate::standing::Standing;
 use crate::{Kind, Resource, Role, Target, Unavailable, Undo};
 
-/// Kills nodes and starts them at once with less of a processor, from the first instruction on.
+/// Kills nodes and restarts them immediately, with a CPU quota from their first instruction.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct SlowStart {
-    /// Which nodes.
+    /// The target nodes.
     pub target: Role,
-    /// Percent of one processor that all processes of a node together get; from 1 to 100.
+    /// Percent of one CPU, from 1 to 100, shared by all processes of a node.
     pub percent: u64,
 }
 
@@ -69,7 +69,7 @@ impl FaultKind for SlowStart {
         let was_killed = killed.effective == Some(true);
         Effect {
             evidence: killed.evidence,
-            // Whether it was slowed down shows later.
+            // Throttling only becomes visible later.
             effective: if was_killed {
                 limited.effective
             } else {
@@ -88,7 +88,7 @@ impl FaultKind for SlowStart {
     ) -> Effect {
         let nodes = &prepared.targets;
         let mut effect = lift(id, nodes, Resource::CpuPercent, target, standing);
-        // Down is only what could not be started when the fault began.
+        // A node is still down only if it failed to start during injection.
         for node in nodes {
             standing.down.release(node, id);
         }

@@ -1,4 +1,4 @@
-//! What is in force now, and by which faults: so that faults that overlap are healed apart.
+//! Tracks the state that each active fault holds, so overlapping faults can heal independently.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -8,32 +8,32 @@ use crate::limit::Limited;
 use crate::versions::Levels;
 use crate::{Clock, Distortion, Name, Resource, Rule};
 
-/// What is in force now, and by which faults.
+/// The combined state of all active faults.
 #[derive(Debug, Default)]
 pub(crate) struct Standing {
     /// Nodes held down by kills.
     pub down: Holds<Name>,
     /// Nodes held stopped by pauses; a node that is killed is not stopped any more.
     pub stopped: Holds<Name>,
-    /// How each clock is distorted, and by which faults, in the order in which they came.
+    /// The distortions of each clock with their fault IDs, in injection order.
     pub clocks: BTreeMap<(Name, Clock), Vec<(u64, Distortion)>>,
-    /// The network's rules, each by the fault whose it is.
+    /// The network rules, by fault ID.
     pub rules: BTreeMap<u64, Rule>,
     /// Nodes kept out of the cluster, or without a vote in it.
     pub without_vote: Holds<Name>,
-    /// For each fault that kills again and again, the evidence of every kill so far, by node.
+    /// For each crash loop, the evidence of every kill so far, by node.
     pub crashes: BTreeMap<u64, BTreeMap<Name, Vec<Value>>>,
     /// For each fault that kills nodes while they start, the evidence of that second kill.
     pub killed_again: BTreeMap<u64, Value>,
-    /// What nodes are limited to, by which faults.
+    /// The limits that faults request, by resource and node.
     pub limits: BTreeMap<(Resource, Name), Vec<Limited>>,
     /// Which version of its program each node is meant to run.
     pub versions: Levels,
 }
 
 impl Standing {
-    /// These nodes, but those last that are down or stopped already: there another fault of
-    /// processes would have no effect.
+    /// Returns `order` with killed and paused nodes moved to the end. Another process fault would
+    /// have no effect on them.
     pub fn running_first(&self, order: &[Name]) -> Vec<Name> {
         let mut order = order.to_vec();
         // Stable, so that the others keep their order.
@@ -42,7 +42,7 @@ impl Standing {
     }
 }
 
-/// Things held in some state, each by one fault or more.
+/// Maps each item to the faults that hold it in some state.
 #[derive(Debug)]
 pub(crate) struct Holds<T>(BTreeMap<T, BTreeSet<u64>>);
 
@@ -53,12 +53,12 @@ impl<T> Default for Holds<T> {
 }
 
 impl<T: Ord + Clone> Holds<T> {
-    /// This fault holds this thing, too.
+    /// Adds this fault's hold on the item.
     pub fn hold(&mut self, thing: &T, fault: u64) {
         self.0.entry(thing.clone()).or_default().insert(fault);
     }
 
-    /// This fault holds it no longer. Whether nobody does.
+    /// Removes this fault's hold. Returns whether the item is now free.
     pub fn release(&mut self, thing: &T, fault: u64) -> bool {
         let Some(holders) = self.0.get_mut(thing) else {
             return true;
@@ -71,12 +71,12 @@ impl<T: Ord + Clone> Holds<T> {
         free
     }
 
-    /// Nobody holds it any longer.
+    /// Removes all holds on the item.
     pub fn release_all(&mut self, thing: &T) {
         self.0.remove(thing);
     }
 
-    /// Whether anyone holds it.
+    /// Returns whether any fault holds the item.
     pub fn is_held(&self, thing: &T) -> bool {
         self.0.contains_key(thing)
     }

@@ -1,4 +1,4 @@
-//! What a fault may do to a cluster. The cluster implements these traits; faults only use them.
+//! The interface between faults and the cluster. The cluster implements these traits.
 
 use std::sync::Arc;
 
@@ -15,90 +15,88 @@ pub type Name = Arc<str>;
 /// The name of the port through which every client reaches the nodes.
 pub const CLIENTS: &str = "clients";
 
-/// A running cluster, as faults see it. Every call blocks until it is done, within a limit.
+/// A running cluster, as faults see it. Every call blocks until it completes or times out.
 pub trait Target: Send + Sync {
     /// The nodes, in order.
     fn nodes(&self) -> Vec<Name>;
 
-    /// Ends every process of the node by SIGKILL and waits until they are gone. Killing a node
-    /// that is not running is no error.
+    /// Sends SIGKILL to every process of the node and waits for them to exit. It is not an error if
+    /// the node is not running.
     ///
-    /// Returns evidence, in which every whole number is the pid of a process that was there and is
-    /// no more: `{"gone" [412 413]}`. None stands there when nothing was running.
+    /// Returns evidence in which every integer is the pid of a killed process:
+    /// `{"gone" [412 413]}`. It has no pids if nothing was running.
     fn kill(&self, node: &str) -> Result<Value, TargetError>;
 
-    /// Asks the node's program to end (SIGTERM), waits at most `grace_ms` until every process of the
-    /// node is gone, and ends what is left by SIGKILL. No error for a node that is not running.
+    /// Sends SIGTERM to the node's program, waits up to `grace_ms` for all its processes to exit,
+    /// and sends SIGKILL to the rest. It is not an error if the node is not running.
     ///
-    /// Returns evidence: the pids that are no more, what ended them, and how long it took, `{"gone"
-    /// [412], "by" "SIGTERM", "took_ms" 3}`; `SIGKILL` for a node that did not end when asked.
+    /// Returns the pids, the signal and the time taken as evidence:
+    /// `{"gone" [412], "by" "SIGTERM", "took_ms" 3}`. The signal is `SIGKILL` after a timeout.
     fn terminate(&self, node: &str, grace_ms: u64) -> Result<Value, TargetError>;
 
-    /// Starts a node that is not running, on the data it left behind, without waiting until it
-    /// serves. Starting a running node is no error. Returns what is known of the new process, such
-    /// as its pid.
+    /// Starts a node on its existing data, without waiting for it to serve. It is not an error if
+    /// the node is already running. Returns details of the new process, such as its pid.
     fn start(&self, node: &str) -> Result<Value, TargetError>;
 
     /// Stops every process of the node by SIGSTOP.
     ///
-    /// Returns evidence, in which every text is the state of a process as the kernel reports it
-    /// afterwards: `[{"pid" 412, "state" "T"}]`. A node that is not running gives none, or an
-    /// error.
+    /// Returns evidence in which every string is a process state that the kernel reports
+    /// afterwards: `[{"pid" 412, "state" "T"}]`. If the node is not running, returns no states or
+    /// an error.
     fn pause(&self, node: &str) -> Result<Value, TargetError>;
 
-    /// Lets every process of the node go on (SIGCONT). Resuming a node that runs, or is dead, is
-    /// no error.
+    /// Sends SIGCONT to every process of the node. It is not an error if the node is running or
+    /// dead.
     fn resume(&self, node: &str) -> Result<Value, TargetError>;
 
-    /// The network between the nodes, or why it cannot be touched here.
+    /// Returns the network interface, or the reason it is unavailable.
     fn network(&self) -> Result<&dyn Network, Unavailable>;
 
-    /// The clocks of the nodes' processes, or why they cannot be changed here.
+    /// Returns the clock interface, or the reason it is unavailable.
     fn clocks(&self) -> Result<&dyn Clocks, Unavailable>;
 
-    /// The disks of the nodes, or why they cannot be touched here.
+    /// Returns the disk interface, or the reason it is unavailable.
     fn disks(&self) -> Result<&dyn Disks, Unavailable>;
 
-    /// The members of the cluster, as the system under test counts them, or why they cannot be
-    /// changed here.
+    /// Returns the system's membership interface, or the reason it is unavailable.
     fn membership(&self) -> Result<&dyn Membership, Unavailable>;
 
-    /// The machines that the nodes seem to run on, or why they cannot be rebooted here.
+    /// Returns the reboot interface, or the reason it is unavailable.
     fn boots(&self) -> Result<&dyn Boots, Unavailable>;
 
-    /// What the system under test does when it is told to, or why nothing is known of that.
+    /// Returns the system's administrative commands, or the reason they are unavailable.
     fn commands(&self) -> Result<&dyn Commands, Unavailable> {
         Err(no_commands())
     }
 
-    /// The versions of their program that the nodes can run, or why there is only one.
+    /// Returns the program versions that nodes can run, or the reason there is only one.
     fn versions(&self) -> Result<&dyn Versions, Unavailable> {
         Err(no_versions())
     }
 
-    /// What the processes of a node may use, or why that cannot be limited here.
+    /// Returns the resource limit interface, or the reason it is unavailable.
     fn limits(&self) -> Result<&dyn Limits, Unavailable>;
 }
 
-/// The part that a node plays in the system's own count of its members.
+/// A node's status in the system's membership configuration.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Part {
-    /// It has a vote.
+    /// A voting member.
     Voter,
-    /// It is sent everything, and has no vote.
+    /// A member that receives all data but does not vote.
     Learner,
-    /// It is no member.
+    /// Not a member.
     Outside,
 }
 
 /// The members of the cluster, changed through the system's own interface.
 pub trait Membership {
-    /// Asks the leader to give a node this part, and waits at most so long until the cluster has
-    /// agreed. `leader` is who is taken for it and is asked first.
+    /// Asks the leader to change a node's status, and waits up to `wait_ms` for the cluster to
+    /// agree. `leader` is the presumed leader and is tried first.
     ///
-    /// Returns the members as the leader that was asked reports them afterwards: `{"leader" "n1"
-    /// "agreed" true "members" ["n1" "n2"] "learners" []}`. When the time is over and the cluster
-    /// has not agreed, `agreed` is false, and the change may still come about.
+    /// Returns the membership that the contacted leader reports afterwards:
+    /// `{"leader" "n1" "agreed" true "members" ["n1" "n2"] "learners" []}`. After a timeout,
+    /// `agreed` is false and the change may still take effect.
     fn change(
         &self,
         node: &str,
@@ -108,7 +106,7 @@ pub trait Membership {
     ) -> Result<Value, TargetError>;
 }
 
-/// Why a system whose commands are not known cannot be told anything.
+/// Returns the error for a system without usable commands.
 pub fn no_commands() -> Unavailable {
     Unavailable {
         cause: "the system's definition has no commands, or its nodes run on hosts".into(),
@@ -116,12 +114,12 @@ pub fn no_commands() -> Unavailable {
     }
 }
 
-/// What the system under test does when it is told to, by commands of its own.
+/// The administrative commands of the system under test.
 pub trait Commands {
-    /// Their names, in order.
+    /// Returns the command names, in order.
     fn names(&self) -> Vec<String>;
 
-    /// Runs one about this node, to its end, within a limit. Returns what it said.
+    /// Runs a command for this node to completion, with a timeout. Returns its output.
     fn run(&self, node: &str, command: &str) -> Result<Value, TargetError>;
 }
 
@@ -136,7 +134,7 @@ named! {
 }
 
 impl Default for Clock {
-    /// What time servers and administrators really change.
+    /// The clock that time servers and administrators change in practice.
     fn default() -> Self {
         Clock::Realtime
     }
@@ -146,20 +144,20 @@ impl Default for Clock {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Distortion {
-    /// It is ahead by so many milliseconds, or behind.
+    /// The clock is off by a fixed amount.
     Offset {
-        /// How far.
+        /// Milliseconds ahead, or behind if negative.
         ms: i64,
     },
-    /// It gains so many microseconds in every second, or loses them.
+    /// The clock runs fast or slow.
     Drift {
-        /// Parts per million.
+        /// Microseconds gained per second, or lost if negative.
         ppm: i64,
     },
-    /// It stands still.
+    /// The clock is stopped.
     Freeze,
-    /// It is ahead in the first half of every period, and right in the second. Of several strobes
-    /// the last counts.
+    /// The clock is offset in the first half of each period and correct in the second. If there are
+    /// several strobes, only the last applies.
     Strobe {
         /// How far ahead, in milliseconds; behind if negative.
         offset_ms: i64,
@@ -170,15 +168,13 @@ pub enum Distortion {
 
 /// The clocks of the nodes' processes.
 pub trait Clocks {
-    /// From now on every process of the node, those included that are started later, sees this
-    /// clock distorted in these ways and in no others; none gives it back the true time. A
-    /// distortion that was in force already, by its fault's number, goes on.
+    /// Replaces the distortions of this clock for all current and future processes of the node. An
+    /// empty list restores the true time. A distortion whose fault ID was already active continues.
     ///
-    /// Returns evidence of each process that was changed, read by the process itself from its
-    /// clock: how far that was from the true time before and after the change, how exactly that is
-    /// known, and for how long the process was held meanwhile: `{"processes" [{"pid" 412,
-    /// "before_us" 0, "after_us" 5000000, "within_us" 31, "held_us" 402}]}`. Those that were
-    /// started since the change before stand under `"started_since"`.
+    /// Returns evidence for each changed process, from that process's own clock readings: the
+    /// offset from true time before and after, the measurement error, and how long the process was
+    /// suspended: `{"processes" [{"pid" 412, "before_us" 0, "after_us" 5000000, "within_us" 31,
+    /// "held_us" 402}]}`. Processes started since the previous change are under `"started_since"`.
     fn set_distortions(
         &self,
         node: &str,
@@ -187,37 +183,36 @@ pub trait Clocks {
     ) -> Result<Value, TargetError>;
 }
 
-/// The machines that the nodes seem to run on.
+/// Simulated reboots of the nodes' machines.
 pub trait Boots {
-    /// Starts a node that is not running, on the data it left behind, as on a machine that has been
-    /// up for so long: the clocks of elapsed time (`CLOCK_MONOTONIC`, `CLOCK_BOOTTIME`) of its
-    /// processes begin there, and go on from there through later starts. A node that runs is left
-    /// alone.
+    /// Starts a node on its existing data, as if its machine had been up for `uptime_ms`. Its
+    /// `CLOCK_MONOTONIC` and `CLOCK_BOOTTIME` start at that value and continue across later
+    /// restarts. Does nothing if the node is running.
     ///
-    /// Returns evidence: what the kernel shows its program of the uptime, and how much time has
-    /// passed since the start began: `{"init" 411, "uptime_ms" 5003, "passed_ms" 4}`.
+    /// Returns as evidence the uptime that the program sees and the time since the start began:
+    /// `{"init" 411, "uptime_ms" 5003, "passed_ms" 4}`.
     fn start_booted(&self, node: &str, uptime_ms: u64) -> Result<Value, TargetError>;
 }
 
-/// What the processes of a node may use less of.
+/// A resource that can be limited for a node's processes.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Resource {
-    /// Percent of one processor for all processes of the node together; those started later get it
-    /// from their first instruction on.
+    /// Percent of one CPU, shared by all processes of the node. Processes started later are limited
+    /// from their first instruction.
     CpuPercent,
-    /// KiB of memory besides what it has when it is limited. Processes started later that do not
-    /// descend from those there are have no limit.
+    /// KiB of memory beyond the node's usage when the limit is set. It applies only to existing
+    /// processes and their descendants.
     SpareMemoryKib,
-    /// File descriptors besides those open when it is limited, for each process. Processes started
-    /// later that do not descend from those there are have no limit.
+    /// File descriptors per process beyond those open when the limit is set. It applies only to
+    /// existing processes and their descendants.
     SpareFiles,
 }
 
-/// Limits of what the processes of a node may use.
+/// Resource limits for the nodes' processes.
 pub trait Limits {
-    /// From now on limits a node to this amount of a resource, in place of any amount before; `None`
-    /// lifts the limit. The amount that stands already changes nothing.
+    /// Replaces the node's limit for a resource. `None` removes the limit. Setting the current
+    /// amount again changes nothing.
     fn limit(
         &self,
         node: &str,
@@ -226,29 +221,28 @@ pub trait Limits {
     ) -> Result<LimitShown, TargetError>;
 }
 
-/// What is seen of a limit when it is changed.
+/// The observations made when a limit is changed.
 #[derive(Debug, Clone, Default, PartialEq)]
 pub struct LimitShown {
-    /// How it is done, and what was used.
+    /// The mechanism that enforces the limit, and the measured usage.
     pub evidence: Value,
-    /// Whether the limit that stood before was seen to be reached: something was held up, refused
-    /// or ended by it.
+    /// Whether the previous limit was seen to throttle, refuse or kill something.
     pub was_reached: bool,
-    /// Whether the limit that stands now is reached already: nothing more is to be had.
+    /// Whether the new limit is already exhausted.
     pub is_reached: bool,
 }
 
-/// Why something could not be done to the cluster: what failed, on what, why.
+/// A failed cluster operation. The message names the operation, its target and the cause.
 #[derive(Debug, Clone, thiserror::Error)]
 #[error("{0}")]
 pub struct TargetError(pub String);
 
-/// Why a kind of fault cannot be injected here, and what would make it possible.
+/// The reason a kind of fault cannot be injected here, with a remedy.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, thiserror::Error)]
 #[error("{cause} (hint: {remedy})")]
 pub struct Unavailable {
-    /// What is missing.
+    /// The missing requirement.
     pub cause: String,
-    /// What to do about it.
+    /// How to meet the requirement.
     pub remedy: String,
 }

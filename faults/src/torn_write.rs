@@ -1,5 +1,4 @@
-//! Torn write: the power fails while a write is on its way to the disk, and a first part of it is
-//! there.
+//! Torn write: the power fails during a write, and only a prefix reaches the disk.
 
 use serde::{Deserialize, Serialize};
 
@@ -8,22 +7,20 @@ use crate::disk_fault::{DiskFault, TARGETS, pattern_problem, range_problem};
 use crate::draws::Draws;
 use crate::{Crash, DiskOperation, DiskRule, Role};
 
-/// Cuts the power of nodes at a write, which is torn, and starts them again.
+/// Cuts the power of nodes partway through a write. Healing restarts them.
 #[derive(Debug, Clone, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct TornWrite {
-    /// Which nodes; each is cut off at its own write.
+    /// The target nodes. Each counts its own writes.
     pub target: Role,
-    /// At a write to which paths below the data folder: `*` stands for any characters, `?` for any
-    /// one.
+    /// A pattern for paths in the data directory. `*` matches any string, `?` any one character.
     pub path: String,
-    /// At which of those writes, from 1, counted from now.
+    /// Tear the nth matching write after injection, counting from 1.
     pub nth: u64,
-    /// How much of what is not durable of that file reaches the disk, in thousandths of its bytes,
-    /// in the order in which they were written.
+    /// The share of the file's unsynced bytes that survives, in thousandths, taken in write order.
     pub keep_permille: u64,
-    /// The last write that reaches it is cut at a multiple of this offset in the file, in bytes:
-    /// 512 for a sector, 4096 for a page, 1 for anywhere.
+    /// The last surviving write is cut at a file offset that is a multiple of this: 512 for a
+    /// sector, 4096 for a page, 1 for any byte.
     pub boundary_bytes: u64,
 }
 
@@ -46,7 +43,7 @@ impl DiskFault for TornWrite {
             path: "*".to_owned(),
             nth: draws.between(1, 30),
             keep_permille: draws.between(1, 999),
-            // A disk writes a sector whole, and systems may rely on it.
+            // Disks write sectors atomically, and systems may rely on that.
             boundary_bytes: draws.deal("torn-write boundary", &[512, 512, 4096])?,
         })
     }

@@ -1,4 +1,4 @@
-//! Upgrade: node after node is ended and started with the next version of its program.
+//! Upgrade: nodes are restarted one at a time on the next version of their program.
 
 use histories::Value;
 use serde::{Deserialize, Serialize};
@@ -11,20 +11,20 @@ use crate::standing::Standing;
 use crate::versions::{Change, Upgrading, WAIT_MS, bring, shows_change, versions_of};
 use crate::{Name, Role, Target, TargetError, Unavailable, Undo};
 
-/// Upgrades nodes, one at a time. Of some nodes only, it leaves a cluster of mixed versions until its
-/// end, when the others follow.
+/// A rolling upgrade. If it targets only some nodes, the cluster runs mixed versions until healing
+/// upgrades the rest.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct Upgrade {
-    /// Which nodes, in the plan's order; the others follow at its end.
+    /// The nodes to upgrade first, in the plan's order. Healing upgrades the rest.
     pub target: Role,
-    /// How long after one node the next is upgraded.
+    /// The pause between two nodes.
     pub pause_ms: u64,
-    /// How long each may take to end by itself.
+    /// How long each node may take to exit after SIGTERM.
     pub grace_ms: u64,
 }
 
-/// Which nodes are upgraded before the others, by weight.
+/// The roles to upgrade first, repeated by weight.
 const TARGETS: [Role; 4] = [Role::All, Role::All, Role::Minority, Role::Majority];
 
 impl Default for Upgrade {
@@ -61,7 +61,7 @@ impl FaultKind for Upgrade {
         Aim::Nodes(self.target)
     }
 
-    /// One node at a time.
+    /// Nodes restart one at a time.
     fn takes_majority_down(&self) -> bool {
         false
     }
@@ -72,12 +72,12 @@ impl FaultKind for Upgrade {
         Some(self.pause_ms.saturating_mul(nodes))
     }
 
-    /// The next node, until there can be none left.
+    /// Each beat upgrades one node. The beats stop when no node can be left.
     fn next_beat_ms(&self, beats: u64) -> Option<u64> {
         (beats < 31).then_some(self.pause_ms)
     }
 
-    /// In the plan's order: whoever is down now comes back upgraded.
+    /// Keeps the plan's order, because a node that is down restarts on the new version.
     fn preferred(&self, order: &[Name], _: &Standing) -> Vec<Name> {
         order.to_vec()
     }
@@ -128,7 +128,7 @@ impl FaultKind for Upgrade {
         self.upgrade_next(id, &prepared.targets, target, standing)
     }
 
-    /// The others follow, each when the one before serves.
+    /// Upgrades the remaining nodes, waiting for each to serve before the next.
     fn heal(&self, id: u64, _: &Prepared, target: &dyn Target, standing: &mut Standing) -> Effect {
         let mut errors = Vec::new();
         for node in target.nodes() {
@@ -143,7 +143,7 @@ impl FaultKind for Upgrade {
         let Some(Upgrading { to, done }) = standing.versions.upgrades.remove(&id) else {
             return Effect::default();
         };
-        // One that was down when its turn came has come back with the new version since.
+        // A node that was down at its turn may since have restarted on the new version.
         let runs_new = |(node, _): &(Value, Value)| {
             let versions = target.versions().ok()?;
             let running = versions.running(node.as_text()?, 0).ok()?;
@@ -159,7 +159,7 @@ impl FaultKind for Upgrade {
 }
 
 impl Upgrade {
-    /// The first of these nodes that does not have the new version yet.
+    /// Upgrades the first of `nodes` that is not on the new version yet.
     fn upgrade_next(
         &self,
         id: u64,
@@ -199,7 +199,7 @@ impl Upgrade {
             standing.versions.reach(node, to);
             let brought = bring(node, change, target, standing);
             if brought.is_err() {
-                // It is tried again.
+                // Restore the old level so that the upgrade is retried.
                 standing.versions.reach(node, before);
             }
             brought
@@ -214,7 +214,7 @@ impl Upgrade {
     }
 }
 
-/// The version after the oldest that a node has; none after the newest.
+/// Returns the version after the oldest one in use, or `None` if all nodes have the newest.
 fn next_version(target: &dyn Target, standing: &Standing) -> Result<Option<usize>, TargetError> {
     let count = versions_of(target)?.names().len();
     let nodes = target.nodes();

@@ -1,5 +1,5 @@
-//! Versions of a system's program: which one each node is meant to run, given the upgrades and
-//! rollbacks so far. Every other fault that starts a node starts that one.
+//! Tracks the program version that each node should run after the upgrades and rollbacks so far.
+//! Any other fault that starts a node uses that version.
 
 use std::collections::BTreeMap;
 
@@ -10,25 +10,26 @@ use crate::kind::Effect;
 use crate::standing::{Holds, Standing};
 use crate::{Name, Target, TargetError, Unavailable};
 
-/// How long a node may take to serve, when a fault ends, before the next one is stopped.
+/// How long healing waits for a node to serve before it stops the next one.
 pub(crate) const WAIT_MS: u64 = 2_000;
 
 /// The versions of their program that nodes can run.
 pub trait Versions {
-    /// Their names, the oldest first. Nodes begin with that one, and an upgrade leads to the next.
+    /// Returns the version names, oldest first. Nodes start on the oldest, and each upgrade moves
+    /// to the next.
     fn names(&self) -> Vec<String>;
 
-    /// From now on every start of this node is one of this version. What runs goes on as it is.
+    /// Selects the version for future starts of this node. Running processes are not affected.
     fn choose(&self, node: &str, version: &str) -> Result<(), TargetError>;
 
-    /// What runs as this node now, at most `wait_ms` later, when it serves.
+    /// Waits up to `wait_ms` for the node to serve, then describes its running program.
     ///
-    /// Returns evidence: the version, and the pid and program that the kernel shows, `{"version"
-    /// "3.5.1", "pid" 412, "program" "/usr/bin/etcd"}`. Of a node that does not run, `nil`.
+    /// Returns the version, with the pid and program that the kernel reports:
+    /// `{"version" "3.5.1", "pid" 412, "program" "/usr/bin/etcd"}`, or `nil` if the node is down.
     fn running(&self, node: &str, wait_ms: u64) -> Result<Value, TargetError>;
 }
 
-/// Why there are no upgrades where there is one version.
+/// Returns the error for a system that has only one version.
 pub fn no_versions() -> Unavailable {
     Unavailable {
         cause: "the nodes have one version of their program".into(),
@@ -38,58 +39,57 @@ pub fn no_versions() -> Unavailable {
     }
 }
 
-/// How far upgrades have brought the nodes, and what rollbacks hold back. Versions are places among
-/// their names.
+/// The upgrade and rollback state of the nodes. Versions are indexes into the list of names.
 #[derive(Debug, Default)]
 pub(crate) struct Levels {
-    /// What upgrades have brought each node to; the first where there was none.
+    /// The version that each node was upgraded to. A missing entry means the first version.
     reached: BTreeMap<Name, usize>,
-    /// The nodes that run the version before that one, each by one rollback or more.
+    /// The nodes that rollbacks hold one version below `reached`.
     pub back: Holds<Name>,
-    /// The upgrades in force.
+    /// The active upgrades, by fault ID.
     pub upgrades: BTreeMap<u64, Upgrading>,
 }
 
-/// An upgrade in force.
+/// An active upgrade.
 #[derive(Debug)]
 pub(crate) struct Upgrading {
-    /// The version it leads to.
+    /// The target version.
     pub to: usize,
-    /// What was seen of each node that it has brought there.
+    /// The evidence for each node upgraded so far.
     pub done: Vec<(Value, Value)>,
 }
 
 impl Levels {
-    /// What upgrades have brought this node to.
+    /// Returns the version that the node was upgraded to.
     pub fn reached(&self, node: &Name) -> usize {
         self.reached.get(node).copied().unwrap_or(0)
     }
 
-    /// An upgrade has come to this node.
+    /// Records the version that the node was upgraded to.
     pub fn reach(&mut self, node: &Name, version: usize) {
         self.reached.insert(node.clone(), version);
     }
 
-    /// The version that this node is to run now.
+    /// Returns the version that the node should run now.
     fn meant(&self, node: &Name) -> usize {
         let back = usize::from(self.back.is_held(node));
         self.reached(node).saturating_sub(back)
     }
 }
 
-/// How a node is given another version.
+/// The timeouts for switching a node to another version.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Change {
-    /// How long its program may take to end by itself.
+    /// How long the program may take to exit after SIGTERM.
     pub grace_ms: u64,
     /// How long to wait until it serves again.
     pub wait_ms: u64,
 }
 
-/// Ends a node and starts it with the version that it is meant to run now. One that another fault
-/// holds down comes back with that version.
+/// Restarts a node on the version it should run. If another fault holds the node down, it gets that
+/// version at its next start.
 ///
-/// The evidence says what ran before, what is gone, and what runs now.
+/// The evidence lists the previous program, the terminated processes and the new program.
 pub(crate) fn bring(
     node: &Name,
     change: Change,
@@ -102,13 +102,13 @@ pub(crate) fn bring(
     let meant = meant.ok_or_else(|| TargetError(format!("{node} has no such version")))?;
     versions.choose(node, meant)?;
     if standing.down.is_held(node) {
-        // The other fault may have failed to end it.
+        // The other fault may have failed to kill it.
         target.kill(node)?;
         let later = format!("down by another fault: it comes back as {meant}");
         return Ok(Value::from(later));
     }
     let before = versions.running(node, 0)?;
-    // One that a pause holds stopped cannot answer, so it is not waited for.
+    // A paused node cannot handle SIGTERM, so it gets no grace period.
     let is_stopped = standing.stopped.is_held(node);
     let grace_ms = if is_stopped { 0 } else { change.grace_ms };
     let mut evidence = match target.terminate(node, grace_ms)? {
@@ -122,14 +122,14 @@ pub(crate) fn bring(
     Ok(Value::Map(evidence))
 }
 
-/// The versions, where a fault of them was injected all the same.
+/// Returns the version interface, or an error if the cluster has only one version.
 pub(crate) fn versions_of(target: &dyn Target) -> Result<&dyn Versions, TargetError> {
     target
         .versions()
         .map_err(|why| TargetError(why.to_string()))
 }
 
-/// Whether this shows of any node that its program was ended for another version.
+/// Returns whether any node's program was terminated for a version change.
 pub(crate) fn shows_change(effect: &Effect) -> bool {
     effect.any(shows_gone)
 }

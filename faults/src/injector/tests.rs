@@ -1,4 +1,4 @@
-//! Lives of faults against a cluster in memory: rows for the overlaps that matter.
+//! Tests of fault lifecycles and overlapping faults against an in-memory cluster.
 
 use histories::FaultPhase::{Begin, Error, Heal, Inject};
 
@@ -39,7 +39,7 @@ fn planned(id: u64, action: Action, cluster: &Fake) -> Planned {
     }
 }
 
-/// Begins and injects; the inject event.
+/// Begins and injects a fault, and returns the inject event.
 fn strike(injector: &mut Injector, id: u64, action: Action, cluster: &Fake) -> Fault {
     let begun = injector.begin(&planned(id, action, cluster), None);
     assert_eq!(begun.phase, Begin, "{begun:?}");
@@ -101,7 +101,7 @@ fn a_kill_shows_the_pids_that_are_gone() {
     assert_eq!((killed.phase, killed.effective), (Inject, Some(true)));
     assert_eq!(killed.evidence.to_string(), r#"{"n1" {"gone" [0]}}"#);
     assert_eq!(&*killed.kind, "kill");
-    // Nothing was left to kill the second time, and it says so to the end.
+    // The second kill finds no process, so its inject and heal events both report no effect.
     assert_eq!(
         strike(&mut injector, 2, KILL_ONE, &cluster).effective,
         Some(false)
@@ -145,14 +145,14 @@ fn a_pause_of_a_dead_node_had_no_effect_and_does_not_outlive_its_restart() {
     );
     heal(&mut injector, 1, &cluster);
     assert_eq!(cluster.state_of("n1"), NodeState::Running);
-    // The pause in between holds nothing, so this one's end is not put off.
+    // Pause 2 holds no node, so it does not delay the end of pause 3.
     strike(&mut injector, 3, PAUSE_ONE, &cluster);
     heal(&mut injector, 3, &cluster);
     assert!(cluster.is_whole());
     assert_eq!(heal(&mut injector, 2, &cluster).effective, Some(false));
 }
 
-/// Bug found: a pause that chose a node just killed did nothing, and a short run showed no pause.
+/// Regression test: a pause chose a node that had just been killed, so a short run had no pause.
 #[test]
 fn nodes_that_are_down_or_stopped_are_chosen_last() {
     let cluster = Fake::new(3);
@@ -173,7 +173,7 @@ fn nodes_that_are_down_or_stopped_are_chosen_last() {
 fn a_pause_that_fails_is_an_error_and_is_still_taken_back() {
     let cluster = Fake::new(3);
     let mut injector = injector(&cluster);
-    // Dead by its own hand, not by a fault.
+    // Simulate a node that exited without a fault.
     cluster.kill("n1").expect("no call fails");
     let minority = Action::Pause(Pause {
         target: Role::Majority,
@@ -263,7 +263,7 @@ fn the_leader_is_hit_where_it_is_known_and_recorded_where_not() {
             "{leader:?}"
         );
     }
-    // A leader that a kill holds down leads no more.
+    // A killed leader no longer counts as leader.
     strike(&mut injector, 8, KILL_ONE, &cluster);
     let begun = injector.begin(&planned(9, alone, &cluster), Some("n1"));
     assert_eq!(begun.parameters.get("leader"), Some(&Value::Nil));
@@ -288,7 +288,7 @@ fn numbers_out_of_turn_do_nothing() {
     heal(&mut injector, 1, &cluster);
     assert!(injector.heal(1, &cluster).is_none());
     assert!(cluster.is_whole());
-    // Begun and never injected: healed without harm, and known to have had no effect.
+    // Healing a fault that was never injected is harmless and reports no effect.
     injector.begin(&planned(2, KILL_ONE, &cluster), None);
     assert_eq!(heal(&mut injector, 2, &cluster).effective, Some(false));
 }

@@ -1,4 +1,4 @@
-//! The agenda: what a schedule asks for next, given the time and what has been seen.
+//! The agenda picks a schedule's next step from the time and the observations so far.
 
 use std::collections::BTreeSet;
 
@@ -6,35 +6,35 @@ use super::{Planned, Schedule};
 use crate::condition::Course;
 use crate::{Condition, Kind, Observed, Waiting};
 
-/// A schedule on its way. Whoever walks it asks [`next`](Agenda::next) again and again, and does
-/// what it says.
+/// The execution state of a schedule. The caller repeatedly calls [`next`](Agenda::next) and
+/// performs the returned step.
 #[derive(Debug)]
 pub struct Agenda<'a> {
     waiting: Vec<(&'a Planned, Waiting<'a>)>,
-    /// With the time at which each begins.
+    /// Faults whose conditions are met, with their start times.
     due: Vec<(u64, &'a Planned)>,
     open: Vec<Open<'a>>,
     kinds: Vec<Kind>,
     course: Course,
 }
 
-/// A fault in force.
+/// An active fault.
 #[derive(Debug)]
 struct Open<'a> {
     planned: &'a Planned,
     /// When it ends at the latest.
     ends_ms: u64,
-    /// What ends it before that.
+    /// The conditions that end it early.
     until: Waiting<'a>,
     beats: u64,
     /// When its next beat is due.
     beat_ms: Option<u64>,
-    /// Whether that has been decided: not before what was done last is over.
+    /// Whether `beat_ms` is up to date. It is computed only after the previous step has finished.
     is_timed: bool,
 }
 
 impl Open<'_> {
-    /// Takes in what has been seen by now: what it lasts until may have come.
+    /// Moves the end time to now if the `until` conditions are met.
     fn look(&mut self, observed: &Observed, course: &Course) {
         let has_end = !self.planned.until.is_empty();
         if has_end && self.until.follow(observed, course) {
@@ -42,32 +42,32 @@ impl Open<'_> {
         }
     }
 
-    /// When something is next to be done about it.
+    /// Returns the time of the next beat or of the end, whichever is earlier.
     fn next_ms(&self) -> u64 {
         let beat_ms = self.beat_ms.unwrap_or(u64::MAX);
         self.ends_ms.min(beat_ms)
     }
 }
 
-/// What is to be done next.
+/// The next step of a schedule.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Next<'a> {
     /// Begin and inject this fault, now.
     Inject(&'a Planned),
     /// Heal this fault, now.
     Heal(&'a Planned),
-    /// Let this fault do again what it does again and again, now.
+    /// Run the next step of this repeating fault now.
     Beat(&'a Planned),
-    /// Nothing before this time, in milliseconds after the start.
+    /// Wait until this time, in milliseconds after the start.
     At(u64),
-    /// Nothing until something waited for has come.
+    /// Wait until a condition is met.
     Look,
-    /// Nothing any more.
+    /// The schedule is finished.
     Over,
 }
 
 impl<'a> Agenda<'a> {
-    /// For the faults of these kinds; the others are passed over.
+    /// Creates an agenda for the faults of these kinds. Other faults are skipped.
     pub fn new(schedule: &'a Schedule, kinds: &[Kind]) -> Self {
         let mut agenda = Agenda {
             waiting: Vec::new(),
@@ -76,7 +76,7 @@ impl<'a> Agenda<'a> {
             kinds: kinds.to_vec(),
             course: Course::default(),
         };
-        // A fault that is passed over keeps its turn if another waits for that turn.
+        // A skipped fault keeps its time slot if another fault waits for it to begin or end.
         let conditions = schedule
             .faults
             .iter()
@@ -93,8 +93,8 @@ impl<'a> Agenda<'a> {
         agenda
     }
 
-    /// Takes in what has been seen by `now_ms` (milliseconds after the start), and says what to do.
-    /// What ends comes before what begins at the same time.
+    /// Returns the next step, given the observations at `now_ms` (milliseconds after the start). A
+    /// heal comes before an injection that is due at the same time.
     pub fn next(&mut self, now_ms: u64, observed: &Observed) -> Next<'a> {
         loop {
             match self.next_of_any_kind(now_ms, observed) {
@@ -105,12 +105,12 @@ impl<'a> Agenda<'a> {
         }
     }
 
-    /// Takes in whether every node answers and all agree on one leader.
+    /// Records whether every node answers and all agree on one leader.
     pub fn set_all_follow(&mut self, all_follow: bool) {
         self.course.all_follow = all_follow;
     }
 
-    /// A fault that is to be injected, with nodes in the place of names such as `leader@old`.
+    /// Returns the fault to inject, with aliases such as `leader@old` resolved to nodes.
     pub fn cast(&self, planned: &Planned) -> Planned {
         Planned {
             order: self.course.casts.resolve(&planned.order),
@@ -145,7 +145,7 @@ impl<'a> Agenda<'a> {
                     .give_out(&planned.order, observed.leader.as_ref());
                 self.open.push(Open {
                     planned,
-                    // One that comes late, as another took its time, lasts as long all the same.
+                    // A fault that another fault delayed still gets its full duration.
                     ends_ms: now_ms.saturating_add(planned.for_ms),
                     until: Waiting::from(&planned.until, now_ms, observed),
                     beats: 0,
@@ -170,8 +170,8 @@ impl<'a> Agenda<'a> {
         Next::Beat(open.planned)
     }
 
-    /// Decides when the next beats are due. Counted from now, when what was done last is over: a
-    /// beat that came late or took long does not make the next ones pile up.
+    /// Schedules the next beats relative to now, when the previous step has finished. A late or
+    /// slow beat therefore does not make later beats pile up.
     fn time_beats(&mut self, now_ms: u64) {
         for open in self.open.iter_mut().filter(|open| !open.is_timed) {
             let wait_ms = open.planned.action.fault().next_beat_ms(open.beats);
@@ -180,13 +180,13 @@ impl<'a> Agenda<'a> {
         }
     }
 
-    /// Whether something is still waited for, so that it is worth looking again before the next
-    /// time.
+    /// Returns whether a condition is pending. If so, the caller should poll again before the next
+    /// scheduled time.
     pub fn is_waiting(&self) -> bool {
         !self.waiting.is_empty() || self.open.iter().any(|open| !open.until.is_over())
     }
 
-    /// The faults for which what they wait for has not come, with that.
+    /// Returns the faults that are still waiting to begin, each with its first unmet condition.
     pub fn never_begun(&self) -> impl Iterator<Item = (&'a Planned, &'a Condition)> {
         let next =
             |(planned, waiting): &(&'a Planned, Waiting<'a>)| Some((*planned, waiting.next()?));
@@ -198,7 +198,7 @@ impl<'a> Agenda<'a> {
         self.waiting.retain_mut(|(planned, waiting)| {
             let has_come = waiting.follow(observed, &self.course);
             if has_come {
-                // Without conditions everything has come at time zero.
+                // A fault without conditions is ready at time zero.
                 let from_ms = planned
                     .at_ms
                     .max(now_ms * u64::from(!planned.after.is_empty()));
@@ -209,7 +209,7 @@ impl<'a> Agenda<'a> {
     }
 }
 
-/// The earliest time, the first of its kind, and where it stands.
+/// Returns the earliest time and its index. Ties go to the lowest index.
 fn soonest(times: impl Iterator<Item = u64>) -> Option<(u64, usize)> {
     let places = times.enumerate();
     places.map(|(place, at_ms)| (at_ms, place)).min()
@@ -236,8 +236,8 @@ mod tests {
         }
     }
 
-    /// Walks the faults with a leader elected at each of these times, and faults injected and
-    /// healed as told; `i`nject or `h`eal with the time and the number, then what never began.
+    /// Runs a schedule with an election at each of `leaders_ms`. Logs each step as its time,
+    /// `i`nject, `b`eat or `h`eal, and the fault's ID. Then lists the faults that never began.
     fn walk(faults: Vec<Planned>, leaders_ms: &[u64], end_ms: u64) -> String {
         let schedule = Schedule { faults };
         let mut agenda = Agenda::new(&schedule, Kind::ALL);
@@ -321,7 +321,7 @@ mod tests {
         assert_eq!(walk(beside, &[40], 200), "20i1 40i2 45h2 45h1");
     }
 
-    /// Bug found: a kill that took long left no time between a start and the kill after it.
+    /// Regression test: a slow kill left no time between a start and the next kill.
     #[test]
     fn beats_are_counted_from_when_the_one_before_was_done() {
         let action = Action::CrashLoop(CrashLoop {

@@ -8,43 +8,43 @@ use super::{Planned, Schedule};
 use crate::draws::{Draws, cards};
 use crate::{Action, Kind, Name};
 
-/// What a schedule is drawn from.
+/// The inputs for drawing a schedule.
 #[derive(Debug, Clone)]
 pub struct Draw<'a> {
     /// The run's seed.
     pub seed: u64,
-    /// The kinds of faults wanted, with their weights; each occurs, in any run of 5 s or more and
-    /// one second for each kind. A weight of 0 counts as 1.
+    /// The fault kinds and their weights. A weight of 0 counts as 1. Every kind occurs if the run
+    /// lasts at least 5 s and has one second for each kind.
     pub kinds: &'a BTreeMap<Kind, u32>,
     /// The cluster's nodes.
     pub nodes: &'a [Name],
     /// How long the clients run, in milliseconds.
     pub duration_ms: u64,
-    /// When, and how many at once.
+    /// The timing and overlap of faults.
     pub rhythm: Rhythm,
 }
 
-/// When drawn faults begin and end, and how many are in force at once.
+/// The timing and overlap of faults in a random schedule.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Rhythm {
-    /// The mean time from the beginning of a fault to that of the next, in milliseconds.
+    /// The mean interval between fault starts, in milliseconds.
     pub mean_interval_ms: u64,
     /// The mean time a fault lasts, in milliseconds; brief restarts and faults that take a
     /// majority down are shorter.
     pub mean_duration_ms: u64,
-    /// Faults that may be in force at once; 1 for no overlap.
+    /// The maximum number of simultaneous faults. 1 means no overlap.
     pub overlap_max: u32,
-    /// Time without faults at the start, in milliseconds, so that something is written; a fifth of
-    /// the run where that is less.
+    /// Fault-free time at the start, in milliseconds, so that some writes succeed. It is capped at
+    /// a fifth of the run.
     pub quiet_start_ms: u64,
-    /// Time without faults at the end, in milliseconds, so that some of it is read under calm
-    /// skies; a fifth of the run where that is less.
+    /// Fault-free time at the end, in milliseconds, so that some reads see a healthy cluster. It is
+    /// capped at a fifth of the run.
     pub quiet_end_ms: u64,
 }
 
 impl Default for Rhythm {
-    /// A few election timeouts from one to the next, so that elections are interrupted and leaders
-    /// have something to do in between; each longer than an election takes.
+    /// Faults start a few election timeouts apart, so they interrupt elections but leaders still
+    /// make progress in between. Each fault outlasts an election.
     fn default() -> Self {
         Rhythm {
             mean_interval_ms: 2_000,
@@ -59,7 +59,7 @@ impl Default for Rhythm {
 /// Why no schedule can be drawn.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum DrawError {
-    /// A kind that has nothing to act on.
+    /// The cluster has too few nodes for a kind of fault.
     #[error(
         "a {kind} is not possible with so few nodes as {nodes} (hint: add nodes, or name the kinds without it: --faults)"
     )]
@@ -69,7 +69,7 @@ pub enum DrawError {
         /// How many nodes there are.
         nodes: usize,
     },
-    /// The rhythm is too fast for so long a run.
+    /// The schedule would have too many faults.
     #[error("more than {FAULTS_MAX} faults in a run of {duration_ms} ms (hint: a longer interval)")]
     TooMany {
         /// How long the run is.
@@ -77,25 +77,25 @@ pub enum DrawError {
     },
 }
 
-/// Faults in a schedule, at most.
+/// The maximum number of faults in a schedule.
 pub(crate) const FAULTS_MAX: usize = 100_000;
 /// Ordinary faults last at least this long: an election timeout.
 const LENGTH_MS_MIN: u64 = 500;
 /// After a fault that took a majority down nothing begins for this long, so that the cluster
 /// recovers and its recovery is seen.
 const RECOVERY_MS: u64 = 1_000;
-/// A gap is at most this many times the mean: long runs of luck are cut off.
+/// A gap is at most this many times the mean, which cuts off the distribution's tail.
 const GAP_MEANS_MAX: u64 = 2;
 /// A fault lasts at most this many times the mean.
 const LENGTH_MEANS_MAX: u64 = 3;
 
 impl Schedule {
-    /// Draws a schedule: intervals and lengths from the exponential distribution, kinds, targets
-    /// and shapes from shuffled decks, so that none is missed for long. The same draw gives the
-    /// same schedule, on every machine and in every release that passes the golden test.
+    /// Draws a schedule. Intervals and durations are exponentially distributed. Kinds, targets and
+    /// shapes come from shuffled decks, so each comes up regularly. The same input gives the same
+    /// schedule on every machine and in every release that passes the golden test.
     ///
     /// # Errors
-    /// A kind cannot act on so few nodes, or the schedule would be beyond all bounds.
+    /// Fails if a kind needs more nodes or the schedule would have too many faults.
     pub fn draw(draw: &Draw<'_>) -> Result<Schedule, DrawError> {
         let mut dealer = Dealer::new(draw);
         let mut faults: Vec<Planned> = Vec::new();
@@ -136,10 +136,10 @@ struct Dealer<'a> {
     draws: Draws<'a>,
     /// Each kind once, shuffled: the first round.
     first: Vec<Kind>,
-    /// Each kind as often as its weight says: every later round.
+    /// The deck for later rounds, with each kind repeated by weight.
     full: Vec<Kind>,
     rhythm: Rhythm,
-    /// How many kinds there are: the first so many faults are one of each.
+    /// The number of faults in the first round, one per kind.
     first_round: usize,
     /// When the last fault began, or the quiet start ended.
     last_ms: u64,
@@ -175,14 +175,14 @@ impl<'a> Dealer<'a> {
         }
     }
 
-    /// The next kind: first each once, then by weight; `None` when there are none.
+    /// Deals each kind once, then by weight. Returns `None` if there are no kinds.
     fn kind(&mut self) -> Option<Kind> {
         self.first
             .pop()
             .or_else(|| self.draws.deal("kinds", &self.full))
     }
 
-    /// When the next fault begins; `None` when there is no time left for one.
+    /// Returns the start time of the next fault, or `None` if no time is left.
     fn next_at_ms(&mut self, drawn: usize) -> Option<u64> {
         let mean = match drawn {
             0 => self.rhythm.mean_interval_ms / 2,
@@ -190,7 +190,7 @@ impl<'a> Dealer<'a> {
         };
         let gap_max = mean.saturating_mul(GAP_MEANS_MAX);
         let mut gap_ms = self.draws.stream.exponential(mean).clamp(1, gap_max.max(1));
-        // In a short run the kinds still missing share what time there is.
+        // In a short run, the kinds not yet drawn share the remaining time.
         let missing = self.first_round.saturating_sub(drawn) as u64;
         if missing > 0 {
             gap_ms = gap_ms.min(self.end_ms.saturating_sub(self.last_ms) / (missing + 1));

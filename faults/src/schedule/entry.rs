@@ -1,11 +1,11 @@
-//! A planned fault as a plan file writes it: times in milliseconds, or with their unit.
+//! The plan file syntax of a fault. Times are numbers of milliseconds or strings with a unit.
 
 use serde::{Deserialize, Serialize};
 
 use super::Planned;
 use crate::{Action, Condition, Name};
 
-/// A table of `[[schedule]]`. The fault's own parameters stand beside these fields.
+/// One `[[schedule]]` table. The fault's own parameters are flattened into it.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub(super) struct Entry {
     #[serde(default, skip_serializing_if = "is_zero")]
@@ -33,7 +33,7 @@ fn is_zero(number: &u64) -> bool {
     *number == 0
 }
 
-/// `"leader elected"`, or a list of such.
+/// One condition, such as `"leader elected"`, or a list of conditions.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 #[serde(untagged)]
 enum OneOrMore {
@@ -42,7 +42,7 @@ enum OneOrMore {
 }
 
 impl OneOrMore {
-    /// `None` for none.
+    /// Returns `None` for an empty list.
     fn of(conditions: &[Condition]) -> Option<Self> {
         let texts: Vec<String> = conditions.iter().map(Condition::to_string).collect();
         (!texts.is_empty()).then_some(OneOrMore::More(texts))
@@ -99,7 +99,7 @@ impl TryFrom<Entry> for Planned {
     }
 }
 
-/// A time given as a number of milliseconds or as a text with its unit, and not as both.
+/// Parses a time given either in milliseconds or as a string with a unit. Giving both is an error.
 fn one_time(
     (name_ms, number_ms): (&str, Option<u64>),
     (name, text): (&str, Option<String>),

@@ -1,4 +1,4 @@
-//! Schedules: held still by a golden one, bounded by properties, read and refused as a plan's.
+//! Schedule tests: a golden schedule, property tests, parsing and validation.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -11,7 +11,7 @@ fn nodes(count: usize) -> Vec<Name> {
     (1..=count).map(|i| format!("n{i}").into()).collect()
 }
 
-/// The kinds that have always been there, with partitions twice as often as the others.
+/// The basic kinds. `weights` gives partitions double weight.
 const KINDS: [Kind; 3] = [Kind::Kill, Kind::Pause, Kind::Partition];
 
 fn weights(kinds: &[Kind]) -> BTreeMap<Kind, u32> {
@@ -39,7 +39,7 @@ fn drawn(seed: u64, kinds: &[Kind], count: usize, duration_ms: u64) -> Schedule 
     Schedule::draw(&draw(seed, &kinds, &nodes, duration_ms)).expect("possible here")
 }
 
-/// `at+for fault choice order`, a line each.
+/// Formats each fault as one line: `id: at+for fault choice order`.
 fn shorthand(schedule: &Schedule) -> String {
     let line = |planned: &Planned| {
         let order: String = planned
@@ -84,7 +84,7 @@ const GOLDEN: &str = "\
 17: 27790+657 kill majority 45123
 ";
 
-/// Goal: upgrades change nothing else that a seed draws, and come in time. Method: many seeds.
+/// Checks over many seeds that upgrades start on time and leave the other faults unchanged.
 #[test]
 fn upgrades_are_laid_over_what_is_drawn_besides() {
     let (kinds, nodes) = (weights(&KINDS), nodes(3));
@@ -109,7 +109,7 @@ fn upgrades_are_laid_over_what_is_drawn_besides() {
     }
 }
 
-/// A plan file with one schedule entry of these lines; the error it gives, or what was read.
+/// Parses a plan file that has this schedule entry.
 fn read(entry: &str) -> Result<Schedule, String> {
     #[derive(serde::Deserialize)]
     struct Plan {
@@ -258,7 +258,7 @@ fn every_name_is_read_as_it_is_written() {
     }
 }
 
-/// What validation says of a schedule of 3 nodes and 10 s after this edit of its second entry.
+/// Edits the second entry of a 3-node, 10 s schedule and checks the validation error.
 fn check_edit(edit: impl Fn(&mut Planned), expected: &str) {
     let action = Action::Kill(Kill { target: Role::One });
     let entry = |id| Planned {
@@ -438,7 +438,7 @@ fn a_rhythm_without_end_is_refused() {
     assert!(draw(u64::MAX, 30_000).is_ok_and(|schedule| schedule.faults.len() >= 3));
 }
 
-/// How long, of a schedule, fewer than a majority of the nodes run, in milliseconds.
+/// Returns the total time during which less than a majority of the nodes is running.
 fn majority_down_ms(schedule: &Schedule, count: usize) -> u64 {
     let mut lost_ms = 0;
     let mut down: Vec<(u64, BTreeSet<Name>)> = Vec::new();
@@ -528,10 +528,10 @@ fn runs_of_half_a_minute_have_the_rhythm_and_the_variety_they_should() {
         }
         shapes += shapes_seen.len() as u64;
     }
-    // Per run: a fault every two seconds or so, most of the nine shapes.
+    // Each run has a fault about every two seconds and covers most shapes.
     assert!((10 * RUNS..18 * RUNS).contains(&faults), "{faults}");
     assert!(shapes * 2 > 9 * RUNS, "{shapes}");
-    // The leader about half the time, and some restarts at once.
+    // The leader is hit about half the time, and some restarts are almost immediate.
     assert!(
         (targeted * 2 / 5..targeted * 3 / 5).contains(&leader),
         "{leader} of {targeted}"

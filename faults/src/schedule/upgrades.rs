@@ -1,4 +1,4 @@
-//! Upgrades in a drawn schedule: laid over its other faults, as there can be only so many.
+//! Upgrades are added on top of a random schedule, because only a fixed number is possible.
 
 use seeds::{Purpose, Stream};
 
@@ -6,13 +6,13 @@ use super::{Draw, Planned, Schedule};
 use crate::draws::Draws;
 use crate::{DrawError, Kind};
 
-/// The stream of their own, so that they change nothing that is drawn besides.
+/// Upgrades use their own random stream, so they do not change the other faults.
 const STREAM: u32 = u32::MAX;
 
 impl Schedule {
-    /// Lays so many upgrades over a schedule that was drawn for the same: one after the other, each in
-    /// force for most of its part of the run, whatever else is. The first begins before every other
-    /// fault, so that there is something to roll back.
+    /// Adds consecutive upgrades to a schedule that was drawn from the same `draw`. Each is active
+    /// for most of its share of the run, regardless of other faults. The first begins before every
+    /// other fault, so that there is something to roll back.
     ///
     /// # Errors
     /// There are no nodes.

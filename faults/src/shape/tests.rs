@@ -1,4 +1,4 @@
-//! Every shape, for every number of nodes up to nine and every leader, against what it promises.
+//! Checks the properties of every shape, for up to nine nodes and every leader.
 
 use std::collections::BTreeSet;
 
@@ -6,7 +6,7 @@ use super::*;
 
 const NODES_MAX: usize = 9;
 
-/// A matrix of who still hears whom under a shape's cuts, nodes numbered as in the order.
+/// The connectivity under a shape's cuts. Nodes are numbered by their position in `order`.
 struct Cut {
     order: Vec<Name>,
     links: Vec<Link>,
@@ -18,7 +18,7 @@ impl Cut {
     }
 
     fn one_way(shape: Shape, direction: Direction, nodes: usize, leader: Option<usize>) -> Self {
-        // Not in alphabetical order, so that a shape which sorts by name is found out.
+        // The order is not alphabetical, to catch a shape that sorts by name.
         let order: Vec<Name> = (0..nodes)
             .map(|i| format!("n{}", (i * 7 + 3) % 10).into())
             .collect();
@@ -38,7 +38,7 @@ impl Cut {
             .any(|link| link.from == self.order[from] && link.to == self.order[to])
     }
 
-    /// Whom a node hears and is heard by, itself included.
+    /// Returns the nodes connected to `node` in both directions, including itself.
     fn sees(&self, node: usize) -> BTreeSet<usize> {
         (0..self.nodes())
             .filter(|&other| self.reaches(node, other) && self.reaches(other, node))
@@ -55,7 +55,7 @@ impl Cut {
             .all(|link| self.links.contains(&back(link)))
     }
 
-    /// The groups that are whole inside and cut from all others; `None` when it is not so.
+    /// Returns the components, or `None` unless the graph consists of disjoint cliques.
     fn components(&self) -> Option<BTreeSet<BTreeSet<usize>>> {
         let groups: BTreeSet<_> = (0..self.nodes()).map(|node| self.sees(node)).collect();
         let members: usize = groups.iter().map(BTreeSet::len).sum();
@@ -70,7 +70,7 @@ impl Cut {
     }
 }
 
-/// Every shape with every number of nodes and every leader, or none.
+/// Yields the shape's cut for every node count and every leader, including no leader.
 fn every_cut(shape: Shape) -> impl Iterator<Item = (usize, Option<usize>, Cut)> {
     (1..=NODES_MAX).flat_map(move |nodes| {
         std::iter::once(None)
@@ -108,7 +108,7 @@ fn shapes_about_the_leader_are_exactly_those_that_change_with_it() {
             })
             .collect();
         assert_eq!(cuts.len() > 1, shape.is_about_leader(), "{shape}");
-        // Without a leader, and with one that is not a node, the first stands in for it.
+        // If the leader is missing or unknown, the first node takes its place.
         let first = Cut::new(shape, 5, Some(0));
         assert_eq!(Cut::new(shape, 5, None).links, first.links, "{shape}");
         assert_eq!(
@@ -217,7 +217,7 @@ fn in_a_majorities_ring_every_node_sees_a_majority_of_its_own() {
             seen.iter().all(|seen| seen.len() >= majority(nodes)),
             "{nodes}: {seen:?}"
         );
-        // Exact, but where both numbers are odd: handshakes come in pairs, so one node has more.
+        // If degree and node count are both odd, one node has an extra link (handshaking lemma).
         let surplus: usize = seen.iter().map(|seen| seen.len() - majority(nodes)).sum();
         let unavoidable = nodes % 2 * (majority(nodes) - 1) % 2;
         assert_eq!(surplus, unavoidable, "{nodes}: {seen:?}");

@@ -1,10 +1,9 @@
-//! Faults of disks.
+//! Tests of disk faults.
 
 use super::*;
 use crate::{CrashPoint, PowerLoss};
 
-/// All that are to lose their power are armed before the first is killed, and only the first is
-/// waited for.
+/// All targets are armed before the first is killed. Only the first gets time to trigger.
 #[test]
 fn power_is_cut_everywhere_at_once() {
     let cluster = Fake::new(3);
@@ -27,12 +26,12 @@ fn power_is_cut_everywhere_at_once() {
     assert_eq!(calls.collect::<Vec<_>>(), expected);
     injector.heal(1, &cluster);
     assert!(cluster.is_whole());
-    // With nothing to lose it was a mere kill.
+    // Without unsynced data, a power loss is only a kill.
     let injected = strike(&mut injector, 2, action, &cluster);
     assert_eq!(injected.effective, Some(false));
 }
 
-/// A rule of a disk that changed nothing was no fault; nodes that ended of it are started.
+/// A disk rule without hits is not effective. Healing restarts nodes that exited.
 #[test]
 fn a_disk_fault_took_effect_if_it_changed_an_operation() {
     for changes in [false, true] {
@@ -49,7 +48,7 @@ fn a_disk_fault_took_effect_if_it_changed_an_operation() {
     }
 }
 
-/// Every parameter is in the plan and comes back, and nonsense is refused.
+/// All parameters round-trip through a plan, and invalid values are rejected.
 #[test]
 fn parameters_of_disk_faults_are_data() {
     let rows = [

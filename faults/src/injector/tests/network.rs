@@ -1,4 +1,4 @@
-//! Faults of the network.
+//! Tests of network faults.
 
 use super::*;
 use crate::{
@@ -51,14 +51,14 @@ fn a_cut_that_dropped_nothing_had_no_effect() {
     strike(&mut injector, 1, alone.clone(), &cluster);
     cluster.traffic();
     heal(&mut injector, 1, &cluster);
-    // What an earlier partition dropped on the same links is not this one's.
+    // Packets that an earlier partition dropped on the same links do not count.
     strike(&mut injector, 2, alone, &cluster);
     let healed = heal(&mut injector, 2, &cluster);
     assert_eq!(healed.effective, Some(false));
     assert_eq!(healed.evidence.get("dropped_packets"), Some(&Value::Int(0)));
 }
 
-/// One of each kind that is a rule of the network.
+/// Returns one packet fault of each kind.
 pub(super) fn packet_faults() -> [Action; 7] {
     [
         Action::Delay(Delay::default()),
@@ -76,7 +76,7 @@ fn faults_of_packets_stand_beside_each_other_and_tell_what_they_did() {
     let cluster = Fake::new(3);
     let mut injector = injector(&cluster);
     let faults = packet_faults();
-    // To and from the two other nodes, and where it is so by default the clients.
+    // Links to and from the two other nodes, plus the clients if the kind includes them by default.
     let links_of = |action: &Action| match action {
         Action::RefuseConnections(_) => 6,
         _ => 4,

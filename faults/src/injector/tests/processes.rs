@@ -1,4 +1,4 @@
-//! Faults of processes and of what they may use.
+//! Tests of process faults and resource limits.
 
 use proptest::prelude::*;
 
@@ -41,7 +41,7 @@ const fn fd_limit(spare: u64) -> Action {
     Action::FdLimit(FdLimit { target: N1, spare })
 }
 
-/// One of each, on nodes of this role.
+/// Generates a process or resource fault that targets this role.
 pub(super) fn any_action(target: Role) -> impl Strategy<Value = Action> {
     prop_oneof![
         Just(Action::Restart(Restart {
@@ -92,7 +92,7 @@ fn a_restart_asks_first_and_shows_what_ended_the_node() {
     heal(&mut injector, 1, &cluster);
     assert!(cluster.is_whole());
 
-    // A node that a pause holds cannot answer, so it is not waited for.
+    // A paused node cannot handle SIGTERM, so it gets no grace period.
     strike(&mut injector, 2, PAUSE_ONE, &cluster);
     let ended = strike(&mut injector, 3, RESTART, &cluster);
     assert!(
@@ -130,7 +130,7 @@ fn a_reboot_shows_in_the_uptime_of_the_node_that_starts_again() {
     assert_eq!(back.evidence.to_string(), shown);
     assert!(cluster.is_whole());
 
-    // A node that another fault holds down does not start, so nothing is seen of its reboot.
+    // Another fault keeps the node down, so the reboot has no visible effect.
     strike(&mut injector, 2, reboot(7), &cluster);
     strike(&mut injector, 3, KILL_ONE, &cluster);
     assert_eq!(heal(&mut injector, 2, &cluster).effective, Some(false));
@@ -190,7 +190,7 @@ fn a_kill_at_start_is_one_only_with_the_second_kill() {
     assert_eq!(healed.evidence.to_string(), r#"{"n1" {"gone" [2]}}"#);
     assert!(cluster.is_whole());
 
-    // A beat more changes nothing: it was killed at the start already.
+    // Beats after the second kill do nothing.
     strike(&mut injector, 5, KILL_AT_START, &cluster);
     beat(&mut injector, 5, &cluster);
     let calls = cluster.log.lines().len();
@@ -200,7 +200,7 @@ fn a_kill_at_start_is_one_only_with_the_second_kill() {
 
     strike(&mut injector, 2, KILL_AT_START, &cluster);
     assert_eq!(heal(&mut injector, 2, &cluster).effective, Some(false));
-    // There is nothing to kill at the start while somebody else holds it down, however often tried.
+    // While another fault keeps the node down, no attempt finds a process to kill.
     strike(&mut injector, 3, KILL_AT_START, &cluster);
     strike(&mut injector, 4, KILL_ONE, &cluster);
     for _ in 0..4 {
@@ -228,7 +228,7 @@ fn the_least_of_several_quotas_stands_and_each_knows_whether_it_was_reached() {
     assert_eq!(stands(), Some(5));
     assert_eq!(heal(&mut injector, 2, &cluster).effective, Some(true));
     assert_eq!(stands(), Some(20));
-    // It was asked for while five percent were used up, which were less than its own.
+    // Fault 1 was active when the stricter 5% quota was reached.
     assert_eq!(heal(&mut injector, 1, &cluster).effective, Some(true));
     assert_eq!(stands(), Some(50));
     assert_eq!(heal(&mut injector, 3, &cluster).effective, Some(false));
@@ -270,7 +270,7 @@ fn a_node_that_ends_under_a_limit_is_started_again() {
         assert_eq!((healed.phase, healed.effective), (Heal, Some(true)));
         assert!(cluster.is_whole());
 
-        // Not while a kill holds it down.
+        // The node is not restarted while a kill keeps it down.
         strike(&mut injector, 2, action.clone(), &cluster);
         cluster.use_up("n1", resource);
         strike(&mut injector, 3, KILL_ONE, &cluster);

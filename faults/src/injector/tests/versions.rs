@@ -1,4 +1,4 @@
-//! Upgrades and rollbacks, alone and with others in force on the same node.
+//! Tests of upgrades and rollbacks, alone and with other faults on the same node.
 
 use super::*;
 use crate::{Rollback, Upgrade};
@@ -19,15 +19,15 @@ fn rollback(target: Role) -> Action {
     })
 }
 
-/// Those of random walks.
+/// Returns the version faults used in random walks.
 pub(super) fn faults() -> Vec<Action> {
     let upgrades = [Role::All, Role::Minority, Role::One].map(upgrade);
     let rollbacks = [Role::All, Role::Leader, Role::One].map(rollback);
     [upgrades, rollbacks].concat()
 }
 
-/// Steps on three nodes that begin with the first of three versions, each with what the nodes run
-/// after it: `+1 …` a fault of that number, `.1` its beat, `-1` its end.
+/// Runs steps on three nodes that start on the first of three versions, and checks their versions
+/// after each step. `+1` injects fault 1, `.1` runs its beat and `-1` heals it.
 #[track_caller]
 fn check(steps: &[(&str, Action, &str)]) {
     let cluster = Fake::new(3);
@@ -69,7 +69,7 @@ fn a_partial_upgrade_leaves_a_mixed_cluster_until_its_end() {
     check(&[
         ("+1", some.clone(), "2 1 1"),
         (".1", some.clone(), "2 1 1"),
-        // Another one finishes it, and does not go beyond it.
+        // A second upgrade completes the first and does not move to a later version.
         ("+2", upgrade(Role::All), "2 2 1"),
         ("-2", some.clone(), "2 2 2"),
         ("-1", some, "2 2 2"),
@@ -82,7 +82,7 @@ fn a_rollback_ends_with_the_version_that_the_node_was_upgraded_to() {
     check(&[
         ("+1", upgrade(Role::One), "2 1 1"),
         ("+2", one.clone(), "1 1 1"),
-        // The node stays back though the upgrade is finished meanwhile.
+        // The node stays rolled back even though the upgrade finishes.
         ("-1", one.clone(), "1 2 2"),
         ("+3", all.clone(), "1 1 1"),
         ("-2", one.clone(), "1 1 1"),
@@ -101,7 +101,7 @@ fn a_node_that_is_down_comes_back_in_the_version_that_it_is_meant_to_have() {
         ("-2", KILL_1, "- 2 2"),
         ("-3", KILL_1, "2 2 2"),
         ("+4", rollback(Role::One), "1 2 2"),
-        // Of those that run the first: n1.
+        // The kill picks the first running node, n1.
         ("+5", KILL_1, "- 2 2"),
         ("-4", KILL_1, "- 2 2"),
         ("-5", KILL_1, "2 2 2"),
@@ -130,7 +130,7 @@ fn the_evidence_is_what_ran_before_and_what_runs_now() {
         panic!("{finished:?}");
     };
     assert_eq!(nodes.len(), 3, "the others followed");
-    // A node that was down all the time was rolled back if it came back so.
+    // A node that was down at injection counts as rolled back if it restarts on the old version.
     strike(&mut injector, 3, KILL_ONE, &cluster);
     let action = rollback(Role::All);
     let begun = injector.begin(&planned(4, action, &cluster), None);

@@ -1,4 +1,4 @@
-//! Random sequences of faults, against the promise that everything is whole at the end.
+//! Checks that the cluster is fully healed after random sequences of faults.
 
 use proptest::prelude::*;
 
@@ -6,7 +6,7 @@ use super::network::packet_faults;
 use super::*;
 use crate::{CrashPoint, PowerLoss, Undo, open_undos};
 
-/// What a random walk does next.
+/// One step of a random walk.
 #[derive(Debug, Clone)]
 enum Move {
     Strike(Action, Vec<usize>, Option<usize>),
@@ -75,7 +75,7 @@ fn any_walk() -> impl Strategy<Value = (usize, Vec<Move>)> {
     })
 }
 
-/// What is in force according to the events alone.
+/// Returns the links that the ledger's open undos name.
 fn links_of_open(injector: &Injector) -> Vec<crate::Link> {
     let mut links: Vec<_> = injector
         .ledger()
@@ -95,8 +95,8 @@ fn links_of_open(injector: &Injector) -> Vec<crate::Link> {
 proptest! {
     #![proptest_config(ProptestConfig::with_cases(400))]
 
-    /// Whatever overlaps and whatever fails in between: the ledger's text always tells what is
-    /// open, and once calls succeed again one `heal_all` leaves everything whole.
+    /// Despite overlaps and failures, the ledger's text always lists the open faults. Once calls
+    /// succeed again, one `heal_all` restores the cluster.
     #[test]
     fn everything_is_whole_after_heal_all((nodes, walk) in any_walk()) {
         let cluster = Fake::new(nodes);
@@ -135,7 +135,7 @@ proptest! {
             prop_assert_eq!(fault.phase, Heal);
         }
         prop_assert!(cluster.is_whole(), "{:?}", cluster);
-        // Every upgrade is finished, and no rollback stands.
+        // Every upgrade is finished, and no rollback is active.
         let versions = cluster.running_versions();
         prop_assert!(versions.split(' ').all(|one| versions.starts_with(one)), "{}", versions);
         prop_assert!(injector.ledger().open().is_empty());
