@@ -1,5 +1,5 @@
-//! Operations per second of five real nodes on loopback, with ten clients that each wait for
-//! their answer before they ask again: half reads, half writes of sixteen keys.
+//! Measures the throughput of five real nodes on loopback. Ten closed-loop clients use sixteen
+//! keys, first with only reads, then with half writes, then with only writes.
 //!
 //! `cargo bench -p raft-kv --bench throughput`
 
@@ -46,7 +46,7 @@ fn main() {
     println!("status of {leader} of {:?}: {status:?}", cluster.nodes);
 }
 
-/// Asks for `TIME` and returns how long each operation took.
+/// Sends requests for `TIME` and returns the latency of each successful one.
 fn drive(address: SocketAddr, number: u64, writes_of_100: u64) -> Vec<u128> {
     let mut client = Client::connect(address).expect("the leader answers on its client port");
     let (started, mut latencies_us, mut step) = (Instant::now(), Vec::new(), number * 7919);

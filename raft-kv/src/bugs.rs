@@ -1,8 +1,8 @@
 //! The bugs that can be switched on by name: classic mistakes in Raft implementations, each one
 //! condition in an otherwise correct server.
 //!
-//! What is known about each, and how runs look for it, is data in the files below. Sections there:
-//! P is the extended Raft paper (Ongaro and Ousterhout, 2014), D is Ongaro's dissertation (2014).
+//! The submodules hold each bug's description and the recipe that finds it. In their sources, P is
+//! the extended Raft paper (Ongaro and Ousterhout, 2014) and D is Ongaro's dissertation (2014).
 
 mod durability;
 mod elections;
@@ -45,7 +45,7 @@ bugs! {
     QuorumMinusOne,
     /// Replies to vote requests are counted, not voters.
     CountVoteTwice,
-    /// Every node waits equally long for a leader.
+    /// Election timeouts are not randomized.
     FixedElectionTimeout,
     /// Votes are granted while there is a leader.
     VoteWhileLed,
@@ -55,35 +55,35 @@ bugs! {
     AckBeforeCommit,
     /// Entries are applied when they are appended.
     ApplyBeforeCommit,
-    /// A follower takes over the leader's commit index unchecked.
+    /// A follower adopts the leader's commit index without checking that its log matches.
     CommitPastMatch,
     /// A follower does not compare the term of the entry before those it appends.
     NoPrevTermCheck,
-    /// Every append truncates the log behind the entry it builds on.
+    /// Every append truncates the log after its previous index.
     TruncateAlways,
     /// Entries in conflict with the leader's are kept.
     KeepConflict,
-    /// Entries that come twice are appended twice.
+    /// Entries that arrive twice are appended twice.
     DuplicateAppend,
-    /// An answer to one append is taken for the answer to all.
+    /// A reply to one append acknowledges all appends in flight.
     MatchFromReplyOrder,
-    /// A successful heartbeat is taken for a complete log.
+    /// A successful heartbeat is treated as proof that the follower has the whole log.
     HeartbeatCountsAsMatch,
     /// A deposed leader goes on appending.
     DeposedLeaderAppends,
     /// Nothing is synced to disk before it is acknowledged.
     SkipFsync,
-    /// Nodes reply first and sync then.
+    /// Nodes reply before they sync.
     FsyncAfterReply,
-    /// That a sync failed is ignored.
+    /// Sync errors are ignored.
     IgnoreFsyncError,
     /// Folders are not synced after a rename.
     RenameWithoutDirSync,
-    /// Half a record at the end of the log is accepted.
+    /// A torn record at the end of the log is accepted.
     TornAccepted,
     /// Checksums are not compared.
     IgnoreCrc,
-    /// A damaged record silently ends the log.
+    /// The log is silently truncated at a corrupt record.
     TruncateOnBadCrc,
     /// The table of client sessions is left out of snapshots.
     SnapshotForgetsSessions,
@@ -93,7 +93,7 @@ bugs! {
     InstallRollsBack,
     /// After a restart, entries within the snapshot are applied again.
     ReplayAfterSnapshot,
-    /// After a restart, entries behind the snapshot are not applied.
+    /// After a restart, entries that follow the snapshot are not applied.
     SkipAfterSnapshot,
     /// A leader answers reads without confirming that it still leads.
     StaleRead,
@@ -101,11 +101,11 @@ bugs! {
     FollowerRead,
     /// A leader answers reads before it has committed an entry of its own term.
     ReadBeforeNoop,
-    /// Reads do not wait until the state has come as far as they need.
+    /// Reads do not wait for their read index to be applied.
     ReadBeforeApply,
     /// The lease outlasts the election timeout.
     LeaseTooLong,
-    /// The lease is measured by the time of day.
+    /// The lease is measured by the wall clock.
     LeaseByWallClock,
     /// The lease is measured in ticks.
     LeaseSurvivesPause,
@@ -113,11 +113,11 @@ bugs! {
     LeaseCountsLearners,
     /// Retried requests are applied again.
     ApplyTwiceOnRetry,
-    /// Sessions expire by each node's own time of day.
+    /// Sessions expire by each node's own wall clock.
     SessionExpiryByLocalClock,
     /// A compare-and-set is decided when it is proposed.
     CasAtPropose,
-    /// Of two writes the one with the later time of day wins.
+    /// The write with the later wall-clock timestamp wins.
     LastWriteWinsClock,
     /// Learners count in majorities.
     NonVoterCounted,
@@ -129,48 +129,48 @@ bugs! {
     RemovedLeaderCountsItself,
     /// Snapshots lack the change of their last entry.
     SnapshotBeforeApply,
-    /// Changes that are committed together are told one position.
+    /// Changes that are committed together report the same position.
     PositionOfBatch,
     /// Positions have the term in which the node applied the entry.
     PositionInOwnTerm,
-    /// The state that answers a read is said to go as far as the last change of the key.
+    /// A read reports the key's last change as the applied position of the whole state.
     PositionOfKey,
-    /// What a transaction only read is not validated.
+    /// Keys that a transaction only reads are not validated.
     WriteSkew,
-    /// What a transaction writes is not validated.
+    /// Keys that a transaction writes are not validated.
     LostUpdate,
     /// The reads of a transaction come from several states.
     FracturedRead,
     /// A transaction writes before it is certain that it commits.
     AbortedRead,
-    /// Any node answers transactions that only read from its own state.
+    /// Any node answers read-only transactions from its own state.
     StaleSnapshot,
 }
 
-/// What a bug breaks: a property of figure 3 of the paper, what is promised to clients, or that
-/// anything happens at all.
+/// The property that a bug violates: a safety property from figure 3 of the paper, a guarantee to
+/// clients, or liveness.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Property {
     /// At most one leader in a term.
     ElectionSafety,
-    /// Logs with the same entry in one place are the same up to it.
+    /// Logs that have the same entry at an index are identical up to that index.
     LogMatching,
-    /// Every later leader has what is committed.
+    /// Every later leader has all committed entries.
     LeaderCompleteness,
-    /// No two nodes apply different entries in the same place.
+    /// No two nodes apply different entries at the same index.
     StateMachineSafety,
     /// Replicas that have applied the same entries are the same.
     Determinism,
     /// Every operation takes effect once, between its invocation and its completion.
     Linearizability,
-    /// A healthy majority goes on to serve.
+    /// A healthy majority keeps serving requests.
     Liveness,
-    /// Every transaction takes effect at once, between its invocation and its completion.
+    /// Every transaction takes effect atomically, between its invocation and its completion.
     StrictSerializability,
 }
 
 impl Property {
-    /// Its name, for people.
+    /// Returns the human-readable name.
     pub fn name(self) -> &'static str {
         match self {
             Property::ElectionSafety => "election safety",
@@ -185,12 +185,12 @@ impl Property {
     }
 }
 
-/// How runs look for a bug.
+/// The run configuration that finds a bug.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Recipe {
-    /// What `whitewater run` is told, as it is typed, besides `--bug` and `--seed`.
+    /// The command-line options for `whitewater run`, apart from `--bug` and `--seed`.
     pub options: &'static str,
-    /// The faults one by one, as the `schedule` of a plan; empty where they are drawn.
+    /// An explicit fault schedule in plan syntax. If empty, the schedule is drawn.
     pub schedule: &'static str,
 }
 
@@ -220,43 +220,42 @@ const CATALOGUE: [&[Facts]; 9] = [
 ];
 
 impl Bug {
-    /// The name by which it is switched on, such as `stale-read`.
+    /// Returns the name that enables the bug, such as `stale-read`.
     pub fn name(self) -> &'static str {
         self.facts().name
     }
 
-    /// What goes wrong.
+    /// Returns a description of the mistake.
     pub fn summary(self) -> &'static str {
         self.facts().summary
     }
 
-    /// What must happen for it to show.
+    /// Returns the conditions that trigger the bug.
     pub fn needs(self) -> &'static str {
         self.facts().needs
     }
 
-    /// What clients see of it.
+    /// Returns the symptom that clients see.
     pub fn symptom(self) -> &'static str {
         self.facts().symptom
     }
 
-    /// The section of the paper (P) or the dissertation (D) that it violates, or where it was
-    /// found.
+    /// Returns the violated section of the paper (P) or dissertation (D), or a report of the bug.
     pub fn source(self) -> &'static str {
         self.facts().source
     }
 
-    /// The property that it breaks.
+    /// Returns the property that the bug violates.
     pub fn breaks(self) -> Property {
         self.facts().breaks
     }
 
-    /// How runs look for it.
+    /// Returns the run configuration that finds the bug.
     pub fn recipe(self) -> Recipe {
         self.facts().recipe
     }
 
-    /// The options of a campaign without a recipe: the workload, and the feature that the bug is in.
+    /// Returns the options for a campaign without a recipe: the workload and the affected feature.
     pub fn topic(self) -> &'static str {
         use Bug::*;
         match self {
@@ -286,7 +285,7 @@ impl Bug {
         }
     }
 
-    /// The check that must find it in a run of its recipe; `None` where any may.
+    /// Returns the check that must find the bug when its recipe runs, or `None` if any check may.
     pub fn found_by(self) -> Option<&'static str> {
         match self {
             Bug::SnapshotBeforeApply => Some("replicas"),
@@ -300,20 +299,20 @@ impl Bug {
         }
     }
 
-    /// The anomalies of which that check must name one; none where its verdict is enough.
+    /// Returns the expected anomalies. The check must report one of them, unless the list is empty.
     pub fn anomalies(self) -> &'static [&'static str] {
         match self {
             Bug::WriteSkew => &["G2-item"],
             Bug::LostUpdate => &["lost-update"],
             Bug::FracturedRead => &["G-single"],
             Bug::AbortedRead => &["G1a"],
-            // The order of a process is part of that of time.
+            // Process order is a subset of real-time order.
             Bug::StaleSnapshot => &["G-single-realtime", "G-single-process"],
             _ => &[],
         }
     }
 
-    /// The bug whose name is nearest to `name`, for a hint.
+    /// Returns the bug with the most similar name, for use in a hint.
     pub fn nearest(name: &str) -> Bug {
         let distance = |bug: &&Bug| strsim::damerau_levenshtein(bug.name(), name);
         Bug::ALL
@@ -341,7 +340,7 @@ impl fmt::Display for Bug {
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("no bug is called `{name}` (hint: did you mean `{nearest}`? --list-bugs shows them all)")]
 pub struct UnknownBug {
-    /// What was asked for.
+    /// The requested name.
     pub name: String,
     /// The bug whose name is nearest.
     pub nearest: Bug,

@@ -1,4 +1,4 @@
-//! The command line of a node, made to be a program of its own or a subcommand of another.
+//! The node's command line, usable as a standalone program or as a subcommand.
 
 use std::collections::BTreeMap;
 use std::io::{self, Write};
@@ -32,7 +32,7 @@ pub struct Args {
     )]
     cluster: Vec<(String, IpAddr)>,
 
-    /// Begin outside the cluster, until added by a request to /members.
+    /// Start as a non-member and wait to be added by a request to /members.
     #[arg(long)]
     join: bool,
 
@@ -56,7 +56,7 @@ pub struct Args {
     #[arg(long)]
     list_bugs: bool,
 
-    /// How often a leader shows itself, in milliseconds.
+    /// The leader's heartbeat interval, in milliseconds.
     #[arg(long, value_name = "MS", default_value_t = 50,
         value_parser = clap::value_parser!(u64).range(1..=60_000))]
     heartbeat_ms: u64,
@@ -66,31 +66,31 @@ pub struct Args {
         value_parser = clap::value_parser!(u64).range(2..=600_000))]
     election_ms: u64,
 
-    /// Take a snapshot after so many log entries.
+    /// Take a snapshot after this many log entries.
     #[arg(long, value_name = "N", default_value_t = 1000,
         value_parser = clap::value_parser!(u64).range(1..))]
     snapshot_entries: u64,
 
-    /// What there is between the nodes: tcp, or udp for one datagram per message.
+    /// The transport between nodes: tcp, or udp for one datagram per message.
     #[arg(long, value_name = "NAME", default_value = "tcp")]
     transport: transport::Kind,
 
-    /// What a leader does before it answers a read: read-index, to ask a majority, or lease, to
-    /// trust its clock.
+    /// How a leader confirms its leadership for a read: read-index asks a majority, and lease
+    /// trusts its clock.
     #[arg(long, value_name = "HOW", default_value = "read-index")]
     reads: Reads,
 
-    /// The format of the log on disk. 2 converts a log of format 1 when the node starts; 1 refuses one
-    /// of format 2, as an older program would.
+    /// The log format on disk. 2 converts a format 1 log at startup. 1 rejects a format 2 log, as
+    /// an older program would.
     #[arg(long, value_name = "N", default_value = "1")]
     log_format: LogFormat,
 }
 
 /// Runs a node until it fails, or lists the bugs.
 ///
-/// The exit code is 0 after a list, 2 when the arguments contradict each other, and 1 when the node
-/// cannot run or go on; the reason is on standard error. Unknown bugs are refused when the
-/// arguments are parsed, which ends with 2 as well.
+/// The exit code is 0 after listing bugs, 2 for conflicting arguments, and 1 if the node cannot
+/// start or continue. The reason goes to standard error. Argument parsing rejects unknown bugs,
+/// also with exit code 2.
 pub fn run(args: Args) -> ExitCode {
     if args.list_bugs {
         print!("{}", list_bugs());
@@ -109,7 +109,7 @@ pub fn run(args: Args) -> ExitCode {
     ExitCode::FAILURE
 }
 
-/// Options that are a node's own, and not what makes it one of a cluster.
+/// The options that tune a node, as opposed to those that place it in a cluster.
 const OPTIONS: [&str; 6] = [
     "heartbeat-ms",
     "election-ms",
@@ -119,10 +119,10 @@ const OPTIONS: [&str; 6] = [
     "log-format",
 ];
 
-/// Whether a node would start with these options, given by their names without dashes.
+/// Checks that a node would accept these options. The names have no leading dashes.
 ///
 /// # Errors
-/// What is wrong with them.
+/// Returns a message about the unknown or invalid option.
 pub fn check_options(options: &BTreeMap<String, String>) -> Result<(), String> {
     let known = OPTIONS.join(", ");
     if let Some(name) = options.keys().find(|name| !OPTIONS.contains(&&***name)) {
@@ -151,12 +151,12 @@ pub fn check_options(options: &BTreeMap<String, String>) -> Result<(), String> {
     settings(args).map(drop)
 }
 
-/// A line of the log. Where it cannot be written, as on a full disk, the node goes on without.
+/// Logs a line. Write errors are ignored, so that a full disk does not stop the node here.
 fn say(line: &str) {
     let _ = writeln!(io::stderr().lock(), "{line}");
 }
 
-/// The bugs, for people.
+/// Returns a human-readable list of the bugs.
 pub fn list_bugs() -> String {
     let mut text = String::new();
     for bug in Bug::ALL {

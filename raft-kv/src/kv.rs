@@ -1,7 +1,7 @@
 //! The replicated state: a map from keys to text, and the table of client sessions that makes a
 //! retried request take effect once (dissertation, section 6.3).
 //!
-//! Applying is a pure function of the state and the entry, so every replica gets the same.
+//! Applying an entry is deterministic, so all replicas reach the same state.
 
 mod transactions;
 
@@ -12,16 +12,15 @@ use serde::{Deserialize, Serialize};
 use crate::bugs::{Bug, Bugs};
 pub use transactions::{Step, Touched, Transaction};
 
-/// How many sessions are remembered; beyond it the least recently used one, by log order, goes.
+/// The maximum number of sessions. Beyond it, the least recently used in log order is evicted.
 pub const SESSIONS_MAX: usize = 10_000;
-/// How long a session is remembered that is not used, by the log's time. A client must not repeat
-/// a request after as long.
+/// How long an idle session is kept, in log time. A client must not retry a request any later.
 pub const SESSION_EXPIRES_MS: u64 = 3_600_000;
 
-/// What a client wants changed, and under which session.
+/// A client's command and its session.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Request {
-    /// Repeats of the same number in the same session take effect once.
+    /// Identifies the request, so that it takes effect only once if retried.
     pub session: Option<RequestNumber>,
     /// The change.
     pub command: Command,
@@ -41,21 +40,21 @@ pub struct RequestNumber {
 pub enum Command {
     /// Sets the value.
     Put {
-        /// Which key.
+        /// The key to set.
         key: String,
         /// The new value.
         value: String,
     },
-    /// Puts the value behind the one that is there; a missing key counts as empty.
+    /// Appends to the value. A missing key counts as empty.
     Append {
-        /// Which key.
+        /// The key to append to.
         key: String,
-        /// What to add.
+        /// The text to append.
         value: String,
     },
-    /// Sets the value if the key now has the old one.
+    /// Sets the value if the current value equals `old`.
     Cas {
-        /// Which key.
+        /// The key to compare and set.
         key: String,
         /// The value expected; `None` expects the key to be missing.
         old: Option<String>,
@@ -64,25 +63,25 @@ pub enum Command {
     },
     /// Removes the key.
     Delete {
-        /// Which key.
+        /// The key to remove.
         key: String,
     },
     /// Commits a transaction, or aborts it.
     Commit(Transaction),
 }
 
-/// What came of a request.
+/// The result of a request.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Outcome {
     /// A put, append or transaction took effect.
     Done,
-    /// A compare-and-set found the old value, or did not.
+    /// Whether a compare-and-set found the expected value.
     Swapped(bool),
-    /// A deleted key was there, or was not.
+    /// Whether a deleted key existed.
     Existed(bool),
-    /// The session has had a later request; what came of this one is no longer known.
+    /// The session has a later request, so this request's result is no longer known.
     Superseded,
-    /// A transaction took no effect: a key that it had touched was changed before it could commit.
+    /// A transaction had no effect, because a key that it touched changed before the commit.
     Aborted,
 }
 
@@ -99,18 +98,17 @@ impl Outcome {
 pub struct Kv {
     values: BTreeMap<String, Held>,
     sessions: BTreeMap<u64, Session>,
-    /// Session by the index of the entry that used it last: the order in which they go.
+    /// Session IDs by the log index of their last use, which is the eviction order.
     sessions_by_use: BTreeMap<u64, u64>,
-    /// When each value was written, which only a bug asks.
+    /// The write time of each value. Only `LastWriteWinsClock` uses it.
     written_ms: BTreeMap<String, u64>,
 }
 
-/// What a key holds.
+/// A stored value.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 struct Held {
     value: String,
-    /// The index of the entry that changed it last; unknown where a snapshot of the first version
-    /// does not say it.
+    /// The log index of the last change. It is unknown after loading a version 1 snapshot.
     #[serde(skip)]
     changed_at: Option<u64>,
 }
@@ -121,10 +119,10 @@ struct Session {
     outcome: Outcome,
     used_at_index: u64,
     used_at_ms: u64,
-    /// The index of the entry by which the request took effect, as far as a snapshot says it.
+    /// The log index at which the request took effect, unless an old snapshot omitted it.
     #[serde(skip)]
     done_at: Option<u64>,
-    /// What the request read, if it was a transaction that committed.
+    /// The values read, if the request was a committed transaction.
     #[serde(skip)]
     reads: Vec<Option<String>>,
 }
@@ -135,9 +133,8 @@ impl Session {
     }
 }
 
-/// The state as a snapshot holds it. [`Indexes`] stand behind it since the second version, and
-/// behind them, since the third, what each session's last transaction read. An older version reads
-/// no further than it knows.
+/// The state in a snapshot. Version 2 appends [`Indexes`], and version 3 also appends the reads of
+/// each session's last transaction. Older versions ignore the trailing data.
 #[derive(Serialize, Deserialize)]
 struct Image {
     values: BTreeMap<String, Held>,
@@ -145,15 +142,15 @@ struct Image {
     written_ms: BTreeMap<String, u64>,
 }
 
-/// Where in the log each key was changed last, and each session's last request took effect: in the
-/// order of the image's maps.
+/// The log index of each key's last change and of each session's last request, in the order of the
+/// image's maps.
 #[derive(Serialize, Deserialize)]
 struct Indexes {
     values: Vec<Option<u64>>,
     sessions: Vec<Option<u64>>,
 }
 
-/// Where in the log a request is.
+/// The position of a request in the log.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Place {
     /// The index of its entry.
@@ -168,13 +165,13 @@ impl Kv {
         self.values.get(key).map(|held| held.value.as_str())
     }
 
-    /// The index of the log entry that gave a key its value, as far as it is known.
+    /// Returns the index of the log entry that last changed the key, if known.
     pub fn changed_at(&self, key: &str) -> Option<u64> {
         self.values.get(key)?.changed_at
     }
 
-    /// The index of the log entry by which this request took effect, once it has been
-    /// [applied](Kv::apply) at `index`: an earlier one where it was repeated.
+    /// Returns the log index at which a request took effect, after it was [applied](Kv::apply) at
+    /// `index`. For a retry, this is the index of the first application.
     pub fn done_at(&self, index: u64, request: &Request) -> Option<u64> {
         let Some(RequestNumber { session, number }) = request.session else {
             return Some(index);
@@ -183,8 +180,8 @@ impl Kv {
         known.done_at.filter(|_| known.number == number)
     }
 
-    /// What a transaction read, once it has been [applied](Kv::apply) and has committed: what it read
-    /// the first time, where it was repeated.
+    /// Returns the reads of a transaction that was [applied](Kv::apply) and committed. For a retry,
+    /// these are the reads of the first application.
     pub fn reads(&self, request: &Request) -> Vec<Option<String>> {
         let known = request.session.map(|it| self.sessions.get(&it.session));
         match (known, &request.command) {
@@ -194,13 +191,13 @@ impl Kv {
         }
     }
 
-    /// A digest of all keys, values and sessions: the same on all nodes that have applied the same
-    /// entries.
+    /// Returns a digest of all keys, values and sessions. Nodes that have applied the same entries
+    /// have the same digest.
     ///
     /// # Errors
     /// When the state cannot be encoded.
     pub fn digest(&self) -> Result<u64, postcard::Error> {
-        // Of what all versions keep in a snapshot, so that nodes of two versions agree.
+        // Hash only the data that every snapshot version keeps, so that mixed versions agree.
         let bytes = postcard::to_stdvec(&(&self.values, &self.sessions))?;
         Ok(fnv_1a(&bytes))
     }
@@ -211,8 +208,8 @@ impl Kv {
         let Some(RequestNumber { session, number }) = request.session else {
             return self.execute(&request.command, place, bugs);
         };
-        // Bug: without a look into the table, a request that was applied but whose reply was lost
-        // is applied again when the client repeats it.
+        // Bug: skipping the session lookup applies a request again when the client retries after a
+        // lost reply.
         if !bugs.has(Bug::ApplyTwiceOnRetry)
             && let Some(known) = self.sessions.get(&session)
             && !known.is_expired(place.time_ms)
@@ -238,11 +235,11 @@ impl Kv {
         outcome
     }
 
-    /// Does what the command says, whoever asked for it and how often.
+    /// Executes a command without session deduplication.
     pub(crate) fn execute(&mut self, command: &Command, place: Place, bugs: Bugs) -> Outcome {
         let Place { index, time_ms } = place;
         let changed_at = Some(index);
-        // Bug: a write that was given an earlier time of day than the last is taken for older.
+        // Bug: a write is dropped if its wall-clock time is earlier than the previous write's.
         if bugs.has(Bug::LastWriteWinsClock)
             && let Command::Put { key, .. } | Command::Append { key, .. } = command
         {
@@ -265,7 +262,7 @@ impl Kv {
                 Outcome::Done
             }
             Command::Cas { key, old, new } => {
-                // Bug: it was compared when it was proposed.
+                // Bug: the comparison was done at proposal time and is not repeated.
                 let swapped = self.get(key) == old.as_deref() || bugs.has(Bug::CasAtPropose);
                 if swapped {
                     let value = new.clone();
@@ -323,7 +320,7 @@ impl Kv {
         }
     }
 
-    /// The whole state as bytes.
+    /// Serializes the whole state.
     ///
     /// # Errors
     /// When the state cannot be encoded.
@@ -348,7 +345,7 @@ impl Kv {
         postcard::to_extend(&reads, bytes)
     }
 
-    /// The state that these bytes hold.
+    /// Deserializes a state.
     ///
     /// # Errors
     /// When the bytes are not the image of a state.
@@ -387,7 +384,7 @@ impl Kv {
     }
 }
 
-/// The hash FNV-1a of 64 bits: the same in every version and on every machine.
+/// Computes the 64-bit FNV-1a hash, which is stable across versions and machines.
 fn fnv_1a(bytes: &[u8]) -> u64 {
     bytes.iter().fold(0xcbf2_9ce4_8422_2325, |hash, &byte| {
         (hash ^ u64::from(byte)).wrapping_mul(0x0100_0000_01b3)
@@ -526,7 +523,7 @@ mod tests {
         );
         let (kv, _) = apply_all(&[append(7, 3), append(8, 4)], Bugs::default());
         let new = kv.to_bytes(Bugs::default()).unwrap();
-        // The second version ended before what transactions had read: here of two sessions, nothing.
+        // Version 2 lacks the trailing transaction reads, here two empty lists.
         let second = new.strip_suffix(&[2, 0, 0]).unwrap();
         assert_eq!(Kv::from_bytes(second).unwrap(), kv);
         let first: First = postcard::from_bytes(&new).unwrap();
@@ -558,7 +555,7 @@ mod tests {
         for session in 0..last {
             kv.apply(at(session + 1), &append(session, 1), Bugs::default());
         }
-        // Session 0 is used again, by a repeat; the next new session pushes out session 1.
+        // A retry refreshes session 0, so the next new session evicts session 1.
         kv.apply(at(last + 1), &append(0, 1), Bugs::default());
         kv.apply(at(last + 2), &append(last, 1), Bugs::default());
         assert!(kv.sessions.contains_key(&0) && !kv.sessions.contains_key(&1));

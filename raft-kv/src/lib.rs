@@ -1,10 +1,10 @@
-//! The embedded system under test: a small but real Raft key-value server, one process per node,
-//! in whose protocol well-known bugs can be switched on by name.
+//! The embedded system under test: a small but real Raft key-value server with one process per
+//! node. Well-known protocol bugs can be switched on by name.
 //!
-//! - [`raft`] is consensus as a pure state machine, [`kv`] the state it replicates, and
-//!   [`replica`] the two together with the clients that wait: no clock, no I/O.
-//! - [`storage`] is the disk, [`transport`] the network, [`server`] the process around them.
-//! - [`bugs`] says what can be broken; [`cli`] is the command line.
+//! - [`raft`] is consensus as a pure state machine, and [`kv`] is the replicated state. [`replica`]
+//!   combines them and tracks pending client calls. None of these reads a clock or does I/O.
+//! - [`storage`] handles the disk, [`transport`] the network and [`server`] the process.
+//! - [`bugs`] lists the switchable bugs, and [`cli`] is the command line.
 
 pub mod bugs;
 pub mod cli;

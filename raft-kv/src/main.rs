@@ -1,4 +1,4 @@
-//! A node of the key-value store as a program of its own.
+//! The standalone binary for one node of the key-value store.
 
 use std::process::ExitCode;
 

@@ -1,5 +1,5 @@
-//! One replica of the key-value store, still without clock or I/O: consensus, the state it
-//! replicates, and the clients that wait for an answer.
+//! One replica of the key-value store. It combines consensus, the replicated state and pending
+//! client calls, without reading a clock or doing I/O.
 
 use std::collections::BTreeMap;
 use std::net::IpAddr;
@@ -12,10 +12,10 @@ use crate::raft::{
     Role, Time,
 };
 
-/// What a transaction that writes may take in the log, in bytes.
+/// The maximum size of a writing transaction in the log.
 const TRANSACTION_BYTES_MAX: usize = 1 << 20;
 
-/// What a client asks for.
+/// A client's call.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Call {
     /// The value of a key.
@@ -24,12 +24,12 @@ pub enum Call {
     Change(Request),
     /// A change of the members.
     ChangeMembers(MemberChange),
-    /// A transaction: these steps at once, or none of them.
+    /// A transaction, whose steps take effect atomically or not at all.
     Transact(Vec<Step>, Option<RequestNumber>),
 }
 
 impl Call {
-    /// Whether it changes nothing, whenever it is done.
+    /// Returns whether the call is read-only.
     pub fn is_read(&self) -> bool {
         match self {
             Call::Get(_) => true,
@@ -39,28 +39,28 @@ impl Call {
     }
 }
 
-/// What a client is told.
+/// The answer to a client's call.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Answer {
     /// The value of the key.
     Value(Option<String>),
-    /// What came of the change.
+    /// The result of the change.
     Outcome(Outcome),
     /// The members are changed.
     MembersChanged,
-    /// Another node leads, if one is known; nothing was done and nothing will be.
+    /// This node is not the leader, and the call will never take effect. Names the leader if known.
     NotLeader(Option<(Name, IpAddr)>),
     /// The members cannot be changed; nothing was done.
     Refused(ChangeRefused),
-    /// Leadership was lost on the way: the change may yet take effect, or not.
+    /// Leadership was lost during the call. The change may or may not take effect.
     Unknown,
-    /// The transaction has committed, and its steps have read this.
+    /// The transaction committed and read these values.
     Committed(Vec<Option<String>>),
     /// The transaction is too large for the log; nothing was done.
     TooLarge,
 }
 
-/// Where an answer stands in the log, by the indexes of entries.
+/// The log indexes reported with an answer.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct Indexes {
     /// The change that was made, or that gave the key the value that was read.
@@ -69,11 +69,11 @@ pub struct Indexes {
     pub applied: Option<u64>,
 }
 
-/// What a replica wants done: the writes, then the messages, then the answers; then
-/// [`Replica::persisted`] is due.
+/// The pending work of a replica. Perform the writes, send the messages, send the answers, then
+/// call [`Replica::persisted`].
 #[derive(Debug, Default)]
 pub struct Output {
-    /// What consensus wants done.
+    /// The actions that Raft requests.
     pub actions: Actions,
     /// Answers to calls, by token.
     pub answers: Vec<(u64, Answer)>,
@@ -92,21 +92,21 @@ impl Output {
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("the snapshot at {index} does not hold a state: {cause}")]
 pub struct BadState {
-    /// The snapshot.
+    /// The snapshot's index.
     pub index: u64,
-    /// Why it is none.
+    /// The decoding error.
     pub cause: String,
 }
 
-/// A read that waits until the state may be looked at.
+/// A read that is waiting until it is safe to serve.
 #[derive(Debug)]
 enum Read {
     Key(String),
-    /// A transaction that only reads.
+    /// A read-only transaction.
     Transaction {
-        /// What came of the steps done before.
+        /// The results of the steps executed so far.
         begun: Transaction,
-        /// The steps to be done.
+        /// The remaining steps.
         steps: Vec<Step>,
     },
 }
@@ -117,17 +117,17 @@ pub struct Replica {
     raft: Raft,
     kv: Kv,
     bugs: Bugs,
-    /// A snapshot is taken after so many entries.
+    /// The number of entries between snapshots.
     snapshot_entries: u64,
-    /// The time of day.
+    /// The wall-clock time.
     wall_ms: u64,
     /// How many more entries may be applied before the next tick.
     entries_now: u64,
-    /// Up to where the log was when this replica started.
+    /// The snapshot index at startup.
     started_at: u64,
-    /// This replica's term when it applied an entry, by index, which only a bug tells.
+    /// The term in which each index was applied. Only `PositionInOwnTerm` records it.
     applied_in: BTreeMap<u64, u64>,
-    /// Reads that may be answered when the entry at this index is applied.
+    /// Confirmed reads as `(token, index)`. Each waits for its index to be applied.
     ready: Vec<(u64, u64)>,
     /// Calls by the index of the entry they wait for, with its term.
     changes: BTreeMap<u64, (u64, u64)>,
@@ -135,16 +135,16 @@ pub struct Replica {
     /// The term in which `changes` and `reads` came in.
     led_term: u64,
     answers: Vec<(u64, Answer)>,
-    /// Where those of the answers stand that tell of the state, by token.
+    /// The log indexes of the answers that have them, by token.
     indexes: BTreeMap<u64, Indexes>,
     applied: Vec<Arc<Entry>>,
 }
 
 impl Replica {
-    /// A replica that starts, or starts again, with what its disk holds.
+    /// Creates a replica from the state recovered from its disk.
     ///
     /// # Errors
-    /// When the snapshot on disk does not hold a state.
+    /// Fails if the snapshot cannot be decoded.
     pub fn new(
         config: Config,
         recovered: Recovered,
@@ -180,29 +180,29 @@ impl Replica {
         Ok(replica)
     }
 
-    /// Time goes on. To be called before anything else is given to the replica.
+    /// Advances the time. Call this before passing any other input to the replica.
     pub fn tick(&mut self, time: Time) {
         self.wall_ms = time.wall_ms;
         self.raft.tick(time);
-        // With this bug it has to take time to apply entries.
+        // `ReadBeforeApply` needs the state machine to lag, so apply one entry per tick.
         if self.bugs.has(Bug::ReadBeforeApply) {
             self.entries_now = 1;
         }
         self.give_up_if_deposed();
     }
 
-    /// A message has arrived.
+    /// Handles a message from another node.
     pub fn receive(&mut self, message: Message) {
         self.raft.receive(message);
-        // With this bug entries are applied at once: the next message of the same batch would
-        // replace the wrong ones.
+        // With `CommitPastMatch`, apply immediately. Otherwise the next message in the batch would
+        // replace the wrong entries first.
         if self.bugs.has(Bug::CommitPastMatch) {
             self.apply_committed();
         }
         self.give_up_if_deposed();
     }
 
-    /// A client calls; the token comes back with the answer.
+    /// Handles a client's call. The answer carries the same token.
     pub fn call(&mut self, token: u64, call: Call) {
         let is_read = call.is_read();
         match call {
@@ -249,7 +249,7 @@ impl Replica {
     }
 
     fn change(&mut self, token: u64, request: Request) {
-        // Bug: what is in the log already, or gets there first, is not looked at.
+        // Bug: the comparison ignores earlier entries that are not applied yet.
         if let Command::Cas { key, old, .. } = &request.command
             && self.bugs.has(Bug::CasAtPropose)
             && self.raft.role() == Role::Leader
@@ -265,8 +265,8 @@ impl Replica {
         let Ok((index, term)) = self.raft.propose(Payload::Request(request)) else {
             return self.answer_not_leader(token);
         };
-        // Bug: if this leader is lost before a majority has the entry, so is the acknowledged
-        // write. (A write whose answer depends on the state waits all the same.)
+        // Bug: the acknowledged write is lost if this leader fails before a majority has it. Writes
+        // whose answer depends on the state still wait for the commit.
         if blind && self.bugs.has(Bug::AckBeforeCommit) {
             let change = Some(index);
             let applied = None;
@@ -282,15 +282,15 @@ impl Replica {
         self.changes.insert(index, (term, token));
     }
 
-    /// Ends a batch of inputs: what is to be done now.
+    /// Finishes a batch of inputs and returns the pending work.
     ///
     /// # Errors
-    /// When a snapshot received does not hold a state.
+    /// Fails if a received snapshot cannot be decoded.
     pub fn output(&mut self) -> Result<Output, BadState> {
         self.output_with_indexes().map(|(output, _)| output)
     }
 
-    /// The same, and where its answers stand in the log, by token.
+    /// Like `output`, but also returns the log indexes of the answers, by token.
     ///
     /// # Errors
     /// As [`Replica::output`].
@@ -305,13 +305,13 @@ impl Replica {
         Ok((output, std::mem::take(&mut self.indexes)))
     }
 
-    /// The writes of the last output are on disk.
+    /// Records that the writes of the last output are durable.
     pub fn persisted(&mut self) {
         self.raft.persisted();
         self.give_up_if_deposed();
     }
 
-    /// Consensus as it stands.
+    /// Returns the Raft state machine.
     pub fn raft(&self) -> &Raft {
         &self.raft
     }
@@ -321,20 +321,20 @@ impl Replica {
         &self.kv
     }
 
-    /// The value of a key in this replica's own state, which may be old, and where it stands.
+    /// Reads a key from the local state, which may be stale. Also returns its log indexes.
     pub fn look(&self, key: &str) -> (Answer, Indexes) {
         let change = self.kv.changed_at(key);
-        // Bug: since then other keys were changed.
+        // Bug: reports the key's last change as applied index, ignoring changes to other keys.
         let of_key = change.filter(|_| self.bugs.has(Bug::PositionOfKey));
         let applied = of_key.unwrap_or(self.raft.applied());
         let indexes = self.standing(change, Some(applied));
         (Answer::Value(self.kv.get(key).map(str::to_owned)), indexes)
     }
 
-    /// Where an answer stands, as its client is told.
+    /// Converts log indexes to the positions reported to clients.
     fn standing(&self, change: Option<u64>, applied: Option<u64>) -> Indexes {
         const INDEX_BITS: u32 = 40;
-        // An index alone, unless the bug has it follow a term.
+        // The position is the index, unless `PositionInOwnTerm` puts a term in the high bits.
         let told = |index| {
             let term = self.applied_in.get(&index).copied().unwrap_or(0);
             term << INDEX_BITS | index
@@ -371,14 +371,14 @@ impl Replica {
         self.indexes.insert(token, indexes);
     }
 
-    /// Applies what is committed and answers who waited for it.
+    /// Applies committed entries and answers the calls that waited for them.
     fn settle(&mut self) -> Result<(), BadState> {
         if let Some(snapshot) = self.raft.take_restored() {
             self.kv = Kv::from_bytes(&snapshot.data).map_err(|error| BadState {
                 index: snapshot.index,
                 cause: error.to_string(),
             })?;
-            // Their entries are within the snapshot, if anywhere: what came of them is lost.
+            // The snapshot may cover the entries of pending calls, so their results are unknown.
             let skipped = std::mem::take(&mut self.changes).into_values();
             self.answers
                 .extend(skipped.map(|(_, token)| (token, Answer::Unknown)));
@@ -386,7 +386,7 @@ impl Replica {
         self.apply_committed();
         self.ready.extend(self.raft.take_ready_reads());
         let applied = self.raft.applied();
-        // Bug: that the leader still leads is known, and that is taken to be all.
+        // Bug: serves a read once leadership is confirmed, before its index is applied.
         let hasty = self.bugs.has(Bug::ReadBeforeApply);
         let ready = self
             .ready
@@ -459,11 +459,11 @@ impl Replica {
             index: entry.index,
             time_ms: entry.time_ms,
         };
-        // Bug: nobody waits for what is replayed, so nobody can have repeated it.
+        // Bug: replay skips deduplication, assuming that no waiting client means no retry.
         if self.bugs.has(Bug::ReplayAfterSnapshot) && entry.index <= self.started_at {
             return self.kv.execute(&request.command, place, self.bugs);
         }
-        // Bug: sessions grow old as this node's clock says.
+        // Bug: sessions expire by this node's wall clock.
         if self.bugs.has(Bug::SessionExpiryByLocalClock) {
             place.time_ms = self.wall_ms;
         }
@@ -477,8 +477,8 @@ impl Replica {
         // Encoding plain data into memory does not fail; if it did, the log would be kept and the
         // next entry would try again.
         if let Ok(data) = self.kv.to_bytes(self.bugs) {
-            // With this bug a node goes on from its snapshot as if it had started from it, so that
-            // what is left out is missed by all.
+            // With `SnapshotForgetsSessions`, reload the snapshot as a restart would, so that every
+            // node loses its sessions.
             if self.bugs.has(Bug::SnapshotForgetsSessions)
                 && let Ok(kv) = Kv::from_bytes(&data)
             {
@@ -494,8 +494,8 @@ impl Replica {
         if leads || (self.changes.is_empty() && self.reads.is_empty()) {
             return;
         }
-        // What is committed already is answered as it is applied: only the rest is uncertain.
-        // (With this bug all wait, so that a leader deposed acknowledges what it wrongly commits.)
+        // Committed calls are answered when applied, so only the rest are uncertain. With
+        // `CommitPastMatch` all calls wait, so a deposed leader acknowledges its wrong commits.
         let uncertain = match self.bugs.has(Bug::CommitPastMatch) {
             true => BTreeMap::new(),
             false => self.changes.split_off(&(self.raft.commit() + 1)),

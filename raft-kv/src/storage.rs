@@ -1,21 +1,22 @@
-//! What a node keeps on disk: the log with term and vote, and the latest snapshot.
+//! Persistent state: the log with term and vote, and the latest snapshot.
 //!
-//! The log is a file of records. Each is a header (length of the payload, CRC-32 of all that
-//! follows in the record, sequence number; little-endian) and a payload. The first record of a
-//! file holds a whole log; each later one holds everything that one batch added, so that a batch
-//! is on disk wholly or not at all. Only the last record can be torn by a crash, as each is synced
-//! before the next is written: a damaged record with a sound one behind it is corruption, and
-//! stops the node. When a snapshot is taken, the log is begun anew in a new file, which replaces
-//! the old one by rename. Snapshots are files of one record, also replaced by rename. The folder
-//! is synced after every rename.
+//! The log is a file of records. Each has a little-endian header (payload length, CRC-32 of the
+//! rest of the record, sequence number) and a payload. The first record holds a complete log image.
+//! Each later record holds one batch, which makes batches atomic.
 //!
-//! The log has a format ([`LogFormat`]). A node that finds an older one than it writes converts the
-//! log when it starts, by the same rename: a crash leaves the old one or the new one.
+//! Each record is synced before the next is written, so a crash can tear only the last one. A
+//! damaged record followed by a valid one is corruption and stops the node.
 //!
-//! What a node reads when it starts need not be on disk: after a sync that failed the system goes on
-//! to show what it could not write, and takes it for written, so that no later sync would help
-//! (Rebello and others, "Can Applications Recover from fsync Failures?", 2020). So snapshot and log
-//! are written anew before anything read from them is relied upon.
+//! A snapshot is a file with one record. Taking a snapshot also writes a new log file. Both replace
+//! their predecessors by rename, and the directory is synced after every rename.
+//!
+//! A node converts a log in an older [`LogFormat`] at startup. This also uses a rename, so a crash
+//! leaves either the old log or the new one.
+//!
+//! Data read at startup may not be durable. After a failed sync, the kernel keeps serving the
+//! unwritten pages and marks them clean, so no later sync writes them (Rebello and others, "Can
+//! Applications Recover from fsync Failures?", 2020). Recovery therefore rewrites the snapshot and
+//! the log before relying on them.
 
 mod files;
 mod format;
@@ -42,17 +43,17 @@ const PAYLOAD_BYTES_MAX: usize = 1 << 30;
 /// Something is wrong with the data folder.
 #[derive(Debug, thiserror::Error)]
 pub enum StorageError {
-    /// The system refused.
+    /// An I/O operation failed.
     #[error("cannot {what} {}: {cause}", .path.display())]
     Io {
-        /// What was tried.
+        /// The operation.
         what: &'static str,
-        /// On which file or folder.
+        /// The file or directory.
         path: PathBuf,
-        /// Why it failed.
+        /// The underlying error.
         cause: io::Error,
     },
-    /// What is on disk is not what was written.
+    /// A file is corrupt.
     #[error(
         "{} is damaged at byte {offset}: {cause} (hint: this node must be given an empty data \
          folder and join anew; its vote cannot be trusted)", .path.display()
@@ -62,15 +63,15 @@ pub enum StorageError {
         path: PathBuf,
         /// Where the damage begins.
         offset: usize,
-        /// What is wrong there.
+        /// A description of the damage.
         cause: String,
     },
-    /// A record is larger than a record may be.
+    /// A record exceeds the size limit.
     #[error("cannot write {} bytes as one record of {}", .bytes, .path.display())]
     TooLarge {
         /// The file.
         path: PathBuf,
-        /// How large it would be.
+        /// The size of the payload.
         bytes: usize,
     },
 }
@@ -84,7 +85,7 @@ enum Change {
     Append(Vec<Arc<Entry>>),
 }
 
-/// The data of a node.
+/// The persistent storage of a node.
 #[derive(Debug)]
 pub struct Storage<F = Folder> {
     files: F,
@@ -95,7 +96,7 @@ pub struct Storage<F = Folder> {
 }
 
 impl Storage {
-    /// Opens the folder, or begins it with these members, and returns what it holds.
+    /// Opens the directory and recovers its state. A new log is initialized with `members`.
     ///
     /// # Errors
     /// As [`Storage::on`]; and when the folder cannot be made.
@@ -123,11 +124,10 @@ impl Storage {
 }
 
 impl<F: Files> Storage<F> {
-    /// Opens what these files hold, or begins them with these members, and returns it.
+    /// Recovers the state from `files`. A new log is initialized with `members`.
     ///
     /// # Errors
-    /// When they cannot be read or written, or what they hold is damaged anywhere but at the very
-    /// end of the log.
+    /// Fails on I/O errors, and on damage anywhere except at the very end of the log.
     pub fn on(
         files: F,
         members: &Members,
@@ -183,21 +183,21 @@ impl<F: Files> Storage<F> {
         ))
     }
 
-    /// The files themselves.
+    /// Consumes the storage and returns the underlying files.
     pub fn into_files(self) -> F {
         self.files
     }
 
-    /// The files themselves.
+    /// Returns the underlying files.
     pub fn files(&mut self) -> &mut F {
         &mut self.files
     }
 
-    /// Writes all of this and returns when it is on disk.
+    /// Performs the writes and returns once they are durable.
     ///
     /// # Errors
-    /// When it is not known to be on disk. The node must then stop: what a failed sync leaves
-    /// behind cannot be known.
+    /// Fails if the writes may not be durable. The node must then stop, because the state of the
+    /// disk after a failed sync is unknown.
     pub fn write(&mut self, writes: Vec<Write>) -> Result<(), StorageError> {
         let mut changes = Vec::with_capacity(writes.len());
         for write in writes {
@@ -220,12 +220,12 @@ impl<F: Files> Storage<F> {
             .append(LOG, &record)
             .map_err(failed("write to", &path))?;
         self.sequence += 1;
-        // Bug: what the kernel has not yet written is lost with the power, though acknowledged.
+        // Bug: a power loss drops acknowledged data that is still in dirty pages.
         if self.bugs.has(Bug::SkipFsync) {
             return Ok(());
         }
         let synced = self.files.sync(LOG).map_err(failed("sync", &path));
-        // Bug: an error is not the disk's last word, it is hoped.
+        // Bug: the sync error is ignored.
         match self.bugs.has(Bug::IgnoreFsyncError) {
             true => Ok(()),
             false => synced,
@@ -242,7 +242,7 @@ impl<F: Files> Storage<F> {
     }
 }
 
-/// Puts a file in the place of another: there is always the old one or the new one, whole.
+/// Replaces a file atomically. A crash leaves either the whole old file or the whole new one.
 fn replace(
     files: &mut impl Files,
     name: &str,
@@ -261,8 +261,7 @@ fn replace(
     files
         .rename(&fresh, name)
         .map_err(failed("rename", &path))?;
-    // Bug: when the power is lost the old file may be back, and what was written behind the new
-    // one is gone with it.
+    // Bug: a power loss can bring back the old file and lose everything appended to the new one.
     if bugs.has(Bug::RenameWithoutDirSync) {
         return Ok(());
     }
@@ -275,7 +274,7 @@ fn replace(
     }
 }
 
-/// A log of this format that holds this and nothing else.
+/// Encodes a log file that contains only this image.
 fn first_record(path: &Path, format: LogFormat, image: LogImage) -> Result<Vec<u8>, StorageError> {
     let record = encode(path, 0, &vec![Change::Image(image)])?;
     Ok([format.head(), &record].concat())
@@ -305,7 +304,7 @@ fn encode<T: Serialize>(path: &Path, sequence: u64, what: &T) -> Result<Vec<u8>,
     Ok(record)
 }
 
-/// Of the length, the sequence number and the payload.
+/// Computes the CRC-32 of the length, sequence number and payload.
 fn checksum(length: u32, rest: &[u8]) -> u32 {
     let mut hasher = crc32fast::Hasher::new();
     hasher.update(&length.to_le_bytes());
@@ -318,12 +317,12 @@ struct Record<'a> {
     payload: &'a [u8],
 }
 
-/// The record at the start of these bytes, if it is whole and sound.
+/// Decodes the record at the start of `bytes`, if it is complete and its checksum matches.
 fn decode(bytes: &[u8]) -> Option<Record<'_>> {
     decode_unless(bytes, false)
 }
 
-/// As [`decode`]; or, with `unchecked`, if it is whole.
+/// Like [`decode`], but skips the checksum if `unchecked` is set.
 fn decode_unless(bytes: &[u8], unchecked: bool) -> Option<Record<'_>> {
     let (length, rest) = bytes.split_first_chunk::<4>()?;
     let (crc, rest) = rest.split_first_chunk::<4>()?;
@@ -342,13 +341,13 @@ struct Scan {
     changes: Vec<Change>,
     /// The sequence number of the next record.
     sequence: u64,
-    /// How much of the file is sound.
+    /// The length of the file's valid prefix.
     sound_bytes: usize,
-    /// What a bug takes the rest for.
+    /// The record that `TornAccepted` reconstructs from a torn tail.
     padding: Option<Vec<u8>>,
 }
 
-/// The records of a log, of which the first begins at this place.
+/// Reads the log's records, starting at offset `begin`.
 fn read_log(path: &Path, bytes: &[u8], begin: usize, bugs: Bugs) -> Result<Scan, StorageError> {
     let damaged = |offset, cause: String| StorageError::Damaged {
         path: path.to_owned(),
@@ -361,7 +360,7 @@ fn read_log(path: &Path, bytes: &[u8], begin: usize, bugs: Bugs) -> Result<Scan,
         sound_bytes: begin,
         padding: None,
     };
-    // Bug: whatever has the length of a record is taken for one.
+    // Bug: any complete record is accepted, regardless of its checksum.
     let unchecked = bugs.has(Bug::IgnoreCrc);
     while let Some(rest) = bytes
         .get(scan.sound_bytes..)
@@ -371,16 +370,16 @@ fn read_log(path: &Path, bytes: &[u8], begin: usize, bugs: Bugs) -> Result<Scan,
         let found =
             decode_unless(rest, unchecked).filter(|record| record.sequence == scan.sequence);
         let Some(record) = found else {
-            // Bug: what comes behind a damaged record is dropped, though it was acknowledged.
+            // Bug: acknowledged records after a damaged one are dropped.
             let cuts = bugs.has(Bug::TruncateOnBadCrc) && offset > begin;
-            // The first record came with the file, by rename: it is never torn.
+            // The first record is installed by rename, so it is never torn.
             if !cuts && (offset == begin || is_followed_by_record(rest, scan.sequence)) {
                 return Err(damaged(
                     offset,
                     "a record does not match its checksum".into(),
                 ));
             }
-            // Bug: half a record is completed with zeros.
+            // Bug: a torn record is padded with zeros.
             if bugs.has(Bug::TornAccepted) {
                 scan.accept_torn(path, rest)?;
             }
@@ -398,9 +397,9 @@ fn read_log(path: &Path, bytes: &[u8], begin: usize, bugs: Bugs) -> Result<Scan,
 }
 
 impl Scan {
-    /// Takes up the beginning of a record as far as it can be read.
+    /// Pads a torn record with zeros and accepts it if it parses.
     fn accept_torn(&mut self, path: &Path, rest: &[u8]) -> Result<(), StorageError> {
-        /// Longer ones are not made of thin air.
+        /// Longer records are not padded.
         const LENGTH_MAX: usize = 1 << 20;
         let header = |at: usize| rest.get(at..at + 4).and_then(|bytes| bytes.try_into().ok());
         let length = header(0).map_or(0, |bytes| u32::from_le_bytes(bytes) as usize);
@@ -418,13 +417,13 @@ impl Scan {
     }
 }
 
-/// Whether a record written after the one with number `sequence` is found anywhere behind it.
+/// Returns whether `rest` contains a valid record with a sequence number above `sequence`.
 fn is_followed_by_record(rest: &[u8], sequence: u64) -> bool {
     (1..rest.len()).any(|offset| {
         let number = rest
             .get(offset + 8..offset + HEADER_BYTES)
             .and_then(|n| n.try_into().ok());
-        // The checksum is taken only where the number fits, or the search would be quadratic.
+        // Compute the checksum only for plausible sequence numbers, to avoid a quadratic search.
         number
             .map(u64::from_le_bytes)
             .is_some_and(|number| number > sequence && number - sequence < rest.len() as u64)
@@ -432,7 +431,7 @@ fn is_followed_by_record(rest: &[u8], sequence: u64) -> bool {
     })
 }
 
-/// The snapshot, if there is one, which is then known to be on disk.
+/// Reads the snapshot, if any, and rewrites it to ensure that it is durable.
 fn recover_snapshot(
     files: &mut impl Files,
     bugs: Bugs,
@@ -453,7 +452,7 @@ fn recover_snapshot(
     Ok(Some(Arc::new(snapshot)))
 }
 
-/// The log after a change.
+/// Applies a change to the log image.
 fn redo(mut log: LogImage, change: Change) -> LogImage {
     match change {
         Change::Image(image) => return image,
@@ -461,7 +460,7 @@ fn redo(mut log: LogImage, change: Change) -> LogImage {
         Change::Truncate(from) => log.entries.retain(|entry| entry.index < from),
         Change::Append(entries) => {
             for entry in entries {
-                // Always so, but for bugs that read what was not written.
+                // Entries are always contiguous, unless a bug accepted corrupt records.
                 let last = log.entries.last().map_or(log.start.0, |last| last.index);
                 if entry.index == last + 1 {
                     log.entries.push(entry);

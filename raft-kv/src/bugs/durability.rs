@@ -1,4 +1,4 @@
-//! Bugs of what is kept on disk.
+//! Durability bugs.
 
 use super::{Bug, Facts, Property, Recipe};
 

@@ -1,4 +1,4 @@
-//! Bugs of elections and terms.
+//! Bugs in elections and terms.
 
 use super::{Bug, Facts, Property, Recipe};
 

@@ -1,4 +1,4 @@
-//! Bugs of changes of members.
+//! Bugs in membership changes.
 
 use super::{Bug, Facts, Property, Recipe};
 

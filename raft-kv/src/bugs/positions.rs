@@ -1,4 +1,4 @@
-//! Bugs of what clients are told of positions in the log. What they write and read is right.
+//! Bugs in the log positions reported to clients. The values written and read are correct.
 
 use super::{Bug, Facts, Property, Recipe};
 

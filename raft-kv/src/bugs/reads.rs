@@ -1,4 +1,4 @@
-//! Bugs of reads and leases.
+//! Bugs in reads and leases.
 
 use super::{Bug, Facts, Property, Recipe};
 

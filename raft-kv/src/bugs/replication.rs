@@ -1,4 +1,4 @@
-//! Bugs of replication and commitment.
+//! Bugs in replication and commitment.
 
 use super::{Bug, Facts, Property, Recipe};
 
@@ -59,9 +59,9 @@ pub(super) const FACTS: &[Facts] = &[
         symptom: "acknowledged writes vanish",
         source: "P figure 2, append rule 5",
         breaks: Property::StateMachineSafety,
-        // A leader cut off acknowledges what it had when it comes back: most clients are at the
-        // new leader by then, and writes that follow at once would hide what is lost. So: many
-        // clients, many keys, and not too much done to them.
+        // An isolated leader acknowledges its pending writes when it rejoins. By then most clients
+        // use the new leader, and immediate overwrites would hide the loss. The recipe therefore
+        // uses many clients, many keys and a low rate.
         recipe: Recipe {
             options: "--workload register --time 15s --clients 50 --rate 300 --keys 100",
             schedule: include_str!("../../schedules/leaders-cut-off.toml"),
@@ -90,7 +90,7 @@ pub(super) const FACTS: &[Facts] = &[
         symptom: "acknowledged writes vanish",
         source: "P figure 2, append rule 3",
         breaks: Property::LeaderCompleteness,
-        // What was truncated comes back with the next write: let that one take its time.
+        // The next write restores the truncated entries, so keep the rate low.
         recipe: Recipe {
             options: "--workload register --time 14s --clients 5 --rate 10 --keys 20",
             schedule: include_str!("../../schedules/killed-after-heartbeat.toml"),

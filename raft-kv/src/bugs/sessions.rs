@@ -1,4 +1,4 @@
-//! Bugs of what clients ask for: sessions, and how requests take effect.
+//! Bugs in client sessions and request execution.
 
 use super::{Bug, Facts, Property, Recipe};
 

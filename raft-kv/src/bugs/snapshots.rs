@@ -1,4 +1,4 @@
-//! Bugs of snapshots.
+//! Snapshot bugs.
 
 use super::{Bug, Facts, Property, Recipe};
 
@@ -85,7 +85,7 @@ pub(super) const FACTS: &[Facts] = &[
         symptom: "one replica lacks a change that the others have; clients see it when it leads",
         source: "etcd-io/etcd #13766 (the applied index is on disk before what was applied)",
         breaks: Property::Determinism,
-        // A follower, which answers no client until the replicas are compared.
+        // Kill a follower, which serves no client before the replicas are compared.
         recipe: Recipe {
             options: "--workload set --time 6s --system-option snapshot-entries=200",
             schedule: include_str!("../../schedules/follower-killed.toml"),

@@ -1,4 +1,4 @@
-//! Bugs of transactions: what is validated, when it is written, and from which state it is read.
+//! Bugs in how transactions validate, write and read.
 
 use super::{Bug, Facts, Property, Recipe};
 

@@ -1,8 +1,8 @@
-//! Transactions on several keys, by optimistic concurrency control.
+//! Multi-key transactions with optimistic concurrency control.
 //!
-//! The leader does the steps on the state it has, and puts into the log what came of them. When the
-//! entry is applied, the transaction commits if each key that it touched still holds what it found
-//! there; else it is aborted. So those that commit are as if each was done at once where its entry is.
+//! The leader executes the steps against its current state and logs the read and write sets. When
+//! the entry is applied, the transaction commits if every key it touched still has the value it
+//! saw. Otherwise it aborts. A committed transaction thus takes effect atomically at its log entry.
 
 use serde::{Deserialize, Serialize};
 
@@ -17,32 +17,32 @@ pub enum Step {
     Get(String),
     /// Sets the value of the key.
     Put(String, String),
-    /// Puts the value behind the one that is there; a missing key counts as empty.
+    /// Appends to the value. A missing key counts as empty.
     Append(String, String),
 }
 
-/// What came of a transaction's steps on the state of the leader.
+/// The result of executing a transaction's steps against the leader's state.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Transaction {
-    /// The keys, in the order in which the steps came to them.
+    /// The keys, in order of first access.
     pub keys: Vec<Touched>,
-    /// What the steps read, in their order.
+    /// The values read, in step order.
     pub reads: Vec<Option<String>>,
 }
 
-/// What a transaction did with a key.
+/// A transaction's access to one key.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Touched {
-    /// Which key.
+    /// The key.
     pub key: String,
-    /// The value that it found; `None` where there was none.
+    /// The value at first access, or `None` if the key was missing.
     pub found: Option<String>,
-    /// The value that it writes; `None` where it only read.
+    /// The value to write, or `None` if the key was only read.
     pub written: Option<String>,
 }
 
 impl Step {
-    /// The key that it is about.
+    /// Returns the key that the step accesses.
     pub fn key(&self) -> &str {
         let (Step::Get(key) | Step::Put(key, _) | Step::Append(key, _)) = self;
         key
@@ -50,7 +50,7 @@ impl Step {
 }
 
 impl Transaction {
-    /// Does these steps next, on this state, which stays as it is.
+    /// Executes further steps against `kv`, buffering their writes.
     pub fn go_on(&mut self, steps: impl IntoIterator<Item = Step>, kv: &Kv) {
         for step in steps {
             let touched = self.touch(step.key(), kv);
@@ -68,7 +68,7 @@ impl Transaction {
         }
     }
 
-    /// The key as the transaction sees it: of what changes after it first came there it learns nothing.
+    /// Returns the transaction's view of a key. Other writes after the first access are invisible.
     fn touch(&mut self, key: &str, kv: &Kv) -> &mut Touched {
         let known = self.keys.iter().position(|touched| touched.key == key);
         let place = known.unwrap_or_else(|| {
@@ -82,7 +82,7 @@ impl Transaction {
         &mut self.keys[place]
     }
 
-    /// About how many bytes it takes in the log.
+    /// Returns the approximate size in the log, in bytes.
     pub fn bytes(&self) -> usize {
         let length = |value: &Option<String>| value.as_ref().map_or(0, String::len);
         let of_key = |it: &Touched| it.key.len() + length(&it.found) + length(&it.written);
@@ -92,14 +92,14 @@ impl Transaction {
 }
 
 impl Kv {
-    /// Whether the transaction commits, by the entry at this index: then it has taken effect.
+    /// Validates and applies the transaction at this log index. Returns whether it committed.
     pub(super) fn commit(&mut self, transaction: &Transaction, index: u64, bugs: Bugs) -> bool {
         for touched in &transaction.keys {
             let is_changed = self.get(&touched.key) != touched.found.as_deref();
             if is_changed && is_validated(touched, bugs) {
                 return false;
             }
-            // Bug: whether the transaction commits depends on the keys behind this one, too.
+            // Bug: this key is written although a later key may still abort the transaction.
             if bugs.has(Bug::AbortedRead) {
                 self.write(touched, index);
             }
@@ -122,9 +122,9 @@ impl Kv {
 /// Whether a change of this key aborts the transaction.
 fn is_validated(touched: &Touched, bugs: Bugs) -> bool {
     match touched.written {
-        // Bug: what is written may be made of what was read there.
+        // Bug: skips written keys, although the new value may depend on the old one.
         Some(_) => !bugs.has(Bug::LostUpdate),
-        // Bug: what is written elsewhere may depend on what was read here.
+        // Bug: skips read-only keys, although writes to other keys may depend on them.
         None => !bugs.has(Bug::WriteSkew),
     }
 }
@@ -142,7 +142,7 @@ mod tests {
         Step::Append(key.to_owned(), more.to_owned())
     }
 
-    /// The entry of a transaction that the leader does on this state.
+    /// Returns the request that a leader with this state would log for the steps.
     fn entry(kv: &Kv, session: u64, steps: &[Step]) -> Request {
         let mut transaction = Transaction::default();
         transaction.go_on(steps.iter().cloned(), kv);
@@ -175,8 +175,8 @@ mod tests {
         assert_eq!((kv.changed_at("k"), kv.changed_at("l")), (Some(1), Some(1)));
     }
 
-    /// Goal: a repetition under the same number, done on a newer state, changes nothing and is told what
-    /// the first one was, also by a node that has only the snapshot.
+    /// A retry with the same number against a newer state changes nothing and gets the first
+    /// answer, even from a node that was restored from a snapshot.
     #[test]
     fn a_repeated_transaction_gets_the_first_answer() {
         let mut kv = Kv::default();
@@ -196,8 +196,8 @@ mod tests {
         assert_eq!(kv.get("k"), Some("a"));
     }
 
-    /// Two transactions are done on one state, and committed one after the other: what comes of the second
-    /// one, and what the keys hold then.
+    /// Executes two transactions against one state and commits them in order. Checks the outcome of
+    /// the second and the final values.
     #[track_caller]
     fn check(steps: [&[Step]; 2], bug: Bug, expected: (Outcome, [&str; 2])) {
         let second = |bugs| {

@@ -1,17 +1,17 @@
-//! What a node wants done.
+//! The I/O that the Raft state machine requests.
 
 use super::{Message, Write};
 
-/// What a node wants done, in the order of the fields.
+/// Actions for the caller to perform, in field order.
 #[derive(Debug, Default)]
 pub struct Actions {
     /// Messages that need not wait for the writes.
     pub early: Vec<Message>,
-    /// What must be on disk before `messages` go out.
+    /// Writes that must be durable before `messages` are sent.
     pub writes: Vec<Write>,
     /// Messages that depend on the writes.
     pub messages: Vec<Message>,
-    /// Lines for the log: changes of role, of members, snapshots.
+    /// Diagnostic log lines about role changes, membership changes and snapshots.
     pub notes: Vec<String>,
 }
 

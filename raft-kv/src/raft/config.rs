@@ -1,31 +1,30 @@
-//! What a node starts with.
+//! A node's configuration and recovered state.
 
 use std::sync::Arc;
 
 use super::{LogImage, Name, Reads, Snapshot};
 use crate::bugs::Bugs;
 
-/// How a node is set up.
+/// The configuration of a node.
 #[derive(Debug, Clone)]
 pub struct Config {
-    /// Its name.
+    /// The node's name.
     pub name: Name,
-    /// How often a leader shows itself, in milliseconds.
+    /// The leader's heartbeat interval, in milliseconds.
     pub heartbeat_ms: u64,
-    /// How long a follower waits for a leader at least; at most it is twice that.
+    /// The minimum election timeout. The maximum is twice as long.
     pub election_ms: u64,
-    /// How many bytes of entries, or of a snapshot, go into one message; a single entry may be
-    /// larger.
+    /// The bytes of entries or snapshot data per message. The last entry may exceed this limit.
     pub message_bytes: usize,
-    /// What a leader does before it answers a read.
+    /// How a leader confirms its leadership for reads.
     pub reads: Reads,
     /// The bugs that are on.
     pub bugs: Bugs,
-    /// Where its chance comes from.
+    /// The seed for random election timeouts.
     pub seed: u64,
 }
 
-/// What a node found on its disk.
+/// The state that a node recovered from disk.
 #[derive(Debug, Clone, Default)]
 pub struct Recovered {
     /// The log, and the term and vote.

@@ -1,4 +1,4 @@
-//! Who leads: pre-vote, vote, stepping down (paper, section 5.2; dissertation, 6.2 and 9.6).
+//! Leader election: pre-vote, vote, stepping down (paper, section 5.2; dissertation, 6.2 and 9.6).
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -11,7 +11,7 @@ use super::{Raft, Role};
 use crate::bugs::Bug;
 
 impl Raft {
-    /// The leader did not show itself, or an election came to nothing.
+    /// Handles a timeout after a silent leader or a failed election.
     pub(super) fn election_timeout(&mut self) {
         let due_ms = self.election_due_ms;
         self.wait_for_election();
@@ -20,8 +20,8 @@ impl Raft {
             self.role = Role::Follower;
             return;
         }
-        // With this bug, votes have to be divided for it to matter: nodes stand without asking
-        // first, and however late they notice that it is time, it is time again one timeout later.
+        // `FixedElectionTimeout` needs split votes. Nodes therefore skip the pre-vote, and count
+        // the next timeout from the previous deadline even if they noticed it late.
         if self.waits_as_long_as_others() {
             self.stand();
             let next_ms = due_ms + self.config.election_ms;
@@ -52,7 +52,7 @@ impl Raft {
         self.votes_repeated = 0;
         self.votes = BTreeSet::from([Arc::clone(&self.config.name)]);
         self.note("stands for election".to_owned());
-        // And they take their time to ask, as with a slow disk, until all others stand as well.
+        // `FixedElectionTimeout` delays vote requests, like a slow disk, until all are candidates.
         match self.waits_as_long_as_others() {
             true => self.asks_late_ms = Some(self.now_ms + self.config.election_ms / 3),
             false => self.ask_for_votes(),
@@ -60,8 +60,8 @@ impl Raft {
         self.count_votes();
     }
 
-    /// Whether this node's election timeouts are those of all others, by a bug; not before it has
-    /// followed a first leader, without which there would be nothing to lose.
+    /// Returns whether `FixedElectionTimeout` applies. It starts only after the first leader, so
+    /// that the cluster has a leader to lose.
     fn waits_as_long_as_others(&self) -> bool {
         self.config.bugs.has(Bug::FixedElectionTimeout) && self.log.last_index() > 0
     }
@@ -86,16 +86,16 @@ impl Raft {
         self.led_since_ms = (self.latest_time_ms(), self.now_ms);
         self.heartbeat_due_ms = self.now_ms + self.config.heartbeat_ms;
         self.note(format!("leads from {next} on"));
-        // Bug: without an entry of its own the leader does not learn what is committed, and it
-        // answers reads as if it knew. (With the other bug, there has to be time before an entry of
-        // the term is committed.)
+        // Bug: without a no-op entry the leader does not learn the commit index, but
+        // `ReadBeforeNoop` serves reads anyway. `ChangeWithoutNoop` omits the no-op to widen the
+        // window before the term's first commit.
         let bugs = self.config.bugs;
         if !bugs.has(Bug::ReadBeforeNoop) && !bugs.has(Bug::ChangeWithoutNoop) {
             self.append_own(Payload::Noop);
         }
     }
 
-    /// Follows, from now on in this term.
+    /// Becomes a follower in `term`.
     pub(super) fn become_follower(&mut self, term: u64, leader: Option<Name>) {
         if term != self.term() {
             self.hard_state.term = term;
@@ -119,7 +119,7 @@ impl Raft {
         self.reads_waiting.clear();
     }
 
-    /// A message of this term's leader has come.
+    /// Records a message from the current leader and resets the election timer.
     pub(super) fn heed(&mut self, leader: &Name) {
         if self.role != Role::Follower || self.leader.as_ref() != Some(leader) {
             self.become_follower(self.term(), Some(Arc::clone(leader)));
@@ -130,13 +130,12 @@ impl Raft {
 
     pub(super) fn wait_for_election(&mut self) {
         let shortest_ms = self.config.election_ms;
-        // With two bugs, candidates have to meet for them to matter: let them.
+        // Two bugs need simultaneous candidates, so they narrow the timeout range.
         let bugs = self.config.bugs;
         let spread_ms = match () {
             () if bugs.has(Bug::ForgetVote) => shortest_ms / 20,
             () if bugs.has(Bug::CountVoteTwice) => shortest_ms / 2,
-            // Bug: nodes that lose their leader together stand together, and get one vote each,
-            // again and again.
+            // Bug: nodes that lose their leader time out together and split the vote every time.
             () if self.waits_as_long_as_others() => 0,
             () => shortest_ms,
         };
@@ -146,9 +145,8 @@ impl Raft {
     /// Whether this node leads, or has heard from the leader within the shortest timeout.
     pub(super) fn has_live_leader(&self) -> bool {
         let patience_ms = self.config.election_ms;
-        // Bug: whoever stands is heard, though there is a leader that counts on its lease. (With
-        // the other two, a node that lags has to be heard for them to matter: a leader that is
-        // well does not stand in its way.)
+        // Bug: `VoteWhileLed` grants votes while a leader still relies on its lease. The other two
+        // bugs need a lagging candidate to get votes, so they also disable leader stickiness.
         let hearing = [
             Bug::VoteWhileLed,
             Bug::VoteWithoutLogCheck,
@@ -157,7 +155,7 @@ impl Raft {
         if hearing.iter().any(|bug| self.config.bugs.has(*bug)) {
             return false;
         }
-        // Where there are leases, a node that has just started may have heard from a leader, too.
+        // With leases, a node must assume that it heard from a leader just before it restarted.
         let heard = self.leader.is_some() || self.config.reads == Reads::Lease;
         self.role == Role::Leader || (heard && self.now_ms < self.heard_leader_ms + patience_ms)
     }
@@ -202,18 +200,18 @@ impl Raft {
     }
 
     fn record_vote(&mut self, candidate: Name) {
-        // Bug: a vote that is not kept can be given again in the same term; when two nodes stand
-        // at once, both are elected.
+        // Bug: a node that forgets its vote can vote again in the same term, so two simultaneous
+        // candidates both win.
         if !self.config.bugs.has(Bug::ForgetVote) {
             self.hard_state.vote = Some(candidate);
             self.hard_state_changed = true;
         }
     }
 
-    /// Whether a log that ends like this has everything that can be committed (section 5.4.1).
+    /// Returns whether a log with this last entry is at least as up to date as ours (paper, 5.4.1).
     fn is_up_to_date(&self, (index, term): (u64, u64)) -> bool {
         let (own_index, own_term) = self.log.last();
-        // Bug: a long log of an old leader's is taken for one that has everything.
+        // Bug: comparing only lengths lets an old leader's long log pass as up to date.
         if self.config.bugs.has(Bug::VoteLogLengthOnly) {
             return index >= own_index;
         }
@@ -222,7 +220,7 @@ impl Raft {
     }
 
     fn count_votes(&mut self) {
-        // Bug: learners count.
+        // Bug: votes from learners count.
         let learners = self.config.bugs.has(Bug::NonVoterCounted);
         let counts = |name: &&Name| match learners {
             true => self.members.contains_key(*name),

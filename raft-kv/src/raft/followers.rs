@@ -1,4 +1,4 @@
-//! What a follower does: takes entries and snapshots from the leader (paper, sections 5.3 and 7).
+//! The follower side of replication: receiving entries and snapshots (paper, sections 5.3 and 7).
 
 use std::sync::Arc;
 
@@ -28,7 +28,7 @@ impl Raft {
         commit: u64,
         round: u64,
     ) {
-        // Two leaders in one term cannot be; only a bug makes them, and then neither gives way.
+        // Only a bug can produce two leaders in one term. In that case neither steps down.
         if self.role == Role::Leader {
             return;
         }
@@ -50,8 +50,7 @@ impl Raft {
         }
         let matched = previous.0 + entries.len() as u64;
         self.take_entries(previous.0, entries);
-        // Bug: entries behind those just matched may be left over from another leader, and must
-        // not be taken for committed.
+        // Bug: commits entries after the matched ones, which may be left over from another leader.
         let known = match self.config.bugs.has(Bug::CommitPastMatch) {
             true => self.log.last_index(),
             false => matched,
@@ -66,7 +65,7 @@ impl Raft {
         );
     }
 
-    /// The answer to a leader of an earlier term: what counts is the term it carries.
+    /// Rejects a leader of an earlier term. Only the term in the reply matters.
     pub(super) fn refuse_append(&mut self, from: Name, refused: u64, round: u64) {
         let mismatch = Mismatch {
             refused,
@@ -84,7 +83,7 @@ impl Raft {
     /// Whether the log has this entry. Up to the start of the log everything is committed, and
     /// hence the same everywhere.
     fn has_previous(&self, (index, term): (u64, u64)) -> bool {
-        // Bug: that there is an entry in this place says nothing about what comes before it.
+        // Bug: without the term check, an entry at this index does not imply that the logs match.
         if self.config.bugs.has(Bug::NoPrevTermCheck) && index <= self.log.last_index() {
             return true;
         }
@@ -92,18 +91,18 @@ impl Raft {
     }
 
     fn take_entries(&mut self, previous: u64, mut entries: Vec<Arc<Entry>>) {
-        // Bug: an append that was overtaken by a later one removes what that one brought, though
-        // it may have been acknowledged and committed.
+        // Bug: a reordered append removes the entries of a later one, although they may be
+        // acknowledged and committed.
         if self.config.bugs.has(Bug::TruncateAlways) {
             self.truncate_from(previous + 1);
         }
         let (start, last) = (self.log.start().0, self.log.last_index());
-        // Bug: entries that are there already are put behind the others once more.
+        // Bug: entries that are already in the log are appended again.
         let is_here = |entry: &Arc<Entry>| self.log.term_at(entry.index) == Some(entry.term);
         if self.config.bugs.has(Bug::DuplicateAppend) && entries.first().is_some_and(is_here) {
             return self.append_again(entries);
         }
-        // Bug: what is there stays, though it is another leader's.
+        // Bug: conflicting entries from another leader are kept.
         let keeps = self.config.bugs.has(Bug::KeepConflict);
         let known = entries.iter().take_while(|entry| {
             entry.index <= start
@@ -117,7 +116,7 @@ impl Raft {
         }
     }
 
-    /// Puts entries behind the last, wherever they belong.
+    /// Appends entries at the end of the log, ignoring their original indexes.
     fn append_again(&mut self, entries: Vec<Arc<Entry>>) {
         let next = self.log.last_index() + 1;
         let again = (next..).zip(entries).map(|(index, entry)| {
@@ -169,7 +168,7 @@ impl Raft {
         );
     }
 
-    /// Returns how many bytes have arrived; `None` when they were the last.
+    /// Stores a snapshot chunk. Returns the bytes received so far, or `None` once it is installed.
     fn take_chunk(
         &mut self,
         from: &Name,
@@ -208,15 +207,15 @@ impl Raft {
                 self.replace_state(Arc::new(snapshot));
                 None
             }
-            // Garbled on the way: from the start again.
+            // The snapshot was corrupted in transit, so restart the transfer.
             _ => Some(0),
         }
     }
 
-    /// Makes a snapshot the state; entries behind it stay if the log contains it.
+    /// Installs a snapshot. Later entries are kept if the log contains the snapshot's last entry.
     pub(super) fn replace_state(&mut self, snapshot: Arc<Snapshot>) {
         let (index, term) = (snapshot.index, snapshot.term);
-        // Bug: whatever the log has behind the snapshot is dropped, though it was acknowledged.
+        // Bug: entries after the snapshot are dropped, although they were acknowledged.
         let keeps = !self.config.bugs.has(Bug::InstallRollsBack);
         match keeps && self.log.term_at(index) == Some(term) {
             true => self.drop_log(index),

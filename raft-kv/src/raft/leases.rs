@@ -1,22 +1,22 @@
-//! Leases: for a while after a majority has heard from the leader no other can be elected, and the
-//! leader may answer reads without asking anybody (dissertation, section 6.4.1).
+//! Leader leases (dissertation, section 6.4.1). After a majority has heard from the leader, no
+//! other leader can be elected for a while. During that time the leader may serve reads locally.
 //!
-//! This rests on the nodes' monotonic clocks running equally fast, to within [`MARGIN_PERMILLE`],
-//! and on nodes that do not vote within the shortest election timeout after they have heard from a
-//! leader, or have started.
+//! This relies on two assumptions. The nodes' monotonic clocks run at the same rate, to within
+//! [`MARGIN_PERMILLE`]. A node does not vote within the minimum election timeout after it starts or
+//! hears from a leader.
 
 use super::{Raft, Role};
 use crate::bugs::Bug;
 
-/// By how much clocks may differ in speed.
+/// The tolerated difference in clock rates.
 const MARGIN_PERMILLE: u64 = 100;
-/// How many rounds may wait for confirmations; the oldest are given up.
+/// The maximum number of unconfirmed rounds. Beyond it, the oldest is dropped.
 const ROUNDS_MAX: usize = 64;
 
 /// The lease of a leader.
 #[derive(Debug, Default)]
 pub(super) struct Lease {
-    /// Rounds not yet confirmed, and when each began: by the node's clock and by the time of day.
+    /// Unconfirmed rounds with their start times on the monotonic and wall clocks.
     rounds: std::collections::VecDeque<(u64, Moment)>,
     /// When the latest confirmed round began.
     from: Option<Moment>,
@@ -40,7 +40,7 @@ impl Lease {
 }
 
 impl Raft {
-    /// A round of messages is about to be sent.
+    /// Records the start time of a round that is about to be sent.
     pub(super) fn note_round(&mut self) {
         let moment = self.moment();
         let rounds = &mut self.lease.rounds;
@@ -55,7 +55,7 @@ impl Raft {
             return false;
         };
         let now = self.moment();
-        // Bug: who sets the time of day back, or stops it, prolongs the lease.
+        // Bug: stopping the wall clock or setting it back extends the lease.
         let passed_ms = match self.config.bugs.has(Bug::LeaseByWallClock) {
             true => now.wall_ms.saturating_sub(from.wall_ms),
             false => now.ms.saturating_sub(from.ms),

@@ -1,10 +1,10 @@
-//! The log in memory: the entries behind a starting point, before which a snapshot stands.
+//! The in-memory log. It holds the entries after a start index, and a snapshot covers the rest.
 
 use std::sync::Arc;
 
 use super::types::{Entry, Payload};
 
-/// The entries from a starting point on, in order and without gap.
+/// The contiguous entries after a start index.
 #[derive(Debug, Default)]
 pub struct Log {
     /// Index and term of the entry before the first one held.
@@ -54,8 +54,8 @@ impl Log {
         }
     }
 
-    /// Up to `count_max` entries from an index on, ending where they would exceed `bytes_max`
-    /// (but at least one).
+    /// Returns up to `count_max` entries starting at `from`. Stops after the entry that reaches
+    /// `bytes_max`, so an oversized entry is still returned.
     pub fn slice(&self, from: u64, count_max: usize, bytes_max: usize) -> Vec<Arc<Entry>> {
         let place = from.saturating_sub(self.start.0 + 1) as usize;
         let mut bytes = 0_usize;
@@ -75,7 +75,7 @@ impl Log {
         self.slice(from, usize::MAX, usize::MAX)
     }
 
-    /// Adds an entry behind the last.
+    /// Appends an entry.
     pub fn push(&mut self, entry: Arc<Entry>) {
         debug_assert_eq!(entry.index, self.last_index() + 1);
         self.entries.push(entry);
@@ -87,8 +87,7 @@ impl Log {
             .truncate(from.saturating_sub(self.start.0 + 1) as usize);
     }
 
-    /// Drops the entries up to an index, which becomes the start. Without effect when the entry
-    /// there is not held.
+    /// Drops the entries up to `to`, which becomes the start. Does nothing if `to` is not held.
     pub fn compact(&mut self, to: u64) {
         if let Some(term) = self.term_at(to) {
             self.entries.drain(..(to - self.start.0) as usize);
@@ -112,7 +111,7 @@ impl Log {
     }
 }
 
-/// About how many bytes an entry takes on the wire and on disk.
+/// Returns the approximate size of an entry on the wire and on disk.
 fn size_of_entry(entry: &Entry) -> usize {
     use crate::kv::Command::{Append, Cas, Commit, Delete, Put};
     const FRAME_BYTES: usize = 32;

@@ -1,5 +1,5 @@
-//! Who belongs to the cluster. A change adds or removes one server and counts from the moment it
-//! is in the log (dissertation, section 4.1).
+//! Cluster membership. A change adds or removes one server and takes effect as soon as it is in the
+//! log (dissertation, section 4.1).
 
 use std::net::IpAddr;
 
@@ -8,14 +8,14 @@ use super::types::{Member, Members, Name, Payload};
 use super::{Raft, Role};
 use crate::bugs::Bug;
 
-/// A change of one server.
+/// A single-server membership change.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum MemberChange {
-    /// This node joins, at this address, with a vote; a learner gets one.
+    /// Adds a voter at this address, or promotes a learner.
     Add(Name, IpAddr),
-    /// This node joins, at this address, without a vote; one that had a vote loses it.
+    /// Adds a learner at this address, or demotes a voter.
     AddLearner(Name, IpAddr),
-    /// This node leaves.
+    /// Removes a node.
     Remove(Name),
 }
 
@@ -25,21 +25,20 @@ pub enum ChangeRefused {
     /// This node does not lead.
     #[error("not the leader")]
     NotLeader,
-    /// The leader has not yet committed an entry of its term, without which two majorities that
-    /// do not overlap could arise (Ongaro's correction of 2015).
+    /// The leader has not committed an entry in its term yet. A change now could create disjoint
+    /// majorities (Ongaro's correction of 2015).
     #[error("the leader has just been elected (hint: try again)")]
     TooEarly,
     /// Another change is not yet committed.
     #[error("another change of members is under way (hint: try again)")]
     UnderWay,
-    /// The last member cannot be removed.
+    /// The last voter cannot be removed.
     #[error("the last member with a vote cannot be removed")]
     LastMember,
 }
 
 impl Raft {
-    /// Appends a change of members. Returns its index and term, or `None` when the members are
-    /// already so.
+    /// Appends a membership change. Returns its index and term, or `None` if it changes nothing.
     ///
     /// # Errors
     /// When no change can be made now.
@@ -50,13 +49,13 @@ impl Raft {
         if self.role != Role::Leader {
             return Err(ChangeRefused::NotLeader);
         }
-        // Bug: members of which a majority need not have heard may still be in another log, and
-        // this leader's own change makes for majorities that do not overlap with theirs.
+        // Bug: another log may still hold an uncommitted configuration. Its majorities need not
+        // overlap with those of this leader's new configuration.
         let forgoes_noop = self.config.bugs.has(Bug::ChangeWithoutNoop);
         if !self.has_committed_in_term() && !forgoes_noop {
             return Err(ChangeRefused::TooEarly);
         }
-        // Bug: two steps at once are a change of two servers.
+        // Bug: two uncommitted changes amount to changing two servers at once.
         let hasty = self.config.bugs.has(Bug::OverlappingChanges);
         if self.members_index > self.commit && !hasty {
             return Err(ChangeRefused::UnderWay);
@@ -93,9 +92,9 @@ impl Raft {
         self.members_index = index;
     }
 
-    /// A leader that was removed leads until that is committed (dissertation, 4.2.2).
+    /// Steps down once this leader's removal is committed (dissertation, 4.2.2).
     pub(super) fn leave_if_removed(&mut self) {
-        // With this bug, it has to go on to count: it does not leave.
+        // `RemovedLeaderCountsItself` needs the removed leader to keep leading.
         let removed =
             !self.votes(&self.config.name) && !self.config.bugs.has(Bug::RemovedLeaderCountsItself);
         if removed && self.members_index <= self.commit {
@@ -103,14 +102,14 @@ impl Raft {
         }
     }
 
-    /// The log now ends before this index: a change behind it never happened.
+    /// Reverts membership changes at or after `index`, where the log was truncated.
     pub(super) fn forget_members_from(&mut self, index: u64) {
         if self.members_index >= index {
             self.find_members();
         }
     }
 
-    /// The members are those of the last change in the log.
+    /// Sets the members from the latest configuration in the log.
     pub(super) fn find_members(&mut self) {
         let (index, members) = self.latest_members(u64::MAX);
         self.members_index = index;
@@ -133,7 +132,7 @@ impl Raft {
             .unwrap_or_else(|| (0, self.members_at_start.clone()))
     }
 
-    /// Drops the log up to an index, but keeps who the members were.
+    /// Drops the log up to an index and keeps the configuration as of that index.
     pub(super) fn drop_log(&mut self, to: u64) {
         if to > self.log.start().0 && to <= self.log.last_index() {
             self.members_at_start = self.members_as_of(to);

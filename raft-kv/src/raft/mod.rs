@@ -39,15 +39,15 @@ use leases::Lease;
 use reads::Round;
 use replication::Progress;
 
-/// How often at least a node is told the time.
+/// The maximum interval between ticks.
 pub const TICK_MS: u64 = 10;
 
-/// What a node is at the moment.
+/// A node's current role.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Role {
     /// Follows a leader, or waits for one.
     Follower,
-    /// Asks whether it would be elected.
+    /// Runs a pre-vote to learn whether it could win an election.
     PreCandidate,
     /// Stands for election.
     Candidate,
@@ -60,12 +60,12 @@ pub enum Role {
 #[error("not the leader")]
 pub struct NotLeader;
 
-/// One node's part in the consensus.
+/// The Raft state machine of one node.
 #[derive(Debug)]
 pub struct Raft {
     config: Config,
     chance: Chance,
-    /// What the node takes for the time since it started.
+    /// The node's view of the time since it started.
     now_ms: u64,
     time: Time,
     role: Role,
@@ -81,7 +81,7 @@ pub struct Raft {
     members: Members,
     /// When it was last deposed.
     deposed_ms: Option<u64>,
-    /// Where `members` come from; 0 when not from an entry of the log held.
+    /// The index of the entry that set `members`, or 0 if they predate the retained log.
     members_index: u64,
     /// The members as of the start of the log.
     members_at_start: Members,
@@ -90,11 +90,11 @@ pub struct Raft {
     election_due_ms: u64,
     heartbeat_due_ms: u64,
     votes: BTreeSet<Name>,
-    /// Votes that came twice, which only a bug counts.
+    /// The number of duplicate votes. Only `CountVoteTwice` counts them.
     votes_repeated: usize,
-    /// When it asks for the votes of the term it stands in, where a bug has it wait.
+    /// When to send the vote requests that `FixedElectionTimeout` delays.
     asks_late_ms: Option<u64>,
-    /// The cluster's time at which this node began to lead, and its own.
+    /// The cluster time and the local time at which this node became leader.
     led_since_ms: (u64, u64),
     peers: BTreeMap<Name, Progress>,
     round: u64,
@@ -108,7 +108,7 @@ pub struct Raft {
 }
 
 impl Raft {
-    /// A node that starts, or starts again, with what its disk holds.
+    /// Creates a node from the state recovered from its disk.
     pub fn new(config: Config, recovered: Recovered, time: Time) -> Raft {
         let now_ms = time.ms;
         let Recovered {
@@ -133,7 +133,7 @@ impl Raft {
             members_index: 0,
             members_at_start: image.members,
             leader: None,
-            // With leases, a node that has forgotten whom it heard must not vote at once.
+            // With leases, a restarted node must not vote at once: it may have just heard a leader.
             heard_leader_ms: now_ms,
             election_due_ms: 0,
             heartbeat_due_ms: 0,
@@ -155,7 +155,7 @@ impl Raft {
         if let Some(snapshot) = snapshot {
             raft.start_from(snapshot);
         }
-        // Bug: the log is taken for applied as far as it goes, though the state is older.
+        // Bug: the whole log is treated as applied, although the state is older.
         if raft.config.bugs.has(Bug::SkipAfterSnapshot) {
             raft.commit = raft.log.last_index();
             raft.handed_out = raft.commit;
@@ -165,14 +165,14 @@ impl Raft {
         raft
     }
 
-    /// Takes up the snapshot found on disk. If the node stopped between writing it and writing
-    /// the log anew, that is done now.
+    /// Restores the snapshot from disk. If the node crashed between writing the snapshot and
+    /// rewriting the log, this completes the rewrite.
     fn start_from(&mut self, snapshot: Arc<Snapshot>) {
         let continues = self.log.term_at(snapshot.index) == Some(snapshot.term);
         match continues {
             true => {
                 self.commit = snapshot.index;
-                // Bug: what the snapshot includes is applied once more.
+                // Bug: entries that the snapshot covers are applied again.
                 self.handed_out = match self.config.bugs.has(Bug::ReplayAfterSnapshot) {
                     true => self.log.start().0,
                     false => snapshot.index,
@@ -184,15 +184,14 @@ impl Raft {
         }
     }
 
-    /// Time goes on. To be called before anything else is given to the node.
+    /// Advances the time. Call this before passing any other input to the node.
     pub fn tick(&mut self, time: Time) {
         let passed_ms = time.ms.saturating_sub(self.time.ms);
         self.time = Time {
             ms: self.time.ms.max(time.ms),
             ..time
         };
-        // Bug: the node counts ticks instead of looking at a clock, so that the time for which it
-        // was stopped never was.
+        // Bug: the node counts ticks instead of reading a clock, so it misses time spent paused.
         self.now_ms += match self.config.bugs.has(Bug::LeaseSurvivesPause) {
             true => passed_ms.min(TICK_MS),
             false => passed_ms,
@@ -207,7 +206,7 @@ impl Raft {
         }
     }
 
-    /// A message has arrived.
+    /// Handles a message from another node.
     pub fn receive(&mut self, message: Message) {
         let Message {
             from,
@@ -221,12 +220,12 @@ impl Raft {
         if let Body::PreVote { proposed, last } = body {
             return self.on_pre_vote(from, proposed, last);
         }
-        // Whoever hears from a leader does not let itself be drawn into an election (D 4.2.3).
+        // Leader stickiness: ignore vote requests while a leader is live (D 4.2.3).
         if matches!(body, Body::Vote { .. }) && self.has_live_leader() {
             return;
         }
-        // Bug: the terms that others report are not kept, so that a follower believes any leader
-        // as if it had never heard of a later one; a deposed leader's entries replace its own.
+        // Bug: terms learned from other nodes are not kept, so a follower accepts any leader. A
+        // deposed leader's entries then replace the follower's.
         let forgets = self.config.bugs.has(Bug::ForgetTerm)
             && self.role == Role::Follower
             && matches!(body, Body::Append { .. } | Body::Install { .. });
@@ -270,7 +269,7 @@ impl Raft {
             } if current => {
                 self.on_install_reply(&from, index, received, round);
             }
-            // Answers to questions of an earlier term.
+            // Ignore replies from earlier terms.
             Body::VoteReply { .. } | Body::AppendReply { .. } | Body::InstallReply { .. } => {}
         }
     }
@@ -278,10 +277,9 @@ impl Raft {
     /// Appends an entry, if this node leads. Returns its index and term.
     ///
     /// # Errors
-    /// When it does not lead: then nothing was appended.
+    /// Fails without appending if this node is not the leader.
     pub fn propose(&mut self, payload: Payload) -> Result<(u64, u64), NotLeader> {
-        // Bug: a leader that was just deposed takes up what comes in as if it still led, in the
-        // term of its successor.
+        // Bug: a recently deposed leader keeps accepting proposals, in its successor's term.
         let was_leader = self.config.bugs.has(Bug::DeposedLeaderAppends)
             && self.role == Role::Follower
             && (self.deposed_ms).is_some_and(|at| self.now_ms < at + 4 * self.config.election_ms);
@@ -291,7 +289,7 @@ impl Raft {
         Ok(self.append_own(payload))
     }
 
-    /// Sends what is waiting to be sent. To be called after a batch of inputs.
+    /// Queues pending replication and read messages. Call this after each batch of inputs.
     pub fn flush(&mut self) {
         if self.role == Role::Leader {
             self.start_round_if_idle();
@@ -299,20 +297,21 @@ impl Raft {
         }
     }
 
-    /// What is to be done now: writes, then messages; then [`Raft::persisted`] is due.
+    /// Takes the pending actions. Perform the writes, send the messages, then call
+    /// [`Raft::persisted`].
     pub fn take_actions(&mut self) -> Actions {
         let mut actions = std::mem::take(&mut self.actions);
-        // Bug: what promises that something is on disk goes out before it is.
+        // Bug: replies that promise durability are sent before the sync.
         if self.config.bugs.has(Bug::FsyncAfterReply) {
             actions.early.append(&mut actions.messages);
         }
         if self.hard_state_changed {
             self.hard_state_changed = false;
-            // A leader's appends may overtake its own log writes (D 10.2.1), never its term.
+            // A leader may send appends before syncing its log (D 10.2.1), but not before its term.
             if !self.config.bugs.has(Bug::FsyncAfterReply) {
                 actions.messages.splice(0..0, actions.early.drain(..));
             }
-            // Bug: a node that restarts has forgotten its term, and with it whom it voted for.
+            // Bug: a restarted node loses its term and its vote.
             if !self.config.bugs.has(Bug::ForgetTerm) {
                 actions
                     .writes
@@ -322,7 +321,7 @@ impl Raft {
         actions
     }
 
-    /// The writes of the last [`Raft::take_actions`] are on disk.
+    /// Records that the writes of the last [`Raft::take_actions`] are durable.
     pub fn persisted(&mut self) {
         self.durable = self.log.last_index();
         if self.role == Role::Leader {
@@ -330,11 +329,11 @@ impl Raft {
         }
     }
 
-    /// The next committed entry that was not yet handed out, to be applied; `None` while a
-    /// snapshot that comes before it was not yet taken up.
+    /// Returns the next committed entry to apply. Returns `None` if there is none, or if the caller
+    /// must first take a restored snapshot.
     pub fn next_committed(&mut self) -> Option<Arc<Entry>> {
         let next = self.handed_out + 1;
-        // Bug: entries are applied when they are appended, which may yet be replaced.
+        // Bug: entries are applied on append, although they may still be replaced.
         let known = match self.config.bugs.has(Bug::ApplyBeforeCommit) {
             true => self.log.last_index(),
             false => self.commit,
@@ -347,13 +346,13 @@ impl Raft {
         Some(entry)
     }
 
-    /// A snapshot that has replaced the state, to be taken up before any further entry.
+    /// Takes a restored snapshot. The caller must load it before applying further entries.
     pub fn take_restored(&mut self) -> Option<Arc<Snapshot>> {
         self.restored.take()
     }
 
-    /// The state as of the last entry handed out was encoded as `data`: makes it the snapshot and
-    /// drops the log up to `entries_kept` before it.
+    /// Creates a snapshot from `data`, the encoded state as of the last entry handed out. Drops the
+    /// entries that the snapshot covers, except for the last `entries_kept`.
     pub fn compact(&mut self, data: Vec<u8>, entries_kept: u64) {
         let index = self.handed_out;
         let Some(term) = self.log.term_at(index) else {
@@ -362,7 +361,7 @@ impl Raft {
         let members = self.members_as_of(index);
         let entry_ms = self.log.get(index).map(|entry| entry.time_ms);
         let time_ms = entry_ms.unwrap_or_else(|| self.latest_time_ms());
-        // Bug: a log that begins behind such a snapshot seems older than any other.
+        // Bug: with term 0, a log that starts at this snapshot looks older than any other.
         let term = match self.config.bugs.has(Bug::SnapshotWithoutTerm) {
             true => 0,
             false => term,
@@ -377,34 +376,33 @@ impl Raft {
         self.drop_log(index.saturating_sub(entries_kept));
         self.write_snapshot();
         self.note(format!("took a snapshot at {index}"));
-        // With this bug, snapshots have to be on their way for it to matter: each is offered to
-        // all, needed or not.
+        // `InstallRollsBack` needs snapshots in flight, so send each one to every follower.
         if self.config.bugs.has(Bug::InstallRollsBack) && self.role == Role::Leader {
             self.offer_snapshot();
         }
     }
 
-    /// Its term.
+    /// Returns the current term.
     pub fn term(&self) -> u64 {
         self.hard_state.term
     }
 
-    /// Its role.
+    /// Returns the current role.
     pub fn role(&self) -> Role {
         self.role
     }
 
-    /// Its name.
+    /// Returns the node's name.
     pub fn name(&self) -> &Name {
         &self.config.name
     }
 
-    /// The leader, as far as it knows.
+    /// Returns the leader, if known.
     pub fn leader(&self) -> Option<&Name> {
         self.leader.as_ref()
     }
 
-    /// The members of the cluster, as far as it knows.
+    /// Returns the latest membership known to this node.
     pub fn members(&self) -> &Members {
         &self.members
     }
@@ -434,7 +432,7 @@ impl Raft {
         self.members.get(name).is_some_and(|member| !member.learner)
     }
 
-    /// How many nodes with a vote make a majority.
+    /// Returns the number of voters in a quorum.
     fn quorum(&self) -> usize {
         let nodes = self
             .members
@@ -449,15 +447,15 @@ impl Raft {
         }
     }
 
-    /// What a majority of the nodes with a vote has reached, when each has reached `reached`; with
-    /// `learners`, these are counted as if they had one.
+    /// Returns the highest value that a quorum has reached, given each node's value from `reached`.
+    /// If `learners` is true, learners count towards the quorum.
     fn reached_by_quorum(&self, learners: bool, reached: impl Fn(&Name) -> u64) -> u64 {
         let counted = self
             .members
             .keys()
             .filter(|name| learners || self.votes(name));
         let mut all: Vec<u64> = counted.map(&reached).collect();
-        // Bug: a leader that is not a member any more is one more for its majority.
+        // Bug: a removed leader still counts itself towards the quorum.
         if self.config.bugs.has(Bug::RemovedLeaderCountsItself)
             && !self.members.contains_key(&self.config.name)
         {
@@ -501,10 +499,9 @@ impl Raft {
         (index, term)
     }
 
-    /// The cluster's time, for an entry of this leader.
+    /// Returns the cluster time for a new entry of this leader.
     fn cluster_time_ms(&self) -> u64 {
-        // Bug: this is the time of day instead, by which one write is said to be later than
-        // another.
+        // Bug: entries carry the wall-clock time, which then decides the order of writes.
         if self.config.bugs.has(Bug::LastWriteWinsClock) {
             return self.time.wall_ms;
         }
@@ -513,7 +510,7 @@ impl Raft {
         now_ms.max(self.latest_time_ms())
     }
 
-    /// The cluster's time as far as this node's log and snapshot have come.
+    /// Returns the latest cluster time in this node's log and snapshot.
     fn latest_time_ms(&self) -> u64 {
         let snapshot_ms = self
             .snapshot
@@ -552,7 +549,7 @@ impl Raft {
             members: self.members_at_start.clone(),
             entries: self.log.tail(self.log.start().0 + 1),
         };
-        // It holds the whole log, so what was waiting to be written need not be.
+        // The image holds the whole log, so it supersedes all pending writes.
         self.actions.writes = vec![Write::Snapshot(Arc::clone(snapshot), image)];
     }
 

@@ -1,8 +1,8 @@
 //! Linearizable reads without writing to the log: the read-index (dissertation, section 6.4).
 //!
-//! A read may be answered from the state at the commit index that held when it arrived, once a
-//! majority has confirmed, in a round of messages sent after it arrived, that the leader still
-//! leads. One round is under way at a time; reads that arrive meanwhile share the next.
+//! A read may be served at the commit index of its arrival. First, a majority must confirm the
+//! leadership in a round of messages sent after the read arrived. Reads that arrive while a round
+//! is in flight share the next round.
 
 use std::str::FromStr;
 
@@ -10,13 +10,13 @@ use super::types::Name;
 use super::{NotLeader, Raft, Role};
 use crate::bugs::Bug;
 
-/// What a leader does before it answers a read.
+/// How a leader confirms its leadership for reads.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub enum Reads {
-    /// It asks a majority whether it still leads.
+    /// The leader asks a majority.
     #[default]
     ReadIndex,
-    /// It looks at its clock, as long as its lease lasts; else it asks.
+    /// The leader relies on its lease while it is valid, and otherwise asks a majority.
     Lease,
 }
 
@@ -41,7 +41,7 @@ pub(super) struct Round {
 }
 
 impl Raft {
-    /// Asks for a read, known by a token: [`Raft::take_ready_reads`] tells when it may be answered.
+    /// Registers a read. [`Raft::take_ready_reads`] returns its token once it is confirmed.
     ///
     /// # Errors
     /// When this node does not lead.
@@ -61,7 +61,7 @@ impl Raft {
         Ok(())
     }
 
-    /// The reads that may be answered, each when the entry at the index beside it is applied.
+    /// Takes the confirmed reads as `(token, index)`. Each may be served once its index is applied.
     pub fn take_ready_reads(&mut self) -> Vec<(u64, u64)> {
         std::mem::take(&mut self.reads_ready)
     }
@@ -73,8 +73,8 @@ impl Raft {
     }
 
     pub(super) fn start_round(&mut self) {
-        // Bug: a new leader knows only what its predecessor had told it to be committed, which may
-        // be less than what that one had acknowledged.
+        // Bug: a new leader has only the commit index that its predecessor sent. The predecessor
+        // may have acknowledged later entries.
         let knows_commit =
             self.has_committed_in_term() || self.config.bugs.has(Bug::ReadBeforeNoop);
         if self.reads_waiting.is_empty() || !knows_commit {
@@ -93,7 +93,7 @@ impl Raft {
 
     /// Releases the reads whose round a majority has confirmed.
     pub(super) fn confirm_rounds(&mut self) {
-        // Bug: a learner's word counts in the question whether this node still leads.
+        // Bug: learners count towards confirming the leadership.
         let learners = self.config.bugs.has(Bug::LeaseCountsLearners);
         let confirmed =
             self.reached_by_quorum(learners, |name: &Name| match self.peers.get(name) {

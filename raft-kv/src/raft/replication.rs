@@ -1,4 +1,4 @@
-//! What a leader does: sends its log to the others and counts who has it (paper, section 5.3).
+//! The leader side of replication: sending entries and committing them (paper, section 5.3).
 
 use std::sync::Arc;
 
@@ -7,24 +7,24 @@ use super::types::{Body, Mismatch, Name};
 use super::{Raft, Role};
 use crate::bugs::Bug;
 
-/// How many entries may be on the way to one follower, if it has refused none of late.
+/// The maximum number of entries in flight to a follower without recent rejections.
 const ENTRIES_ON_THE_WAY_MAX: u64 = 4096;
 /// How many entries go into one message.
 const ENTRIES_PER_MESSAGE_MAX: usize = 1024;
 
-/// What a leader knows about one of the others.
+/// The leader's replication state for one follower.
 #[derive(Debug)]
 pub(super) struct Progress {
     /// The last entry known to be on its disk.
     matched: u64,
     /// The next entry to send.
     next: u64,
-    /// How many entries may be on the way. Where messages overtake each other, most of many are refused,
-    /// and each refusal would have all of them sent again: so it begins anew with one, as TCP does.
+    /// The number of entries allowed in flight. Under reordering, most of a large window would be
+    /// rejected, and each rejection would resend it all. A rejection resets it to one, as in TCP.
     window: u64,
-    /// Where the logs part is not known: one message at a time, until one is accepted.
+    /// Set while the match point is unknown. Messages are sent singly until one is accepted.
     probing: Option<Probe>,
-    /// What `matched` was at the last heartbeat.
+    /// The value of `matched` at the last heartbeat.
     matched_at_heartbeat: u64,
     /// When it last answered.
     pub(super) heard_ms: u64,
@@ -41,7 +41,7 @@ enum Probe {
     Sent,
 }
 
-/// A snapshot on its way.
+/// A snapshot transfer in progress.
 #[derive(Debug)]
 struct Transfer {
     last: (u64, u64),
@@ -91,8 +91,8 @@ impl Progress {
         if refused < self.matched || (late && refused != self.matched) || refused == 0 {
             return;
         }
-        // It once had this entry: either the answer is old, or its disk was emptied. To take back
-        // what is known about it is safe in both cases.
+        // The follower once had this entry, so either the reply is stale or its disk was wiped.
+        // Resetting `matched` is safe in both cases.
         if refused == self.matched {
             self.matched = 0;
         }
@@ -101,7 +101,7 @@ impl Progress {
         self.probing = Some(Probe::Due);
     }
 
-    /// At a heartbeat: what was sent without an answer may be lost.
+    /// Prepares to resend unanswered messages, which may be lost. Runs at each heartbeat.
     fn doubt(&mut self) {
         let stuck = self.matched == self.matched_at_heartbeat;
         if self.probing.is_some() {
@@ -138,10 +138,9 @@ impl Raft {
 
     /// Whether a majority has answered within the longest election timeout (check-quorum).
     fn hears_quorum(&self) -> bool {
-        // Bug: a leader that never doubts itself goes on answering reads while cut off. And for
-        // a forgotten term or a deposed leader's own entries to matter, the leader of an earlier
-        // term must still be there, with clients that wait.
-        // The same goes for a lease that lasts too long.
+        // Bug: without check-quorum, an isolated leader keeps serving reads. The bugs about
+        // forgotten terms, a deposed leader's entries and overlong leases also disable it. They
+        // need the old leader to remain, with clients waiting.
         let doubtless = [
             Bug::StaleRead,
             Bug::ForgetTerm,
@@ -157,7 +156,7 @@ impl Raft {
             return true;
         }
         let patience_ms = 2 * self.config.election_ms;
-        // Bug: a learner's word counts here, too.
+        // Bug: learners also count towards check-quorum.
         let learners = self.config.bugs.has(Bug::LeaseCountsLearners);
         let heard = self.reached_by_quorum(learners, |name| match self.peers.get(name) {
             Some(peer) => peer.heard_ms,
@@ -166,7 +165,7 @@ impl Raft {
         self.now_ms <= heard + patience_ms
     }
 
-    /// Sends every follower what it lacks; with `heartbeat`, something in any case.
+    /// Sends each follower its missing entries. With `heartbeat`, always sends a message.
     pub(super) fn replicate(&mut self, heartbeat: bool) {
         for name in self.other_members() {
             self.replicate_to(&name, heartbeat);
@@ -184,8 +183,8 @@ impl Raft {
         if peer.transfer.is_some() || peer.next <= start {
             return self.transfer_to(name, must_send);
         }
-        // With this bug, followers have to hear the commit index before they have been told which
-        // entries match: heartbeats go ahead of entries.
+        // `CommitPastMatch` needs followers to learn the commit index before their logs are
+        // repaired, so send the heartbeat ahead of the entries.
         if must_send && self.config.bugs.has(Bug::CommitPastMatch) {
             let matched = peer.matched;
             self.send_append(name, matched, Vec::new());
@@ -222,8 +221,8 @@ impl Raft {
         }
     }
 
-    /// What the last heartbeats built on, to be sent once more behind the next. With this bug, what
-    /// a message that comes late does has to be met, and networks are seldom so unkind.
+    /// Returns the previous indexes of the last heartbeats, to resend after the next ones.
+    /// `TruncateAlways` needs a late message, which real networks rarely produce.
     fn late_heartbeats(&self) -> Vec<(Name, u64)> {
         if !self.config.bugs.has(Bug::TruncateAlways) {
             return Vec::new();
@@ -237,11 +236,10 @@ impl Raft {
             .collect()
     }
 
-    /// The entry that an empty append builds on: the last that is known to match.
+    /// Returns the previous index for an empty append: the last index known to match.
     fn heartbeat_base(&self, peer: &Progress) -> u64 {
-        // With this bug, a follower whose log is being searched would have all of it truncated
-        // over and over, and the cluster would stand still before anything is lost: there, build
-        // on the entry asked about.
+        // With `TruncateAlways`, that would repeatedly wipe the log of a follower being probed, and
+        // the cluster would stall before losing data. Use the probed index in that case.
         match peer.probing.is_some() && self.config.bugs.has(Bug::TruncateAlways) {
             true => peer.next - 1,
             false => peer.matched,
@@ -249,7 +247,7 @@ impl Raft {
     }
 
     fn entries_per_message(&self) -> usize {
-        // The bug is about entries that only some followers have: let there be many of them.
+        // `CommitOldTerm` needs partly replicated entries, so send one at a time.
         match self.config.bugs.has(Bug::CommitOldTerm) {
             true => 1,
             false => ENTRIES_PER_MESSAGE_MAX,
@@ -257,13 +255,12 @@ impl Raft {
     }
 
     fn send_append(&mut self, to: &Name, previous: u64, entries: Vec<Arc<super::Entry>>) {
-        // Before the start of the log everything is committed, and so is the empty log.
+        // Compacted entries are committed, so use the empty prefix, which always matches.
         let previous = self
             .log
             .term_at(previous)
             .map_or((0, 0), |term| (previous, term));
-        // With this bug, followers have to lag behind what is committed for it to matter: they hear
-        // of that with heartbeats only.
+        // `ReadBeforeNoop` needs a stale commit index on followers, so only heartbeats carry it.
         let lags = self.config.bugs.has(Bug::ReadBeforeNoop) && !entries.is_empty();
         let body = Body::Append {
             previous,
@@ -290,12 +287,12 @@ impl Raft {
         };
         peer.answered(self.now_ms, round);
         let result = match result {
-            // Bug: an answer to one append is taken for the answer to all that were sent.
+            // Bug: a reply to one append acknowledges all appends in flight.
             Ok(matched) if bugs.has(Bug::MatchFromReplyOrder) && peer.probing.is_none() => {
                 Ok(matched.max(peer.next - 1))
             }
-            // Bug: a heartbeat fits wherever the logs are known to match; that says nothing
-            // about what comes behind.
+            // Bug: a heartbeat succeeds at the known match point, which proves nothing about later
+            // entries.
             Ok(matched) if bugs.has(Bug::HeartbeatCountsAsMatch) && matched == peer.matched => {
                 Ok(last)
             }
@@ -309,10 +306,10 @@ impl Raft {
         self.advance_commit();
     }
 
-    /// Commits what a majority has on disk, if it ends in an entry of this term: an earlier one
-    /// could still be replaced (section 5.4.2, figure 8).
+    /// Commits the highest index that is durable on a majority, if its entry is from this term. An
+    /// entry from an earlier term could still be replaced (section 5.4.2, figure 8).
     pub(super) fn advance_commit(&mut self) {
-        // Bug: what learners have counts as if they had a vote.
+        // Bug: learners count towards the commit quorum.
         let learners = self.config.bugs.has(Bug::NonVoterCounted);
         let reached = self.reached_by_quorum(learners, |name| match self.peers.get(name) {
             Some(peer) => peer.matched,
@@ -320,8 +317,8 @@ impl Raft {
             None => 0,
         });
         let own_term = self.log.term_at(reached) == Some(self.term());
-        // Bug: an entry of an earlier term on a majority is taken for committed; a node with a
-        // later term's entry in that place can still be elected and replace it.
+        // Bug: commits an entry from an earlier term because a majority has it. A node with a later
+        // term's entry at that index can still be elected and replace it.
         if reached > self.commit && (own_term || self.config.bugs.has(Bug::CommitOldTerm)) {
             self.commit = reached;
             self.leave_if_removed();
@@ -341,7 +338,7 @@ impl Raft {
         }
     }
 
-    /// Sends the snapshot to all who are not being sent one.
+    /// Sends the snapshot to every follower that has no transfer in progress.
     pub(super) fn offer_snapshot(&mut self) {
         for name in self.other_members() {
             self.transfer_to(&name, false);
@@ -413,7 +410,7 @@ impl Raft {
         match (received, transfer) {
             (Some(received), Some(transfer)) => {
                 let offset = transfer.bytes.len().min(received as usize);
-                // A repeated answer must not set off a second train of chunks.
+                // A duplicate reply must not start a second stream of chunks.
                 if std::mem::replace(&mut transfer.offset, offset) != offset {
                     self.send_chunk(from);
                 }

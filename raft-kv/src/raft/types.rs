@@ -1,4 +1,4 @@
-//! What nodes say to each other, and what the log holds.
+//! Raft messages, log entries and persistent state.
 
 use std::collections::BTreeMap;
 use std::net::IpAddr;
@@ -17,9 +17,9 @@ pub type Members = BTreeMap<Name, Member>;
 /// One node of the cluster.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Member {
-    /// Where it is.
+    /// The node's address.
     pub address: IpAddr,
-    /// Whether it is sent the log but counts in no majority (dissertation, 4.2.1).
+    /// Whether the node receives the log without counting towards quorums (dissertation, 4.2.1).
     pub learner: bool,
 }
 
@@ -33,34 +33,33 @@ impl From<IpAddr> for Member {
     }
 }
 
-/// What a node's clocks show.
+/// A reading of the node's clocks.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct Time {
-    /// The clock that never goes back, in milliseconds.
+    /// The monotonic clock, in milliseconds.
     pub ms: u64,
-    /// The time of day, in milliseconds since 1970. It may jump, and the correct protocol does not
-    /// look at it.
+    /// The wall clock, in milliseconds since 1970. It may jump, and only bugs depend on it.
     pub wall_ms: u64,
 }
 
 /// One entry of the log.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Entry {
-    /// Its place in the log, from 1.
+    /// The 1-based log index.
     pub index: u64,
     /// The term of the leader that created it.
     pub term: u64,
-    /// The cluster's time when it was created: it goes on with the leader's clock from where the
-    /// log before it had come to, and never back (dissertation, 6.3). In milliseconds.
+    /// The cluster time at creation, in milliseconds. It continues from the previous entry's time
+    /// at the rate of the leader's clock, and never decreases (dissertation, 6.3).
     pub time_ms: u64,
-    /// What it says.
+    /// The entry's content.
     pub payload: Payload,
 }
 
-/// What an entry says.
+/// The content of an entry.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Payload {
-    /// Nothing: a new leader appends it to learn what is committed (section 8 of the paper).
+    /// A no-op, which a new leader appends to learn the commit index (section 8 of the paper).
     Noop,
     /// A client's request.
     Request(Request),
@@ -68,7 +67,7 @@ pub enum Payload {
     Members(Members),
 }
 
-/// The term and the vote in it: what a node must never forget.
+/// The term and vote, which must survive restarts.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct HardState {
     /// The latest term seen.
@@ -77,7 +76,7 @@ pub struct HardState {
     pub vote: Option<Name>,
 }
 
-/// The replicated state up to an entry, which stands for all entries up to it.
+/// The replicated state as of an entry. It replaces the log up to that entry.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Snapshot {
     /// The index of the last entry included.
@@ -92,24 +91,24 @@ pub struct Snapshot {
     pub data: Vec<u8>,
 }
 
-/// A message from one node to another. Each stands for itself: it may be lost, doubled, late or
-/// overtaken without harm.
+/// A message between nodes. Each is self-contained and may safely be lost, duplicated, delayed or
+/// reordered.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Message {
-    /// Who sent it.
+    /// The sender.
     pub from: Name,
-    /// To whom.
+    /// The recipient.
     pub to: Name,
     /// The sender's term.
     pub term: u64,
-    /// What it says.
+    /// The message's content.
     pub body: Body,
 }
 
-/// What a message says.
+/// The content of a message.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Body {
-    /// Would you vote for me in this term, which I have not begun? (Dissertation, 9.6.)
+    /// Asks whether the recipient would grant a vote, without starting a term (dissertation, 9.6).
     PreVote {
         /// The term the sender would stand in.
         proposed: u64,
@@ -123,7 +122,7 @@ pub enum Body {
         /// Whether the answer is yes.
         granted: bool,
     },
-    /// Vote for me in my term.
+    /// Requests a vote in the sender's term.
     Vote {
         /// The index and term of the sender's last entry.
         last: (u64, u64),
@@ -133,7 +132,7 @@ pub enum Body {
         /// Whether the vote is given.
         granted: bool,
     },
-    /// Entries to append; none is a heartbeat.
+    /// Entries to append. A message without entries is a heartbeat.
     Append {
         /// The index and term of the entry before them.
         previous: (u64, u64),
@@ -141,23 +140,23 @@ pub enum Body {
         entries: Vec<Arc<Entry>>,
         /// The leader's commit index.
         commit: u64,
-        /// The leader's round of asking whether it still leads.
+        /// The leader's current round of leadership confirmation.
         round: u64,
     },
     /// The answer to a [`Body::Append`].
     AppendReply {
-        /// Up to where the logs are known to match, or why they do not.
+        /// The last index known to match, or the mismatch.
         result: Result<u64, Mismatch>,
         /// The round of the append answered.
         round: u64,
     },
-    /// Part of a snapshot, for a node so far behind that the entries it lacks are gone.
+    /// A snapshot chunk, for a follower whose missing entries were compacted.
     Install {
         /// Index and term of the last entry that the snapshot includes.
         last: (u64, u64),
-        /// Where in the encoded snapshot the bytes belong.
+        /// The chunk's offset in the encoded snapshot.
         offset: u64,
-        /// How many bytes the whole has.
+        /// The size of the encoded snapshot, in bytes.
         total: u64,
         /// The bytes.
         bytes: Vec<u8>,
@@ -186,20 +185,20 @@ pub struct Mismatch {
     pub retry_from: u64,
 }
 
-/// What has to be on disk before the messages that depend on it are sent.
+/// A write that must be durable before the messages that depend on it are sent.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Write {
-    /// The term and vote are now these.
+    /// Stores the term and vote.
     HardState(HardState),
-    /// Entries from this index on are gone.
+    /// Removes the entries from this index on.
     Truncate(u64),
-    /// These entries follow.
+    /// Appends these entries.
     Append(Vec<Arc<Entry>>),
-    /// A snapshot, and the log anew: nothing written earlier counts.
+    /// Stores a snapshot and rewrites the log, superseding all earlier writes.
     Snapshot(Arc<Snapshot>, LogImage),
 }
 
-/// A whole log: what stays of it when its beginning is dropped.
+/// The complete log that remains after compaction.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct LogImage {
     /// The term and vote.

@@ -1,4 +1,4 @@
-//! The client API: which request means what, and how answers are put.
+//! The client API: parsing requests and formatting replies.
 
 use std::net::{IpAddr, SocketAddr};
 
@@ -15,10 +15,10 @@ use crate::replica::{Answer, Call, Indexes};
 
 /// The longest key.
 const KEY_BYTES_MAX: usize = 1024;
-/// The most steps of a transaction.
+/// The maximum number of steps in a transaction.
 const STEPS_MAX: usize = 1000;
 
-/// What a client asks.
+/// A parsed request.
 #[derive(Debug, PartialEq, Eq)]
 pub(super) enum Asked {
     Status,
@@ -30,13 +30,13 @@ pub(super) enum Asked {
     Call(Call),
 }
 
-/// What a client is told.
+/// An HTTP reply.
 #[derive(Debug, PartialEq, Eq)]
 pub(super) struct Reply {
     pub(super) status: u16,
     pub(super) body: Value,
     pub(super) location: Option<String>,
-    /// Where the answer stands in the log.
+    /// The log indexes to report in headers.
     pub(super) indexes: Indexes,
 }
 
@@ -49,7 +49,7 @@ struct ValueBody {
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
 struct CasBody {
-    /// Must be there, be it `null`.
+    /// Required, but may be `null`.
     #[serde(deserialize_with = "Option::deserialize")]
     old: Option<String>,
     new: String,
@@ -69,7 +69,7 @@ enum MembersBody {
     Remove(String),
 }
 
-/// What this request means.
+/// Parses a request, or returns the error reply.
 pub(super) fn read_request(head: &Parts, body: &[u8]) -> Result<Asked, Reply> {
     let path = head.uri.path();
     let segments: Vec<&str> = path.split('/').skip(1).collect();
@@ -83,7 +83,7 @@ pub(super) fn read_request(head: &Parts, body: &[u8]) -> Result<Asked, Reply> {
         (&Method::GET, ["kv", key]) => {
             let key = read_key(key)?;
             let query = head.uri.query().unwrap_or_default();
-            // What else a query says was never looked at.
+            // Other query parameters have always been ignored.
             Ok(match query.split('&').any(|part| part == "stale=true") {
                 true => Asked::Look(key),
                 false => Asked::Call(Call::Get(key)),
@@ -199,7 +199,7 @@ fn read_session(head: &Parts) -> Result<Option<RequestNumber>, Reply> {
     }
 }
 
-/// Reads a key from its place in the path, where bytes may be written as `%` and two digits.
+/// Decodes a key from a percent-encoded path segment.
 fn read_key(segment: &str) -> Result<String, Reply> {
     let mut bytes = Vec::with_capacity(segment.len());
     let mut rest = segment.as_bytes();
@@ -232,7 +232,7 @@ fn check_key(key: &str) -> Result<(), Reply> {
     }
 }
 
-/// How the replica's answer is put.
+/// Converts the replica's answer to an HTTP reply.
 pub(super) fn reply(node: &Node, answer: Answer, path: &str) -> Reply {
     match answer {
         Answer::Value(value) => Reply::ok(json!({ "value": value })),
@@ -265,7 +265,7 @@ pub(super) fn reply(node: &Node, answer: Answer, path: &str) -> Reply {
     }
 }
 
-/// The node as it sees itself.
+/// Returns the node's own view of its Raft state.
 pub(super) fn status(node: &Node) -> Value {
     let replica = node.replica.borrow();
     let raft = replica.raft();
@@ -282,7 +282,7 @@ pub(super) fn status(node: &Node) -> Value {
     })
 }
 
-/// A digest of all that the node has applied, and how far that went.
+/// Returns a digest of the node's state with its applied index.
 pub(super) fn digest(node: &Node) -> Reply {
     let replica = node.replica.borrow();
     match replica.kv().digest() {

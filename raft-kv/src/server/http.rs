@@ -1,4 +1,4 @@
-//! HTTP/1.1 for clients: connections, limits, and what comes of a request.
+//! The HTTP/1.1 server for clients: connections, limits and request dispatch.
 
 use std::convert::Infallible;
 use std::rc::Rc;
@@ -25,7 +25,7 @@ const BODY_BYTES_MAX: usize = 1 << 20;
 const BODY_TIMEOUT: Duration = Duration::from_secs(5);
 /// How long a call may take.
 const CALL_TIMEOUT: Duration = Duration::from_secs(5);
-/// How many connections are open at once; more wait to be accepted.
+/// The maximum number of open connections. Further ones wait to be accepted.
 const CONNECTIONS_MAX: usize = 1024;
 /// How long to wait when no connection can be accepted.
 const ACCEPT_PAUSE: Duration = Duration::from_millis(50);
@@ -45,14 +45,14 @@ pub(super) async fn accept(listener: TcpListener, node: Rc<Node>) {
                     drop(place);
                 });
             }
-            // Out of file descriptors, for one: others may close.
+            // The error may be temporary, such as running out of file descriptors.
             Err(_) => sleep(ACCEPT_PAUSE).await,
         }
     }
 }
 
 async fn serve_connection(stream: TcpStream, node: Rc<Node>) {
-    // Without it answers are only slower.
+    // A failure here only makes replies slower.
     drop(stream.set_nodelay(true));
     let service = hyper::service::service_fn(move |request| {
         let node = Rc::clone(&node);
@@ -62,7 +62,7 @@ async fn serve_connection(stream: TcpStream, node: Rc<Node>) {
         .keep_alive(true)
         .serve_connection(TokioIo::new(stream), service)
         .await;
-    // The client went away, or does not speak HTTP: it has been told, if it still listens.
+    // On error the client has disconnected, or sent invalid HTTP and already got an error reply.
     drop(served);
 }
 
@@ -100,7 +100,7 @@ async fn call_replica(node: &Node, call: Call, path: &str) -> Reply {
     }
     match timeout(CALL_TIMEOUT, answered).await {
         Ok(Ok((answer, indexes))) => api::reply(node, answer, path).at(indexes),
-        // A read changes nothing, whenever it might still be done.
+        // A timeout is definite for a read, which changes nothing even if it runs later.
         _ => Reply::error(504, "no answer from the cluster in time", is_read),
     }
 }
@@ -131,7 +131,7 @@ fn response(
 }
 
 impl Reply {
-    /// All went well.
+    /// Creates a 200 reply.
     pub(super) fn ok(body: Value) -> Reply {
         Reply {
             status: 200,
@@ -141,12 +141,12 @@ impl Reply {
         }
     }
 
-    /// The same, said of this place in the log.
+    /// Attaches log indexes to the reply.
     fn at(self, indexes: Indexes) -> Reply {
         Reply { indexes, ..self }
     }
 
-    /// Something went wrong. `definite` promises that the request has not taken effect and never
+    /// Creates an error reply. `definite` promises that the request has not taken effect and never
     /// will.
     pub(super) fn error(status: u16, error: &str, definite: bool) -> Reply {
         let body = json!({ "error": error, "definite": definite });
@@ -156,7 +156,7 @@ impl Reply {
         }
     }
 
-    /// The request makes no sense; nothing was done.
+    /// Creates a definite 400 reply for an invalid request.
     pub(super) fn bad_request(error: String) -> Reply {
         Reply::error(400, &error, true)
     }

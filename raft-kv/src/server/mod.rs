@@ -1,8 +1,7 @@
-//! A node as a process: the replica with its disk, its network and its clients around it, all on
-//! one thread.
+//! The node process. It connects the replica to its disk, network and clients on one thread.
 //!
-//! Inputs that are waiting are taken together, and what they cause is written to disk by one sync
-//! (group commit), before messages and answers that depend on it go out.
+//! Pending inputs are processed as a batch. One sync makes the batch's writes durable (group
+//! commit) before the messages and answers that depend on them are sent.
 
 mod api;
 mod http;
@@ -26,21 +25,21 @@ use crate::replica::{Answer, BadState, Call, Indexes, Output, Replica};
 use crate::storage::{LogFormat, Storage, StorageError};
 use crate::transport::{self, Tcp, Transport, Udp};
 
-/// How many inputs are taken together.
+/// The maximum number of queued inputs added to a batch.
 const BATCH_INPUTS_MAX: usize = 1024;
-/// How many calls may wait to be taken up.
+/// The capacity of the queue of incoming calls.
 const CALLS_QUEUED_MAX: usize = 4096;
 /// How many calls may wait for their answer.
 const CALLS_WAITING_MAX: usize = 16 * 1024;
 
-/// How a node is set up.
+/// The configuration of a node process.
 #[derive(Debug, Clone)]
 pub struct Settings {
-    /// Its name.
+    /// The node's name.
     pub node: Name,
     /// The addresses of all nodes, this one included.
     pub cluster: Members,
-    /// Begin without being a member, until added to the cluster.
+    /// Whether to start as a non-member and wait to be added.
     pub join: bool,
     /// The port for clients.
     pub client_port: u16,
@@ -50,19 +49,19 @@ pub struct Settings {
     pub data: PathBuf,
     /// The bugs that are on.
     pub bugs: Bugs,
-    /// How often a leader shows itself.
+    /// The leader's heartbeat interval.
     pub heartbeat_ms: u64,
     /// The shortest election timeout; the longest is twice that.
     pub election_ms: u64,
-    /// A snapshot is taken after so many entries.
+    /// The number of entries between snapshots.
     pub snapshot_entries: u64,
-    /// What there is between the nodes.
+    /// The transport between nodes.
     pub transport: transport::Kind,
-    /// What a leader does before it answers a read.
+    /// How a leader confirms its leadership for reads.
     pub reads: Reads,
 }
 
-/// Why a node cannot run, or cannot go on.
+/// An error that prevents a node from starting or continuing.
 #[derive(Debug, thiserror::Error)]
 pub enum ServerError {
     /// The node's own address is not known.
@@ -70,17 +69,17 @@ pub enum ServerError {
     NotInCluster {
         /// The node.
         node: Name,
-        /// The nodes that are.
+        /// The names of the cluster's nodes.
         known: String,
     },
     /// An address cannot be listened on.
     #[error("cannot listen on {address} for {whom}: {cause}")]
     Listen {
-        /// Where.
+        /// The address.
         address: SocketAddr,
-        /// For clients or nodes.
+        /// Whether the listener is for clients or other nodes.
         whom: &'static str,
-        /// Why not.
+        /// The underlying error.
         cause: io::Error,
     },
     /// The runtime cannot be started.
@@ -94,12 +93,12 @@ pub enum ServerError {
     State(#[from] BadState),
 }
 
-/// A call and where its answer goes.
+/// A call and the channel for its answer.
 type Waiting = (Call, oneshot::Sender<Told>);
-/// An answer, and where it stands in the log.
+/// An answer and its log indexes.
 type Told = (Answer, Indexes);
 
-/// A node as its tasks share it; they run on one thread.
+/// The state shared by the node's tasks, which all run on one thread.
 struct Node {
     settings: Settings,
     replica: RefCell<Replica>,
@@ -205,7 +204,7 @@ async fn listen(address: SocketAddr, whom: &'static str) -> Result<TcpListener, 
     })
 }
 
-/// The transport, and what arrives by it.
+/// Starts the transport and returns it with the receiver for incoming messages.
 async fn connect(
     kind: transport::Kind,
     listener: TcpListener,
@@ -230,7 +229,7 @@ async fn connect(
     })
 }
 
-/// What the node's clocks show.
+/// Reads the node's clocks.
 fn now(started: Instant) -> Time {
     let wall = SystemTime::now().duration_since(SystemTime::UNIX_EPOCH);
     let ms = |time: Duration| u64::try_from(time.as_millis()).unwrap_or(u64::MAX);
@@ -240,13 +239,13 @@ fn now(started: Instant) -> Time {
     }
 }
 
-/// A seed unlike that of other nodes: the standard library seeds its hash maps from the system.
+/// Returns a random seed, using the OS entropy behind the standard library's hash maps.
 fn entropy() -> u64 {
     use std::hash::{BuildHasher, RandomState};
     RandomState::new().hash_one(std::process::id())
 }
 
-/// The loop that feeds the replica and does what it says.
+/// The event loop, which feeds inputs to the replica and performs its output.
 struct Driver<R> {
     node: Rc<Node>,
     storage: Storage,
@@ -280,7 +279,7 @@ impl<R: FnMut(&str)> Driver<R> {
             };
             // Tasks that are ready too may add to the batch.
             tokio::task::yield_now().await;
-            // Read after whatever is in the batch had arrived: a lease that lasts now lasted then.
+            // Read the clock after the whole batch arrived: a lease valid now was valid then.
             let now = now(self.started);
             self.node.replica.borrow_mut().tick(now);
             self.take(first);
@@ -301,7 +300,7 @@ impl<R: FnMut(&str)> Driver<R> {
         match input {
             Input::Message(message) => self.node.replica.borrow_mut().receive(message),
             Input::Call((_, answer)) if self.waiting.len() >= CALLS_WAITING_MAX => {
-                // Nothing was done, and nothing will be.
+                // This answer promises that the call will never take effect.
                 drop(answer.send((Answer::NotLeader(None), Indexes::default())));
             }
             Input::Call((call, answer)) => {
@@ -313,7 +312,7 @@ impl<R: FnMut(&str)> Driver<R> {
         }
     }
 
-    /// Does what the replica wants done, until it wants nothing more.
+    /// Performs the replica's output until none is left.
     fn carry_out(&mut self) -> Result<(), ServerError> {
         loop {
             let (output, indexes) = self.node.replica.borrow_mut().output_with_indexes()?;

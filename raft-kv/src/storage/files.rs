@@ -1,53 +1,53 @@
-//! The few things a node does with files. The seam is [`Files`]: a folder of the system, or a
-//! model of a disk that loses what was not synced.
+//! The file operations that storage needs. [`Files`] is implemented by a real directory and by a
+//! simulated disk that loses unsynced data.
 
 use std::fs::{self, File, OpenOptions};
 use std::io::{self, Read, Write as _};
 use std::path::{Path, PathBuf};
 
-/// A folder that files are kept in.
+/// A directory of files.
 pub trait Files {
-    /// Where a file is, for messages.
+    /// Returns a file's path, for error messages.
     fn path(&self, name: &str) -> PathBuf;
 
-    /// All of a file; `None` when there is none.
+    /// Reads a whole file. Returns `None` if it does not exist.
     ///
     /// # Errors
     /// When it cannot be read.
     fn read(&mut self, name: &str) -> io::Result<Option<Vec<u8>>>;
 
-    /// Makes a file that holds this, in the place of one that may be there.
+    /// Creates a file with this content, replacing any existing file.
     ///
     /// # Errors
     /// When it cannot be written.
     fn create(&mut self, name: &str, bytes: &[u8]) -> io::Result<()>;
 
-    /// Writes behind the end of a file.
+    /// Appends to a file.
     ///
     /// # Errors
-    /// When it cannot be written; part of it may have been.
+    /// On error, part of the data may have been written.
     fn append(&mut self, name: &str, bytes: &[u8]) -> io::Result<()>;
 
-    /// Returns when all of a file is on disk.
+    /// Makes a file's content durable.
     ///
     /// # Errors
-    /// When it is not known to be.
+    /// On error, the content may not be durable.
     fn sync(&mut self, name: &str) -> io::Result<()>;
 
-    /// Gives a file another name, in the place of one that may have it.
+    /// Renames a file, replacing any existing file at `to`.
     ///
     /// # Errors
     /// When it cannot be renamed.
     fn rename(&mut self, from: &str, to: &str) -> io::Result<()>;
 
-    /// Returns when it is on disk which files there are under which names.
+    /// Makes the directory entries durable.
     ///
     /// # Errors
-    /// When it is not known to be.
+    /// On error, the entries may not be durable.
     fn sync_folder(&mut self) -> io::Result<()>;
 }
 
-/// A folder of the system.
+/// A directory on the real file system.
 #[derive(Debug)]
 pub struct Folder {
     path: PathBuf,
@@ -56,10 +56,10 @@ pub struct Folder {
 }
 
 impl Folder {
-    /// The folder at this place, made if there is none.
+    /// Opens the directory, creating it if necessary.
     ///
     /// # Errors
-    /// When it cannot be made.
+    /// Fails if the directory cannot be created.
     pub fn new(path: &Path) -> io::Result<Folder> {
         fs::create_dir_all(path)?;
         Ok(Folder {

@@ -1,8 +1,7 @@
-//! The formats of the log's file, and what a node makes of each.
+//! Log file formats and their compatibility.
 //!
-//! A log of format 1 begins with its first record. One of format 2 begins with a line that says so,
-//! and the records follow. A node that writes format 2 reads both; one that writes format 1 knows no
-//! other.
+//! Format 1 starts with the first record. Format 2 has a header line before the records. A node
+//! that writes format 2 reads both formats. A node that writes format 1 reads only format 1.
 
 use std::io;
 
@@ -20,12 +19,11 @@ pub enum LogFormat {
     Two,
 }
 
-/// What every log begins with that names its format. As the length of a record it would be more than
-/// a record may have.
+/// The prefix of a header line. Read as a record length, it would exceed the maximum.
 const NAME: &[u8] = b"raft-kv log ";
 
 impl LogFormat {
-    /// What stands before the first record.
+    /// Returns the header that precedes the first record.
     pub(super) fn head(self) -> &'static [u8] {
         match self {
             LogFormat::One => b"",
@@ -33,10 +31,10 @@ impl LogFormat {
         }
     }
 
-    /// The format of a log that a node which writes this format is to go on with.
+    /// Detects the format of `log`.
     ///
     /// # Errors
-    /// Why it cannot read it.
+    /// Fails if a node that writes format `self` cannot read the log.
     pub(super) fn of_readable(self, log: &[u8]) -> io::Result<LogFormat> {
         let found = match number_of(log) {
             None => return Ok(LogFormat::One),
@@ -57,7 +55,7 @@ impl LogFormat {
     }
 }
 
-/// The number of the format that a log names; none for a log that names none, or whose name is damaged.
+/// Returns the format number in the header line, or `None` if the line is missing or damaged.
 fn number_of(log: &[u8]) -> Option<u32> {
     let rest = log.strip_prefix(NAME)?;
     let end = rest.iter().take(10).position(|byte| *byte == b'\n')?;

@@ -43,7 +43,7 @@ fn open_as(format: LogFormat, folder: &Path) -> Result<(Storage, Recovered), Sto
     Storage::open_as(format, folder, &members(), Bugs::default())
 }
 
-/// A folder whose log has three batches after the first record, and where each of them ends.
+/// Writes a log with three batches. Returns its directory and the end offset of each record.
 fn filled() -> (TempDir, Vec<usize>) {
     filled_as(LogFormat::One)
 }
@@ -72,7 +72,7 @@ fn filled_as(format: LogFormat) -> (TempDir, Vec<usize>) {
     (folder, ends)
 }
 
-/// What the log of [`filled`] holds after so many batches.
+/// Returns the content of the log from [`filled`] after this many batches.
 fn expected(batches: usize) -> LogImage {
     let (term, entries) = match batches {
         0 => (0, Vec::new()),
@@ -101,8 +101,8 @@ fn a_fresh_folder_begins_with_the_members_and_keeps_them() {
     assert_eq!((recovered.log, recovered.snapshot), (expected(0), None));
 }
 
-/// Goal: a crash in the middle of a write loses that batch and no other. Method: cut the log at
-/// every byte; then the node must go on from there.
+/// A crash during a write loses only that batch. The test truncates the log at every byte and
+/// checks that the node can continue from there.
 #[test]
 fn a_tail_torn_at_any_byte_loses_only_the_last_batch() {
     for format in FORMATS {
@@ -130,18 +130,18 @@ fn a_tail_torn_at_any_byte_loses_only_the_last_batch() {
     }
 }
 
-/// Goal: damage before the last batch is never taken for a torn tail. Method: flip every bit of
-/// all records but the last; the last one's damage is like a torn write.
+/// Damage before the last batch is never mistaken for a torn tail. The test flips each bit in turn.
+/// Damage in the last record looks like a torn write.
 #[test]
 fn a_flipped_bit_is_refused_anywhere_but_in_the_last_batch() {
     for format in FORMATS {
         let (folder, ends) = filled_as(format);
         let log = folder.path().join(LOG);
         let whole = fs::read(&log).unwrap();
-        // That of a format's name may make it another's.
+        // Skip the format's digit, because a flip there may name another format.
         let number = format.head().len().wrapping_sub(2);
         for place in (0..whole.len()).filter(|place| *place != number) {
-            // Of the second format one bit of each byte will do: the records are the same.
+            // Format 2 has the same records, so one bit per byte is enough.
             let bits = match format {
                 LogFormat::One => 0..8,
                 LogFormat::Two => place % 8..place % 8 + 1,

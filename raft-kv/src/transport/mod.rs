@@ -1,8 +1,7 @@
-//! How messages reach the other nodes. The seam is [`Transport`]; there are two of them, TCP and
-//! UDP.
+//! Message delivery between nodes. [`Transport`] has a TCP and a UDP implementation.
 //!
-//! A transport may lose, double and reorder: consensus expects it. TCP does so only when a
-//! connection breaks; UDP does whatever the network does. It never blocks the node.
+//! A transport never blocks the node. It may lose, duplicate and reorder messages, which Raft
+//! tolerates. TCP does so only when a connection breaks. UDP passes on every network fault.
 
 mod tcp;
 mod udp;
@@ -15,16 +14,16 @@ use crate::raft::Message;
 pub use tcp::Tcp;
 pub use udp::Udp;
 
-/// How many messages arrived may wait for the node.
+/// The capacity of the queue of incoming messages.
 const ARRIVED_MESSAGES_MAX: usize = 4096;
 
-/// Carries messages to other nodes, without promise.
+/// Best-effort message delivery to other nodes.
 pub trait Transport {
     /// Sends a message towards a node, or drops it. Returns at once.
     fn send(&mut self, to: SocketAddr, message: Message);
 }
 
-/// Which transport there is between nodes.
+/// The transport between nodes.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub enum Kind {
     /// One connection per peer.
@@ -35,11 +34,11 @@ pub enum Kind {
 }
 
 impl Kind {
-    /// How many bytes of entries, or of a snapshot, go into one message.
+    /// Returns the bytes of entries or snapshot data per message.
     pub fn message_bytes(self) -> usize {
         match self {
             Kind::Tcp => 256 * 1024,
-            // With all around them they fit into one packet of an ordinary network.
+            // Including headers, this fits into one packet on a typical network.
             Kind::Udp => 1_000,
         }
     }

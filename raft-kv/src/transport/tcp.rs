@@ -23,17 +23,17 @@ const FRAME_MESSAGES_MAX: usize = 256;
 /// The largest frame that is read.
 const FRAME_BYTES_MAX: u32 = 128 << 20;
 const CONNECT_TIMEOUT: Duration = Duration::from_millis(300);
-/// A connection on which nothing can be written for so long is given up.
+/// A connection is dropped if a write blocks for this long.
 const WRITE_TIMEOUT: Duration = Duration::from_millis(500);
-/// A connection whose data is not acknowledged for so long is given up: after a cut heals, TCP
-/// itself would wait about as long again as the cut lasted.
+/// A connection is dropped if its data stays unacknowledged for this long. Otherwise, TCP's backoff
+/// would delay recovery from a partition by about as long as the partition lasted.
 const UNACKNOWLEDGED_MS_MAX: u32 = 500;
-/// A connection that brings nothing for so long is closed.
+/// An incoming connection is closed after being idle for this long.
 const IDLE_TIMEOUT: Duration = Duration::from_secs(600);
 /// How long to wait before connecting again.
 const RECONNECT_PAUSE: Duration = Duration::from_millis(75);
 
-/// Messages over TCP. Lives within the `tokio` runtime, on a `LocalSet`.
+/// The TCP transport. It must run on a `tokio` `LocalSet`.
 #[derive(Debug)]
 pub struct Tcp {
     local: SocketAddr,
@@ -47,13 +47,13 @@ struct Peer {
 }
 
 impl Tcp {
-    /// A transport that listens, and the messages that arrive.
+    /// Starts the transport and returns it with the receiver for incoming messages.
     pub fn new(listener: TcpListener, local: SocketAddr) -> (Tcp, mpsc::Receiver<Message>) {
         let (arrived, arrivals) = mpsc::channel(ARRIVED_MESSAGES_MAX);
         (Tcp::into_channel(listener, local, arrived), arrivals)
     }
 
-    /// A transport that listens and hands on what arrives.
+    /// Starts a transport that forwards incoming messages to `arrived`.
     pub(super) fn into_channel(
         listener: TcpListener,
         local: SocketAddr,
@@ -77,13 +77,13 @@ impl Transport for Tcp {
                 .insert(Arc::clone(&name), Peer { address: to, queue });
         }
         if let Some(peer) = self.peers.get(&name) {
-            // Full: the peer is slow or gone, and will be sent again what it still lacks.
+            // A full queue means that the peer is slow or gone. Raft resends the missing entries.
             drop(peer.queue.try_send(message));
         }
     }
 }
 
-/// Sends what waits for one peer until the queue is closed.
+/// Sends one peer's queued messages until the queue is closed.
 async fn deliver(local: SocketAddr, to: SocketAddr, mut waiting: mpsc::Receiver<Message>) {
     let mut connection: Option<TcpStream> = None;
     let mut batch = Vec::new();
@@ -99,7 +99,7 @@ async fn deliver(local: SocketAddr, to: SocketAddr, mut waiting: mpsc::Receiver<
         if sent.is_err() {
             connection = None;
             sleep(RECONNECT_PAUSE).await;
-            // By now they are old; newer ones say more.
+            // Drop the stale backlog. Newer messages supersede it.
             while waiting.try_recv().is_ok() {}
         }
     }
@@ -117,8 +117,7 @@ async fn connect(local: SocketAddr, to: SocketAddr) -> io::Result<TcpStream> {
     } else {
         TcpSocket::new_v6()?
     };
-    // From the node's own address, so that the links of several nodes on one host can be told
-    // apart.
+    // Bind to the node's own address to distinguish the links of several nodes on one host.
     socket.bind(SocketAddr::new(local.ip(), 0))?;
     let stream = timeout(CONNECT_TIMEOUT, socket.connect(to)).await??;
     stream.set_nodelay(true)?;
@@ -137,17 +136,17 @@ async fn accept(listener: TcpListener, arrived: mpsc::Sender<Message>) {
     loop {
         match listener.accept().await {
             Ok((stream, _)) => {
-                // Without effect on what is received correctly, only on how soon it is answered.
+                // A failure here only affects latency.
                 drop(stream.set_nodelay(true));
                 tokio::task::spawn_local(receive(stream, arrived.clone()));
             }
-            // Out of file descriptors, for one: others may close.
+            // The error may be temporary, such as running out of file descriptors.
             Err(_) => sleep(RECONNECT_PAUSE).await,
         }
     }
 }
 
-/// Reads frames until the connection ends or brings something else.
+/// Reads frames until the connection closes or delivers an invalid frame.
 async fn receive(stream: TcpStream, arrived: mpsc::Sender<Message>) {
     let mut reader = tokio::io::BufReader::with_capacity(64 * 1024, stream);
     let mut frame = Vec::new();

@@ -1,5 +1,5 @@
-//! Messages as datagrams: one each, so that what the network loses, doubles, delays and overtakes
-//! reaches consensus as it is.
+//! Messages over UDP. Each message is one datagram, so Raft is directly exposed to packet loss,
+//! duplication, delay and reordering.
 
 use std::net::SocketAddr;
 use std::rc::Rc;
@@ -14,13 +14,12 @@ use crate::raft::Message;
 
 /// The largest message sent as a datagram: it fits into one packet of an ordinary network.
 const DATAGRAM_BYTES_MAX: usize = 1_400;
-/// The largest datagram there is.
+/// Enough for the largest possible datagram.
 const RECEIVED_BYTES_MAX: usize = 65_536;
 /// How long to wait when the socket reports an error, such as one about an earlier datagram.
 const ERROR_PAUSE: Duration = Duration::from_millis(5);
 
-/// Messages over UDP, and those that are too large for it over TCP. Lives within the `tokio`
-/// runtime, on a `LocalSet`.
+/// The UDP transport, with a TCP fallback for large messages. It must run on a `tokio` `LocalSet`.
 #[derive(Debug)]
 pub struct Udp {
     socket: Rc<UdpSocket>,
@@ -28,8 +27,8 @@ pub struct Udp {
 }
 
 impl Udp {
-    /// A transport that listens on the socket and, for large messages, with the listener; and the
-    /// messages that arrive.
+    /// Starts the transport and returns it with the receiver for incoming messages. Large messages
+    /// arrive through `listener`.
     pub fn new(
         socket: UdpSocket,
         listener: TcpListener,
@@ -47,10 +46,10 @@ impl Transport for Udp {
     fn send(&mut self, to: SocketAddr, message: Message) {
         match postcard::to_stdvec(&message) {
             Ok(bytes) if bytes.len() <= DATAGRAM_BYTES_MAX => {
-                // Full, or refused: lost, like any datagram may be.
+                // Treat a full buffer or a refusal as ordinary packet loss.
                 drop(self.socket.try_send_to(&bytes, to));
             }
-            // Plain data can be encoded: it is too large.
+            // Encoding plain data cannot fail, so the message is too large.
             _ => self.large.send(to, message),
         }
     }
@@ -63,7 +62,7 @@ async fn receive(socket: Rc<UdpSocket>, arrived: mpsc::Sender<Message>) {
             sleep(ERROR_PAUSE).await;
             continue;
         };
-        // What is garbled, or from somewhere else, is as good as lost.
+        // Treat a corrupt or foreign datagram as lost.
         let Some(Ok(message)) = datagram.get(..bytes).map(postcard::from_bytes) else {
             continue;
         };

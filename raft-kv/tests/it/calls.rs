@@ -5,7 +5,7 @@ use serde_json::{Value, json};
 use crate::support::{Client, Cluster};
 
 impl Cluster {
-    /// Sends a request to the leader, whoever it is, until it is served.
+    /// Sends a request to the current leader and retries until it succeeds.
     pub fn request(&self, method: &str, path: &str, body: Option<Value>) -> Value {
         self.request_in_session(method, path, body, &[])
     }

@@ -1,4 +1,4 @@
-//! What clients see of real nodes.
+//! Tests of the client API against real nodes.
 
 use serde_json::json;
 

@@ -1,4 +1,4 @@
-//! What several real nodes do together.
+//! Tests of clusters of real nodes.
 
 use serde_json::json;
 
@@ -48,7 +48,7 @@ fn followers_redirect_and_the_data_outlives_kills_and_restarts() {
 fn every_node_has_the_same_state_in_the_end_and_knows_where_it_stands() {
     let mut cluster = Cluster::start(3, &["--snapshot-entries", "5"]);
     cluster.put("k", "a");
-    // Enough for snapshots, which have it all in them.
+    // Write enough entries for snapshots to cover the first write.
     (0..12).for_each(|number| cluster.put("other", &number.to_string()));
     let before = cluster.digests();
     for node in cluster.nodes.clone() {
@@ -71,7 +71,7 @@ fn every_node_has_the_same_state_in_the_end_and_knows_where_it_stands() {
 }
 
 impl Cluster {
-    /// What all nodes say of their state, once they have applied equally much.
+    /// Waits for all nodes to reach the same applied index, and returns their common digest.
     fn digests(&self) -> serde_json::Value {
         self.eventually("agreement", || {
             let digest = |node: &String| {
@@ -109,7 +109,7 @@ fn a_request_repeated_under_its_number_is_applied_once_by_whoever_leads() {
     };
     append(&cluster, 1);
     append(&cluster, 1);
-    // Entries enough for a snapshot that has the session in it.
+    // Write enough entries for a snapshot that includes the session.
     (0..12).for_each(|number| cluster.put("other", &number.to_string()));
     for node in cluster.nodes.clone() {
         cluster.kill(&node);
@@ -191,7 +191,7 @@ fn members_come_and_go_one_at_a_time_even_the_leader() {
         .iter()
         .filter(|node| **node != leader && **node != next);
     let third = others.into_iter().next().unwrap().clone();
-    // Three members are left, n4 among them: it makes the majority.
+    // Three members remain. After this kill, the majority depends on n4.
     cluster.kill(if third == "n4" { "n3" } else { &third });
     cluster.put("k", "w");
     assert_eq!(cluster.get("k"), json!("w"));
@@ -201,7 +201,7 @@ fn members_come_and_go_one_at_a_time_even_the_leader() {
 fn over_udp_and_by_leases_a_cluster_serves_as_well() {
     let options = ["--transport", "udp", "--reads", "lease"];
     let mut cluster = Cluster::start(3, &[&options[..], &["--snapshot-entries", "10"]].concat());
-    // Too large for a datagram, and more entries than fit into one.
+    // Use a value and a number of entries that each exceed one datagram.
     let large = "x".repeat(5_000);
     cluster.put("large", &large);
     let victim = cluster.leader();
@@ -237,7 +237,7 @@ fn a_learner_is_sent_everything_and_counts_in_no_majority() {
         let (one, other) = (applied("n4"), applied(&cluster.leader()));
         (one.is_some() && one == other).then_some(())
     });
-    // Of three with a vote one is left: the learner makes no majority with it.
+    // Leave one of three voters. It must not form a majority with the learner.
     let leader = cluster.leader();
     for node in cluster.nodes.clone() {
         if node != leader {

@@ -1,4 +1,4 @@
-//! What the program says when it cannot run.
+//! Tests of command-line errors and exit codes.
 
 use std::net::TcpListener;
 use std::process::{Command, Output};

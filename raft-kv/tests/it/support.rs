@@ -46,7 +46,7 @@ impl Cluster {
             let port = listener.local_addr().unwrap().port();
             (listener, port)
         };
-        // Both held until both are known, so that they differ.
+        // Keep both listeners open so that the ports differ.
         let ports: Vec<_> = (0..2).map(free).collect();
         Cluster {
             nodes: (1..=count).map(|number| format!("n{number}")).collect(),
@@ -101,7 +101,7 @@ impl Cluster {
         self.running.insert(node.to_owned(), child);
     }
 
-    /// SIGKILL.
+    /// Kills the node with SIGKILL.
     pub fn kill(&mut self, node: &str) {
         if let Some(mut child) = self.running.remove(node) {
             child.kill().unwrap();
@@ -121,7 +121,7 @@ impl Cluster {
             .map(|answer| answer.body)
     }
 
-    /// Waits until one node leads and can serve, and names it.
+    /// Waits for a leader that serves reads, and returns its name.
     pub fn leader(&self) -> String {
         self.eventually("a leader", || {
             let running = self.running.keys();
@@ -166,7 +166,7 @@ impl Drop for Cluster {
     }
 }
 
-/// What came back.
+/// An HTTP response.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Answer {
     pub status: u16,

@@ -1,8 +1,8 @@
-//! What clients do, and whether what they saw can be explained.
+//! Simulated clients and the check of their history.
 //!
-//! Every change adds a token of its own to the text under a key, by append or by compare-and-set.
-//! So a read tells exactly which changes were in effect, and in which order: all reads must be
-//! prefixes of one another, grow with time, and have every acknowledged token exactly once.
+//! Every change adds a unique token to a key's value, by append or compare-and-set. A read thus
+//! shows exactly which changes took effect, and in which order. Reads must be prefixes of one
+//! another, grow over time, and contain every acknowledged token exactly once.
 
 use std::collections::HashMap;
 
@@ -29,11 +29,11 @@ pub struct Operation {
     pub invoked: u64,
     pub completed: u64,
     pub fate: Fate,
-    /// What a read saw.
+    /// The value that a read returned.
     pub saw: String,
-    /// What the steps of a transaction read.
+    /// The values that a transaction read.
     pub reads: Vec<Option<String>>,
-    /// Where its answer stands in the log.
+    /// The log indexes in the answer.
     pub indexes: Indexes,
 }
 
@@ -41,10 +41,10 @@ pub struct Operation {
 pub struct Client {
     number: u64,
     requests: u64,
-    /// What it last saw under each key.
+    /// The last value read from each key.
     seen: HashMap<String, String>,
     pub attempts: u32,
-    /// The call under way, by token.
+    /// The token of the call in flight.
     pub token: Option<u64>,
     pub target: usize,
     pub operation: Option<Operation>,
@@ -58,7 +58,7 @@ impl Client {
         }
     }
 
-    /// The number of a request that is not the one before.
+    /// Allocates the number for a new request.
     pub fn next_request(&mut self) -> RequestNumber {
         self.requests += 1;
         self.attempts = 0;
@@ -107,7 +107,7 @@ impl Client {
         self.operation = Some(Operation::new(key.clone(), None, Call::Get(key), now));
     }
 
-    /// Ends the operation under way, with its answer if there is one.
+    /// Completes the pending operation, with its answer if there is one.
     pub fn complete(&mut self, told: Option<(Answer, Indexes)>, now: u64) -> Option<Operation> {
         self.token = None;
         let mut operation = self.operation.take()?;
@@ -156,7 +156,7 @@ impl Operation {
     }
 }
 
-/// Whether a correct store could have given these answers.
+/// Checks that a correct store could have given these answers.
 pub fn check_history(history: &[Operation]) -> Result<(), String> {
     (0..KEYS).try_for_each(|key| {
         let key = format!("k{key}");
@@ -245,7 +245,7 @@ fn check_change(
     Ok(())
 }
 
-/// A change that begins after another has ended takes effect behind it.
+/// Checks that changes take effect in real-time order.
 fn check_order(history: &[&Operation], ends: &HashMap<&str, usize>) -> Result<(), String> {
     let end_of = |change: &Operation| change.adds.as_ref().and_then(|token| ends.get(&**token));
     let mut changes: Vec<(&&Operation, usize)> = history

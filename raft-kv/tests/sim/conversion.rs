@@ -7,7 +7,7 @@ use raft_kv::storage::{Files, LogFormat, Storage};
 use crate::disk::Disk;
 use crate::lab::members;
 
-/// How often chance decides what is left of what was not synced.
+/// The number of random power-loss outcomes to try.
 const CHANCES: u64 = 50;
 
 fn old_disk(members: &Members) -> (Disk, HardState) {
@@ -20,8 +20,8 @@ fn old_disk(members: &Members) -> (Disk, HardState) {
     (storage.into_files(), vote)
 }
 
-/// Goal: a conversion comes about or it does not, and nothing is lost either way. Method: the node
-/// dies after each of the changes that its first start as a newer version makes on the disk.
+/// A conversion is atomic and loses no data. The test crashes the node after each disk operation of
+/// its first start on the newer version.
 #[test]
 fn a_conversion_that_is_cut_short_anywhere_loses_nothing() {
     let members = members(3, 0);
@@ -29,7 +29,7 @@ fn a_conversion_that_is_cut_short_anywhere_loses_nothing() {
     let mut converted = [0, 0];
     for seed in 0..CHANCES {
         let mut chance = Chance::new(seed);
-        // A file, its sync, its new name, the sync of the folder.
+        // The four operations are create, sync, rename and directory sync.
         for changes in 0..=4 {
             let (mut disk, vote) = old_disk(&members);
             disk.changes_left = Some(changes);

@@ -1,7 +1,7 @@
-//! A disk that keeps what was synced and, when the power goes, forgets what was not: all of it, or
-//! none, or some. What a sync failed to write is still read, and no later sync writes it: the system
-//! takes it for written (Rebello and others, "Can Applications Recover from fsync Failures?", 2020).
-//! On it runs the storage of the real node.
+//! A simulated disk for the node's real storage code. A power loss keeps synced data and drops all,
+//! some or none of the rest. After a failed sync the data stays readable but counts as clean, so no
+//! later sync writes it (Rebello and others, "Can Applications Recover from fsync Failures?",
+//! 2020).
 
 use std::collections::BTreeMap;
 use std::io;
@@ -10,14 +10,14 @@ use std::path::PathBuf;
 use raft_kv::raft::Chance;
 use raft_kv::storage::Files;
 
-/// A file is known by a number, as names change.
+/// An inode number, which identifies a file across renames.
 type Number = u64;
 
 #[derive(Debug, Clone, Default)]
 struct Content {
     bytes: Vec<u8>,
     synced: Vec<u8>,
-    /// Up to here a sync failed, and what is not on disk never will be.
+    /// A sync failed up to this offset. No later sync writes the missing bytes before it.
     given_up: usize,
 }
 
@@ -28,7 +28,7 @@ impl Content {
             synced,
             given_up,
         } = self;
-        // Only what is new is copied: a log is synced often.
+        // Copy only the new bytes, because a log is synced often.
         let from = synced.len().max(*given_up);
         if let Some(more) = bytes.get(from..).filter(|more| !more.is_empty()) {
             synced.resize(from, 0);
@@ -45,12 +45,12 @@ pub struct Disk {
     numbers: Number,
     /// Every sync fails, and nothing gets to the disk.
     pub sync_fails: bool,
-    /// After so many changes the node is dead: no other comes about, whatever it would have done.
+    /// The number of operations until the node crashes. Later operations have no effect.
     pub changes_left: Option<u64>,
 }
 
 impl Disk {
-    /// The power goes. Of what was not synced, chance keeps as much as it likes.
+    /// Simulates a power loss, which keeps a random amount of the unsynced data.
     pub fn lose_power(&mut self, chance: &mut Chance) {
         if chance.below(2) == 0 {
             self.names = self.synced_names.clone();
@@ -62,7 +62,7 @@ impl Disk {
                 synced,
                 given_up,
             } = content;
-            // What was appended may have got there in part.
+            // A prefix of the appended data may have reached the disk.
             let more = bytes.len() - synced.len();
             let kept = [0, more, chance.below(more as u64 + 1) as usize][chance.below(3) as usize];
             synced.extend_from_slice(&bytes[synced.len()..][..kept]);
@@ -71,8 +71,8 @@ impl Disk {
         }
     }
 
-    /// Flips a bit of the log, behind its first record and before its last: that one cannot be told
-    /// from one that was torn, and is lost with what was acknowledged of it.
+    /// Flips a bit between the log's first and last records. Damage in the last record would look
+    /// like a torn write, and recovery would drop it even if it was acknowledged.
     pub fn flip_bit(&mut self, chance: &mut Chance) -> bool {
         let log = self.names.get("log");
         let Some(content) = log.and_then(|number| self.files.get_mut(number)) else {
@@ -88,7 +88,7 @@ impl Disk {
         true
     }
 
-    /// Whether the node lives to see this change.
+    /// Counts one operation and returns whether it happens before the crash.
     fn is_alive(&mut self) -> bool {
         let Some(left) = &mut self.changes_left else {
             return true;
@@ -179,10 +179,10 @@ impl Files for Disk {
     }
 }
 
-/// Where each record ends, whose length stands before a header's other 12 bytes.
+/// Returns the end offset of each record. A header is a 4-byte length and 12 more bytes.
 fn ends_of_records(bytes: &[u8]) -> Vec<usize> {
     let mut ends = Vec::new();
-    // Format 2 begins with a line of its own.
+    // Format 2 starts with a header line.
     let names_format = bytes.starts_with(b"raft-kv log ");
     let mut at = if names_format { 14 } else { 0 };
     while let Some(length) = bytes.get(at..at + 4) {

@@ -1,5 +1,5 @@
 //! Figure 8 of the paper, step by step: why a leader must not commit an entry of an earlier term
-//! by counting who has it.
+//! by counting replicas.
 
 use raft_kv::raft::{Payload, Reads};
 use raft_kv::{Bug, Bugs};
@@ -22,10 +22,10 @@ fn committed_entry_is_replaced(bugs: Bugs) -> bool {
         ),
         (2, 1, 1)
     );
-    // (b) S5 is elected by S3 and S4 and has another second entry, alone.
+    // (b) S5 is elected by S3 and S4, and appends a different second entry only to its own log.
     lab.elect(4, &[2, 3]);
     assert_eq!(lab.nodes[4].log().last_index(), 2);
-    // (c) S1 is back and brings its second entry to S3, but not yet the third, of its own term.
+    // (c) S1 leads again and replicates entry 2 to S3, but not entry 3 from its new term.
     lab.elect(0, &[1, 2]);
     lab.replicate(0, &[1, 2]);
     lab.replicate(0, &[1, 2]);

@@ -1,4 +1,4 @@
-//! Raft's safety properties, watched from outside (paper, figure 3).
+//! External checks of Raft's safety properties (paper, figure 3).
 
 use std::collections::{BTreeMap, HashMap};
 use std::sync::Arc;
@@ -8,7 +8,7 @@ use raft_kv::raft::{Entry, Log, Name, Raft, Role};
 #[derive(Debug, Default)]
 pub struct Invariants {
     leaders: HashMap<u64, Name>,
-    /// What was applied at each index, by whoever applied it first.
+    /// The first entry that any node applied at each index.
     chosen: BTreeMap<u64, Arc<Entry>>,
 }
 
@@ -17,7 +17,7 @@ impl Invariants {
         self.leaders.len() as u64
     }
 
-    /// Election safety; and leader completeness, when someone begins to lead.
+    /// Checks election safety, and leader completeness for each new leader.
     pub fn check_role(&mut self, raft: &Raft) -> Result<(), String> {
         if raft.role() != Role::Leader {
             return Ok(());

@@ -1,4 +1,4 @@
-//! A few nodes that hear from each other only what a test lets through, step by step.
+//! A small cluster in which the test controls every message delivery.
 
 use std::net::{IpAddr, Ipv4Addr};
 
@@ -16,7 +16,7 @@ const ELECTION_TICKS_MAX: u64 = 500;
 pub struct Lab {
     pub nodes: Vec<Raft>,
     pub now_ms: u64,
-    /// Answers come twice.
+    /// Whether replies are delivered twice.
     pub doubles: bool,
 }
 
@@ -24,7 +24,7 @@ pub fn name(node: usize) -> Name {
     format!("s{}", node + 1).into()
 }
 
-/// So many members with a vote, and so many learners behind them.
+/// Returns a configuration of voters followed by learners.
 pub fn members(voters: usize, learners: usize) -> Members {
     let member = |node| {
         let learner = node >= voters;
@@ -35,7 +35,7 @@ pub fn members(voters: usize, learners: usize) -> Members {
 }
 
 impl Lab {
-    /// So many nodes, of which some may be no members yet.
+    /// Creates the nodes. Those not in `members` start outside the cluster.
     pub fn new(nodes: usize, members: &Members, reads: Reads, bugs: Bugs) -> Lab {
         let mut chance = Chance::new(8);
         let mut node = |number| {
@@ -73,8 +73,8 @@ impl Lab {
         [actions.early, actions.messages].concat()
     }
 
-    /// Carries what `node` sends to `others`, one entry to a message, and the answers back, until
-    /// nothing more is sent.
+    /// Delivers messages from `node` to `others`, and their replies, until none are left. Each
+    /// append is cut to one entry.
     fn carry(&mut self, node: usize, others: &[usize]) {
         loop {
             let messages = self.sent(node);
@@ -99,8 +99,8 @@ impl Lab {
         }
     }
 
-    /// Carries what a leader and one other node send each other, in any order, until that one has the
-    /// leader's log; how many messages it took, if not more than these.
+    /// Delivers messages between `leader` and `other` in random order until `other` has caught up.
+    /// Returns the number of messages, or `None` if it exceeds `messages_max`.
     pub fn catch_up(&mut self, leader: usize, other: usize, messages_max: usize) -> Option<usize> {
         let (mut chance, mut under_way, mut carried) = (Chance::new(8), Vec::new(), 0);
         while carried <= messages_max {
@@ -132,7 +132,7 @@ impl Lab {
         None
     }
 
-    /// Lets a node become leader by the votes of these others, who hear from nobody else.
+    /// Elects `node` with the votes of `voters`, which hear from no other node.
     pub fn elect(&mut self, node: usize, voters: &[usize]) {
         assert!(
             self.is_elected(node, voters),
@@ -141,7 +141,7 @@ impl Lab {
         );
     }
 
-    /// Whether a node becomes leader by the votes of these others, who hear from nobody else.
+    /// Returns whether `node` wins an election among `voters`, which hear from no other node.
     pub fn is_elected(&mut self, node: usize, voters: &[usize]) -> bool {
         for _ in 0..ELECTION_TICKS_MAX {
             self.now_ms += TICK_MS;
@@ -158,13 +158,13 @@ impl Lab {
         false
     }
 
-    /// One message from the leader to each of these, and their answers.
+    /// Delivers one message from the leader to each node in `to`, and their replies.
     pub fn replicate(&mut self, leader: usize, to: &[usize]) {
         self.nodes[leader].flush();
         self.carry(leader, to);
     }
 
-    /// The leader's heartbeats reach only these, for a while.
+    /// Runs for some heartbeat intervals, in which the leader reaches only the nodes in `to`.
     pub fn reach(&mut self, leader: usize, to: &[usize], heartbeats: u64) {
         for _ in 0..heartbeats * HEARTBEAT_MS / TICK_MS {
             self.now_ms += TICK_MS;
@@ -176,7 +176,7 @@ impl Lab {
         }
     }
 
-    /// Whether the leader takes up this change.
+    /// Proposes a membership change and returns whether the leader accepts it.
     pub fn change(&mut self, leader: usize, change: MemberChange) -> bool {
         self.nodes[leader].propose_change(change).is_ok()
     }
@@ -196,7 +196,7 @@ impl Lab {
         proposed.unwrap();
     }
 
-    /// Whether two nodes take different entries for committed in one place.
+    /// Returns whether two nodes have committed different entries at the same index.
     pub fn differ_below_commit(&self, one: usize, other: usize) -> bool {
         let (one, other) = (&self.nodes[one], &self.nodes[other]);
         let committed = 1..=one.commit().min(other.commit());

@@ -1,7 +1,7 @@
-//! A whole cluster in one thread, with virtual time and seeded trouble: messages lost, doubled,
-//! late and out of order, nodes killed between any two steps, paused and cut off, members coming
-//! and going. Raft's safety properties (figure 3 of the paper) are checked all along, and what
-//! the clients saw at the end.
+//! A single-threaded cluster simulation with virtual time and seeded faults. Messages are lost,
+//! duplicated, delayed and reordered. Nodes are killed between any two steps, paused, partitioned,
+//! added and removed. Raft's safety properties (figure 3 of the paper) are checked throughout, and
+//! the clients' history is checked at the end.
 
 #[cfg(test)]
 mod clients;
@@ -33,10 +33,10 @@ mod tests {
 
     /// How many seeds the correct protocol has to survive.
     const SEEDS: u64 = 40;
-    /// Within how many seeds a bug has to show.
+    /// Each bug must be found within this many seeds.
     const SEEDS_PER_BUG_MAX: u64 = 400;
 
-    /// Which seeds to try, from where and how many: `RAFT_SIM_SEEDS=5000+1000` tries others.
+    /// Returns the first seed and the number of seeds. `RAFT_SIM_SEEDS=5000+1000` overrides both.
     fn seeds(count: u64) -> (u64, u64) {
         let range = std::env::var("RAFT_SIM_SEEDS").unwrap_or_default();
         let parsed = range.split_once('+');
@@ -44,8 +44,8 @@ mod tests {
         parsed.unwrap_or((0, count))
     }
 
-    /// Goal: the protocol without bugs is safe and recovers, whatever happens.
-    /// Method: many seeds; and the trouble they were meant to meet must have occurred.
+    /// Checks over many seeds that the correct protocol is safe and recovers, and that the intended
+    /// faults occurred.
     #[test]
     fn without_bugs_every_seed_is_safe_and_recovers() {
         let (first, count) = seeds(SEEDS);
@@ -95,8 +95,8 @@ mod tests {
         }
     }
 
-    /// Goal: a cluster of old and new nodes is as safe as any, and none of them loses its log on the way.
-    /// Method: whoever dies comes back upgraded; a bit may flip on its disk meanwhile.
+    /// A mixed-version cluster is safe, and no node loses its log in the upgrade. Every crashed
+    /// node restarts upgraded, and a bit may flip on its disk while it is down.
     #[test]
     fn without_bugs_a_cluster_of_mixed_versions_is_safe_and_recovers() {
         let (first, count) = seeds(SEEDS / 4);
@@ -135,7 +135,7 @@ mod tests {
         assert_eq!(run(7), run(7));
     }
 
-    /// The kind of world in which a bug shows.
+    /// Returns the simulation settings that expose a bug.
     fn setting(bug: Bug) -> Setting {
         let leases = [Bug::LeaseTooLong, Bug::LeaseByWallClock];
         Setting {
@@ -149,7 +149,7 @@ mod tests {
         }
     }
 
-    /// Where to begin to look for bugs that few seeds show, to save time.
+    /// Returns the seed to start from. This saves time for bugs that few seeds expose.
     fn first_seed(bug: Bug) -> u64 {
         match bug {
             Bug::VoteLogLengthOnly => 218,
@@ -161,8 +161,7 @@ mod tests {
         }
     }
 
-    /// Goal: a bug breaks something, and it is the bug that does.
-    /// Method: the first seed with which something breaks; without the bug, all holds with it.
+    /// Finds the first seed that fails with the bug, and checks that it passes without the bug.
     fn check_shows(bug: Bug) {
         let with = setting(bug);
         let (first, count) = seeds(SEEDS_PER_BUG_MAX);
@@ -194,8 +193,8 @@ mod tests {
         )* };
     }
 
-    // What is not here has a test of its own, step by step, in figure8.rs or scripts.rs: chance
-    // seldom brings it about.
+    // Random runs rarely trigger the other bugs. They have scripted tests in figure8.rs and
+    // scripts.rs.
     shows! {
         forget_vote_shows: ForgetVote;
         forget_term_shows: ForgetTerm;

@@ -1,17 +1,17 @@
-//! What clients are told of positions in the log: each change has one of its own, the same from every
-//! node, and what begins after something had ended does not stand before it.
+//! Checks the log positions reported to clients. Each change has a unique position, all nodes agree
+//! on it, and positions respect real-time order.
 
 use std::collections::HashMap;
 
 use crate::clients::Operation;
 
-/// Whether the answers of a correct store could have these positions.
+/// Checks that a correct store could have reported these positions.
 pub fn check(history: &[Operation]) -> Result<(), String> {
     let acknowledged = || history.iter().filter(|done| done.is_acknowledged());
     let mut changes = HashMap::new();
     let mut places = HashMap::new();
     for operation in acknowledged() {
-        // A value was given to its key by the last token in it.
+        // The last token in a value identifies the change that wrote it.
         let read = operation.saw.split_inclusive(';').next_back();
         let Some(token) = operation.adds.as_deref().or(read) else {
             continue;
@@ -31,7 +31,7 @@ pub fn check(history: &[Operation]) -> Result<(), String> {
     check_order(acknowledged().collect())
 }
 
-/// An operation stands behind all that was known before it began.
+/// Checks that no operation's position precedes one that was reported before it began.
 fn check_order(mut history: Vec<&Operation>) -> Result<(), String> {
     let mut by_end = history.clone();
     by_end.sort_by_key(|operation| operation.completed);

@@ -1,5 +1,4 @@
-//! What chance seldom brings about, step by step: changes of members at the wrong moment, and
-//! leases that are trusted too long.
+//! Scripted cases that random runs rarely reach: badly timed membership changes and stale leases.
 
 use raft_kv::raft::{MemberChange, Reads, Role};
 use raft_kv::{Bug, Bugs};
@@ -16,7 +15,7 @@ fn remove(node: usize) -> MemberChange {
     MemberChange::Remove(name(node))
 }
 
-/// A leader cut off with one follower of four is told to remove the three others.
+/// A leader that reaches only one of its four followers is asked to remove the other three.
 #[test]
 fn a_change_on_top_of_one_that_is_not_committed_divides_the_cluster() {
     check(Bug::OverlappingChanges, |bugs| {
@@ -39,14 +38,14 @@ fn a_change_before_an_entry_of_the_term_is_committed_divides_the_cluster() {
         let mut lab = Lab::new(5, &members(4, 0), Reads::ReadIndex, bugs);
         lab.elect(0, &[1, 2, 3]);
         lab.reach(0, &[1, 2, 3], 2);
-        // S1 adds S5, and nobody else hears of it.
+        // S1 adds S5, and only S5 receives the change.
         assert!(lab.change(0, MemberChange::Add(name(4), ADDRESS)));
         lab.reach(0, &[4], 2);
         // S2 is elected and removes S1 at once; only S3 hears of that.
         lab.elect(1, &[2, 3]);
         let removed = lab.change(1, remove(0));
         lab.reach(1, &[2], 4);
-        // S1 is elected again by S4, to whom S2's entries did not come, and S5.
+        // S1 is re-elected by S5 and by S4, which never received S2's entries.
         lab.elect(0, &[3, 4]);
         lab.propose(0);
         lab.reach(0, &[3, 4], 4);
@@ -54,8 +53,8 @@ fn a_change_before_an_entry_of_the_term_is_committed_divides_the_cluster() {
     });
 }
 
-/// Goal: a follower gets what it lacks also where messages overtake each other, and hardly more than that.
-/// Method: no two entries fit into one message.
+/// A follower catches up under reordering without excessive retransmission. The entries are so
+/// large that each needs its own message.
 #[test]
 fn entries_out_of_order_are_not_sent_over_and_over() {
     const ENTRIES: usize = 500;
@@ -74,7 +73,7 @@ fn entries_out_of_order_are_not_sent_over_and_over() {
     );
 }
 
-/// Two candidates of a term hear from one voter each, twice.
+/// Two candidates in one term each receive a duplicated vote from one voter.
 #[test]
 fn an_answer_that_comes_twice_is_one_vote() {
     check(Bug::CountVoteTwice, |bugs| {
@@ -85,7 +84,7 @@ fn an_answer_that_comes_twice_is_one_vote() {
     });
 }
 
-/// A leader is removed and, with one of the three that stay, cut off from the others.
+/// A removed leader is isolated together with one of the three remaining members.
 #[test]
 fn a_removed_leader_that_counts_itself_commits_without_a_majority() {
     check(Bug::RemovedLeaderCountsItself, |bugs| {
@@ -105,7 +104,7 @@ fn a_removed_leader_that_counts_itself_commits_without_a_majority() {
     });
 }
 
-/// Whether a leader, cut off with some, answers a read though another has committed since.
+/// Returns whether the old leader, isolated with `with`, serves a read after a new leader commits.
 fn is_stale(lab: &mut Lab, with: &[usize], next: usize, voters: &[usize]) -> bool {
     lab.elect(next, voters);
     lab.propose(next);
@@ -119,7 +118,7 @@ fn is_stale(lab: &mut Lab, with: &[usize], next: usize, voters: &[usize]) -> boo
     leads && !lab.nodes[0].take_ready_reads().is_empty()
 }
 
-/// A leader is cut off with a learner, of whose word it must not be certain.
+/// A leader is isolated with a learner, whose replies must not renew its lease.
 #[test]
 fn learners_do_not_confirm_a_lease() {
     check(Bug::LeaseCountsLearners, |bugs| {
@@ -131,7 +130,7 @@ fn learners_do_not_confirm_a_lease() {
     });
 }
 
-/// A node that does not hear the leader asks for votes of those who have just heard from it.
+/// A node that cannot hear the leader requests votes from nodes that just heard it.
 #[test]
 fn who_hears_from_a_leader_elects_no_other() {
     check(Bug::VoteWhileLed, |bugs| {
@@ -143,7 +142,7 @@ fn who_hears_from_a_leader_elects_no_other() {
     });
 }
 
-/// A leader is stopped while another is elected, and goes on.
+/// A leader is paused while another is elected, and then resumes.
 #[test]
 fn a_lease_does_not_outlast_a_pause() {
     check(Bug::LeaseSurvivesPause, |bugs| {
@@ -162,7 +161,7 @@ fn a_lease_lets_reads_through_and_nobody_be_elected() {
     lab.reach(0, &[1, 2], 4);
     lab.nodes[0].read(7).unwrap();
     assert_eq!(lab.nodes[0].take_ready_reads().len(), 1);
-    // Not reached any more, it soon asks again, long before the others would vote.
+    // Without replies the lease expires before the others would vote, so this read must wait.
     lab.now_ms += 270;
     lab.tick(0);
     lab.nodes[0].read(8).unwrap();

@@ -1,5 +1,5 @@
-//! Clients that do transactions on lists, and whether these were strictly serializable: the checker of
-//! `whitewater run --workload list-append` says so.
+//! Clients that run list-append transactions. The checker of
+//! `whitewater run --workload list-append` verifies strict serializability.
 
 use checkers::{Analysis, AnalysisContext, Cancel, Limits, Verdict};
 use histories::{History, Outcome, Point, Value};
@@ -10,7 +10,7 @@ use raft_kv::replica::Call;
 use crate::clients::{Client, Fate, KEYS, Operation};
 
 const STEPS_MAX: u64 = 4;
-/// Keys are replaced after so many transactions of each client, so that lists stay short.
+/// Each client moves to new keys after this many transactions, so that lists stay short.
 const TRANSACTIONS_PER_KEY: u64 = 30;
 
 impl Client {
@@ -30,7 +30,7 @@ impl Client {
     }
 }
 
-/// Whether a correct store could have given these answers.
+/// Checks that a correct store could have given these answers.
 pub fn check(history: &[Operation]) -> Result<(), String> {
     let numbered = (0..).zip(history);
     let transactions = numbered.filter_map(|(number, done)| transaction(number, done));
@@ -50,7 +50,7 @@ pub fn check(history: &[Operation]) -> Result<(), String> {
     }
 }
 
-/// The operation as a history has it; none where it is no transaction.
+/// Converts a transaction to a history operation. Returns `None` for other calls.
 fn transaction(number: u64, done: &Operation) -> Option<histories::Operation> {
     let Call::Transact(steps, _) = &done.call else {
         return None;
@@ -66,7 +66,7 @@ fn transaction(number: u64, done: &Operation) -> Option<histories::Operation> {
         time_ns: index * 1_000,
     };
     Some(histories::Operation {
-        // Of one that was given up, nobody knows when it ends: so each is alone in its process.
+        // An abandoned transaction has no known end, so each transaction gets its own process.
         process: number,
         f: "txn".into(),
         key: None,

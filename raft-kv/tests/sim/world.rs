@@ -1,4 +1,4 @@
-//! The cluster, its network, its clients, and what befalls them.
+//! The simulated cluster, network, clients and faults.
 
 mod checks;
 mod requests;
@@ -59,20 +59,20 @@ impl std::ops::AddAssign for Stats {
     }
 }
 
-/// What kind of world it is, besides what the seed says.
+/// Simulation settings that do not come from the seed.
 #[derive(Debug, Clone, Copy, Default)]
 pub struct Setting {
     pub bugs: Bugs,
-    /// How leaders answer reads; the seed says where this does not.
+    /// The read mode. If `None`, the seed chooses it.
     pub reads: Option<Reads>,
-    /// Bits flip on the disks of nodes that are down: of two nodes at most.
+    /// Flips bits on the disks of at most two nodes while they are down.
     pub flips: bool,
-    /// A network so slow that candidates never hear of each other in time, and no trouble but
-    /// leaders that die.
+    /// Makes the network too slow for candidates to hear of each other in time. Crashes are then
+    /// the only faults.
     pub slow: bool,
-    /// Snapshots are taken after so many entries; the seed says where this does not.
+    /// The number of entries between snapshots. If `None`, the seed chooses it.
     pub snapshot_entries: Option<u64>,
-    /// Every node that has died comes back as one that writes the newer format of the log.
+    /// Restarts every crashed node with the newer log format.
     pub upgrades: bool,
     /// The clients do transactions on several keys.
     pub transactions: bool,
@@ -99,16 +99,16 @@ struct Node {
     storage: Option<Storage<Disk>>,
     /// The disk of a node that is down.
     disk: Option<Disk>,
-    /// Its members when it begins.
+    /// The initial membership.
     members: Members,
-    /// How far its time of day is from the right one, and since when it stands still.
+    /// The offset of the wall clock. `frozen_ms` is the time at which it stopped, if it did.
     ahead_ms: i64,
     frozen_ms: Option<u64>,
-    /// It was damaged, and will not come back.
+    /// Whether its disk was corrupted, in which case it is expected to stay down.
     flipped: bool,
     format: LogFormat,
     paused: bool,
-    /// What arrives while paused.
+    /// Messages that arrived during a pause.
     inbox: Vec<Message>,
 }
 
@@ -125,11 +125,11 @@ pub struct World {
     history: Vec<Operation>,
     tokens: u64,
     cut: BTreeSet<(Name, Name)>,
-    /// Of a thousand messages, while there is trouble.
+    /// This and the next two are rates per thousand messages during the fault phase.
     lost: u64,
     doubled: u64,
     late: u64,
-    /// Of ten thousand batches of writes.
+    /// Crashes per ten thousand write batches.
     crashes_while_writing: u64,
     snapshot_entries: u64,
     changes_members: bool,
@@ -194,7 +194,7 @@ impl World {
         if let Some(entries) = setting.snapshot_entries {
             world.snapshot_entries = entries;
         }
-        // Two of five nodes may stay down: the others must be enough.
+        // Bit flips may keep two of five nodes down, so the other three must remain a quorum.
         world.changes_members &= !setting.flips;
         if setting.slow {
             (world.lost, world.doubled, world.late) = (0, 0, 0);
@@ -220,7 +220,7 @@ impl World {
         Ok(())
     }
 
-    /// Runs to the end. An error is a property that does not hold.
+    /// Runs the simulation. An error describes a violated property.
     pub fn run(mut self) -> Result<Stats, String> {
         self.prepare()?;
         while let Some(Reverse((at, sequence))) = self.events.pop() {
@@ -301,7 +301,7 @@ impl World {
         }
         let (storage, recovered) = match opened {
             Ok(opened) => opened,
-            // It stays down, as it should.
+            // A node with a corrupt disk is right to stay down.
             Err(StorageError::Damaged { .. }) if node.flipped => return Ok(()),
             Err(error) => return Err(format!("{} does not start: {error}", node.name)),
         };
@@ -332,7 +332,7 @@ impl World {
         }
     }
 
-    /// The node ends by itself, and is started again: nothing that it can read is lost by that.
+    /// Simulates a process exit and schedules a restart. Unsynced data stays readable.
     fn end(&mut self, index: usize) {
         let node = &mut self.nodes[index];
         let Some(storage) = node.storage.take() else {
@@ -345,7 +345,7 @@ impl World {
         self.schedule(delay, Event::Restart(index));
     }
 
-    /// The node dies, and the power with it.
+    /// Simulates a power loss and schedules a restart.
     fn crash(&mut self, index: usize, within: u64) {
         let node = &mut self.nodes[index];
         let Some(storage) = node.storage.take() else {
@@ -367,7 +367,7 @@ impl World {
         self.schedule(delay, Event::Restart(index));
     }
 
-    /// Gives a node an input and does what it says, unless it dies over it.
+    /// Feeds an input to a node and performs its output. The node may crash partway through.
     fn step(&mut self, index: usize, input: impl FnOnce(&mut Replica)) -> Result<(), String> {
         let time = self.time(index);
         let node = &mut self.nodes[index];
@@ -394,7 +394,7 @@ impl World {
             self.stats.installs += installs.count() as u64;
             self.send_all(output.actions.early);
             if !self.write(index, output.actions.writes)? {
-                // Unless it has ended already.
+                // This does nothing if the node has already exited.
                 self.crash(index, 1_000 * MS);
                 break;
             }
@@ -411,8 +411,8 @@ impl World {
         Ok(())
     }
 
-    /// Whether the node survives it. It may die before, in the middle, or after; and it does when
-    /// the disk fails.
+    /// Performs the writes and returns whether the node survives. It may crash before, during or
+    /// after them, and it exits on a disk error.
     fn write(&mut self, index: usize, writes: Vec<Write>) -> Result<bool, String> {
         let (empty, dies) = (writes.is_empty(), self.dies_now());
         let when = self.chance.below(3);
@@ -423,7 +423,7 @@ impl World {
             return Ok(false);
         }
         if dies && !empty && when == 1 {
-            // Written, in part synced, and then the power is gone.
+            // Simulate a power loss between the write and the end of its sync.
             storage.files().sync_fails = true;
             self.stats.torn += 1;
             drop(storage.write(writes));

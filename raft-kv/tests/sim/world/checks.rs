@@ -1,4 +1,4 @@
-//! What must hold of all replicas together.
+//! Invariants across all replicas.
 
 use raft_kv::replica::Replica;
 
@@ -28,7 +28,7 @@ impl World {
         Ok(())
     }
 
-    /// After the trouble every key could be read, and the members have the same log.
+    /// Checks that every key was readable after the faults and that all members have the same log.
     pub(super) fn check_recovery(&self) -> Result<(), String> {
         if let Some(client) = self
             .clients

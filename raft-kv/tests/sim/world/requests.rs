@@ -1,4 +1,4 @@
-//! What the clients ask, and what comes of it.
+//! Client requests, answers and retries.
 
 use raft_kv::raft::Name;
 use raft_kv::replica::{Answer, Indexes};
@@ -7,11 +7,11 @@ use super::{ATTEMPTS_MAX, CLIENTS_END, END, Event, MS, NODES, World};
 use crate::clients::KEYS;
 
 impl World {
-    /// A client begins, or tries again.
+    /// Starts or retries a client's operation.
     pub(super) fn act(&mut self, index: usize) -> Result<(), String> {
         if self.clients[index].operation.is_none() {
             if self.now < CLIENTS_END {
-                // Now and then to another node, which may think that it leads.
+                // Occasionally switch to another node, which may be a stale leader.
                 if self.chance.below(8) == 0 {
                     self.clients[index].target = self.chance.below(NODES as u64) as usize;
                 }
@@ -39,7 +39,7 @@ impl World {
         self.step(target, |replica| replica.call(token, call))
     }
 
-    /// Every key is read once more, by one client each, when all is over.
+    /// Returns whether this client should do a final read. Each key is read by one client.
     fn finals_wanted(&self, client: usize) -> bool {
         (client as u64) < KEYS && self.now < END - 1_000 * MS
     }
@@ -59,7 +59,7 @@ impl World {
         }
     }
 
-    /// The same request under the same number, here or elsewhere, a bounded number of times.
+    /// Retries a request with the same number, possibly on another node, up to a limit.
     pub(super) fn try_again(&mut self, index: usize, leader: Option<Name>) {
         let elsewhere = self.chance.below(self.nodes.len() as u64) as usize;
         let named = leader.and_then(|name| self.nodes.iter().position(|node| node.name == name));

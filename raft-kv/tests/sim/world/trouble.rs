@@ -1,4 +1,4 @@
-//! What befalls the cluster.
+//! Random faults in the simulation.
 
 use raft_kv::raft::{MemberChange, Name, Role};
 use raft_kv::replica::Call;
@@ -52,7 +52,7 @@ impl World {
         Ok(())
     }
 
-    /// The time of day jumps, forward or back, a little or by hours; or it stands still.
+    /// Freezes or unfreezes the wall clock, or makes it jump by seconds or hours.
     fn set_clock(&mut self, victim: usize) {
         self.stats.jumps += 1;
         let (kind, amount) = (self.chance.below(5), self.chance.below(3_000) as i64);
@@ -67,7 +67,7 @@ impl World {
         }
     }
 
-    /// A leader as often as not.
+    /// Picks a leader half the time, otherwise a random node.
     fn victim(&mut self) -> usize {
         let any = self.chance.below(self.nodes.len() as u64) as usize;
         let leads = |node: &Node| {
@@ -92,7 +92,7 @@ impl World {
                     0 => i == victim || j == victim,
                     1 => i == victim,
                     2 => (halves >> i) & 1 != (halves >> j) & 1,
-                    // Each link by itself, in each direction by itself.
+                    // Cut each directed link independently.
                     _ => (halves >> (i * 7 + j)) & 1 == 0,
                 };
                 if apart && i != j {
@@ -102,7 +102,7 @@ impl World {
         }
     }
 
-    /// Asks whoever leads to add or remove any node.
+    /// Asks the leader to add or remove a random node.
     pub(super) fn change_members(&mut self) -> Result<(), String> {
         if self.now >= TROUBLE_ENDS {
             return Ok(());
@@ -122,7 +122,7 @@ impl World {
                 let all = replica.raft().members().values();
                 members = all.filter(|member| !member.learner).count();
             }
-            // At least three stay, or the loss of one node would be the loss of a majority.
+            // Keep at least three voters, so that a majority survives the loss of one.
             if members > 3 || matches!(change, MemberChange::Add(..)) {
                 self.stats.changes += 1;
                 self.tokens += 1;
