@@ -116,7 +116,7 @@ fn before<'a>(balances: &Value, transfers: impl Iterator<Item = &'a Value>) -> O
     };
     for transfer in transfers {
         let amount = transfer.get("amount")?.as_int()?;
-        for (end, change) in [("from", amount), ("to", -amount)] {
+        for (end, change) in [("from", amount), ("to", amount.checked_neg()?)] {
             // In JSON, account names are strings as map keys but may be numbers in a transfer.
             let name = transfer.get(end)?.to_string();
             let mut named = accounts.iter_mut();

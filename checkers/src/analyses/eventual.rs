@@ -72,7 +72,7 @@ fn judge_key(
     for (read, elements) in &reads {
         judge_elements(key, read, elements, &adds, tally);
     }
-    let known = known(&adds, &reads);
+    let known = known(operations, &adds, &reads);
     tally.add("known", known.len());
     // The last read of each node, or of each process if the history does not name nodes.
     let mut last: BTreeMap<String, (&Operation, FxHashSet<&Value>)> = BTreeMap::new();
@@ -110,12 +110,16 @@ fn judge_key(
 /// Returns the elements that final reads must contain. Each has a witness: its acknowledged add, or
 /// a read that returned it.
 fn known<'a>(
+    operations: &[&'a Operation],
     adds: &FxHashMap<&'a Value, &'a Operation>,
     reads: &[(&'a Operation, &'a [Value])],
 ) -> BTreeMap<&'a Value, &'a Operation> {
-    let acknowledged = adds.iter().filter(|(_, add)| is_ok(add));
+    let acknowledged = operations
+        .iter()
+        .rev()
+        .filter(|it| is_ok(it) && ADD_NAMES.contains(&&*it.f));
     let mut known: BTreeMap<&Value, &Operation> =
-        acknowledged.map(|(value, add)| (*value, *add)).collect();
+        acknowledged.map(|add| (&add.input, *add)).collect();
     for (read, elements) in reads {
         for element in elements.iter().filter(|element| adds.contains_key(element)) {
             known.entry(element).or_insert(read);
@@ -248,6 +252,13 @@ mod tests {
                 None,
                 Valid,
                 "",
+            ),
+            // An acknowledged retry counts.
+            (
+                "a 0-1 add? 1; a 2-3 add 1; a 4-5 add 2; a 6-7 read 2",
+                None,
+                Invalid,
+                "not in the last read",
             ),
             // Only final reads must be up to date.
             (

@@ -203,7 +203,7 @@ impl<'a> Log<'a> {
                     };
                     tally.violation("gaps", key, text, &[poll, by]);
                 }
-                expected = offset + 1;
+                expected = offset.saturating_add(1);
             }
         }
     }

@@ -101,7 +101,15 @@ fn is_granted(operation: &Operation) -> bool {
 fn ends_hold(operation: &Operation) -> bool {
     let had_lost = || {
         let error = operation.error.as_deref();
-        error.is_some_and(|error| error.trim_start_matches(':').starts_with("not"))
+        // "not leader" says nothing about the lock.
+        let is_about_lock = |error: &str| {
+            ["held", "hold", "own", "lock", "found"]
+                .iter()
+                .any(|word| error.contains(word))
+        };
+        error.is_some_and(|error| {
+            error.trim_start_matches(':').starts_with("not") && is_about_lock(error)
+        })
     };
     &*operation.f == "release" && (may_have_happened(operation) || had_lost())
 }
@@ -294,6 +302,22 @@ fn judge_writes(key: &Value, operations: &[&Operation], tally: &mut Tally) {
                 )
             };
             tally.violation("stale writes accepted", key, text, &[other, write]);
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    #[test]
+    fn a_failed_release_ends_the_hold_only_if_the_lock_was_lost() {
+        let mut release = crate::testing::operations("0 release nil -> x @2 3").remove(0);
+        for (error, ends) in [
+            (":not-held", true),
+            ("not-lock-owner", true),
+            ("not leader", false),
+        ] {
+            release.error = Some(error.into());
+            assert_eq!(super::ends_hold(&release), ends, "{error}");
         }
     }
 }

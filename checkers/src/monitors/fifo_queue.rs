@@ -16,7 +16,8 @@
 //! # Why this is sufficient
 //!
 //! Write `a → b` if `a` must pass through the queue before `b`: `e'(a) < e(b)` or `d'(a) < d(b)`.
-//! (By 2, the case `d'(a) < e(b)` reduces to these.) By 3, there is no cycle of two items. There is
+//! (First lower each `e'` to at most `d'`. By 2, that keeps 3, and it covers `d'(a) < e(b)`.)
+//! By 3, there is no cycle of two items. There is
 //! no longer cycle either, because it could be shortened. Two adjacent edges of the same kind merge
 //! into one. Given two separate edges of the same kind, `a → b` and `c → d`, the source whose span
 //! ends first precedes both targets. So the items have a total order that respects `→`, and the

@@ -47,7 +47,7 @@ pub(super) fn check(all: &[Marked], guarantee: Guarantee, budget: &Budget) -> Op
     for marked in all {
         match marked.check(guarantee, budget) {
             Some(Answer::Broken(cause)) => return Some(Answer::Broken(cause)),
-            Some(answer) if worst != Some(Answer::Holds) || answer != Answer::Holds => {
+            Some(answer) if worst.is_none() || answer != Answer::Holds => {
                 worst = Some(answer);
             }
             _ => {}

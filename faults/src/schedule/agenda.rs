@@ -81,7 +81,11 @@ impl<'a> Agenda<'a> {
             .faults
             .iter()
             .flat_map(|planned| planned.after.iter().chain(&planned.until));
-        let turns = conditions.filter(|it| matches!(it, Condition::Began(_) | Condition::Ended(_)));
+        let turns = conditions.map(|it| match it {
+            Condition::Within(condition, _) => condition,
+            _ => it,
+        });
+        let turns = turns.filter(|it| matches!(it, Condition::Began(_) | Condition::Ended(_)));
         let awaited: BTreeSet<u64> = turns.filter_map(Condition::fault).collect();
         for planned in &schedule.faults {
             if kinds.contains(&planned.action.kind()) || awaited.contains(&planned.id) {

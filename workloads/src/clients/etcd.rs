@@ -509,9 +509,10 @@ async fn release(call: &mut Call<'_>, key: &str, held: &mut Vec<Held>) -> Step<V
     let Some(place) = held.iter().position(|held| held.key == key) else {
         return Ok(false.into());
     };
-    let held = held.swap_remove(place);
-    let condition = Condition::Created(key, held.revision);
+    let condition = Condition::Created(key, held[place].revision);
     let (released, _) = call.put_if(&condition, request::delete_op(key)).await?;
+    // Not before the answer: a release that certainly failed is tried again.
+    held.swap_remove(place);
     Ok(released.into())
 }
 

@@ -124,6 +124,9 @@ impl Report {
             {
                 let limit = match limit {
                     Exhausted::Cancelled => "it was told to stop",
+                    Exhausted::Memory => {
+                        "the memory limit was reached (hint: a higher --check-memory)"
+                    }
                     _ => "the time limit was reached (hint: a higher --check-time)",
                 };
                 self.tally
