@@ -17,6 +17,7 @@ use crate::plan::of_maelstrom::SYSTEM;
 pub use crate::roles::LEADER;
 use crate::units::ms;
 
+mod environment;
 mod exits;
 mod logs;
 mod losses;
@@ -50,6 +51,8 @@ pub const CUT_SHORT: &str = "cut-short";
 /// The problems say of each node why it does not serve, nil for one that does; the logs, how those of nodes
 /// in doubt end; and the nodes without data have written nothing to disk.
 pub const NODES: &str = "nodes";
+/// The nemesis event for a disturbance that no fault caused. Its value is a sentence.
+pub const DISTURBANCE: &str = "disturbance";
 
 /// What transactions must be: what is asked for, or else what the history says.
 pub(crate) fn consistency(criteria: &Criteria, nemesis: &[Event]) -> Vec<Consistency> {
@@ -222,6 +225,7 @@ fn checks_of_run(
         .is_some_and(|it| it.verdict == Verdict::Valid);
     let mut checks = vec![exits::node_exits(nemesis, faults)];
     checks.extend(logs::logs(nemesis));
+    checks.extend(environment::environment(nemesis));
     checks.extend(nodes::nodes(operations, nemesis, faults));
     checks.extend(terms::terms(nemesis, faults, has_recovered));
     checks.push(recovery.unwrap_or_else(|| {

@@ -23,6 +23,7 @@ pub mod store;
 pub mod versions;
 pub mod zoo;
 
+mod log_times;
 mod serve;
 mod units;
 

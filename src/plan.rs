@@ -195,6 +195,15 @@ pub struct SystemPlan {
     /// The image of the containers in which the nodes run, one for each; none for no containers.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub docker: Option<String>,
+    /// The folder on each host below which the node keeps its data; none for the agent's own.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub data_dir: Option<PathBuf>,
+    /// Whether that data stays after the run.
+    #[serde(skip_serializing_if = "is_usual")]
+    pub keep_data: bool,
+    /// How much of each node's output is kept, in MiB; none for 64.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub log_limit_mib: Option<u64>,
     /// The bugs switched on.
     pub bugs: Vec<String>,
     /// The program that serves as a node; none for the one that the definition finds.
@@ -376,6 +385,9 @@ impl Default for SystemPlan {
             nodes: node_names(5),
             hosts: Vec::new(),
             docker: None,
+            data_dir: None,
+            keep_data: false,
+            log_limit_mib: None,
             bugs: Vec::new(),
             binary: None,
             versions: Vec::new(),
@@ -436,6 +448,10 @@ impl SystemPlan {
     /// Whether the nodes run on this machine and in no containers.
     pub fn is_here(&self) -> bool {
         self.hosts.is_empty() && self.docker.is_none()
+    }
+
+    pub(crate) fn log_limit_mib(&self) -> u64 {
+        self.log_limit_mib.unwrap_or(64)
     }
 
     /// The definition of the system.

@@ -1,21 +1,22 @@
 //! Nodes and network together.
 
+mod disks;
+
 use std::collections::{BTreeMap, BTreeSet};
 use std::io::ErrorKind;
 use std::net::{Ipv4Addr, SocketAddr, TcpListener, TcpStream};
-use std::sync::mpsc::{Receiver, channel};
-use std::sync::{Arc, OnceLock};
+use std::sync::{Arc, Mutex, OnceLock, PoisonError};
 use std::thread;
 use std::time::{Duration, Instant};
 
 use faults::{
-    CLIENTS, Clock, Commands, DiskRule, Distortion, LimitShown, Membership, Name, Resource, Spot,
-    Target, TargetError, Unavailable,
+    CLIENTS, Clock, Commands, Distortion, LimitShown, Membership, Name, Resource, Target,
+    TargetError, Unavailable,
 };
 use histories::Value;
 
 use crate::clock::Keeper;
-use crate::disk::{self, Loss, NodeDisk};
+use crate::disk::NodeDisk;
 use crate::doctor;
 use crate::error::ClusterError;
 use crate::mode::Mode;
@@ -25,6 +26,8 @@ use crate::node::limits::janitor::Janitor;
 use crate::node::{
     ExitCallback, Node, NodeCommand, NodeSpec, Process, Readiness, evidence, tail_text,
 };
+pub(crate) use disks::no_disks;
+use disks::{await_crashes, disks_here, open_disk};
 
 /// Between two looks at a node that is not ready yet.
 const READINESS_POLL: Duration = Duration::from_millis(5);
@@ -52,6 +55,9 @@ pub struct ClusterSpec {
     pub on_exit: ExitCallback,
 }
 
+/// The commands that each node runs after its last stop.
+pub type Teardown = BTreeMap<Name, Vec<NodeCommand>>;
+
 /// A running cluster. Dropping it ends every process of every node.
 ///
 /// The evidence that it gives as a [`Target`]: of a kill, the pids that are no more, `{"gone" [412
@@ -73,6 +79,8 @@ pub struct Cluster {
     commands: Option<Box<dyn Commands + Send + Sync>>,
     /// The versions of the nodes' programs; none where there is one.
     pub(crate) version_names: Vec<String>,
+    /// Emptied when it has run.
+    teardown: Mutex<Teardown>,
     /// Removes our cgroups when we cannot; in a sandbox whoever made that has one.
     _janitor: Option<Janitor>,
 }
@@ -82,6 +90,24 @@ impl Cluster {
     ///
     /// [`Mode::Sandbox`] needs to be called inside a [`Sandbox`](crate::Sandbox).
     pub fn start(spec: ClusterSpec) -> Result<Self, ClusterError> {
+        Self::start_with_teardown(spec, Teardown::new())
+    }
+
+    /// Starts a cluster whose nodes run these commands after their last stop, also if the start fails.
+    pub fn start_with_teardown(
+        spec: ClusterSpec,
+        teardown: Teardown,
+    ) -> Result<Self, ClusterError> {
+        let disks = disks_here(spec.disk_faults, spec.addresses.mode());
+        Self::start_on(spec, teardown, disks)
+    }
+
+    /// Starts a cluster, with FUSE disks if `disks` is `Ok`. Root can have them without a sandbox.
+    pub(crate) fn start_on(
+        spec: ClusterSpec,
+        teardown: Teardown,
+        disks: Result<(), Unavailable>,
+    ) -> Result<Self, ClusterError> {
         let addresses = spec.addresses;
         check_names(&addresses, &spec.nodes)?;
         let network = match addresses.mode() {
@@ -100,7 +126,6 @@ impl Cluster {
             }
         };
         let token: Option<Arc<str>> = token.map(Arc::from);
-        let disks = disks_here(spec.disk_faults, addresses.mode());
         let mut crashes = Vec::new();
         let mut nodes = Vec::new();
         for node in spec.nodes {
@@ -131,6 +156,7 @@ impl Cluster {
             membership: None,
             commands: None,
             version_names: Vec::new(),
+            teardown: Mutex::new(teardown),
             _janitor: janitor,
         };
         await_crashes(&cluster.nodes, crashes)?;
@@ -250,6 +276,11 @@ impl Cluster {
         let mut outcome = Ok(());
         for node in self.nodes.iter() {
             outcome = outcome.and(node.kill().map(drop)).and(node.unlimit());
+        }
+        let teardown =
+            std::mem::take(&mut *self.teardown.lock().unwrap_or_else(PoisonError::into_inner));
+        for (node, commands) in teardown {
+            outcome = outcome.and(self.node(&node).and_then(|node| node.tear_down(&commands)));
         }
         outcome
     }
@@ -453,39 +484,6 @@ impl Drop for Cluster {
     }
 }
 
-impl faults::Disks for Cluster {
-    fn arm_power_loss(&self, node: &str) -> Result<(), TargetError> {
-        self.disk(node)?.1.arm_power_loss();
-        Ok(())
-    }
-
-    fn lose_power(&self, node: &str, wait_ms: u64) -> Result<Value, TargetError> {
-        let (node, disk) = self.disk(node)?;
-        disk.cut_power(Duration::from_millis(wait_ms));
-        let killed = node.kill()?;
-        let mut evidence = vec![gone(&killed.processes)];
-        evidence.extend(killed.loss.iter().flat_map(Loss::evidence));
-        Ok(Value::Map(evidence))
-    }
-
-    fn impose(&self, node: &str, fault: u64, rule: &DiskRule) -> Result<Value, TargetError> {
-        self.disk(node)?.1.impose(fault, rule.clone());
-        Ok(Value::Nil)
-    }
-
-    fn lift(&self, node: &str, fault: u64) -> Result<Value, TargetError> {
-        let (_, disk) = self.disk(node)?;
-        disk.lift(fault)
-            .map_err(|error| TargetError(format!("cannot heal the disk of {node}: {error}")))
-    }
-
-    fn damage(&self, node: &str, path: &str, spots: &[Spot]) -> Result<Value, TargetError> {
-        let (_, disk) = self.disk(node)?;
-        disk.damage(path, spots)
-            .map_err(|error| TargetError(format!("cannot damage the files of {node}: {error}")))
-    }
-}
-
 /// Why members cannot be changed.
 pub(crate) fn no_membership() -> Unavailable {
     Unavailable {
@@ -499,58 +497,6 @@ fn gone(processes: &[Process]) -> (Value, Value) {
     let pids = processes.iter();
     let pids = pids.map(|process| i64::from(process.pid.as_raw()).into());
     ("gone".into(), Value::List(pids.collect()))
-}
-
-/// Whether nodes can have disks of ours, or why not.
-fn disks_here(are_wanted: bool, mode: Mode) -> Result<(), Unavailable> {
-    if !are_wanted {
-        return Err(Unavailable {
-            cause: "the nodes' data folders are on this machine's own file system".into(),
-            remedy: "run with --disk-faults".into(),
-        });
-    }
-    if mode == Mode::Plain {
-        return Err(Unavailable {
-            cause: "in plain mode nodes have no mount namespaces, and so no disks of their own"
-                .into(),
-            remedy: "run without --plain on a machine that allows namespaces; `whitewater \
-                     doctor` says what this one lacks"
-                .into(),
-        });
-    }
-    disk::available()
-}
-
-/// The disk of a node, and where it says that the node is to crash.
-fn open_disk(node: &NodeSpec, crashes: &mut Vec<Receiver<()>>) -> Result<NodeDisk, ClusterError> {
-    let (crashed, said) = channel();
-    crashes.push(said);
-    let kept = node.data_dir.with_extension("unsynced");
-    NodeDisk::open(&node.data_dir, &kept, crashed).map_err(|error| ClusterError::File {
-        path: node.data_dir.display().to_string(),
-        error,
-    })
-}
-
-/// For each of these nodes, kills it when its disk says so. Ends with the node.
-fn await_crashes(nodes: &Arc<[Node]>, crashes: Vec<Receiver<()>>) -> Result<(), ClusterError> {
-    for (at, said) in crashes.into_iter().enumerate() {
-        let name = &nodes[at].spec.name;
-        let all = Arc::downgrade(nodes);
-        let watch = move || {
-            for () in said {
-                // What goes wrong shows when the fault is healed: its crash is not complete then.
-                let _ = all.upgrade().map(|all| all[at].kill());
-            }
-        };
-        let named = thread::Builder::new().name(format!("crash {name}"));
-        named.spawn(watch).map_err(|error| ClusterError::Node {
-            action: "watch the disk of",
-            node: name.to_string(),
-            error,
-        })?;
-    }
-    Ok(())
 }
 
 fn entrance(network: Option<&Network>, name: &str) -> Entrance {

@@ -36,7 +36,7 @@ mod program;
 mod versions;
 mod watched;
 
-pub use cluster::{Cluster, ClusterSpec};
+pub use cluster::{Cluster, ClusterSpec, Teardown};
 pub use error::{ClusterError, SystemCall};
 pub use lifeline::end_with_parent;
 pub use mode::Mode;

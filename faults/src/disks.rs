@@ -1,6 +1,7 @@
 //! The interface between faults and the nodes' disks.
 
 use histories::Value;
+use serde::{Deserialize, Serialize};
 
 use crate::TargetError;
 use crate::names::named;
@@ -53,7 +54,7 @@ pub trait Disks {
 }
 
 /// A disk fault that stays installed until it is lifted.
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub enum DiskRule {
     /// The node crashes once, at a matching operation.
     Crash {
@@ -94,7 +95,7 @@ pub enum DiskRule {
 }
 
 /// How a node crashes at an operation.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Crash {
     /// The node is killed. All its writes survive.
     Kill,
@@ -111,7 +112,7 @@ pub enum Crash {
 }
 
 /// A position in one of the files that match a pattern.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Spot {
     /// The file's position among the matches sorted by path, in millionths.
     pub file_ppm: u64,
@@ -124,7 +125,7 @@ pub struct Spot {
 }
 
 /// The damage done at a position in a file.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Damage {
     /// Flips this bit of the byte, 0 to 7.
     Bit(u8),

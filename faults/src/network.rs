@@ -30,7 +30,7 @@ pub struct Rule {
 
 /// An action on packets. The random choices for a packet derive from the run's seed, the directed
 /// link, the fault's ID and the packet's number on that link since the rule was installed.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Treatment {
     /// Every packet is dropped.
     Cut {
@@ -83,7 +83,7 @@ pub enum Treatment {
 }
 
 /// The parameters of a packet delay.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Delays {
     /// The mean delay, in microseconds.
     pub mean_us: u64,
@@ -122,7 +122,7 @@ named! {
 }
 
 /// The packet counters of one fault's rules.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct RuleCounts {
     /// Packets that matched.
     pub packets: u64,
@@ -154,6 +154,14 @@ pub trait Network {
     /// # Errors
     /// Returns the missing requirement and a remedy.
     fn can(&self, ability: NetworkAbility) -> Result<(), Unavailable>;
+
+    /// Checks that packets can be treated in this way, for networks that support only some.
+    ///
+    /// # Errors
+    /// What is missing, and how to get it.
+    fn can_treat(&self, _treatment: Treatment) -> Result<(), Unavailable> {
+        self.can(NetworkAbility::TreatPackets)
+    }
 
     /// Atomically replaces all rules, including for established connections. An empty list heals
     /// the network and immediately releases delayed packets.

@@ -10,8 +10,8 @@ use crate::kind::{Effect, FaultKind, Prepared};
 use crate::names::named;
 use crate::standing::Standing;
 use crate::{
-    CLIENTS, Direction, Link, Name, Network, NetworkAbility, Role, Rule, RuleCounts, Target,
-    TargetError, Treatment, Unavailable, Undo,
+    CLIENTS, Direction, Link, Name, Network, Role, Rule, RuleCounts, Target, TargetError,
+    Treatment, Unavailable, Undo,
 };
 
 named! {
@@ -280,9 +280,9 @@ pub(crate) trait PacketFault {
     }
 }
 
-impl<T: PacketFault> FaultKind for T {
+impl<T: PacketFault + Default> FaultKind for T {
     fn available(target: &dyn Target) -> Result<(), Unavailable> {
-        target.network()?.can(NetworkAbility::TreatPackets)
+        target.network()?.can_treat(T::default().treatment())
     }
 
     fn draw(draws: &mut Draws<'_>) -> Option<Self> {

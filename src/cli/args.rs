@@ -57,7 +57,7 @@ pub enum Command {
     Init(InitArgs),
     /// Say what this machine allows, what not, why, and how to change it
     Doctor(DoctorArgs),
-    /// Undo on other hosts, or in a Docker engine, what runs that are over have left there
+    /// Remove what killed runs have left on this machine, on hosts, or in a Docker engine
     Heal(HealArgs),
     /// Serve as one node of the embedded system under test, a small Raft key-value store
     RaftKv(raft_kv::cli::Args),
@@ -113,9 +113,18 @@ pub struct PlanArgs {
     #[arg(long, value_name = "N")]
     pub nodes: Option<u64>,
     /// Run a node on each of these hosts, by ssh, instead of all on this machine: HOST as ssh knows it,
-    /// or HOST=ADDRESS, separated by commas (docs/hosts.md)
+    /// HOST=ADDRESS or sudo:HOST, separated by commas (docs/hosts.md)
     #[arg(long, value_name = "HOSTS", value_delimiter = ',')]
     pub hosts: Vec<cluster::remote::Host>,
+    /// Keep each node's data below this folder of its host [default: a temporary one]
+    #[arg(long, value_name = "DIR")]
+    pub data_dir: Option<PathBuf>,
+    /// Leave the data in --data-dir after the run
+    #[arg(long)]
+    pub keep_data: bool,
+    /// How much of each node's output is kept, in MiB: its first and its last part [default: 64]
+    #[arg(long, value_name = "MIB")]
+    pub log_limit: Option<u64>,
     /// Run each node in a container of this image, by the program `docker` (docs/docker.md)
     #[arg(long, value_name = "IMAGE", conflicts_with = "hosts")]
     pub docker: Option<String>,
@@ -244,8 +253,8 @@ pub struct PlanArgs {
     /// with nf_tables, for partitions and resets at nearly bare speed [default: switch]
     #[arg(long, value_name = "WHO")]
     pub network: Option<NetworkBackend>,
-    /// Capture every frame between nodes and clients into packets.pcapng of the run folder, those
-    /// that faults drop apart
+    /// Capture every frame between nodes and clients into packets.pcapng of the run folder; dropped
+    /// packets go to a separate interface
     #[arg(long)]
     pub pcap: bool,
     /// Limits of the check.
@@ -506,7 +515,7 @@ pub struct HealArgs {
 
 /// Where runs may have left something.
 #[derive(Debug, Clone, Args)]
-#[group(required = true, multiple = false)]
+#[group(multiple = false)]
 pub struct HealPlace {
     /// The hosts as ssh knows them, separated by commas
     #[arg(long, value_name = "HOSTS", value_delimiter = ',')]

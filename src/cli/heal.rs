@@ -1,4 +1,4 @@
-//! `whitewater heal`: undo on hosts, or in a Docker engine, what runs that are over have left there.
+//! `whitewater heal`: removes what killed runs have left here, on hosts, or in a Docker engine.
 
 use cluster::remote::{self, Healed, RemoteError};
 
@@ -48,6 +48,9 @@ pub fn heal(args: &HealArgs) -> Exit {
 fn healed(place: &HealPlace) -> Vec<(&str, Result<Vec<Healed>, RemoteError>)> {
     if place.docker {
         return vec![("docker", remote::docker::heal())];
+    }
+    if place.hosts.is_empty() {
+        return vec![("this machine", Ok(remote::heal_here()))];
     }
     let names = place.hosts.iter().map(|host| &*host.name);
     names.zip(remote::heal(&place.hosts)).collect()

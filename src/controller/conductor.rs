@@ -20,7 +20,7 @@ use super::driven::Driven;
 use super::driver::{Drive, Tally, drive};
 use super::exits::Exits;
 use super::final_reads::{Doubts, FinalReads};
-use super::logs::{self, Excuses};
+use super::logs::{Excuses, Keeper};
 use super::notice::{Failure, Notice, Progress};
 use super::setup::{Started, sort_kinds, start_recorder};
 use super::signal::{Phase, Signal};
@@ -28,7 +28,7 @@ use super::system::System;
 use super::view::{News, RoleAsker, View, Watch};
 use super::walker::{self, Walk};
 use crate::interrupt::STOP_FILE;
-use crate::judge::LOG_FAILURES;
+use crate::judge::{DISTURBANCE, LOG_FAILURES};
 use crate::plan::Plan;
 use crate::store::RunFolder;
 use crate::units::ms;
@@ -70,9 +70,12 @@ fn conduct_run(
 ) -> Result<Notice, Failure> {
     let begun = Instant::now();
     let exits = Exits::default();
+    let excuses = Arc::<Excuses>::default();
+    let logs = Keeper::start(plan, folder, excuses.clone())?;
     let started = Started::new(plan, folder, mode, &exits)?;
     let (available, unavailable) = sort_kinds(plan, started.cluster.target())?;
     if let Some(system) = &started.system {
+        logs.add_files(system, folder);
         let _ = tell.send(Notice::Phase {
             text: system.told(),
         });
@@ -105,14 +108,13 @@ fn conduct_run(
         active: Mutex::default(),
         disturbed: Arc::default(),
         tally: Arc::default(),
-        excuses: Arc::default(),
+        excuses,
         recorder,
         start_took_ms: after_ms,
         clock,
         tell,
     };
     run.note_beginning(leader.as_ref())?;
-    let excuses = run.excuses.clone();
     let conducted = run.conduct(started.workload);
     run.note_end();
     // What failed after a loss failed because of it.
@@ -120,18 +122,14 @@ fn conduct_run(
         // What was recorded until then is still judged.
         let _ = run.recorder.finish();
     })?;
-    let recorder = run.recorder.clone();
+    let (recorder, zero) = (run.recorder.clone(), run.clock.beginning());
     drop(run);
-    let missed = cluster.missed_packets();
-    if missed > 0 {
-        let text =
-            format!("{missed} packets were lost that no fault dropped: the switch did not keep up");
-        let _ = tell.send(Notice::Phase { text });
-    }
     let ended = cluster.stop();
     // Only now are the logs complete.
-    if let Some(failures) = system.and_then(|system| logs::failures(&system, folder, &excuses)) {
-        let noted = recorder.note(LOG_FAILURES, failures);
+    let logs = logs.finish(zero);
+    let cuts = logs.cuts.into_iter().map(|text| (DISTURBANCE, text.into()));
+    for (name, value) in cuts.chain(logs.failures.map(|failures| (LOG_FAILURES, failures))) {
+        let noted = recorder.note(name, value);
         noted.map_err(|error| error.to_string())?;
     }
     let recorded = recorder.finish().map_err(|error| error.to_string())?;

@@ -1,5 +1,7 @@
 //! The cluster that a run drives: on this machine, on hosts beyond it, in containers, or on pipes.
 
+use std::time::Instant;
+
 use cluster::network::Network;
 use cluster::remote::Remote;
 use cluster::{Cluster, Entrance};
@@ -10,7 +12,7 @@ pub(super) enum Driven {
     /// On this machine.
     Here(Box<Cluster>),
     /// A node on each of several hosts, or in each of several containers.
-    Apart(Box<Remote>),
+    Remote(Box<Remote>),
     /// Programs that speak Maelstrom's protocol on their standard input and output.
     Piped(Box<maelstrom::Cluster>),
 }
@@ -20,7 +22,7 @@ impl Driven {
     pub fn target(&self) -> &dyn Target {
         match self {
             Driven::Here(cluster) => &**cluster,
-            Driven::Apart(remote) => &**remote,
+            Driven::Remote(remote) => &**remote,
             Driven::Piped(cluster) => &**cluster,
         }
     }
@@ -29,7 +31,7 @@ impl Driven {
     pub fn set_membership(&mut self, membership: Box<dyn Membership + Send + Sync>) {
         match self {
             Driven::Here(cluster) => cluster.set_membership(membership),
-            Driven::Apart(remote) => remote.set_membership(membership),
+            Driven::Remote(remote) => remote.set_membership(membership),
             Driven::Piped(_) => {}
         }
     }
@@ -38,7 +40,7 @@ impl Driven {
     pub fn clients_entrance(&self) -> Entrance {
         match self {
             Driven::Here(cluster) => cluster.clients_entrance(),
-            Driven::Apart(_) | Driven::Piped(_) => Entrance::plain(),
+            Driven::Remote(_) | Driven::Piped(_) => Entrance::plain(),
         }
     }
 
@@ -46,15 +48,30 @@ impl Driven {
     pub fn control_entrance(&self) -> Entrance {
         match self {
             Driven::Here(cluster) => cluster.control_entrance(),
-            Driven::Apart(_) | Driven::Piped(_) => Entrance::plain(),
+            Driven::Remote(_) | Driven::Piped(_) => Entrance::plain(),
         }
     }
 
-    /// How many packets were lost that no fault dropped, as far as that is known.
-    pub fn missed_packets(&self) -> u64 {
+    /// Describes what happened to the cluster besides faults, with times counted from `zero`.
+    pub fn disturbances(&self, zero: Instant) -> Vec<String> {
         match self {
-            Driven::Here(cluster) => cluster.packet_network().map_or(0, Network::missed_packets),
-            Driven::Apart(_) | Driven::Piped(_) => 0,
+            Driven::Here(cluster) => {
+                match cluster.packet_network().map_or(0, Network::missed_packets) {
+                    0 => Vec::new(),
+                    missed => vec![format!(
+                        "the packet switch lost {missed} packets that no fault dropped"
+                    )],
+                }
+            }
+            Driven::Remote(remote) => {
+                let describe = |(at, text): (Instant, String)| match at.checked_duration_since(zero)
+                {
+                    Some(time) => format!("at {:.1} s: {text}", time.as_secs_f64()),
+                    None => format!("before the run: {text}"),
+                };
+                remote.disturbances().into_iter().map(describe).collect()
+            }
+            Driven::Piped(_) => Vec::new(),
         }
     }
 
@@ -70,7 +87,7 @@ impl Driven {
     pub fn lost(&self) -> Option<String> {
         match self {
             Driven::Here(_) => None,
-            Driven::Apart(remote) => remote.lost().map(|lost| lost.to_string()),
+            Driven::Remote(remote) => remote.lost().map(|lost| lost.to_string()),
             Driven::Piped(cluster) => cluster.net().failure().map(str::to_owned),
         }
     }
@@ -80,7 +97,7 @@ impl Driven {
         match self {
             Driven::Here(cluster) => cluster.stop().map_err(|error| error.to_string()),
             Driven::Piped(cluster) => cluster.stop().map_err(|error| error.to_string()),
-            Driven::Apart(remote) => remote.stop().map_err(|error| error.to_string()),
+            Driven::Remote(remote) => remote.stop().map_err(|error| error.to_string()),
         }
     }
 }

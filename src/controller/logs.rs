@@ -1,23 +1,23 @@
 //! What in the nodes' logs is a failure of the system, by its definition, and what they ended with.
 
-use std::collections::BTreeMap;
+mod keeper;
+mod search;
+
+use std::collections::{BTreeMap, BTreeSet};
 use std::fs::File;
-use std::io::{BufRead, BufReader, Read, Seek, SeekFrom};
+use std::io::{Read, Seek, SeekFrom};
 use std::path::{Path, PathBuf};
 use std::sync::{Mutex, PoisonError};
 
 use faults::Kind;
-use histories::{Fault, FaultPhase, Value};
+use histories::{Fault, FaultPhase};
 
 use super::system::System;
 use crate::store::RunFolder;
+pub(super) use keeper::Keeper;
 
-/// How many different failures of one node are told.
-const TOLD_PER_NODE_MAX: usize = 20;
 /// How much of a line is told, in characters.
 const LINE_CHARS_MAX: usize = 300;
-/// How much of a line is looked at, in bytes.
-const LINE_BYTES_MAX: u64 = 64 * 1024;
 /// How many lines are told of the end of a log, and how many bytes are read for them.
 const LAST_LINES: usize = 3;
 const LAST_BYTES: u64 = 16 * 1024;
@@ -56,7 +56,7 @@ impl Excuses {
                     let name = &system.place(*at).name;
                     fault.targets.iter().any(|target| **target == **name)
                 });
-                let logs = hit.flat_map(|at| files(system, folder, at).into_keys());
+                let logs = hit.flat_map(|at| files(system, folder, at));
                 excuses.push(Excuse {
                     fault: fault.id,
                     kind,
@@ -83,102 +83,6 @@ impl Excuses {
 
 fn size(log: &Path) -> u64 {
     std::fs::metadata(log).map_or(0, |facts| facts.len())
-}
-
-/// A failure that a log tells of, and others like it.
-#[derive(Debug, Clone, PartialEq, Eq)]
-struct Failure {
-    /// Where it stands, the line, and the line after it: that has the message of many a panic.
-    text: String,
-    /// What it has in common with others: the line without its numbers, and the excuse.
-    common: (String, Option<String>),
-    count: u64,
-}
-
-impl Failure {
-    fn to_value(&self) -> Value {
-        let mut fields = vec![
-            ("text".into(), self.text.as_str().into()),
-            ("count".into(), Value::Int(self.count.cast_signed())),
-        ];
-        let under = self.common.1.as_deref();
-        fields.extend(under.map(|fault| ("under".into(), fault.into())));
-        Value::Map(fields)
-    }
-}
-
-/// The failures of one node, those that are alike together.
-#[derive(Debug, Default)]
-struct Failures {
-    all: Vec<Failure>,
-    /// Whether the line before this one told of the last of them.
-    goes_on: bool,
-}
-
-impl Failures {
-    /// Takes in a line that tells of a failure.
-    fn add(&mut self, place: &str, line: &str, under: Option<String>) {
-        let common = (line.replace(|c: char| c.is_ascii_digit(), ""), under);
-        let like = self.all.iter().position(|failure| failure.common == common);
-        self.goes_on = like.is_none() && self.all.len() < TOLD_PER_NODE_MAX;
-        if let Some(at) = like {
-            self.all[at].count += 1;
-        } else if self.goes_on {
-            self.all.push(Failure {
-                text: format!("{place}: {line}"),
-                common,
-                count: 1,
-            });
-        }
-    }
-
-    /// Takes in any other line.
-    fn pass(&mut self, line: &str) {
-        if let (true, Some(last)) = (self.goes_on && !line.is_empty(), self.all.last_mut()) {
-            last.text.push_str(" | ");
-            last.text.push_str(line);
-        }
-        self.goes_on = false;
-    }
-}
-
-/// Looks for failures in every log of every node: what the history's event of them says. None where
-/// the definition knows no failures.
-pub(super) fn failures(system: &System, folder: &RunFolder, excuses: &Excuses) -> Option<Value> {
-    let logs = &system.definition.logs;
-    if logs.failures.is_empty() {
-        return None;
-    }
-    let (mut lines, mut count, mut unread) = (Vec::new(), 0_u64, Vec::new());
-    for at in 0..system.nodes_count() {
-        let mut failures = Failures::default();
-        for (path, must_be) in files(system, folder, at) {
-            let file = shown(folder, &path);
-            let found = scan(&path, |line| {
-                let text: String = line.text.trim().chars().take(LINE_CHARS_MAX).collect();
-                if !logs.is_failure(line.text) {
-                    return failures.pass(&text);
-                }
-                let under = excuses.of(&path, line.offset);
-                count += u64::from(under.is_none());
-                failures.add(&format!("{file}:{}", line.number), &text, under);
-            });
-            failures.goes_on = false;
-            // A log that a program never wrote is no log.
-            if let Err(error) = found
-                && (must_be || error.kind() != std::io::ErrorKind::NotFound)
-            {
-                unread.push(Value::from(format!("{file}: {error}").as_str()));
-            }
-        }
-        lines.extend(failures.all.iter().map(Failure::to_value));
-    }
-    let count = i64::try_from(count).unwrap_or(i64::MAX);
-    Some(Value::Map(vec![
-        ("count".into(), count.into()),
-        ("lines".into(), Value::List(lines)),
-        ("unread".into(), Value::List(unread)),
-    ]))
 }
 
 /// The last lines that the programs of the node at this place wrote on standard error, or else on standard
@@ -211,14 +115,14 @@ fn last_of<'a>(lines: &'a [&'a str]) -> &'a [&'a str] {
     &lines[from..lines.len().min(from + LAST_LINES)]
 }
 
-/// The logs of a node, each once, and whether it must be there.
-fn files(system: &System, folder: &RunFolder, at: usize) -> BTreeMap<PathBuf, bool> {
-    let mut files = BTreeMap::new();
+/// The logs of a node, each once.
+fn files(system: &System, folder: &RunFolder, at: usize) -> BTreeSet<PathBuf> {
+    let mut files = BTreeSet::new();
     // Those that could not be told of have been refused before the nodes were started.
     let own = system.own_logs(at).unwrap_or_default();
-    files.extend(own.iter().map(|log| (system.kept(folder, at, log), false)));
+    files.extend(own.iter().map(|log| system.kept(folder, at, log)));
     let node = folder.node_path(&system.place(at).name);
-    files.extend(["stdout.log", "stderr.log"].map(|name| (node.join(name), true)));
+    files.extend(["stdout.log", "stderr.log"].map(|name| node.join(name)));
     files
 }
 
@@ -231,67 +135,9 @@ fn shown(folder: &RunFolder, path: &Path) -> String {
         .to_string()
 }
 
-/// A line of a log, or a piece of a very long one.
-struct Line<'a> {
-    /// From 1.
-    number: u64,
-    /// Where it begins, in bytes.
-    offset: u64,
-    text: &'a str,
-}
-
-/// Gives every line of a file.
-fn scan(path: &Path, mut each: impl FnMut(&Line<'_>)) -> std::io::Result<()> {
-    let mut reader = BufReader::new(File::open(path)?);
-    let (mut line, mut number, mut offset) = (Vec::new(), 1, 0);
-    loop {
-        line.clear();
-        let limited = &mut Read::take(&mut reader, LINE_BYTES_MAX);
-        let length = limited.read_until(b'\n', &mut line)?;
-        if length == 0 {
-            return Ok(());
-        }
-        each(&Line {
-            number,
-            offset,
-            text: &String::from_utf8_lossy(&line),
-        });
-        offset += length as u64;
-        // A line longer than that goes on as the same line.
-        number += u64::from(line.ends_with(b"\n"));
-    }
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    #[test]
-    fn failures_that_are_alike_are_told_once_with_the_line_after() {
-        let mut failures = Failures::default();
-        failures.add("log:1", "thread 7 panicked", None);
-        failures.pass("the log has a gap");
-        failures.pass("stack backtrace:");
-        failures.add("log:9", "thread 8 panicked", None);
-        failures.pass("the log has a gap");
-        failures.add(
-            "log:12",
-            "thread 9 panicked",
-            Some("fault 1 (io-error)".to_owned()),
-        );
-        let told: Vec<(&str, u64)> = failures
-            .all
-            .iter()
-            .map(|it| (&*it.text, it.count))
-            .collect();
-        assert_eq!(
-            told,
-            [
-                ("log:1: thread 7 panicked | the log has a gap", 2),
-                ("log:12: thread 9 panicked", 1)
-            ]
-        );
-    }
 
     #[test]
     fn a_log_ends_with_its_panic_whatever_the_stack() {
@@ -306,29 +152,5 @@ mod tests {
         assert_eq!(last_of(&lines), &lines[1..4]);
         assert_eq!(last_of(&lines[2..]), &lines[3..]);
         assert_eq!(last_of(&lines[..1]), &lines[..1]);
-    }
-
-    #[test]
-    fn lines_are_numbered_and_long_ones_cost_no_more_than_a_piece() {
-        let folder = tempfile::tempdir().expect("a temporary folder");
-        let file = folder.path().join("log");
-        let long = "x".repeat(LINE_BYTES_MAX as usize + 5);
-        std::fs::write(&file, format!("one\n{long}\nthree")).expect("writable");
-        let mut found = Vec::new();
-        scan(&file, |line| {
-            found.push((line.number, line.offset, line.text.trim().len()))
-        })
-        .expect("readable");
-        let whole = LINE_BYTES_MAX as usize;
-        let last = LINE_BYTES_MAX + 10;
-        assert_eq!(
-            found,
-            [
-                (1, 0, 3),
-                (2, 4, whole),
-                (2, 4 + LINE_BYTES_MAX, 5),
-                (3, last, 5)
-            ]
-        );
     }
 }

@@ -5,7 +5,7 @@ use std::os::linux::net::SocketAddrExt;
 use std::os::unix::net::{SocketAddr, UnixDatagram};
 use std::sync::Arc;
 
-use cluster::remote::{Remote, RemoteNodes};
+use cluster::remote::{HostOptions, Remote, RemoteNodes};
 use cluster::{Addresses, CaptureSpec, Cluster, ClusterSpec, Entrance, Mode, NetworkSpec};
 use faults::{Kind, Target};
 use histories::{Header, Recorder, RunInfo};
@@ -135,7 +135,7 @@ fn start_cluster(
     exits: &Exits,
 ) -> Result<(System, Driven), String> {
     if !plan.system.is_here() {
-        return start_apart(plan, folder, exits);
+        return start_remote(plan, folder, exits);
     }
     let addresses = match subnet {
         Some(subnet) => Addresses::plan_in(mode, subnet.first_bytes, &plan.system.nodes),
@@ -170,7 +170,7 @@ fn start_cluster(
         ready_limit_ms: system.definition.ready.limit_ms,
         on_exit: Arc::new(move |exit| told.tell(&exit)),
     };
-    let cluster = Cluster::start(spec);
+    let cluster = Cluster::start_with_teardown(spec, system.teardown()?);
     let mut cluster = cluster.map_err(|error| format!("failed to start the cluster: {error}"))?;
     let restarts = cluster.restart_with(system.restarts()?);
     restarts.map_err(|error| error.to_string())?;
@@ -193,14 +193,18 @@ fn start_cluster(
 }
 
 /// Starts every node on its host or in its container, and waits until each serves.
-fn start_apart(plan: &Plan, folder: &RunFolder, exits: &Exits) -> Result<(System, Driven), String> {
+fn start_remote(
+    plan: &Plan,
+    folder: &RunFolder,
+    exits: &Exits,
+) -> Result<(System, Driven), String> {
     let names = &plan.system.nodes;
     let connected = match &plan.system.docker {
         Some(image) => Remote::contain(image, names),
         None => Remote::connect(&plan.system.hosts, names),
     };
     let (mut remote, places) = connected.map_err(|error| error.to_string())?;
-    let (system, programs) = System::apart(plan, &places)?;
+    let (system, programs) = System::remote(plan, folder, &places)?;
     if !system.definition.node.args_of_new_cluster.is_empty() {
         return Err(
             "`node.args_of_new_cluster` of the definition is for nodes on this machine: elsewhere every start is alike"
@@ -216,13 +220,23 @@ fn start_apart(plan: &Plan, folder: &RunFolder, exits: &Exits) -> Result<(System
         ready_limit_ms: system.definition.ready.limit_ms,
         on_exit: Arc::new(move |exit| exits.tell(&exit)),
     };
-    let started = remote.start(spec);
+    let mut options = HostOptions::default();
+    options.teardown = system.teardown()?;
+    options.disk_faults = plan.disk_faults;
+    options.ordered_disks = plan.disk == DiskKind::Ordered;
+    options.own_data_dir = plan.system.data_dir.is_some();
+    options.keep_data = plan.system.keep_data;
+    options.capture_bytes = plan
+        .network
+        .pcap
+        .then_some(plan.network.pcap_frame_bytes_max);
+    let started = remote.start_with(spec, options);
     started.map_err(|error| format!("failed to start the cluster: {error}"))?;
     system.bootstrap()?;
     if let Some(commands) = SystemCommands::of(&system, Entrance::plain())? {
         remote.set_commands(Box::new(commands));
     }
-    Ok((system, Driven::Apart(Box::new(remote))))
+    Ok((system, Driven::Remote(Box::new(remote))))
 }
 
 /// A healed cluster always has so long to serve again, unless it is told to be faster.

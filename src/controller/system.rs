@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use cluster::remote::{NodePlace, RemoteNode, Shell};
-use cluster::{Addresses, NodeCommand, NodeSpec, Readiness, User, VersionSpec};
+use cluster::{Addresses, NodeCommand, NodeSpec, Readiness, Teardown, User, VersionSpec};
 use faults::Name;
 use systems::{Definition, Layout, Place, Probe, Scope, Step};
 use workloads::clients::{ClientOptions, Complaints, Factory, Node, Setting, over_kv};
@@ -70,16 +70,25 @@ impl System {
 
     /// The same where every node has its place on a host or in a container. Also what the nodes' program is looked for
     /// by there; nothing for this very executable.
-    pub fn apart(plan: &Plan, places: &[NodePlace]) -> Result<(Self, Vec<String>), String> {
+    pub fn remote(
+        plan: &Plan,
+        folder: &RunFolder,
+        places: &[NodePlace],
+    ) -> Result<(Self, Vec<String>), String> {
         let plan = plan.system.clone();
         let definition = plan.definition().map_err(|error| error.to_string())?;
         let found = programs::on_hosts(&definition, plan.binary.as_deref());
         let (program, programs) = found.map_err(|error| error.to_string())?;
         let shells = places.iter().map(|place| place.shell.clone()).collect();
+        let run = folder.path().file_name().unwrap_or_default().display();
+        let home = |place: &NodePlace| match &plan.data_dir {
+            Some(chosen) => chosen.join(format!("{run}-{}", place.name)),
+            None => place.folder.clone(),
+        };
         let places = places.iter().map(|place| Place {
             name: place.name.to_string(),
             ip: place.address,
-            data: place.folder.join("data"),
+            data: home(place).join("data"),
             folder: place.folder.clone(),
         });
         let system = System {
@@ -212,6 +221,17 @@ impl System {
             Ok((place.name.as_str().into(), commands))
         });
         commands.collect()
+    }
+
+    /// The commands that each node runs after its last stop.
+    pub fn teardown(&self) -> Result<Teardown, String> {
+        let of_node = |(at, place): (usize, &Place)| {
+            Ok((
+                place.name.as_str().into(),
+                self.as_user(self.steps(&self.definition.teardown, at)?)?,
+            ))
+        };
+        self.places.iter().enumerate().map(of_node).collect()
     }
 
     /// What runs as each node in each version, the oldest first; nothing where there is one.

@@ -315,6 +315,9 @@ fn overlay_system(plan: &mut Plan, args: &PlanArgs) -> Result<(), PlanError> {
     if args.docker.is_some() {
         plan.system.docker.clone_from(&args.docker);
     }
+    plan.system.data_dir = args.data_dir.clone().or(plan.system.data_dir.take());
+    plan.system.keep_data |= args.keep_data;
+    plan.system.log_limit_mib = args.log_limit.or(plan.system.log_limit_mib);
     let hosts = plan.system.hosts.len();
     if args.nodes.is_none() && hosts > 0 && hosts != plan.system.nodes.len() {
         plan.system.nodes = node_names(hosts as u64);

@@ -1,6 +1,6 @@
 //! What a plan may say.
 
-use super::{NetworkPlan, PLAN_VERSION, Plan, PlanError, SandboxMode, names};
+use super::{NetworkBackend, PLAN_VERSION, Plan, PlanError, SandboxMode, names};
 
 impl Plan {
     /// Refuses what cannot be run, naming the field.
@@ -17,6 +17,11 @@ impl Plan {
                 "system.nodes (how many)",
                 self.system.nodes.len() as u64,
                 1..=self.maelstrom.as_ref().map_or(31, |_| maelstrom::NODES_MAX),
+            ),
+            (
+                "system.log_limit_mib",
+                self.system.log_limit_mib(),
+                1..=1_048_576,
             ),
             ("workload.clients", self.workload.clients, 1..=1_000),
             (
@@ -105,6 +110,19 @@ impl Plan {
     /// anything that only a sandbox has.
     fn validate_hosts(&self) -> Result<(), PlanError> {
         let (hosts, nodes) = (self.system.hosts.len(), self.system.nodes.len());
+        match &self.system.data_dir {
+            Some(_) if hosts == 0 => {
+                return Err(PlanError::new("--data-dir is for --hosts")
+                    .with_hint("on this machine, the data is in the run folder: see --store"));
+            }
+            Some(folder) if folder.is_relative() => {
+                return Err(PlanError::new("--data-dir must be an absolute path"));
+            }
+            None if self.system.keep_data => {
+                return Err(PlanError::new("--keep-data needs --data-dir"));
+            }
+            _ => {}
+        }
         if self.system.is_here() {
             return Ok(());
         }
@@ -132,10 +150,13 @@ impl Plan {
             return Err(error.with_hint("leave out `--nodes`, or `nodes` in the plan"));
         }
         let only_here = [
-            ("--pcap, --network", self.network != NetworkPlan::default()),
+            (
+                "--pcap, --network",
+                self.network.backend != NetworkBackend::Switch || (self.network.pcap && hosts == 0),
+            ),
             (
                 "--disk-faults, or a kind of fault that needs it",
-                self.disk_faults,
+                self.disk_faults && hosts == 0,
             ),
             ("--plain", self.sandbox == SandboxMode::Plain),
             (

@@ -52,6 +52,9 @@ pub struct Definition {
     /// Commands that run in order on a node before its first start.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub prepare: Vec<Step>,
+    /// Commands that run on a node after its last stop, in order.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub teardown: Vec<Step>,
     /// The node's main process.
     pub node: Node,
     /// Other processes on the node. They are killed, paused and partitioned with the main one.

@@ -316,6 +316,10 @@ impl Definition {
         let beside = self.beside.iter().map(|step| &step.command);
         for (field, commands) in [
             ("prepare", prepare.collect::<Vec<_>>()),
+            (
+                "teardown",
+                self.teardown.iter().map(|step| &step.command).collect(),
+            ),
             ("beside", beside.collect()),
             ("start.bootstrap", self.start.bootstrap.iter().collect()),
         ] {

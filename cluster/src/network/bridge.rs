@@ -202,6 +202,20 @@ impl Bridge {
         Ok(())
     }
 
+    /// Whether the rules are still in the kernel. Another program may have flushed them.
+    pub fn is_intact(&self) -> bool {
+        let state = self.shared.lock();
+        let listed = self
+            .shared
+            .nft(&["list", "table", &self.shared.table.name])
+            .unwrap_or_default();
+        listed.contains("jump cuts")
+            && state
+                .down
+                .iter()
+                .all(|fault| listed.contains(&format!("@links{fault} ")))
+    }
+
     /// What the rule of a fault dropped so far.
     pub fn rule_counts(&self, fault: u64) -> RuleCounts {
         let is_counted = self.shared.lock().counted.contains(&fault);

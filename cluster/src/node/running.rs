@@ -175,8 +175,30 @@ impl Node {
 
     /// Runs what is to be run before the first start, where the node will run.
     pub fn prepare(&self) -> Result<(), ClusterError> {
-        let failed = |error| self.failed("prepare", error);
-        for command in &self.spec.prepare {
+        self.run_steps("prepare", &self.spec.prepare)
+    }
+
+    /// Runs these commands where the node ran, after its last stop.
+    pub fn tear_down(&self, commands: &[NodeCommand]) -> Result<(), ClusterError> {
+        self.run_steps("tear down", commands)
+            .map_err(|error| match error {
+                ClusterError::NotPrepared {
+                    command, how, tail, ..
+                } => self.failed(
+                    "tear down",
+                    io::Error::other(format!("`{command}`: {how}{tail}")),
+                ),
+                error => error,
+            })
+    }
+
+    fn run_steps(
+        &self,
+        action: &'static str,
+        commands: &[NodeCommand],
+    ) -> Result<(), ClusterError> {
+        let failed = |error| self.failed(action, error);
+        for command in commands {
             let uptime = self.clocks().uptime();
             let programs = std::slice::from_ref(command);
             let life = self.launch(programs, Begin::Running, &self.limits(), uptime);

@@ -123,6 +123,11 @@ pub(crate) fn run(args: &[OsString]) -> Result<u8, StageError> {
         prctl::set_child_subreaper(true).call("adopt orphans")?;
         parent.tie(Signal::SIGHUP)?;
         drop(parent);
+        if let Some(disk) = disk {
+            unshare(CloneFlags::CLONE_NEWNS).call("create a mount namespace")?;
+            make_mounts_private()?;
+            enter_disk(disk)?;
+        }
         run_plain(&mut programs, begin)
     };
     outcome.map_err(|error| StageError {

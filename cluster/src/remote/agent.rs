@@ -5,11 +5,17 @@
 //! everything and removes its folder. A guardian, the same program in a session of its own, does so
 //! when the agent is killed.
 
+mod capture;
+mod network;
+mod node;
+
 use std::ffi::OsString;
-use std::fs::{self, DirBuilder, File};
+use std::fs::{DirBuilder, File};
 use std::io::{self, BufRead, Read, Seek, SeekFrom, Write};
 use std::net::{IpAddr, Ipv4Addr, TcpListener};
-use std::os::unix::fs::{DirBuilderExt, chown};
+use std::os::linux::net::SocketAddrExt;
+use std::os::unix::fs::DirBuilderExt;
+use std::os::unix::net::{SocketAddr, UnixDatagram};
 use std::path::{Path, PathBuf};
 use std::process::{ChildStdin, Stdio};
 use std::sync::mpsc::{Receiver, Sender, channel};
@@ -17,27 +23,22 @@ use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
 use std::thread;
 use std::time::Duration;
 
-use faults::{Clocks as _, Limits as _, Rule, Target as _, Treatment, Unavailable};
-use nix::unistd::{Pid, Uid, User as Account, geteuid, setsid};
+use faults::{Clocks as _, Limits as _, Target as _, Unavailable};
+use nix::unistd::{User as Account, geteuid, setsid};
 use serde::Serialize;
 use serde_json::Value as Json;
 
 use super::ledger::{self, Ledger, Note, TOKEN};
-use super::wire::{
-    self, Ask, Bytes, Cut, Examined, Exit, Hello, Launch, Limited, Request, Said, Tail, to_json,
-};
-use super::{SILENCE_LIMIT, command, docker};
-use crate::cluster::{Cluster, ClusterSpec};
-use crate::doctor;
+use super::wire::{Ask, Bytes, Examined, Hello, Limited, Request, Said, Tail, to_json};
+use super::{SILENCE_LIMIT, command, docker, leftovers, netem};
+use crate::cluster::Cluster;
 use crate::error::For;
 use crate::hidden::{StageError, stage_command};
-use crate::network::bridge::{Bridge, Nft, Table};
-use crate::network::{Addresses, Entrance, NetworkSpec, connections};
-use crate::node::{NodeCommand, NodeExit, NodeSpec, Readiness, User};
-use crate::programs;
+use crate::network::connections;
+use crate::{disk, doctor};
 
 /// How much of a log is sent at once.
-const PIECE_BYTES_MAX: u64 = 256 << 10;
+pub(super) const PIECE_BYTES_MAX: u64 = 256 << 10;
 
 /// How many requests may be under way at once; a controller has one for each thread of its own.
 const REQUESTS_MAX: usize = 64;
@@ -104,7 +105,10 @@ struct Agent {
     logs: OnceLock<Vec<PathBuf>>,
     /// Set by the one request that launches it.
     node: OnceLock<Launched>,
-    filter: Mutex<Option<Bridge>>,
+    network: Mutex<network::Network>,
+    capture: Mutex<Option<capture::Capture>>,
+    /// Held while this run has the host.
+    claim: OnceLock<UnixDatagram>,
 }
 
 struct Launched {
@@ -130,13 +134,11 @@ impl Agent {
         };
         let name = folder.file_name().unwrap_or_default().to_string_lossy();
         let token = name.into_owned();
-        ledger.note(&Note::Agent {
+        // Only for messages. `heal` must work on a full disk.
+        let _ = ledger.note(&Note::Agent {
             pid: std::process::id().cast_signed(),
             from: words[0].to_owned(),
-        })?;
-        ledger.note(&Note::Processes {
-            token: token.clone(),
-        })?;
+        });
         Ok(Agent {
             folder: folder.to_owned(),
             token,
@@ -151,7 +153,9 @@ impl Agent {
             ledger: Mutex::new(ledger),
             logs: OnceLock::new(),
             node: OnceLock::new(),
-            filter: Mutex::default(),
+            network: Mutex::default(),
+            capture: Mutex::default(),
+            claim: OnceLock::new(),
         })
     }
 
@@ -222,7 +226,9 @@ impl Agent {
                 id,
                 self.on(|node, name| node.set_distortions(name, clock, &distortions)),
             ),
-            Ask::Cut { cuts } => answer(id, self.cut(&cuts)),
+            Ask::Claim => answer(id, self.claim()),
+            Ask::Disk(request) => answer(id, self.on_disk(request)),
+            Ask::SetRules(rules) => answer(id, self.set_rules(rules)),
             Ask::Counts { fault } => answer(id, Ok(self.counts(fault))),
             Ask::Reset { peers, ports } => {
                 let reset = connections::reset(&peers, &ports, self.ssh_port);
@@ -241,6 +247,11 @@ impl Agent {
             Ask::Heal => {
                 let area = self.folder.parent().unwrap_or(Path::new("/tmp"));
                 let healed = ledger::heal_all(area, &self.folder);
+                let healed = healed.map(|runs| {
+                    runs.into_iter()
+                        .chain(leftovers::remove())
+                        .collect::<Vec<_>>()
+                });
                 answer(
                     id,
                     healed.map_err(|error| format!("{}: {error}", area.display())),
@@ -267,91 +278,21 @@ impl Agent {
         Ok(to_json(&evidence))
     }
 
-    fn launch(&self, launch: Launch) -> Result<(), String> {
-        let name: faults::Name = launch.name.as_str().into();
-        let given = [(Arc::clone(&name), launch.address)];
-        let addresses = Addresses::given(&given).map_err(|error| error.to_string())?;
-        let user = launch.user.as_deref().map(user_of).transpose()?;
-        furnish(&launch, user)?;
-        let commands = |commands: Vec<wire::Command>| {
-            let commands = commands.into_iter();
-            let all = commands.map(|command| self.command(command, user));
-            all.collect::<Result<Vec<_>, _>>()
-        };
-        let mut logs = ["stdout.log", "stderr.log"]
-            .map(|name| launch.log_dir.join(name))
-            .to_vec();
-        logs.extend(launch.logs);
-        // A second launch is refused below.
-        let _ = self.logs.set(logs);
-        let spec = ClusterSpec {
-            addresses,
-            nodes: vec![NodeSpec {
-                name,
-                commands: commands(launch.commands)?,
-                prepare: commands(launch.prepare)?,
-                data_dir: launch.data_dir,
-                log_dir: launch.log_dir,
-                readiness: launch.port.map_or(Readiness::Started, Readiness::TcpPort),
-            }],
-            network: NetworkSpec::default(),
-            disk_faults: false,
-            one_by_one: false,
-            ready_limit_ms: launch.ready_limit_ms,
-            on_exit: Arc::new(|exit: NodeExit| say(&Said::Exit(Exit::of(&exit)))),
-        };
-        let cluster = Cluster::start(spec).map_err(|error| error.to_string())?;
-        let launched = Launched {
-            name: launch.name,
-            cluster,
-        };
-        // A second one is ended where it is dropped.
-        let launched = self.node.set(launched);
-        launched.map_err(|_| "there is a node already".to_owned())?;
-        let init = self.on(|node, name| node.start(name))?;
-        self.note_init(&wire::from_json(&init))
-    }
-
-    /// A command with its program found, and with what its processes are known by.
-    fn command(&self, command: wire::Command, user: Option<User>) -> Result<NodeCommand, String> {
-        let mut found = NodeCommand::own(command.args.into_iter().map(Into::into));
-        let names = &command.programs;
-        if !names.is_empty() {
-            let mut programs = names.iter().filter_map(|name| programs::find(name));
-            let program = programs.next();
-            found.program =
-                program.ok_or_else(|| format!("there is no program {}", names.join(" or ")))?;
-        }
-        let token = (TOKEN.to_owned(), self.token.clone());
-        let env = command.env.into_iter().chain([token]);
-        found.env = env
-            .map(|(name, value)| (name.into(), value.into()))
-            .collect();
-        found.user = user;
-        Ok(found)
-    }
-
-    fn start(&self) -> Result<Json, String> {
-        let node = self.node()?;
-        let evidence = node
-            .cluster
-            .start(&node.name)
-            .map_err(|error| error.to_string())?;
-        self.note_init(&evidence)?;
-        Ok(to_json(&evidence))
-    }
-
-    /// What identifies the node's init is known only when it runs. Before that its token does, which
-    /// was noted first of all.
-    fn note_init(&self, evidence: &histories::Value) -> Result<(), String> {
-        let pid = evidence.get("init").and_then(histories::Value::as_int);
-        let Some(pid) = pid.and_then(|pid| i32::try_from(pid).ok()) else {
-            return Ok(());
-        };
-        match ledger::began(Pid::from_raw(pid)) {
-            Some(began) => self.note(&Note::Init { pid, began }),
-            None => Ok(()),
-        }
+    /// Reserves the host. Clients of two runs would reach each other's nodes, and cuts would hit both.
+    fn claim(&self) -> Result<(), String> {
+        // An abstract name is shared by all users, and is free again however its process ends.
+        let claim = SocketAddr::from_abstract_name("whitewater-host")
+            .and_then(|name| UnixDatagram::bind_addr(&name));
+        let _ = self.claim.set(claim.map_err(|error| match error.kind() {
+            io::ErrorKind::AddrInUse => "another run is using this host (hint: wait for it; the agent of a dead run leaves within a minute)".to_owned(),
+            _ => format!("failed to reserve the host: {error}"),
+        })?);
+        let healed = leftovers::remove().unwrap_or_default();
+        healed
+            .done
+            .into_iter()
+            .for_each(|done| say(&Said::Disturbance(done)));
+        healed.problems.into_iter().next().map_or(Ok(()), Err)
     }
 
     fn note(&self, note: &Note) -> Result<(), String> {
@@ -366,7 +307,17 @@ impl Agent {
             false => Err(needs_root()),
         };
         Examined {
-            cuts: as_root(&|| self.filter().map(drop)),
+            // First, before this agent has a table of its own.
+            clean: match leftovers::find().len() {
+                0 => Ok(()),
+                count => Err(Unavailable {
+                    cause: format!("dead runs have left rules or processes here ({count} found)"),
+                    remedy: "`whitewater heal --hosts HOST`; the next run removes them too".into(),
+                }),
+            },
+            packets: as_root(&netem::available),
+            disks: as_root(&disk::available),
+            cuts: as_root(&|| self.try_filter()),
             resets: as_root(&|| {
                 connections::try_reset().map_err(|error| Unavailable {
                     remedy: crate::network::reset_remedy(&error).into(),
@@ -376,63 +327,6 @@ impl Agent {
             clocks: doctor::try_clocks(),
             groups: doctor::try_groups(),
         }
-    }
-
-    /// The filter of this host, set up at its first use.
-    fn filter(&self) -> Result<MutexGuard<'_, Option<Bridge>>, Unavailable> {
-        let mut filter = lock(&self.filter);
-        if filter.is_some() {
-            return Ok(filter);
-        }
-        let nft = Nft::find().map_err(|_| Unavailable {
-            cause: "there is no program nft, by which links are cut".into(),
-            remedy: match docker::is_bundled() {
-                true => "install it here, from where containers get it (package nftables)".into(),
-                false => "install it there (Debian, Ubuntu, Fedora: package nftables)".into(),
-            },
-        })?;
-        let unavailable = |cause| Unavailable {
-            cause,
-            remedy: "a kernel with nf_tables, and a program nft that is as new".into(),
-        };
-        let table = Table::of_host(&self.token.replace('-', "_"), self.ssh_port);
-        let name = table.name.clone();
-        self.note(&Note::Table { name }).map_err(unavailable)?;
-        let bridge = Bridge::start_in(table, nft, Entrance::plain());
-        *filter = Some(bridge.map_err(|error| unavailable(error.to_string()))?);
-        Ok(filter)
-    }
-
-    fn cut(&self, cuts: &[Cut]) -> Result<(), String> {
-        if cuts.is_empty() && lock(&self.filter).is_none() {
-            return Ok(());
-        }
-        let placed = |cut: &Cut| {
-            let rule = Rule {
-                fault: cut.fault,
-                links: Vec::new(),
-                ports: cut.ports.clone(),
-                treatment: Treatment::Cut {
-                    flap_period_ms: cut.flap_period_ms,
-                },
-            };
-            (Arc::new(rule), cut.pairs.clone())
-        };
-        let placed: Vec<_> = cuts.iter().map(placed).collect();
-        let filter = self
-            .filter()
-            .map_err(|unavailable| unavailable.to_string())?;
-        let set = filter
-            .as_ref()
-            .map_or(Ok(()), |filter| filter.set_rules(&placed));
-        set.map_err(|error| error.to_string())
-    }
-
-    fn counts(&self, fault: u64) -> u64 {
-        let filter = lock(&self.filter);
-        filter
-            .as_ref()
-            .map_or(0, |filter| filter.rule_counts(fault).affected)
     }
 
     fn tail(&self, from: &[u64]) -> Result<Tail, String> {
@@ -453,7 +347,7 @@ impl Agent {
         {
             problems.push(error.to_string());
         }
-        drop(self.filter);
+        drop((self.network, self.capture));
         let ledger = self
             .ledger
             .into_inner()
@@ -473,52 +367,8 @@ fn needs_root() -> Unavailable {
     let user = user.map_or_else(|| geteuid().to_string(), |user| user.name);
     Unavailable {
         cause: format!("it needs root, and ssh comes in as {user}"),
-        remedy: "give the host as root@HOST, or set `User root` for it in ~/.ssh/config".into(),
+        remedy: "give the host as sudo:HOST or root@HOST".into(),
     }
-}
-
-/// The user of a name or number, as the node's programs are to take themselves for it: really in a
-/// container, where nobody else is; on a host, whose users are others', by a user namespace.
-fn user_of(user: &str) -> Result<User, String> {
-    let number = user.parse().ok();
-    let found = match number {
-        Some(number) => Account::from_uid(Uid::from_raw(number)),
-        None => Account::from_name(user),
-    };
-    let (number, group) = match (found, number) {
-        (Ok(Some(found)), _) => (found.uid.as_raw(), found.gid.as_raw()),
-        // One that has no name is a user all the same; an image may have no names at all.
-        (_, Some(number)) => (number, number),
-        (Ok(None), None) => return Err(format!("there is no user {user}")),
-        (Err(error), None) => return Err(format!("cannot look up the user {user}: {error}")),
-    };
-    Ok(match docker::is_bundled() {
-        true => User::Real(number, group),
-        false => User::Mapped(number),
-    })
-}
-
-/// Makes the node's folders and files.
-fn furnish(launch: &Launch, user: Option<User>) -> Result<(), String> {
-    let failed =
-        |path: &Path, error: io::Error| format!("failed to write {}: {error}", path.display());
-    let own = |path: &Path| match user {
-        Some(User::Real(user, group)) => chown(path, Some(user), Some(group)),
-        _ => Ok(()),
-    };
-    for folder in [&launch.folder, &launch.data_dir, &launch.log_dir] {
-        let made = fs::create_dir_all(folder).and_then(|()| own(folder));
-        made.map_err(|error| failed(folder, error))?;
-    }
-    for (path, text) in &launch.files {
-        let folder = path.parent().unwrap_or(&launch.folder);
-        let written = fs::create_dir_all(folder)
-            .and_then(|()| fs::write(path, text))
-            .and_then(|()| own(folder))
-            .and_then(|()| own(path));
-        written.map_err(|error| failed(path, error))?;
-    }
-    Ok(())
 }
 
 /// Listens on a port of its own for one connection, which gets this text.

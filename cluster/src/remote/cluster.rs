@@ -1,15 +1,14 @@
 //! A cluster with a node on each of several hosts, or in each of several containers.
 
+mod target;
+
 use std::net::Ipv4Addr;
 use std::path::PathBuf;
 use std::sync::{Arc, Mutex, OnceLock, PoisonError};
 use std::thread;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
-use faults::{
-    Clock, Commands, Distortion, LimitShown, Membership, Name, NetworkAbility, Resource, Rule,
-    RuleCounts, Target, TargetError, Unavailable,
-};
+use faults::{Commands, Membership, Name, TargetError, Unavailable};
 use histories::Value;
 use serde::de::DeserializeOwned;
 use serde_json::Value as Json;
@@ -17,13 +16,13 @@ use serde_json::Value as Json;
 use super::docker::{self, Lease};
 use super::error::RemoteError;
 use super::host::Host;
-use super::launch::{self, RemoteNode, RemoteNodes};
+use super::launch::{self, HostOptions, RemoteNode, RemoteNodes};
 use super::logs::Logs;
 use super::net::{Ends, Map};
 use super::session::{OnExit, Session};
-use super::wire::{Ask, Cut, Examined, Exit, Limited, from_json};
+use super::wire::{Ask, Examined, Exit, HostRules, from_json};
 use super::{source_towards, ssh};
-use crate::node::{ExitCallback, NodeExit};
+use crate::node::{ExitCallback, NodeExit, PREPARE_LIMIT};
 
 /// Hosts, or containers, with an agent on each, and a node on each once it is started. Dropping it ends every agent,
 /// which undoes everything first.
@@ -33,7 +32,8 @@ pub struct Remote {
     nodes: Vec<Placed>,
     map: Map,
     /// What is in force, by node, so that a change that fails can be taken back.
-    cuts: Mutex<Vec<Vec<Cut>>>,
+    rules: Mutex<Vec<HostRules>>,
+    options: OnceLock<HostOptions>,
     examined: OnceLock<Result<Vec<Examined>, String>>,
     membership: Option<Box<dyn Membership + Send + Sync>>,
     commands: Option<Box<dyn Commands + Send + Sync>>,
@@ -116,6 +116,10 @@ impl Remote {
             |(host, name): (&Host, &Name)| ssh::open(&host.name, exit_teller(&on_exit, name));
         let opened = for_each(hosts.iter().zip(names), open);
         let sessions: Vec<Session> = opened.into_iter().collect::<Result<_, _>>()?;
+        let claims = for_each(&sessions, |session| {
+            session.ask::<()>(Ask::Claim, Duration::ZERO)
+        });
+        claims.into_iter().collect::<Result<(), _>>()?;
         Self::of(names, sessions, &addresses, on_exit, None)
     }
 
@@ -164,7 +168,8 @@ impl Remote {
             logs: Mutex::default(),
         });
         let remote = Remote {
-            cuts: Mutex::new(vec![Vec::new(); names.len()]),
+            rules: Mutex::new(vec![HostRules::default(); names.len()]),
+            options: OnceLock::new(),
             nodes: nodes.collect(),
             map,
             examined: OnceLock::new(),
@@ -181,10 +186,26 @@ impl Remote {
     /// # Errors
     /// The first node that did not come up says why.
     pub fn start(&self, spec: RemoteNodes) -> Result<(), RemoteError> {
+        self.start_with(spec, HostOptions::default())
+    }
+
+    /// Starts every node with further options.
+    ///
+    /// # Errors
+    /// As [`Remote::start`].
+    pub fn start_with(&self, spec: RemoteNodes, options: HostOptions) -> Result<(), RemoteError> {
         // Set once: a cluster is started once.
+        let options = self.options.get_or_init(|| options);
         let _ = self.on_exit.set(Arc::clone(&spec.on_exit));
         for (placed, node) in self.nodes.iter().zip(&spec.nodes) {
-            let logs = Logs::fetch(Arc::clone(&placed.session), node.fetched.clone())?;
+            let mut files = node.fetched.clone();
+            files.extend(
+                options
+                    .capture_bytes
+                    .and(node.fetched.first())
+                    .map(|log| log.with_file_name("packets.pcap")),
+            );
+            let logs = Logs::fetch(Arc::clone(&placed.session), files)?;
             *lock(&placed.logs) = Some(logs);
         }
         let hint = match self.lease {
@@ -196,9 +217,7 @@ impl Remote {
         let of_image = self.lease.as_ref().and_then(|lease| lease.user.as_deref());
         let user = spec.user.as_deref().or(of_image);
         let launch = |(placed, node): (&Placed, &RemoteNode)| {
-            let address = self.map.of(&placed.name).ok().and_then(Ends::first);
-            let address = address.unwrap_or(Ipv4Addr::UNSPECIFIED);
-            launch::launch(&placed.session, node, &spec, address, user, hint)
+            launch::launch(&placed.session, node, &spec, options, &self.map, user, hint)
         };
         let mut all = self.nodes.iter().zip(&spec.nodes);
         match spec.one_by_one {
@@ -223,13 +242,30 @@ impl Remote {
         self.nodes.iter().find_map(|node| node.session.lost())
     }
 
+    /// Returns what disturbed the hosts besides faults, in order of time.
+    pub fn disturbances(&self) -> Vec<(Instant, String)> {
+        let mut all: Vec<_> = self
+            .nodes
+            .iter()
+            .flat_map(|node| node.session.disturbances())
+            .collect();
+        all.sort();
+        all
+    }
+
     /// Ends every node, fetches what is left of its logs, and lets the agents undo everything and leave.
     ///
     /// # Errors
     /// A host was lost, or something could not be undone. Every host is tried; the first is returned.
     pub fn stop(mut self) -> Result<(), RemoteError> {
         let stop = |node: &Placed| {
-            let ended: Result<(), RemoteError> = node.session.ask(Ask::Stop, Duration::ZERO);
+            let steps = self
+                .options
+                .get()
+                .and_then(|it| it.teardown.get(&node.name))
+                .map_or(0, Vec::len);
+            let ended: Result<(), RemoteError> =
+                node.session.ask(Ask::Stop, PREPARE_LIMIT * steps as u32);
             let fetched = match lock(&node.logs).take() {
                 Some(logs) => logs.finish(),
                 None => Ok(()),
@@ -295,12 +331,12 @@ impl Remote {
         Ok(())
     }
 
-    fn set_cuts(&self, cuts: &[Vec<Cut>]) -> Result<(), RemoteError> {
-        let set = |(node, cuts): (&Placed, &Vec<Cut>)| {
-            let ask = Ask::Cut { cuts: cuts.clone() };
-            node.session.ask(ask, Duration::ZERO)
+    fn send_rules(&self, rules: &[HostRules]) -> Result<(), RemoteError> {
+        let set = |(node, rules): (&Placed, &HostRules)| {
+            node.session
+                .ask(Ask::SetRules(rules.clone()), Duration::ZERO)
         };
-        for_each(self.nodes.iter().zip(cuts), set)
+        for_each(self.nodes.iter().zip(rules), set)
             .into_iter()
             .collect()
     }
@@ -393,168 +429,4 @@ fn tell_exit(on_exit: &OnceLock<ExitCallback>, node: &Name, exit: Exit) {
 fn lock<T>(mutex: &Mutex<T>) -> std::sync::MutexGuard<'_, T> {
     // Everything behind these is replaced in one move.
     mutex.lock().unwrap_or_else(PoisonError::into_inner)
-}
-
-impl Target for Remote {
-    fn nodes(&self) -> Vec<Name> {
-        self.nodes
-            .iter()
-            .map(|node| Arc::clone(&node.name))
-            .collect()
-    }
-
-    fn kill(&self, node: &str) -> Result<Value, TargetError> {
-        self.evidence(node, Ask::Kill, 0)
-    }
-
-    fn terminate(&self, node: &str, grace_ms: u64) -> Result<Value, TargetError> {
-        self.evidence(node, Ask::Terminate { grace_ms }, grace_ms)
-    }
-
-    fn start(&self, node: &str) -> Result<Value, TargetError> {
-        self.evidence(node, Ask::Start, 0)
-    }
-
-    fn pause(&self, node: &str) -> Result<Value, TargetError> {
-        self.evidence(node, Ask::Pause, 0)
-    }
-
-    fn resume(&self, node: &str) -> Result<Value, TargetError> {
-        self.evidence(node, Ask::Resume, 0)
-    }
-
-    fn network(&self) -> Result<&dyn faults::Network, Unavailable> {
-        Ok(self)
-    }
-
-    fn clocks(&self) -> Result<&dyn faults::Clocks, Unavailable> {
-        self.all_allow(|examined| &examined.clocks)?;
-        Ok(self)
-    }
-
-    fn disks(&self) -> Result<&dyn faults::Disks, Unavailable> {
-        Err(only_here(
-            "the nodes' data folders are on their hosts' or containers' own file systems",
-        ))
-    }
-
-    fn membership(&self) -> Result<&dyn Membership, Unavailable> {
-        match &self.membership {
-            Some(membership) => Ok(&**membership),
-            None => Err(crate::cluster::no_membership()),
-        }
-    }
-
-    fn commands(&self) -> Result<&dyn Commands, Unavailable> {
-        match &self.commands {
-            Some(commands) => Ok(&**commands),
-            None => Err(faults::no_commands()),
-        }
-    }
-
-    fn boots(&self) -> Result<&dyn faults::Boots, Unavailable> {
-        Err(only_here(
-            "nodes on hosts and in containers have the clocks of elapsed time of their machines",
-        ))
-    }
-
-    fn limits(&self) -> Result<&dyn faults::Limits, Unavailable> {
-        Ok(self)
-    }
-}
-
-/// Why a fault cannot be had on hosts or in containers.
-fn only_here(cause: &str) -> Unavailable {
-    Unavailable {
-        cause: cause.into(),
-        remedy: "run without --hosts and --docker, in the sandbox of one machine".into(),
-    }
-}
-
-impl faults::Network for Remote {
-    fn can(&self, ability: NetworkAbility) -> Result<(), Unavailable> {
-        match ability {
-            NetworkAbility::Cut => self.all_allow(|examined| &examined.cuts),
-            NetworkAbility::ResetConnections => self.all_allow(|examined| &examined.resets),
-            NetworkAbility::TreatPackets => Err(only_here(
-                "between hosts, and between containers, there is no switch of ours",
-            )),
-        }
-    }
-
-    fn set_rules(&self, rules: &[Rule]) -> Result<(), TargetError> {
-        let cuts = self.map.cuts(rules)?;
-        let mut standing = lock(&self.cuts);
-        match self.set_cuts(&cuts) {
-            Ok(()) => {
-                *standing = cuts;
-                Ok(())
-            }
-            Err(error) => {
-                // Some hosts may have taken it. What fails here too is healed with the agent's end.
-                let _ = self.set_cuts(&standing);
-                Err(TargetError(error.to_string()))
-            }
-        }
-    }
-
-    fn counts(&self, fault: u64) -> RuleCounts {
-        let count = |node: &Placed| {
-            let counted = node
-                .session
-                .ask::<u64>(Ask::Counts { fault }, Duration::ZERO);
-            // A host that is lost has dropped nothing that is known of.
-            counted.unwrap_or(0)
-        };
-        let packets = for_each(&self.nodes, count).into_iter().sum();
-        RuleCounts {
-            packets,
-            affected: packets,
-            ..RuleCounts::default()
-        }
-    }
-
-    fn reset_connections(
-        &self,
-        node: &str,
-        others: &[Name],
-        ports: &[u16],
-    ) -> Result<Value, TargetError> {
-        let mut peers = Vec::new();
-        for other in others {
-            peers.extend(&self.map.of(other)?.0);
-        }
-        let ports = ports.to_vec();
-        let count: u64 = self.ask(node, Ask::Reset { peers, ports }, 0)?;
-        let count = i64::try_from(count).unwrap_or(i64::MAX);
-        Ok(Value::Map(vec![("reset".into(), count.into())]))
-    }
-}
-
-impl faults::Clocks for Remote {
-    fn set_distortions(
-        &self,
-        node: &str,
-        clock: Clock,
-        distortions: &[(u64, Distortion)],
-    ) -> Result<Value, TargetError> {
-        let distortions = distortions.to_vec();
-        self.evidence(node, Ask::Distort { clock, distortions }, 0)
-    }
-}
-
-impl faults::Limits for Remote {
-    fn limit(
-        &self,
-        node: &str,
-        resource: Resource,
-        amount: Option<u64>,
-    ) -> Result<LimitShown, TargetError> {
-        let limited: Limited = self.ask(node, Ask::Limit { resource, amount }, 0)?;
-        Ok(LimitShown {
-            evidence: from_json(&limited.evidence),
-            was_reached: limited.was_reached,
-            is_reached: limited.is_reached,
-        })
-    }
 }

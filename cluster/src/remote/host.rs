@@ -14,7 +14,8 @@ use super::error::RemoteError;
 #[derive(Debug, Clone, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(try_from = "String", into = "String")]
 pub struct Host {
-    /// What ssh is told: a name from the user's configuration, `name`, `user@name`.
+    /// What ssh is told: a name from the user's configuration, `name`, `user@name`. With the prefix
+    /// `sudo:`, the agent runs as root through sudo.
     pub name: String,
     /// The address that was given; without one, ssh's configuration says which.
     pub address: Option<Ipv4Addr>,
@@ -36,7 +37,7 @@ impl Host {
         };
         let mut command = Command::new("ssh");
         let output = command
-            .args(["-G", "--", &self.name])
+            .args(["-G", "--", login(&self.name)])
             .stdin(Stdio::null())
             .output();
         let output = output.map_err(|error| no_ssh(&self.name, &error))?;
@@ -46,7 +47,7 @@ impl Host {
         }
         let text = String::from_utf8_lossy(&output.stdout);
         let name = text.lines().find_map(|line| line.strip_prefix("hostname "));
-        let name = name.unwrap_or(&self.name);
+        let name = name.unwrap_or(login(&self.name));
         let found = (name, 0)
             .to_socket_addrs()
             .map_err(|error| failed(error.to_string()))?;
@@ -57,6 +58,11 @@ impl Host {
         v4.next()
             .ok_or_else(|| failed(format!("{name} has no IPv4 address")))
     }
+}
+
+/// Returns a host's name as ssh takes it.
+pub(super) fn login(name: &str) -> &str {
+    name.strip_prefix("sudo:").unwrap_or(name)
 }
 
 /// Why ssh itself could not be started.
@@ -83,11 +89,13 @@ impl FromStr for Host {
             Some((name, address)) => (name, Some(address)),
             None => (given, None),
         };
-        if name.is_empty() {
+        if login(name).is_empty() {
             return Err(problem("it has no name"));
         }
         // It would be an option of ssh.
-        if name.starts_with('-') || name.contains(|c: char| c.is_whitespace() || c.is_control()) {
+        if login(name).starts_with('-')
+            || name.contains(|c: char| c.is_whitespace() || c.is_control())
+        {
             return Err(problem(
                 "expected a name as ssh takes it, such as user@name",
             ));

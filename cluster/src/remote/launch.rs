@@ -8,8 +8,10 @@ use std::time::{Duration, Instant};
 use faults::Name;
 
 use super::error::RemoteError;
+use super::net::{Ends, Map};
 use super::session::Session;
 use super::wire::{self, Ask, Launch};
+use crate::Teardown;
 use crate::node::{ExitCallback, NodeCommand, NodeSpec, PREPARE_LIMIT, Readiness};
 
 /// How long the way to a node that serves may take to be found.
@@ -40,6 +42,24 @@ pub struct RemoteNodes {
     pub on_exit: ExitCallback,
 }
 
+/// Further options of nodes on hosts.
+#[derive(Debug, Clone, Default)]
+#[non_exhaustive]
+pub struct HostOptions {
+    /// The commands that each node runs after its last stop.
+    pub teardown: Teardown,
+    /// Whether each node gets a FUSE disk. That needs root.
+    pub disk_faults: bool,
+    /// Whether a file's fsync on those disks also makes names durable, as on ext4.
+    pub ordered_disks: bool,
+    /// Whether the parent of each node's data folder is a new folder outside the agent's.
+    pub own_data_dir: bool,
+    /// Whether that folder stays after the run.
+    pub keep_data: bool,
+    /// Captures this many bytes of each packet into `packets.pcap` beside the node's fetched logs.
+    pub capture_bytes: Option<u32>,
+}
+
 /// What runs as one node, with the paths of its host.
 pub struct RemoteNode {
     /// A check of readiness is made from this machine. Users of its programs are not looked at.
@@ -60,12 +80,18 @@ pub(super) fn launch(
     session: &Session,
     node: &RemoteNode,
     all: &RemoteNodes,
-    address: Ipv4Addr,
+    options: &HostOptions,
+    map: &Map,
     user: Option<&str>,
     hint: &'static str,
 ) -> Result<(), RemoteError> {
     let begin = Instant::now();
     let spec = &node.spec;
+    let address = map
+        .of(&spec.name)
+        .ok()
+        .and_then(Ends::first)
+        .unwrap_or(Ipv4Addr::UNSPECIFIED);
     let (port, check) = match &spec.readiness {
         Readiness::Started => (None, None),
         Readiness::TcpPort(port) => (Some(*port), None),
@@ -84,6 +110,18 @@ pub(super) fn launch(
         address,
         files: node.files.clone(),
         prepare: on_wire(&spec.prepare)?,
+        teardown: on_wire(options.teardown.get(&spec.name).map_or(&[], Vec::as_slice))?,
+        disk_faults: options.disk_faults,
+        ordered_disk: options.ordered_disks,
+        data_home: spec
+            .data_dir
+            .parent()
+            .filter(|_| options.own_data_dir)
+            .map(PathBuf::from),
+        keep_data: options.keep_data,
+        capture: options
+            .capture_bytes
+            .map(|bytes| (bytes, map.peers_of(&spec.name))),
         commands,
         user: user.map(str::to_owned),
         folder: node.folder.clone(),

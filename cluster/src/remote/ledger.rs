@@ -6,7 +6,7 @@
 //! twice.
 
 use std::fs::{self, File, OpenOptions};
-use std::io::{self, BufRead, BufReader, Read, Write};
+use std::io::{self, BufRead, BufReader, Write};
 use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
 use std::process::Stdio;
@@ -19,6 +19,7 @@ use nix::sys::signal::{Signal, kill};
 use nix::unistd::{Pid, geteuid};
 use serde::{Deserialize, Serialize};
 
+use super::netem;
 use super::wire::Healed;
 use crate::network::bridge::Nft;
 
@@ -56,6 +57,10 @@ pub(super) enum Note {
     Processes { token: String },
     /// Remove this table of nf_tables.
     Table { name: String },
+    /// Remove our queueing discipline from this network device.
+    Qdisc { device: String },
+    /// Remove this data folder, which the agent created.
+    Folder { path: PathBuf },
 }
 
 /// A ledger that is being written, and locked.
@@ -216,12 +221,14 @@ fn remove(folder: &Path, healed: &mut Healed) {
     }
 }
 
-fn undo(note: &Note, healed: &mut Healed) {
+pub(super) fn undo(note: &Note, healed: &mut Healed) {
     let outcome = match note {
         Note::Agent { .. } => Ok(None),
         Note::Init { pid, began } => end_init(Pid::from_raw(*pid), *began),
         Note::Processes { token } => end_processes(token),
         Note::Table { name } => remove_table(name),
+        Note::Qdisc { device } => netem::remove(device),
+        Note::Folder { path } => return remove(path, healed),
     };
     match outcome {
         Ok(done) => healed.done.extend(done),
@@ -293,26 +300,29 @@ fn end_processes(token: &str) -> Result<Option<String>, String> {
 
 /// The processes that have this token in their environment and have not ended.
 fn processes_of(token: &str) -> Vec<Pid> {
-    let wanted = format!("{TOKEN}={token}");
-    let entries = fs::read_dir("/proc").into_iter().flatten().flatten();
-    let pids = entries.filter_map(|entry| entry.file_name().to_str()?.parse().ok());
-    let has_it = |pid: &Pid| {
-        let mut bytes = Vec::new();
-        // One of somebody else's cannot be read, and is none of ours.
-        let read = File::open(format!("/proc/{pid}/environ"))
-            .and_then(|mut file| file.read_to_end(&mut bytes));
-        read.is_ok()
-            && bytes
-                .split(|byte| *byte == 0)
-                .any(|pair| pair == wanted.as_bytes())
-    };
-    pids.map(Pid::from_raw)
-        .filter(|pid| is_running(*pid) && has_it(pid))
+    pids()
+        .filter(|pid| is_running(*pid) && token_of(*pid).is_some_and(|it| it == token))
         .collect()
 }
 
+/// Returns all processes of this host.
+pub(super) fn pids() -> impl Iterator<Item = Pid> {
+    let entries = fs::read_dir("/proc").into_iter().flatten().flatten();
+    entries
+        .filter_map(|entry| entry.file_name().to_str()?.parse().ok())
+        .map(Pid::from_raw)
+}
+
+/// Returns the agent's token in a process's environment. Only root sees those of other users.
+pub(super) fn token_of(pid: Pid) -> Option<String> {
+    let bytes = fs::read(format!("/proc/{pid}/environ")).ok()?;
+    let text = String::from_utf8_lossy(&bytes);
+    text.split('\0')
+        .find_map(|pair| Some(pair.strip_prefix(TOKEN)?.strip_prefix('=')?.to_owned()))
+}
+
 /// Removes a table of the packet filter, if it is there.
-fn remove_table(name: &str) -> Result<Option<String>, String> {
+pub(super) fn remove_table(name: &str) -> Result<Option<String>, String> {
     let nft = Nft::find().map_err(|unavailable| unavailable.to_string())?;
     let run = |args: &[&str]| {
         let mut command = nft.command();

@@ -8,12 +8,13 @@ use std::sync::mpsc::{RecvTimeoutError, Sender, channel};
 use std::thread::{self, JoinHandle};
 use std::time::Duration;
 
+use super::agent::PIECE_BYTES_MAX;
 use super::error::RemoteError;
 use super::session::Session;
 use super::wire::{Ask, Tail};
 
 /// Between two requests for what a node has written; each shows besides that its agent is there.
-const TAIL_PERIOD: Duration = Duration::from_secs(1);
+const TAIL_PERIOD: Duration = Duration::from_millis(200);
 
 /// How much of a node's logs is fetched after its end.
 const TAIL_PIECES_MAX: u32 = 10_000;
@@ -32,8 +33,13 @@ impl Logs {
         let fetch = move || {
             let mut from = vec![0; files.len()];
             let mut piece = || fetch_piece(&session, &files, &mut from);
-            while stopped.recv_timeout(TAIL_PERIOD) == Err(RecvTimeoutError::Timeout) {
-                piece()?;
+            let mut wait = TAIL_PERIOD;
+            while stopped.recv_timeout(wait) == Err(RecvTimeoutError::Timeout) {
+                wait = if piece()? < PIECE_BYTES_MAX {
+                    TAIL_PERIOD
+                } else {
+                    Duration::ZERO
+                };
             }
             // The node has ended: whatever is left comes at once.
             for _ in 0..TAIL_PIECES_MAX {
@@ -81,7 +87,7 @@ fn fetch_piece(session: &Session, files: &[PathBuf], from: &mut [u64]) -> Result
     let ask = Ask::Tail {
         from: from.to_vec(),
     };
-    let tail: Tail = session.ask(ask, Duration::ZERO)?;
+    let tail: Tail = session.ask_timed(ask)?;
     let mut fetched = 0;
     for ((piece, path), from) in tail.pieces.iter().zip(files).zip(from) {
         append(path, &piece.0).map_err(|error| {

@@ -1,8 +1,8 @@
 //! Nodes on hosts beyond this machine, by SSH.
 //!
 //! The user's own program `ssh` connects, with their configuration and agent. Nothing is installed on
-//! a host: over each connection comes first this very executable, into a fresh private temporary
-//! folder, and then what it is told as the *agent* of one node. The agent uses what there is for nodes
+//! a host: over each connection comes first this executable, unless the host has it from an
+//! earlier run, and then what it is told as the *agent* of one node. The agent uses what there is for nodes
 //! on this machine ([`Cluster`](crate::Cluster) in plain mode), so processes, limits and clocks are
 //! done to in the same ways; links are cut by a table of its own in the host's nf_tables.
 //!
@@ -18,8 +18,8 @@
 pub use cluster::{NodePlace, Remote, Shell};
 pub use error::RemoteError;
 pub use host::Host;
-pub use launch::{RemoteNode, RemoteNodes};
-pub use survey::{HostFacts, examine, heal};
+pub use launch::{HostOptions, RemoteNode, RemoteNodes};
+pub use survey::{HostFacts, examine, heal, heal_here};
 pub use wire::Healed;
 
 pub(crate) use docker::bundled;
@@ -32,18 +32,21 @@ mod cluster;
 mod command;
 pub mod docker;
 mod error;
+mod executable;
 mod host;
 mod launch;
 mod ledger;
+mod leftovers;
 mod logs;
 mod net;
+mod netem;
 mod opening;
 mod session;
 mod ssh;
 mod survey;
 mod wire;
 
-/// After so long without a word from its controller, which asks for logs every second, an agent takes
+/// After so long without a word from its controller, which asks for logs several times a second, an agent takes
 /// it for gone.
 const SILENCE_LIMIT: Duration = Duration::from_secs(60);
 

@@ -8,7 +8,12 @@ use std::net::Ipv4Addr;
 
 use faults::{CLIENTS, Link, Name, Rule, TargetError, Treatment};
 
-use super::wire::Cut;
+use super::netem;
+use super::wire::{Cut, HostRules, Shaping};
+
+/// Why some packet faults are unavailable on hosts.
+pub(super) const UNSUPPORTED: &str =
+    "reordering, refusals and repaired checksums need the sandbox's packet switch";
 
 /// The addresses from which packets of a node come and to which they go; or of the clients.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
@@ -52,32 +57,64 @@ impl Map {
         at.ok_or_else(|| TargetError(format!("there is no node {name}")))
     }
 
-    /// What each node's host is to drop, in the order of nodes.
+    /// Returns the rules of each node's host, in the order of nodes.
     ///
     /// # Errors
-    /// A rule is no cut, or about a node that there is not.
-    pub fn cuts(&self, rules: &[Rule]) -> Result<Vec<Vec<Cut>>, TargetError> {
-        let mut cuts = vec![Vec::new(); self.nodes.len()];
-        for rule in rules {
-            let Treatment::Cut { flap_period_ms } = rule.treatment else {
-                return Err(TargetError("between hosts links can only be cut".into()));
-            };
-            for (at, cuts) in cuts.iter_mut().enumerate() {
-                let mut pairs = Vec::new();
-                for link in &rule.links {
-                    pairs.extend(self.dropped_at(at, link)?);
-                }
-                if !pairs.is_empty() {
-                    cuts.push(Cut {
-                        fault: rule.fault,
-                        ports: rule.ports.clone(),
-                        flap_period_ms,
-                        pairs,
-                    });
+    /// A rule names an unknown node, or hosts cannot apply it.
+    pub fn place_rules(&self, rules: &[Rule]) -> Result<Vec<HostRules>, TargetError> {
+        let mut hosts = vec![HostRules::default(); self.nodes.len()];
+        for (at, host) in hosts.iter_mut().enumerate() {
+            for rule in rules {
+                let (fault, ports) = (rule.fault, rule.ports.clone());
+                match rule.treatment {
+                    Treatment::Cut { flap_period_ms } => {
+                        let pairs: Result<Vec<_>, _> = rule
+                            .links
+                            .iter()
+                            .map(|link| self.dropped_at(at, link))
+                            .collect();
+                        host.cuts.push(Cut {
+                            fault,
+                            ports,
+                            flap_period_ms,
+                            pairs: pairs?.concat(),
+                        });
+                    }
+                    treatment if netem::supports(treatment) => {
+                        let outgoing = rule
+                            .links
+                            .iter()
+                            .filter(|link| link.from == self.nodes[at].0);
+                        let peers: Result<Vec<_>, _> = outgoing
+                            .map(|link| self.of(&link.to).map(|ends| &ends.0[..]))
+                            .collect();
+                        host.shapings.push(Shaping {
+                            fault,
+                            ports,
+                            treatment,
+                            peers: peers?.concat(),
+                        });
+                    }
+                    _ => return Err(TargetError(UNSUPPORTED.into())),
                 }
             }
+            host.cuts.retain(|cut| !cut.pairs.is_empty());
+            host.shapings.retain(|shaping| !shaping.peers.is_empty());
         }
-        Ok(cuts)
+        Ok(hosts)
+    }
+
+    /// Returns the addresses of the clients and of all nodes but this one.
+    pub fn peers_of(&self, node: &Name) -> Vec<Ipv4Addr> {
+        let others = self
+            .nodes
+            .iter()
+            .filter(|(name, _)| name != node)
+            .map(|(_, ends)| ends);
+        others
+            .chain([&self.clients])
+            .flat_map(|ends| ends.0.clone())
+            .collect()
     }
 
     /// The pairs of addresses by which a node's host knows the packets of a link that it is to drop.
@@ -144,8 +181,8 @@ mod tests {
             (&[], [&[], &[]]),
         ];
         for (links, expected) in rows {
-            let cuts = map().cuts(&[rule(links)]).unwrap();
-            for (cuts, expected) in cuts.iter().zip(expected) {
+            let cuts = map().place_rules(&[rule(links)]).unwrap();
+            for (HostRules { cuts, .. }, expected) in cuts.iter().zip(expected) {
                 let pairs = cuts.iter().flat_map(|cut| &cut.pairs);
                 let pairs: Vec<_> = pairs.map(|(a, b)| (a.octets()[3], b.octets()[3])).collect();
                 assert_eq!(pairs, expected, "{links:?}");
@@ -159,9 +196,9 @@ mod tests {
 
     #[test]
     fn what_is_no_cut_or_no_node_is_refused() {
-        assert!(map().cuts(&[rule(&[("n1", "n3")])]).is_err());
+        assert!(map().place_rules(&[rule(&[("n1", "n3")])]).is_err());
         let mut rule = rule(&[("n1", "n2")]);
         rule.treatment = Treatment::Refuse { permille: 10 };
-        assert!(map().cuts(&[rule]).is_err());
+        assert!(map().place_rules(&[rule]).is_err());
     }
 }

@@ -113,6 +113,7 @@ fn read(
         match serde_json::from_str(&line).ok() {
             Some(Said::Answer { id, result }) => shared.answered(id, result),
             Some(Said::Exit(exit)) => on_exit(exit),
+            Some(Said::Disturbance(text)) => shared.note(Instant::now(), text),
             Some(Said::Hello(_)) => {
                 let _ = early.take().map(|tell| tell.send(line));
             }

@@ -27,6 +27,9 @@ pub(super) const LOOK: Duration = Duration::from_millis(5);
 /// How much of what it says on standard error is kept.
 const STDERR_BYTES_MAX: usize = 4 << 10;
 
+/// The shortest silence of a host that is reported.
+const SILENCE_MIN: Duration = Duration::from_secs(2);
+
 /// Where an agent is.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct Place {
@@ -73,6 +76,7 @@ pub(super) struct Shared {
     /// Why the host is taken for lost.
     lost: Mutex<Option<String>>,
     stderr: Mutex<Vec<u8>>,
+    disturbances: Mutex<Vec<(Instant, String)>>,
 }
 
 /// Where an answer goes.
@@ -141,6 +145,23 @@ impl Session {
                 Err(self.lost_error())
             }
         }
+    }
+
+    /// Asks for something that takes the agent no time. A long wait is recorded as a disturbance.
+    pub fn ask_timed<T: DeserializeOwned>(&self, ask: Ask) -> Result<T, RemoteError> {
+        let asked = Instant::now();
+        let answer = self.ask(ask, Duration::ZERO)?;
+        if asked.elapsed() >= SILENCE_MIN {
+            let seconds = asked.elapsed().as_secs_f64();
+            self.shared.note(asked, format!("no answer for {seconds:.1} s, which no fault caused: its link was down, or it was overloaded"));
+        }
+        Ok(answer)
+    }
+
+    /// Returns the disturbances so far.
+    pub fn disturbances(&self) -> Vec<(Instant, String)> {
+        let named = |(at, text): &(Instant, String)| (*at, format!("{}: {text}", self.place.name));
+        lock(&self.shared.disturbances).iter().map(named).collect()
     }
 
     /// Why the host is lost, if it is.
@@ -219,11 +240,17 @@ impl Default for Shared {
             waiting: Mutex::new(Some(BTreeMap::new())),
             lost: Mutex::default(),
             stderr: Mutex::default(),
+            disturbances: Mutex::default(),
         }
     }
 }
 
 impl Shared {
+    /// Records a disturbance that began at this time.
+    pub fn note(&self, at: Instant, text: String) {
+        lock(&self.disturbances).push((at, text));
+    }
+
     pub fn answered(&self, id: u64, result: Result<Json, String>) {
         let waiting = match &mut *lock(&self.waiting) {
             Some(waiting) => waiting.remove(&id),

@@ -1,17 +1,17 @@
 //! An agent on a host, by ssh.
 
-use std::fs::File;
-use std::io::{self, Write};
+use std::io::Write;
 use std::process::Command;
 use std::sync::mpsc::{RecvTimeoutError, sync_channel};
 use std::time::{Duration, Instant};
 
 use super::error::RemoteError;
-use super::host::no_ssh;
+use super::executable;
+use super::host::{login, no_ssh};
 use super::opening::{Opening, spawn};
 use super::session::{OnExit, Place, Session};
 use super::wire::Hello;
-use crate::hidden::{OWN_EXECUTABLE, SUBCOMMAND};
+use crate::hidden::SUBCOMMAND;
 
 /// How long a connection may take.
 const CONNECT_LIMIT: Duration = Duration::from_secs(30);
@@ -23,7 +23,8 @@ const SEND_LIMIT: Duration = Duration::from_secs(600);
 const GREETING_LINES_MAX: usize = 1_000;
 
 /// Options that ssh is given, so that it never asks a person and does not wait for ever.
-const OPTIONS: [&str; 13] = [
+const OPTIONS: [&str; 14] = [
+    "-C",
     "-T",
     "-o",
     "BatchMode=yes",
@@ -39,37 +40,44 @@ const OPTIONS: [&str; 13] = [
     "ClearAllForwardings=yes",
 ];
 
-/// What the shell on the host is told, in a word that every shell takes (no quote, no line end): make a
-/// private folder; say so; take exactly the executable; see whether it runs; become it. Whatever goes
-/// wrong before that removes the folder.
+/// The script for the host's shell. It has no single quote or line break, so every login shell takes it.
+///
+/// It makes a private folder `$d`, reports whether the user's cache `$c` has this executable, receives
+/// it if not, and becomes the agent. The cache keeps one version, and is used only if the user owns it.
 const SCRIPT: &str = "umask 077; \
     d=$(mktemp -d \"${TMPDIR:-/tmp}/whitewater-XXXXXXXXXX\") || exit 71; \
     trap \"rm -rf \\\"$d\\\"\" 0; trap \"exit 72\" 1 2 15; \
-    echo \"whitewater-host $(uname -s) $(uname -m) $d\"; \
-    head -c SIZE > \"$d/whitewater\" || exit 73; \
-    test \"$(wc -c < \"$d/whitewater\")\" -eq SIZE || exit 74; \
+    c=\"${TMPDIR:-/tmp}/.whitewater-agent-$(id -u)\"; mkdir \"$c\" 2> /dev/null; \
+    test -L \"$c\" && c=$d; test -O \"$c\" || c=$d; \
+    w=send; ln \"$c/agent-HASH\" \"$d/whitewater\" 2> /dev/null && w=cached; \
+    echo \"whitewater-host $(uname -s) $(uname -m) $w $d\"; \
+    if test $w = send; then rm -f \"$c\"/agent-*; head -c SIZE > \"$d/whitewater\" || exit 73; fi; \
+    test \"$(wc -c < \"$d/whitewater\")\" -eq SIZE || { rm -f \"$c/agent-HASH\"; exit 74; }; \
     chmod 700 \"$d/whitewater\"; \
     \"$d/whitewater\" --version > /dev/null || exit 75; \
+    ln \"$d/whitewater\" \"$c/agent-HASH\" 2> /dev/null; \
     trap - 0 1 2 15; \
     exec \"$d/whitewater\" SUBCOMMAND agent \"$d\"";
 
-/// Connects, sends this executable over, and starts it as an agent there.
+/// Runs the script as root without a prompt. sudo would drop these variables.
+const SUDO: &str = "sudo -n env SSH_CONNECTION=\"$SSH_CONNECTION\" TMPDIR=\"$TMPDIR\" ";
+
+/// Connects, sends this executable unless the host has it, and starts it as an agent there.
 pub(super) fn open(host: &str, on_exit: OnExit) -> Result<Session, RemoteError> {
-    let here = |error: io::Error| {
-        RemoteError::Here(format!("failed to read this program's own file: {error}"))
-    };
-    let executable = File::open(OWN_EXECUTABLE).map_err(here)?;
-    let size = executable.metadata().map_err(here)?.len();
-    let script = SCRIPT.replace("SIZE", &size.to_string());
-    let script = script.replace("SUBCOMMAND", SUBCOMMAND);
+    let executable = executable::own().map_err(RemoteError::Here)?;
+    let script = SCRIPT.replace("SIZE", &executable.bytes.len().to_string());
+    let script = script
+        .replace("HASH", &format!("{:016x}", executable.hash))
+        .replace("SUBCOMMAND", SUBCOMMAND);
+    let sudo = if login(host) == host { "" } else { SUDO };
     let mut command = Command::new("ssh");
     command
         .args(OPTIONS)
-        .args(["--", host, &format!("exec sh -c '{script}'")]);
+        .args(["--", login(host), &format!("exec {sudo}sh -c '{script}'")]);
     let opening = Opening::start(&mut command, on_exit).map_err(|error| no_ssh(host, &error))?;
     let mut ssh = Ssh { host, opening };
-    let folder = ssh.greeted()?;
-    let hello = ssh.send(executable)?;
+    let (is_cached, folder) = ssh.greeted()?;
+    let hello = ssh.send(if is_cached { &[] } else { &executable.bytes })?;
     let place = Place::host(host);
     let served = ssh.opening.serve(place, folder, hello);
     served.map_err(|error| RemoteError::Here(format!("ssh is gone: {error}")))
@@ -82,8 +90,8 @@ struct Ssh<'a> {
 }
 
 impl Ssh<'_> {
-    /// The agent's folder, as the shell there says.
-    fn greeted(&mut self) -> Result<String, RemoteError> {
+    /// Returns whether the host has the executable, and the agent's folder.
+    fn greeted(&mut self) -> Result<(bool, String), RemoteError> {
         let deadline = Instant::now() + CONNECT_LIMIT;
         for _ in 0..GREETING_LINES_MAX {
             let line = match self.opening.line(deadline) {
@@ -96,23 +104,26 @@ impl Ssh<'_> {
             let Some(rest) = line.strip_prefix("whitewater-host ") else {
                 continue;
             };
-            let mut words = rest.splitn(3, ' ');
+            let mut words = rest.splitn(4, ' ');
             let (system, machine) = (words.next().unwrap_or(""), words.next().unwrap_or(""));
             check_machine(self.host, system, machine)?;
-            return Ok(words.next().unwrap_or_default().to_owned());
+            return Ok((
+                words.next() == Some("cached"),
+                words.next().unwrap_or_default().to_owned(),
+            ));
         }
         let why = format!("no answer of ours among the first {GREETING_LINES_MAX} lines");
         Err(self.no_connection(why))
     }
 
     /// Sends the executable and waits until it says hello.
-    fn send(&mut self, mut executable: File) -> Result<Hello, RemoteError> {
+    fn send(&mut self, executable: &'static [u8]) -> Result<Hello, RemoteError> {
         let (done, is_done) = sync_channel(1);
         let stdin = self.opening.stdin.take();
         let sending = spawn("ssh stdin", move || {
             if let Some(mut stdin) = stdin {
                 // What goes wrong shows on the other side, or by the end of ssh.
-                let _ = io::copy(&mut executable, &mut stdin).and_then(|_| stdin.flush());
+                let _ = stdin.write_all(executable).and_then(|()| stdin.flush());
                 let _ = done.send(stdin);
             }
         });
@@ -151,6 +162,7 @@ impl Ssh<'_> {
                  (`--target x86_64-unknown-linux-musl`); a temporary folder mounted noexec needs \
                  another TMPDIR (sshd_config: `SetEnv TMPDIR=…`)",
             ),
+            _ if said.contains("sudo") => self.no_agent(said, "`ssh HOST sudo -n true` must work"),
             code => {
                 let code = code.map_or("a signal".into(), |code| format!("status {code}"));
                 let what = format!("its shell ended with {code}");

@@ -21,7 +21,15 @@ pub type HostFacts = Vec<(&'static str, Result<(), Unavailable>)>;
 pub fn examine(hosts: &[Host]) -> Vec<Result<HostFacts, RemoteError>> {
     on_each(hosts, |session| {
         let examined: Examined = session.ask(Ask::Examine, Duration::ZERO)?;
-        Ok(facts(examined))
+        let on_hosts = [
+            (
+                "delay, loss, duplicate, corrupt, rate-limit (root, tc, netem)",
+                examined.packets.clone(),
+            ),
+            ("disk faults (root, /dev/fuse)", examined.disks.clone()),
+            ("nothing left by earlier runs", examined.clean.clone()),
+        ];
+        Ok(facts(examined).into_iter().chain(on_hosts).collect())
     })
 }
 
@@ -47,6 +55,11 @@ pub(super) fn facts(examined: Examined) -> HostFacts {
 /// Undoes on each host what runs that are over have left there. Harmless twice.
 pub fn heal(hosts: &[Host]) -> Vec<Result<Vec<Healed>, RemoteError>> {
     on_each(hosts, |session| session.ask(Ask::Heal, HEAL_LIMIT))
+}
+
+/// Removes what dead runs have left on this machine, such as cgroups.
+pub fn heal_here() -> Vec<Healed> {
+    super::leftovers::remove().into_iter().collect()
 }
 
 fn on_each<R: Send>(

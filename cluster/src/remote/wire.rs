@@ -3,7 +3,7 @@
 use std::net::Ipv4Addr;
 use std::path::PathBuf;
 
-use faults::{Clock, Distortion, Resource, Unavailable};
+use faults::{Clock, DiskRule, Distortion, Resource, Spot, Treatment, Unavailable};
 use histories::Value;
 use serde::{Deserialize, Serialize};
 use serde_json::Value as Json;
@@ -16,6 +16,10 @@ use crate::node::NodeExit;
 pub(super) enum Ask {
     /// What its host allows: [`Examined`].
     Examine,
+    /// Reserves the host for this run and removes the leftovers of dead ones: nothing.
+    Claim,
+    /// Acts on the node's disk: evidence.
+    Disk(DiskRequest),
     /// From which of the host's addresses packets go to each of these: `Vec<Ipv4Addr>`.
     Sources { peers: Vec<Ipv4Addr> },
     /// Awaits one connection, and says its token there: the port, `u16`.
@@ -42,9 +46,9 @@ pub(super) enum Ask {
         clock: Clock,
         distortions: Vec<(u64, Distortion)>,
     },
-    /// Drops what these cut, and nothing else: nothing.
-    Cut { cuts: Vec<Cut> },
-    /// How many packets the cut of this fault has dropped on this host: `u64`.
+    /// Replaces the host's network rules: nothing.
+    SetRules(HostRules),
+    /// What the rules of this fault have done on this host: [`faults::RuleCounts`].
     Counts { fault: u64 },
     /// Ends the connections to these peers: how many, `u64`.
     Reset {
@@ -84,6 +88,8 @@ pub(super) enum Said {
     },
     /// The node ended by itself.
     Exit(Exit),
+    /// Something other than a fault disturbed the host.
+    Disturbance(String),
 }
 
 /// Who an agent is.
@@ -104,6 +110,16 @@ pub(super) struct Launch {
     pub files: Vec<(PathBuf, String)>,
     /// What is run before its first start, one after the other.
     pub prepare: Vec<Command>,
+    /// Commands that run after its last stop.
+    pub teardown: Vec<Command>,
+    /// Whether it gets a FUSE disk, and whether that is ordered like ext4.
+    pub disk_faults: bool,
+    pub ordered_disk: bool,
+    /// A new folder for the data outside the agent's own, and whether it stays.
+    pub data_home: Option<PathBuf>,
+    pub keep_data: bool,
+    /// The bytes to capture of each packet, and the peers whose packets are captured.
+    pub capture: Option<(u32, Vec<Ipv4Addr>)>,
     /// What runs, one beside the other.
     pub commands: Vec<Command>,
     /// The user, by name or number, that all of these take themselves for.
@@ -126,6 +142,32 @@ pub(super) struct Command {
     pub programs: Vec<String>,
     pub args: Vec<String>,
     pub env: Vec<(String, String)>,
+}
+
+/// A call of [`faults::Disks`].
+#[derive(Debug, Serialize, Deserialize)]
+pub(super) enum DiskRequest {
+    Arm,
+    LosePower { wait_ms: u64 },
+    Impose { fault: u64, rule: DiskRule },
+    Lift { fault: u64 },
+    Damage { path: String, spots: Vec<Spot> },
+}
+
+/// The network rules of one host.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub(super) struct HostRules {
+    pub cuts: Vec<Cut>,
+    pub shapings: Vec<Shaping>,
+}
+
+/// A treatment of the packets that one host sends to these peers.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub(super) struct Shaping {
+    pub fault: u64,
+    pub peers: Vec<Ipv4Addr>,
+    pub ports: Vec<u16>,
+    pub treatment: Treatment,
 }
 
 /// A cut as one host knows it.
@@ -176,6 +218,12 @@ pub(super) struct Examined {
     pub clocks: Result<(), Unavailable>,
     /// Limits by the kernel.
     pub groups: Result<(), Unavailable>,
+    /// Packet faults by netem.
+    pub packets: Result<(), Unavailable>,
+    /// FUSE disks.
+    pub disks: Result<(), Unavailable>,
+    /// No leftovers of dead runs.
+    pub clean: Result<(), Unavailable>,
 }
 
 /// What was undone of one run.

@@ -31,6 +31,7 @@ use table::{Output, Table};
 pub use capture::CaptureSpec;
 pub use rules::{Decision, LinkRule};
 pub use table::LinkCounts;
+pub(crate) use table::add_counts;
 
 mod capture;
 mod chance;

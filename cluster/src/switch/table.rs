@@ -77,7 +77,7 @@ impl Table {
         for (at, link) in self.links.iter_mut().enumerate() {
             let fresh = rules(at / self.ports, at % self.ports);
             for (fault, counts) in link.replace(fresh) {
-                add(self.retired.entry(fault).or_default(), &counts);
+                add_counts(self.retired.entry(fault).or_default(), &counts);
             }
         }
         for held in self.queue.take(|held| !self.links[held.link].holds()) {
@@ -180,13 +180,13 @@ impl Table {
     pub fn rule_counts(&self, fault: u64) -> RuleCounts {
         let mut sum = self.retired.get(&fault).copied().unwrap_or_default();
         for counts in self.links.iter().flat_map(|link| link.rule_counts(fault)) {
-            add(&mut sum, counts);
+            add_counts(&mut sum, counts);
         }
         sum
     }
 }
 
-fn add(sum: &mut RuleCounts, counts: &RuleCounts) {
+pub(crate) fn add_counts(sum: &mut RuleCounts, counts: &RuleCounts) {
     sum.packets += counts.packets;
     sum.affected += counts.affected;
     sum.overflowed += counts.overflowed;

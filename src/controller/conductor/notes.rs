@@ -7,7 +7,7 @@ use super::super::view::{Answer, Leader};
 use super::Run;
 use crate::criteria::Criteria;
 use crate::judge::of_maelstrom::{AVAILABILITY, CONSISTENCY, MESSAGES};
-use crate::judge::{CUT_SHORT, DISK, SQL};
+use crate::judge::{CUT_SHORT, DISK, DISTURBANCE, SQL};
 use crate::plan::DiskKind;
 use crate::roles::{LEADER, ROLE};
 
@@ -38,13 +38,16 @@ impl Run<'_> {
         }
     }
 
-    /// Records how many messages there were, and why the run was cut short.
+    /// Records how many messages there were, what disturbed the run, and why it was cut short.
     pub(super) fn note_end(&self) {
         if let Some(cluster) = self.cluster.piped() {
             let operations = self.tally.counts().iter().sum();
             let _ = self
                 .recorder
                 .note(MESSAGES, cluster.net().stats(operations));
+        }
+        for text in self.cluster.disturbances(self.clock.beginning()) {
+            let _ = self.recorder.note(DISTURBANCE, text.into());
         }
         if let Some(why) = self.cluster.lost() {
             let _ = self.recorder.note(CUT_SHORT, why.into());

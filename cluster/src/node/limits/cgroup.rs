@@ -5,6 +5,10 @@
 //! the root. Where a parent could give a controller and does not, we let it, and take it back with
 //! our last group in it.
 
+mod sweeping;
+
+pub(crate) use sweeping::{sweep, sweep_orphans};
+
 use std::fs::{self, File, OpenOptions};
 use std::io::{self, Write};
 use std::os::unix::process::CommandExt;
@@ -297,39 +301,6 @@ pub(crate) fn is_likely() -> bool {
         })
     };
     Controller::ALL.into_iter().any(likely)
-}
-
-/// Removes the groups that a controller with this token has left. Tells whether there were any.
-pub(crate) fn sweep(token: &str) -> bool {
-    sweep_where(|name, _| name.starts_with(&format!("{token}-")))
-}
-
-/// Removes the empty groups of runs whose janitor was killed too. A token begins with the pid of its run.
-pub(crate) fn sweep_orphans() {
-    sweep_where(|name, group| {
-        let pid = name
-            .split('-')
-            .next()
-            .filter(|pid| pid.parse::<u32>().is_ok());
-        pid.is_some_and(|pid| !Path::new("/proc").join(pid).exists())
-            && fs::read(group.join("cgroup.procs")).is_ok_and(|members| members.is_empty())
-    });
-}
-
-/// The test gets each group's name without the prefix.
-fn sweep_where(is_meant: impl Fn(&str, &Path) -> bool) -> bool {
-    let mut found = false;
-    for parent in Controller::ALL.into_iter().flat_map(parents).flatten() {
-        for group in groups_in(&parent.folder) {
-            let name = group.file_name().unwrap_or_default().to_string_lossy();
-            if is_meant(name.trim_start_matches(PREFIX), &group) {
-                found = true;
-                // Not before it is empty.
-                let _ = remove_empty(&group);
-            }
-        }
-    }
-    found
 }
 
 /// Groups of ours, of any run, in a group.

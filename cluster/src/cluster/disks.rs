@@ -1,0 +1,111 @@
+//! The disks of a cluster's nodes, and their faults.
+
+use std::sync::Arc;
+use std::sync::mpsc::{Receiver, channel};
+use std::thread;
+use std::time::Duration;
+
+use faults::{DiskRule, Spot, TargetError, Unavailable};
+use histories::Value;
+
+use super::{Cluster, gone};
+use crate::disk::{self, Loss, NodeDisk};
+use crate::error::ClusterError;
+use crate::mode::Mode;
+use crate::node::{Node, NodeSpec};
+
+impl faults::Disks for Cluster {
+    fn arm_power_loss(&self, node: &str) -> Result<(), TargetError> {
+        self.disk(node)?.1.arm_power_loss();
+        Ok(())
+    }
+
+    fn lose_power(&self, node: &str, wait_ms: u64) -> Result<Value, TargetError> {
+        let (node, disk) = self.disk(node)?;
+        disk.cut_power(Duration::from_millis(wait_ms));
+        let killed = node.kill()?;
+        let mut evidence = vec![gone(&killed.processes)];
+        evidence.extend(killed.loss.iter().flat_map(Loss::evidence));
+        Ok(Value::Map(evidence))
+    }
+
+    fn impose(&self, node: &str, fault: u64, rule: &DiskRule) -> Result<Value, TargetError> {
+        self.disk(node)?.1.impose(fault, rule.clone());
+        Ok(Value::Nil)
+    }
+
+    fn lift(&self, node: &str, fault: u64) -> Result<Value, TargetError> {
+        let (_, disk) = self.disk(node)?;
+        disk.lift(fault)
+            .map_err(|error| TargetError(format!("cannot heal the disk of {node}: {error}")))
+    }
+
+    fn damage(&self, node: &str, path: &str, spots: &[Spot]) -> Result<Value, TargetError> {
+        let (_, disk) = self.disk(node)?;
+        disk.damage(path, spots)
+            .map_err(|error| TargetError(format!("cannot damage the files of {node}: {error}")))
+    }
+}
+
+/// Whether nodes can have disks of ours, or why not.
+pub(super) fn disks_here(are_wanted: bool, mode: Mode) -> Result<(), Unavailable> {
+    if !are_wanted {
+        return Err(no_disks());
+    }
+    if mode == Mode::Plain {
+        return Err(Unavailable {
+            cause: "in plain mode nodes have no mount namespaces, and so no disks of their own"
+                .into(),
+            remedy: "run without --plain on a machine that allows namespaces; `whitewater \
+                     doctor` says what this one lacks"
+                .into(),
+        });
+    }
+    disk::available()
+}
+
+/// The disk of a node, and where it says that the node is to crash.
+pub(super) fn open_disk(
+    node: &NodeSpec,
+    crashes: &mut Vec<Receiver<()>>,
+) -> Result<NodeDisk, ClusterError> {
+    let (crashed, said) = channel();
+    crashes.push(said);
+    let kept = node.data_dir.with_extension("unsynced");
+    NodeDisk::open(&node.data_dir, &kept, crashed).map_err(|error| ClusterError::File {
+        path: node.data_dir.display().to_string(),
+        error,
+    })
+}
+
+/// For each of these nodes, kills it when its disk says so. Ends with the node.
+pub(super) fn await_crashes(
+    nodes: &Arc<[Node]>,
+    crashes: Vec<Receiver<()>>,
+) -> Result<(), ClusterError> {
+    for (at, said) in crashes.into_iter().enumerate() {
+        let name = &nodes[at].spec.name;
+        let all = Arc::downgrade(nodes);
+        let watch = move || {
+            for () in said {
+                // What goes wrong shows when the fault is healed: its crash is not complete then.
+                let _ = all.upgrade().map(|all| all[at].kill());
+            }
+        };
+        let named = thread::Builder::new().name(format!("crash {name}"));
+        named.spawn(watch).map_err(|error| ClusterError::Node {
+            action: "watch the disk of",
+            node: name.to_string(),
+            error,
+        })?;
+    }
+    Ok(())
+}
+
+/// Why there are no disk faults when none were asked for.
+pub(crate) fn no_disks() -> Unavailable {
+    Unavailable {
+        cause: "the nodes' data folders are on this machine's own file system".into(),
+        remedy: "run with --disk-faults".into(),
+    }
+}

@@ -1,0 +1,72 @@
+//! A packet capture on a host, by its `tcpdump`.
+
+use std::fs::File;
+use std::io::{BufRead, BufReader};
+use std::net::Ipv4Addr;
+use std::path::Path;
+use std::process::{Child, Command, Stdio};
+
+use super::Agent;
+use crate::programs;
+use crate::remote::ledger::TOKEN;
+
+/// The capture ends after this many packets.
+const PACKETS_MAX: u32 = 5_000_000;
+
+/// A running capture. Dropping it ends it; every packet is written at once.
+pub(super) struct Capture(Child);
+
+impl Capture {
+    /// Captures the packets to and from these peers, except those of ssh. Returns once it listens.
+    pub fn start(
+        agent: &Agent,
+        file: &Path,
+        frame_bytes: u32,
+        peers: &[Ipv4Addr],
+    ) -> Result<Self, String> {
+        let failed = |error| format!("failed to start tcpdump: {error}");
+        let hosts: Vec<String> = peers.iter().map(|peer| format!("host {peer}")).collect();
+        let filter = format!(
+            "({}) and not tcp port {}",
+            hosts.join(" or "),
+            agent.ssh_port.unwrap_or(0)
+        );
+        let program = programs::find("tcpdump").ok_or("--pcap needs the program tcpdump there")?;
+        let child = Command::new(program)
+            .args(["-i", "any", "-p", "-U", "--immediate-mode", "-w", "-"])
+            .args([
+                "-s",
+                &frame_bytes.to_string(),
+                "-c",
+                &PACKETS_MAX.to_string(),
+                &filter,
+            ])
+            .env(TOKEN, &agent.token)
+            .stdin(Stdio::null())
+            .stdout(File::create(file).map_err(failed)?)
+            .stderr(Stdio::piped())
+            .spawn();
+        let mut capture = Capture(child.map_err(failed)?);
+        let mut said = Vec::new();
+        let mut lines = capture
+            .0
+            .stderr
+            .iter_mut()
+            .flat_map(|stderr| BufReader::new(stderr).lines().map_while(Result::ok));
+        let listens = lines.any(|line| {
+            said.push(line.clone());
+            line.contains("listening on")
+        });
+        match listens {
+            true => Ok(capture),
+            false => Err(format!("failed to capture packets: {}", said.join(" "))),
+        }
+    }
+}
+
+impl Drop for Capture {
+    fn drop(&mut self) {
+        let _ = self.0.kill();
+        let _ = self.0.wait();
+    }
+}

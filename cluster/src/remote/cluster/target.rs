@@ -1,0 +1,219 @@
+//! Faults on remote nodes: each call becomes a request to an agent.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use faults::{
+    Clock, Commands, DiskRule, Distortion, LimitShown, Membership, Name, NetworkAbility, Resource,
+    Rule, RuleCounts, Spot, Target, TargetError, Treatment, Unavailable,
+};
+use histories::Value;
+
+use super::{Placed, Remote, for_each, lock};
+use crate::remote::wire::{Ask, DiskRequest, Limited, from_json};
+use crate::remote::{net, netem};
+
+impl Target for Remote {
+    fn nodes(&self) -> Vec<Name> {
+        self.nodes
+            .iter()
+            .map(|node| Arc::clone(&node.name))
+            .collect()
+    }
+
+    fn kill(&self, node: &str) -> Result<Value, TargetError> {
+        self.evidence(node, Ask::Kill, 0)
+    }
+
+    fn terminate(&self, node: &str, grace_ms: u64) -> Result<Value, TargetError> {
+        self.evidence(node, Ask::Terminate { grace_ms }, grace_ms)
+    }
+
+    fn start(&self, node: &str) -> Result<Value, TargetError> {
+        self.evidence(node, Ask::Start, 0)
+    }
+
+    fn pause(&self, node: &str) -> Result<Value, TargetError> {
+        self.evidence(node, Ask::Pause, 0)
+    }
+
+    fn resume(&self, node: &str) -> Result<Value, TargetError> {
+        self.evidence(node, Ask::Resume, 0)
+    }
+
+    fn network(&self) -> Result<&dyn faults::Network, Unavailable> {
+        Ok(self)
+    }
+
+    fn clocks(&self) -> Result<&dyn faults::Clocks, Unavailable> {
+        self.all_allow(|examined| &examined.clocks)?;
+        Ok(self)
+    }
+
+    fn disks(&self) -> Result<&dyn faults::Disks, Unavailable> {
+        if self.lease.is_some() {
+            return Err(only_here(
+                "the nodes' data folders are on their containers' own file systems",
+            ));
+        }
+        if !self
+            .options
+            .get()
+            .is_some_and(|options| options.disk_faults)
+        {
+            return Err(crate::cluster::no_disks());
+        }
+        self.all_allow(|examined| &examined.disks)?;
+        Ok(self)
+    }
+
+    fn membership(&self) -> Result<&dyn Membership, Unavailable> {
+        match &self.membership {
+            Some(membership) => Ok(&**membership),
+            None => Err(crate::cluster::no_membership()),
+        }
+    }
+
+    fn commands(&self) -> Result<&dyn Commands, Unavailable> {
+        match &self.commands {
+            Some(commands) => Ok(&**commands),
+            None => Err(faults::no_commands()),
+        }
+    }
+
+    fn boots(&self) -> Result<&dyn faults::Boots, Unavailable> {
+        Err(only_here(
+            "nodes on hosts and in containers have the clocks of elapsed time of their machines",
+        ))
+    }
+
+    fn limits(&self) -> Result<&dyn faults::Limits, Unavailable> {
+        Ok(self)
+    }
+}
+
+/// Why a fault cannot be had on hosts or in containers.
+fn only_here(cause: &str) -> Unavailable {
+    Unavailable {
+        cause: cause.into(),
+        remedy: "run without --hosts and --docker, in the sandbox of one machine".into(),
+    }
+}
+
+impl faults::Network for Remote {
+    fn can(&self, ability: NetworkAbility) -> Result<(), Unavailable> {
+        match ability {
+            NetworkAbility::Cut => self.all_allow(|examined| &examined.cuts),
+            NetworkAbility::ResetConnections => self.all_allow(|examined| &examined.resets),
+            NetworkAbility::TreatPackets if self.lease.is_some() => {
+                Err(only_here("between containers there is no switch of ours"))
+            }
+            NetworkAbility::TreatPackets => self.all_allow(|examined| &examined.packets),
+        }
+    }
+
+    fn can_treat(&self, treatment: Treatment) -> Result<(), Unavailable> {
+        match netem::supports(treatment) {
+            true => self.can(NetworkAbility::TreatPackets),
+            false => Err(only_here(net::UNSUPPORTED)),
+        }
+    }
+
+    fn set_rules(&self, rules: &[Rule]) -> Result<(), TargetError> {
+        let placed = self.map.place_rules(rules)?;
+        let mut standing = lock(&self.rules);
+        match self.send_rules(&placed) {
+            Ok(()) => {
+                *standing = placed;
+                Ok(())
+            }
+            Err(error) => {
+                // Some hosts may have taken it. What fails here too is healed with the agent's end.
+                let _ = self.send_rules(&standing);
+                Err(TargetError(error.to_string()))
+            }
+        }
+    }
+
+    fn counts(&self, fault: u64) -> RuleCounts {
+        let count = |node: &Placed| {
+            node.session
+                .ask::<RuleCounts>(Ask::Counts { fault }, Duration::ZERO)
+        };
+        let mut sum = RuleCounts::default();
+        // The counts of a lost host are unknown.
+        for counts in for_each(&self.nodes, count).iter().flatten() {
+            crate::switch::add_counts(&mut sum, counts);
+        }
+        sum
+    }
+
+    fn reset_connections(
+        &self,
+        node: &str,
+        others: &[Name],
+        ports: &[u16],
+    ) -> Result<Value, TargetError> {
+        let mut peers = Vec::new();
+        for other in others {
+            peers.extend(&self.map.of(other)?.0);
+        }
+        let ports = ports.to_vec();
+        let count: u64 = self.ask(node, Ask::Reset { peers, ports }, 0)?;
+        let count = i64::try_from(count).unwrap_or(i64::MAX);
+        Ok(Value::Map(vec![("reset".into(), count.into())]))
+    }
+}
+
+impl faults::Clocks for Remote {
+    fn set_distortions(
+        &self,
+        node: &str,
+        clock: Clock,
+        distortions: &[(u64, Distortion)],
+    ) -> Result<Value, TargetError> {
+        let distortions = distortions.to_vec();
+        self.evidence(node, Ask::Distort { clock, distortions }, 0)
+    }
+}
+
+impl faults::Limits for Remote {
+    fn limit(
+        &self,
+        node: &str,
+        resource: Resource,
+        amount: Option<u64>,
+    ) -> Result<LimitShown, TargetError> {
+        let limited: Limited = self.ask(node, Ask::Limit { resource, amount }, 0)?;
+        Ok(LimitShown {
+            evidence: from_json(&limited.evidence),
+            was_reached: limited.was_reached,
+            is_reached: limited.is_reached,
+        })
+    }
+}
+
+impl faults::Disks for Remote {
+    fn arm_power_loss(&self, node: &str) -> Result<(), TargetError> {
+        self.evidence(node, Ask::Disk(DiskRequest::Arm), 0)
+            .map(drop)
+    }
+
+    fn lose_power(&self, node: &str, wait_ms: u64) -> Result<Value, TargetError> {
+        self.evidence(node, Ask::Disk(DiskRequest::LosePower { wait_ms }), wait_ms)
+    }
+
+    fn impose(&self, node: &str, fault: u64, rule: &DiskRule) -> Result<Value, TargetError> {
+        let rule = rule.clone();
+        self.evidence(node, Ask::Disk(DiskRequest::Impose { fault, rule }), 0)
+    }
+
+    fn lift(&self, node: &str, fault: u64) -> Result<Value, TargetError> {
+        self.evidence(node, Ask::Disk(DiskRequest::Lift { fault }), 0)
+    }
+
+    fn damage(&self, node: &str, path: &str, spots: &[Spot]) -> Result<Value, TargetError> {
+        let (path, spots) = (path.to_owned(), spots.to_vec());
+        self.evidence(node, Ask::Disk(DiskRequest::Damage { path, spots }), 0)
+    }
+}

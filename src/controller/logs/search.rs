@@ -1,0 +1,224 @@
+//! Searches one log for the failures that the system's definition names.
+
+use std::fs::File;
+use std::io::{self, BufRead, BufReader, Read, Seek, SeekFrom};
+use std::path::Path;
+use std::sync::Arc;
+
+use histories::Value;
+use systems::Definition;
+
+use super::{Excuses, LINE_CHARS_MAX};
+
+/// How many different failures of one log are listed.
+const LISTED_MAX: usize = 20;
+/// A longer line is searched in pieces.
+const LINE_BYTES_MAX: u64 = 64 * 1024;
+
+/// A search that can go on as the log grows.
+#[derive(Debug, Default)]
+pub(super) struct Search {
+    /// The log's name for people, such as `n1/stderr.log`.
+    pub name: String,
+    /// None if there is nothing to search for.
+    definition: Option<Arc<Definition>>,
+    offset: u64,
+    /// The whole lines before the offset.
+    lines: u64,
+    failures: Failures,
+    /// The failures that no fault explains.
+    count: u64,
+    /// Why a part of the log was not searched.
+    unread: Option<String>,
+}
+
+impl Search {
+    pub fn new(name: String, definition: Option<Arc<Definition>>) -> Self {
+        Search {
+            name,
+            definition: definition.filter(|it| !it.logs.failures.is_empty()),
+            ..Search::default()
+        }
+    }
+
+    pub fn offset(&self) -> u64 {
+        self.offset
+    }
+
+    /// Starts at the beginning again, and keeps the failures found.
+    pub fn rewind(&mut self) {
+        (self.offset, self.lines) = (0, 0);
+    }
+
+    /// Gives up the part before `offset`.
+    pub fn skip_to(&mut self, offset: u64) {
+        if self.offset < offset {
+            self.offset = offset;
+            self.unread = Some(
+                "it grew faster than it could be searched (hint: a higher --log-limit)".to_owned(),
+            );
+        }
+    }
+
+    /// Searches the lines that begin before `end`.
+    pub fn read(&mut self, path: &Path, end: u64, excuses: &Excuses) {
+        if let Err(error) = self.read_lines(path, end, excuses) {
+            self.unread = Some(error.to_string());
+        }
+    }
+
+    fn read_lines(&mut self, path: &Path, end: u64, excuses: &Excuses) -> io::Result<()> {
+        let Some(definition) = &self.definition else {
+            return Ok(());
+        };
+        let (mut reader, mut bytes) = (BufReader::new(File::open(path)?), Vec::new());
+        reader.seek(SeekFrom::Start(self.offset))?;
+        while self.offset < end
+            && (&mut reader)
+                .take(LINE_BYTES_MAX)
+                .read_until(b'\n', &mut bytes)?
+                > 0
+        {
+            let line = String::from_utf8_lossy(&bytes);
+            let text = || line.trim().chars().take(LINE_CHARS_MAX).collect::<String>();
+            if definition.logs.is_failure(&line) {
+                let under = excuses.of(path, self.offset);
+                self.count += u64::from(under.is_none());
+                self.failures
+                    .add(&format!("{}:{}", self.name, self.lines + 1), &text(), under);
+            } else if self.failures.goes_on {
+                self.failures.pass(&text());
+            }
+            self.offset += bytes.len() as u64;
+            self.lines += u64::from(bytes.ends_with(b"\n"));
+            bytes.clear();
+        }
+        Ok(())
+    }
+
+    /// Returns the value of the history's event for these searches; none if nothing was searched for.
+    pub fn to_value<'a>(all: impl Iterator<Item = &'a Search>) -> Option<Value> {
+        let all: Vec<&Search> = all.filter(|it| it.definition.is_some()).collect();
+        let count = all.iter().map(|it| it.count).reduce(u64::saturating_add)?;
+        let lines = all
+            .iter()
+            .flat_map(|it| &it.failures.all)
+            .map(Failure::to_value);
+        let unread = all
+            .iter()
+            .filter_map(|it| Some(format!("{}: {}", it.name, it.unread.as_ref()?).into()));
+        Some(Value::Map(vec![
+            ("count".into(), count.cast_signed().into()),
+            ("lines".into(), Value::List(lines.collect())),
+            ("unread".into(), Value::List(unread.collect())),
+        ]))
+    }
+}
+
+/// A failure that a log tells of, and others like it.
+#[derive(Debug, Clone, PartialEq, Eq)]
+struct Failure {
+    /// Where it stands, the line, and the line after it: that has the message of many a panic.
+    text: String,
+    /// What it has in common with others: the line without its numbers, and the excuse.
+    common: (String, Option<String>),
+    count: u64,
+}
+
+impl Failure {
+    fn to_value(&self) -> Value {
+        let mut fields = vec![
+            ("text".into(), self.text.as_str().into()),
+            ("count".into(), Value::Int(self.count.cast_signed())),
+        ];
+        let under = self.common.1.as_deref();
+        fields.extend(under.map(|fault| ("under".into(), fault.into())));
+        Value::Map(fields)
+    }
+}
+
+/// The failures of one log, those that are alike together.
+#[derive(Debug, Default)]
+struct Failures {
+    all: Vec<Failure>,
+    /// Whether the line before this one told of the last of them.
+    goes_on: bool,
+}
+
+impl Failures {
+    /// Takes in a line that tells of a failure.
+    fn add(&mut self, place: &str, line: &str, under: Option<String>) {
+        let common = (line.replace(|c: char| c.is_ascii_digit(), ""), under);
+        let like = self.all.iter().position(|failure| failure.common == common);
+        self.goes_on = like.is_none() && self.all.len() < LISTED_MAX;
+        if let Some(at) = like {
+            self.all[at].count += 1;
+        } else if self.goes_on {
+            self.all.push(Failure {
+                text: format!("{place}: {line}"),
+                common,
+                count: 1,
+            });
+        }
+    }
+
+    /// Takes in any other line.
+    fn pass(&mut self, line: &str) {
+        if let (true, Some(last)) = (self.goes_on && !line.is_empty(), self.all.last_mut()) {
+            last.text.push_str(" | ");
+            last.text.push_str(line);
+        }
+        self.goes_on = false;
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn failures_that_are_alike_are_told_once_with_the_line_after() {
+        let mut failures = Failures::default();
+        failures.add("log:1", "thread 7 panicked", None);
+        failures.pass("the log has a gap");
+        failures.pass("stack backtrace:");
+        failures.add("log:9", "thread 8 panicked", None);
+        failures.pass("the log has a gap");
+        failures.add(
+            "log:12",
+            "thread 9 panicked",
+            Some("fault 1 (io-error)".to_owned()),
+        );
+        let told: Vec<(&str, u64)> = failures
+            .all
+            .iter()
+            .map(|it| (&*it.text, it.count))
+            .collect();
+        assert_eq!(
+            told,
+            [
+                ("log:1: thread 7 panicked | the log has a gap", 2),
+                ("log:12: thread 9 panicked", 1)
+            ]
+        );
+    }
+
+    #[test]
+    fn a_search_goes_on_where_it_stopped_and_counts_a_long_line_once() {
+        let file = tempfile::NamedTempFile::new().unwrap();
+        let long = "x".repeat(LINE_BYTES_MAX as usize + 5);
+        std::fs::write(
+            &file,
+            format!("one\n{long}\nthread 'main' panicked at a.rs\nwhy"),
+        )
+        .unwrap();
+        let mut search = Search::new("log".to_owned(), systems::builtin("raft-kv").ok());
+        search.read(file.path(), 5, &Excuses::default());
+        assert_eq!((search.offset, search.count), (4 + LINE_BYTES_MAX, 0));
+        search.read(file.path(), u64::MAX, &Excuses::default());
+        assert_eq!(
+            search.failures.all[0].text,
+            "log:3: thread 'main' panicked at a.rs | why"
+        );
+    }
+}
