@@ -112,6 +112,17 @@ pub(crate) fn element_in(text: &str) -> Option<Value> {
     }
 }
 
+/// Decodes elements. A corrupt one is kept as text, so that the checker reports it.
+pub(crate) fn elements_in(texts: impl IntoIterator<Item = impl AsRef<str>>) -> Value {
+    let element = |text: &str| element_in(text).unwrap_or_else(|| text.into());
+    Value::List(
+        texts
+            .into_iter()
+            .map(|text| element(text.as_ref()))
+            .collect(),
+    )
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

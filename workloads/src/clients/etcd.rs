@@ -43,7 +43,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value as Json;
 use tokio::time::Instant;
 
-use crate::clients::data::{element_in, element_text, number_in, text_of};
+use crate::clients::data::{element_text, elements_in, number_in, text_of};
 use crate::clients::http::Line;
 use crate::clients::route::{FAIL_PAUSE_MS, Route};
 use crate::clients::{Class, Data, Node};
@@ -355,7 +355,7 @@ async fn perform(
             };
             let text = found.text()?;
             match options.data {
-                Data::Register => number_in(text).ok_or_else(|| odd(text)),
+                Data::Register => Ok(number_in(text).unwrap_or_else(|| text.into())),
                 _ => Ok(text.into()),
             }
         }
@@ -400,7 +400,7 @@ async fn perform(
         (Data::List, "read") => {
             let found = call.read(key, serializable).await?;
             let text = found.as_ref().map_or(Ok(""), answer::Found::text)?;
-            elements(text.lines())
+            Ok(elements_in(text.lines()))
         }
         (Data::Set, "add") => {
             let element = element_text(value).ok_or_else(refusal)?;
@@ -449,7 +449,7 @@ async fn read_set(call: &mut Call<'_>, below: &str, serializable: bool) -> Step<
     // A set results from many writes, so no single revision wrote it.
     call.position = answer::position(&answer, None, serializable);
     let names = found.iter().map(|found| found.name_below(below));
-    elements(names.collect::<Step<Vec<&str>>>()?.into_iter())
+    Ok(elements_in(names.collect::<Step<Vec<&str>>>()?))
 }
 
 async fn add_to_counter(call: &mut Call<'_>, key: &str, amount: i64) -> Step<Value> {
@@ -514,11 +514,6 @@ async fn release(call: &mut Call<'_>, key: &str, held: &mut Vec<Held>) -> Step<V
     // Not before the answer: a release that certainly failed is tried again.
     held.swap_remove(place);
     Ok(released.into())
-}
-
-fn elements<'a>(texts: impl Iterator<Item = &'a str>) -> Step<Value> {
-    let elements = texts.map(|text| element_in(text).ok_or_else(|| odd(text)));
-    elements.collect::<Step<Vec<_>>>().map(Value::List)
 }
 
 /// Returns the outcome for a stored value that no client of this run could have written.

@@ -36,7 +36,7 @@ use histories::{Position, Value};
 use serde::{Deserialize, Serialize};
 use tokio::time::Instant;
 
-use crate::clients::data::{element_in, element_text, number_in, text_of};
+use crate::clients::data::{element_text, elements_in, number_in, text_of};
 use crate::clients::route::{FAIL_PAUSE_MS, Route};
 use crate::clients::{Class, Data, Node, standing};
 use crate::{Client, Completion, Invocation};
@@ -328,7 +328,8 @@ impl Call<'_> {
             self.catch_up(path).await?;
             let found = self.get(path, false).await?;
             self.position.stale = false;
-            let Some(new) = change(found.as_ref().map(|(value, _)| value.as_str())) else {
+            let value = found.as_ref().map(|(value, _)| value.as_str());
+            let Some(new) = change(value.filter(|value| *value != TOMBSTONE)) else {
                 // Nothing was written.
                 self.position.change = None;
                 return Ok(false);
@@ -345,6 +346,10 @@ impl Call<'_> {
         Err(forestalled())
     }
 }
+
+/// The value of a deleted key. A znode that is created again restarts at version 0, so a conditional
+/// write could overwrite a delete and a put that it never saw.
+const TOMBSTONE: &str = "\0deleted";
 
 /// Converts a `zxid` to a position.
 fn natural(zxid: i64) -> Option<u64> {
@@ -373,12 +378,14 @@ async fn perform(
     let element = || element_text(value).ok_or_else(refusal);
     match (options.data, &**f) {
         (Data::Register, "read") => match call.get(path, options.sync).await? {
-            Some((text, _)) => number_in(&text).ok_or_else(|| odd(&text)),
+            Some((text, _)) => Ok(number_in(&text).unwrap_or_else(|| text.into())),
             None => Ok(Value::Nil),
         },
         (Data::Kv, "get") => {
             let found = call.get(path, options.sync).await?;
-            Ok(found.map_or(Value::Nil, |(text, _)| text.into()))
+            Ok(found
+                .filter(|(text, _)| text != TOMBSTONE)
+                .map_or(Value::Nil, |(text, _)| text.into()))
         }
         (Data::Register, "write") | (Data::Kv, "put") => {
             call.put(path, &text(value)?).await.map(|()| Value::Nil)
@@ -395,7 +402,10 @@ async fn perform(
             let change = |found: Option<&str>| (found == old.as_deref()).then(|| new.clone());
             call.change(path, change).await.map(Value::from)
         }
-        (Data::Kv, "delete") => call.delete(path).await.map(Value::from),
+        (Data::Kv, "delete") => call
+            .change(path, |found| found.map(|_| TOMBSTONE.to_owned()))
+            .await
+            .map(Value::from),
         (Data::Kv, "append") => {
             let more = text(value)?;
             let change = |found: Option<&str>| Some(found.unwrap_or_default().to_owned() + &more);
@@ -411,7 +421,7 @@ async fn perform(
         (Data::List, "read") => {
             let found = call.get(path, options.sync).await?;
             let text = found.map_or_else(String::new, |(text, _)| text);
-            elements(text.lines().map(str::to_owned))
+            Ok(elements_in(text.lines()))
         }
         (Data::Set, "add") => {
             let child = format!("{path}/{}", escaped(&element()?));
@@ -419,7 +429,7 @@ async fn perform(
         }
         (Data::Set, "read") => {
             let names = call.children(path, options.sync).await?;
-            elements(names.iter().map(|name| unescaped(name)))
+            Ok(elements_in(names.iter().map(|name| unescaped(name))))
         }
         (Data::Lock, "acquire") => {
             let token = acquire(call, path, held).await?;
@@ -523,16 +533,4 @@ fn unescaped(name: &str) -> String {
     }
     bytes.extend_from_slice(rest.as_bytes());
     String::from_utf8(bytes).unwrap_or_else(|_| name.to_owned())
-}
-
-fn elements(texts: impl Iterator<Item = String>) -> Step<Value> {
-    let elements = texts.map(|text| element_in(&text).ok_or_else(|| odd(&text)));
-    elements.collect::<Step<Vec<_>>>().map(Value::List)
-}
-
-/// Returns the outcome for a value that no client of this run writes. Only reads call this, so it
-/// is a definite failure.
-fn odd(text: &str) -> Class {
-    let start: String = text.chars().take(200).collect();
-    Class::NotDone(format!("unexpected value {start:?}"))
 }

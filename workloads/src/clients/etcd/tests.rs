@@ -74,7 +74,7 @@ async fn operations_are_the_requests_they_should_be() {
             Register,
             invocation("read", Value::Nil),
             vec![ok(&kv("MDc="))],
-            "info n1: unexpected value \"07\"",
+            "ok \"07\"",
             key,
         ),
         (

@@ -1,6 +1,7 @@
 //! A session with one node, and the classification of its errors.
 
 use std::collections::HashMap;
+use std::future::poll_fn;
 use std::iter;
 use std::net::SocketAddr;
 
@@ -10,7 +11,7 @@ use tokio::task::JoinHandle;
 use tokio::time::{Instant, timeout_at};
 use tokio_postgres::error::{DbError, Severity};
 use tokio_postgres::types::{ToSql, Type};
-use tokio_postgres::{Client, Config, NoTls, Row, Statement};
+use tokio_postgres::{AsyncMessage, Client, Config, NoTls, Row, Statement};
 
 use super::{PostgresOptions, statements};
 use crate::Invocation;
@@ -67,8 +68,18 @@ impl sql::Session for Session {
             config.password(password);
         }
         let refused = |error| format!("no session: {}", describe(&error));
-        let (client, connection) = config.connect_raw(stream, NoTls).await.map_err(refused)?;
-        let mover = tokio::spawn(async move { drop(connection.await) });
+        let (client, mut connection) = config.connect_raw(stream, NoTls).await.map_err(refused)?;
+        let mover = tokio::spawn(async move {
+            while let Some(Ok(message)) = poll_fn(|context| connection.poll_message(context)).await
+            {
+                // The commit's success follows, but a failover may lose it. Closing the connection
+                // first makes the outcome unknown.
+                if matches!(message, AsyncMessage::Notice(notice) if notice.message().contains("wait for synchronous replication"))
+                {
+                    break;
+                }
+            }
+        });
         // From here on, dropping the session aborts the task.
         let mut session = Session {
             client,
@@ -284,7 +295,7 @@ pub(super) struct Refusal {
 }
 
 /// The SQLSTATE prefixes that indicate an unknown outcome or an internal error.
-const UNKNOWN_STATES: [&str; 6] = ["08", "40003", "58", "F0", "XX", "57P0"];
+const UNKNOWN_STATES: [&str; 7] = ["08", "40003", "53200", "58", "F0", "XX", "57P0"];
 
 impl Refusal {
     fn of(error: &DbError) -> Self {

@@ -82,13 +82,19 @@ async fn write(
     }
     bytes.extend(resp::command(&["EXEC"]));
     wire.send(&bytes, until).await.map_err(Class::Unknown)?;
+    let begun = wire
+        .receive(until, resp::parse)
+        .await
+        .map_err(Class::Unknown)?;
     let mut last = Resp::Nil;
     // The response to `EXEC` also reports earlier errors.
-    for _ in 0..effect.writes.len() + 2 {
+    for _ in 0..=effect.writes.len() {
         let answer = wire.receive(until, resp::parse).await;
         last = answer.map_err(Class::Unknown)?;
     }
     match &last {
+        // If `MULTI` was refused, the writes ran on their own.
+        _ if begun != Resp::Simple("OK".to_owned()) => Err(unexpected(&begun)),
         Resp::Nil => Ok(None),
         Resp::Error(error) => Err(refused(error)),
         Resp::Array(done)

@@ -75,7 +75,7 @@ fn kinds(requests: &[Vec<u8>]) -> Vec<i32> {
 #[tokio::test]
 async fn operations_are_the_requests_they_should_be() {
     use Data::{FencedLock, Kv, Lock, Register, Set};
-    let (create, delete, get, set, children, sync) = (1, 2, 4, 5, 8, 9);
+    let (create, get, set, children, sync) = (1, 4, 5, 8, 9);
     let names = |xid: i32| {
         Step::Reply(message(xid, 0, |writer| {
             writer.int(2).text("3").text("%22a%22")
@@ -96,7 +96,7 @@ async fn operations_are_the_requests_they_should_be() {
             Register,
             read(),
             vec![holds(1, "07", 0)],
-            "fail n1: unexpected value",
+            "ok \"",
             vec![get],
         ),
         (
@@ -158,16 +158,16 @@ async fn operations_are_the_requests_they_should_be() {
         (
             Kv,
             invocation("delete", Value::Nil),
-            vec![answer(1, 0)],
+            vec![answer(1, BAD_VERSION), holds(2, "7", 3), answer(3, 0)],
             "ok true",
-            vec![delete],
+            vec![set, get, set],
         ),
         (
             Kv,
             invocation("delete", Value::Nil),
-            vec![answer(1, NO_NODE)],
+            vec![answer(1, BAD_VERSION), holds(2, super::TOMBSTONE, 4)],
             "ok false",
-            vec![delete],
+            vec![set, get],
         ),
         (
             Kv,
