@@ -128,12 +128,7 @@ fn too_little_time_is_no_campaign() {
     let (_lock, store) = (cluster_lock(), store());
     campaign(store.path(), &["--time", "3s", "--run-time", "3s"])
         .expect(4)
-        .says(&[
-            "no run was made",
-            "--run-time",
-            "--time",
-            "0 of 20 runs made",
-        ]);
+        .says(&["no run was made", "--run-time", "--time", "0 runs made"]);
     let summary = read_json(&folder(store.path()).join("campaign.json"));
     assert_eq!(
         (&summary["verdict"], &summary["exit"]),

@@ -14,7 +14,7 @@ use crate::support::{
 
 /// Whether nodes can have disks of their own here; says so where they cannot.
 #[track_caller]
-fn has_disks() -> bool {
+pub fn has_disks() -> bool {
     if !has_namespaces() {
         return false;
     }

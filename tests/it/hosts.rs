@@ -64,13 +64,13 @@ fn a_host_that_cannot_be_used_says_why() {
 }
 
 /// `run` on the lab's three hosts, with a store, and whatever else.
-fn on_three(lab: &Lab, store: &Path, args: &[&str]) -> Command {
+pub fn on_three(lab: &Lab, store: &Path, args: &[&str]) -> Command {
     let common = ["run", "--hosts", "h1,h2,h3", "--store", text(store)];
     lab.command(&[&common, args].concat())
 }
 
 /// A run with a cut in force on every host.
-fn cut_in_force(lab: &Lab, store: &Path) -> Running {
+pub fn cut_in_force(lab: &Lab, store: &Path) -> Running {
     let args = [
         "--time",
         "10m",

@@ -215,16 +215,25 @@ impl Lab {
         run(self.holders[usize::from(number)].inside("mount", &words));
     }
 
+    /// Runs a script on a host, or on the controller's side for 0, and returns its output.
+    pub fn shell(&self, number: u8, script: &str) -> String {
+        run(self.holders[usize::from(number)].inside("sh", &["-c", script]))
+    }
+
     /// What nf_tables has on a host.
     pub fn tables(&self, number: u8) -> String {
         run(self.holders[usize::from(number)].inside("nft", &["list", "tables"]))
     }
 
-    /// The folders that are left on a host.
+    /// The folders that are left on a host, except the cache of the executable.
     pub fn folders(&self, number: u8) -> Vec<String> {
         let host = &self.holders[usize::from(number)];
         let listed = run(host.inside("ls", &["-A", text(&self.tmp(number))]));
-        listed.lines().map(str::to_owned).collect()
+        listed
+            .lines()
+            .filter(|name| !name.starts_with(".whitewater-agent-"))
+            .map(str::to_owned)
+            .collect()
     }
 
     /// Every process of an agent or a node on a host, as `pid command line`.

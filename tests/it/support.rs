@@ -101,8 +101,12 @@ impl Output {
     /// Requires that each of these was said, on whichever stream.
     #[track_caller]
     pub fn says(self, texts: &[&str]) -> Self {
+        // Long lines are wrapped.
+        let unwrapped = self.stdout.split_whitespace().collect::<Vec<_>>().join(" ");
         for text in texts {
-            let said = self.stdout.contains(text) || self.stderr.contains(text);
+            let said = [&self.stdout, &self.stderr, &unwrapped]
+                .iter()
+                .any(|it| it.contains(text));
             assert!(said, "nothing says {text:?}: {self}");
         }
         self

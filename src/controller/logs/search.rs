@@ -207,18 +207,13 @@ mod tests {
     fn a_search_goes_on_where_it_stopped_and_counts_a_long_line_once() {
         let file = tempfile::NamedTempFile::new().unwrap();
         let long = "x".repeat(LINE_BYTES_MAX as usize + 5);
-        std::fs::write(
-            &file,
-            format!("one\n{long}\nthread 'main' panicked at a.rs\nwhy"),
-        )
-        .unwrap();
-        let mut search = Search::new("log".to_owned(), systems::builtin("raft-kv").ok());
+        std::fs::write(&file, format!("one\n{long}\npanic: a gap\nwhy")).unwrap();
+        let definition = include_str!("../../../systems/raft-kv.toml").to_owned()
+            + "[logs]\nfailures = ['^panic: ']";
+        let mut search = Search::new("log".to_owned(), Some(toml::from_str(&definition).unwrap()));
         search.read(file.path(), 5, &Excuses::default());
         assert_eq!((search.offset, search.count), (4 + LINE_BYTES_MAX, 0));
         search.read(file.path(), u64::MAX, &Excuses::default());
-        assert_eq!(
-            search.failures.all[0].text,
-            "log:3: thread 'main' panicked at a.rs | why"
-        );
+        assert_eq!(search.failures.all[0].text, "log:3: panic: a gap | why");
     }
 }

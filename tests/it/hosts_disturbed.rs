@@ -1,0 +1,162 @@
+//! Hosts that are shared, unreliable or dirty, and the faults that need root on them.
+
+use std::fs;
+
+use nix::sys::signal::Signal;
+
+use crate::hosts::{cut_in_force, on_three};
+use crate::lab::Lab;
+use crate::support::{Running, cluster_lock, only_run, store, text, there_is};
+
+#[test]
+fn leftovers_are_found_without_a_ledger_and_on_a_full_disk() {
+    let Some(lab) = Lab::new(1) else { return };
+    let (_lock, store) = (cluster_lock(), store());
+    let leave = "nft add table inet whitewater_0123456789; nft add table inet whitewater_mine; \
+                 tc qdisc add dev eth0 root handle 5757: htb; \
+                 WHITEWATER_AGENT=whitewater-0123456789 setsid sleep 100 > /dev/null 2>&1 &";
+    lab.mount_tmp(1, "size=100m");
+    lab.shell(1, leave);
+    lab.whitewater(&["doctor", "--hosts", "h1"])
+        .says(&["no   nothing left", "3 found"]);
+    let filler = lab.tmp(1).join("filler");
+    lab.shell(1, &format!("! cat /dev/zero > {}", text(&filler)));
+    let removed = [
+        "removed the table inet whitewater_0123456789",
+        "ended the processes",
+        "removed the packet faults of eth0",
+    ];
+    lab.whitewater(&["heal", "--hosts", "h1"])
+        .expect(0)
+        .says(&removed);
+    lab.shell(1, &format!("rm {}; {leave}", text(&filler)));
+    lab.whitewater(&[
+        "run",
+        "--hosts",
+        "h1",
+        "--time",
+        "1s",
+        "--faults",
+        "none",
+        "--store",
+        text(store.path()),
+    ])
+    .expect(0)
+    .says(&removed);
+    assert_eq!(lab.tables(1), "table inet whitewater_mine\n");
+}
+
+#[test]
+fn a_second_run_is_refused_and_disturbances_are_in_the_verdict() {
+    let Some(lab) = Lab::new(3) else { return };
+    let (_lock, store, other) = (cluster_lock(), store(), store());
+    let running = cut_in_force(&lab, store.path());
+    Running::start(on_three(&lab, other.path(), &[]))
+        .finish()
+        .expect(4)
+        .says(&["another run is using this host"]);
+    lab.whitewater(&["heal", "--hosts", "h1"])
+        .says(&["a run is under way"]);
+    assert!(lab.tables(1).contains("whitewater"));
+    lab.shell(
+        0,
+        "ip link set cable2 nomaster; sleep 3; ip link set cable2 master bridge0",
+    );
+    (1..=3).for_each(|host| drop(lab.shell(host, "nft flush ruleset")));
+    running.signal(Signal::SIGTERM);
+    running.finish().expect(3).says(&[
+        "host h2: no answer for",
+        "had ended early: another program removed its rules",
+    ]);
+    lab.assert_nothing_left();
+}
+
+#[test]
+fn hosts_have_disks_captures_teardown_and_a_data_folder() {
+    let Some(lab) = Lab::new(3).filter(|_| there_is("tcpdump", "--version")) else {
+        return;
+    };
+    let (_lock, store) = (cluster_lock(), store());
+    let (system, data) = (lab.path("system.toml"), lab.path("data"));
+    let teardown = "[[teardown]]\ncommand = [\"touch\", \"{data}/torn-down\"]\n";
+    fs::write(
+        &system,
+        [include_str!("../../systems/raft-kv.toml"), teardown].concat(),
+    )
+    .unwrap();
+    let run = |options: &str| {
+        let mut command = on_three(
+            &lab,
+            store.path(),
+            &["--system", text(&system), "--data-dir", text(&data)],
+        );
+        command.args(options.split(' '));
+        Running::start(command).finish().expect(0)
+    };
+    run("--time 6s --seed 2 --faults power-loss,slow-fsync --fault-interval 800ms --fault-duration 300ms --pcap").says(&["heal power-loss"]);
+    let capture = only_run(store.path()).join("nodes/n1/packets.pcap");
+    assert!(
+        lab.shell(
+            0,
+            &format!("tcpdump -n -c 1 -r - host 10.99.0.2 < {}", text(&capture))
+        )
+        .contains("10.99.0.1")
+    );
+    assert_eq!(fs::read_dir(&data).unwrap().count(), 0);
+    run("--time 1s --faults none --keep-data");
+    let kept = fs::read_dir(&data)
+        .unwrap()
+        .filter(|it| it.as_ref().unwrap().path().join("data/torn-down").exists());
+    assert_eq!(kept.count(), 3);
+    lab.assert_nothing_left();
+}
+
+#[test]
+fn packet_faults_take_effect_or_say_that_netem_is_missing() {
+    let Some(lab) = Lab::new(3) else { return };
+    let (_lock, store) = (cluster_lock(), store());
+    let has_netem = lab.shell(0, "unshare --net tc qdisc add dev lo root netem; echo $?") == "0\n";
+    let options = "--time 20s --seed 1 --faults delay,loss,duplicate,corrupt,rate-limit --fault-interval 1500ms --fault-duration 1s --fault-overlap 1";
+    let output = Running::start(on_three(
+        &lab,
+        store.path(),
+        &options.split(' ').collect::<Vec<_>>(),
+    ))
+    .finish();
+    match has_netem {
+        true => output.expect(0).says(&[
+            "heal delay",
+            "heal loss",
+            "heal duplicate",
+            "heal corrupt",
+            "heal rate-limit",
+        ]),
+        false => output
+            .expect(4)
+            .says(&["netem cannot be used", "sch_netem"]),
+    };
+    assert!(!lab.shell(1, "tc qdisc show").contains("htb"));
+    lab.assert_nothing_left();
+}
+
+#[test]
+fn an_ordinary_login_becomes_root_by_sudo() {
+    let Some(lab) = Lab::new(1).filter(|_| there_is("sudo", "--version")) else {
+        return;
+    };
+    // The user and the rule exist only in the host's mount namespace.
+    let setup = "chmod 755 .; chmod 1777 tmp1; cp /etc/passwd passwd; echo 'guest:*:54321:54321::/:/bin/sh' >> passwd; \
+                 mount --bind passwd /etc/passwd; mount -t tmpfs -o mode=755 none /etc/sudoers.d";
+    lab.shell(1, &format!("set -e; cd {}; {setup}", text(&lab.path(""))));
+    let doctor = |host| lab.whitewater(&["doctor", "--hosts", host]);
+    doctor("guest@h1")
+        .expect(0)
+        .says(&["no   partitions", "sudo:HOST"]);
+    doctor("sudo:guest@h1").expect(4).says(&["sudo -n true"]);
+    lab.shell(
+        1,
+        "echo 'guest ALL=(ALL) NOPASSWD: ALL' > /etc/sudoers.d/guest",
+    );
+    doctor("sudo:guest@h1").expect(0).says(&["yes  partitions"]);
+    lab.assert_nothing_left();
+}

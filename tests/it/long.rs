@@ -1,0 +1,36 @@
+//! A history that is larger than its memory limit gets the verdict that it gets as a whole.
+
+use serde_json::Value;
+
+use crate::support::{cluster_lock, only_run, run_in, store, text, whitewater};
+
+#[test]
+fn parts_and_the_whole_agree() {
+    let rows = [
+        (
+            "--faults pause --fault-interval 1s --fault-duration 100ms --history-format binary",
+            0,
+        ),
+        ("--faults none --workload set --availability 0.5", 0),
+        ("--faults none --bug follower-read --keep-going", 1),
+    ];
+    for (options, code) in rows {
+        let (_lock, store) = (cluster_lock(), store());
+        let options = format!(
+            "--nodes 3 --time 5s --seed 3 --ops-per-key 100 --check-memory 1 --json {options}"
+        );
+        let split = run_in(store.path(), &options.split(' ').collect::<Vec<_>>())
+            .expect(code)
+            .says(&["was split by key"])
+            .json();
+        let whole = whitewater(&["check", text(&only_run(store.path())), "--json"])
+            .expect(code)
+            .json();
+        let fields = |verdict: &Value| ["operations", "faults"].map(|name| verdict[name].clone());
+        assert_eq!(fields(&split), fields(&whole));
+        match code {
+            0 => assert_eq!(split["keys"], whole["keys"]),
+            _ => assert!(split["counterexample"].is_object(), "{split}"),
+        }
+    }
+}
