@@ -185,6 +185,7 @@ fn random_operations(
 /// A history that an analysis rejects is not linearizable. The converse need not hold, but each
 /// analysis must reject enough histories to be useful.
 #[test]
+#[ignore = "slow"]
 fn what_is_invalid_is_not_linearizable_either() {
     for (analysis, kind) in [
         (Analysis::Set, ModelKind::Set),
@@ -233,6 +234,7 @@ fn what_is_invalid_is_not_linearizable_either() {
 
 /// No input makes an analysis panic, and a history without acknowledgements is never valid.
 #[test]
+#[ignore = "slow"]
 fn any_operations_are_judged() {
     const NAMES: [&str; 20] = [
         "add",

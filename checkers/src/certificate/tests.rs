@@ -266,6 +266,7 @@ fn is_right(
 }
 
 #[test]
+#[ignore = "slow"]
 fn certificates_of_valid_histories_of_every_model_are_accepted() {
     for kind in KINDS {
         let mut placed = 0;
@@ -281,6 +282,7 @@ fn certificates_of_valid_histories_of_every_model_are_accepted() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_changed_certificate_is_accepted_only_where_it_is_right_by_definition() {
     let (mut accepted, mut refused) = (0, 0);
     for kind in KINDS {

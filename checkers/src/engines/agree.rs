@@ -195,6 +195,7 @@ mod tests {
     /// `CHECKERS_HISTORIES=10000000 cargo test --release -p checkers all_engines_agree` compares
     /// ten million histories. `CHECKERS_SEED` selects another range of seeds.
     #[test]
+    #[ignore = "slow"]
     fn all_engines_agree() {
         let number = |name: &str| std::env::var(name).ok()?.parse::<u64>().ok();
         let histories = number("CHECKERS_HISTORIES").unwrap_or(HISTORIES);

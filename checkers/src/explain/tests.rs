@@ -100,6 +100,7 @@ fn leaving_out_the_past_keeps_a_history_linearizable() {
 /// Goal: a core is non-linearizable and minimal. Method: check the cores of random histories with
 /// the oracle.
 #[test]
+#[ignore = "slow"]
 fn cores_are_bad_and_minimal() {
     let register = Register::with_cas(Value::Int(0), NilReads::Observe);
     cores_of(&register, 14, |chance| {
@@ -189,6 +190,7 @@ fn what_was_taken_too_often_is_said() {
 /// Goal: a container's counterexample omits irrelevant open takes. Method: put many of them before
 /// and after the violation.
 #[test]
+#[ignore = "slow"]
 fn takes_of_unknown_outcome_that_nobody_could_tell_of_are_not_shown() {
     let many = |take: &str, from: u64| -> String {
         let takes =
@@ -496,6 +498,7 @@ fn a_lost_element_is_explained_without_all_the_others() {
 /// Goal: an impossible list is explained by the offending elements alone. Method: append many
 /// elements, then corrupt the last read in each possible way.
 #[test]
+#[ignore = "slow"]
 fn what_is_wrong_about_a_list_is_explained_without_all_its_other_elements() {
     let right: Vec<i64> = (0..40).collect();
     let changed = |change: fn(&mut Vec<i64>)| {

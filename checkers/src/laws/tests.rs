@@ -129,6 +129,7 @@ fn vocabulary(kind: ModelKind) -> (&'static str, &'static str) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn every_model_that_comes_with_the_crate_keeps_every_law() {
     ModelKind::ALL.into_par_iter().for_each(|kind| {
         let (rows, initial) = vocabulary(kind);

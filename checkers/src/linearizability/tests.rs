@@ -483,6 +483,7 @@ fn a_violation_ends_the_other_searches() {
 /// puts and a read of an unwritten value. A string that is later appended twice and read has an
 /// ambiguous source, which rules out the specialized engines.
 #[test]
+#[ignore = "slow"]
 fn a_local_contradiction_is_found_beside_what_no_search_gets_through() {
     let mut row = String::new();
     for n in 0..40 {

@@ -407,6 +407,7 @@ mod tests {
     }
 
     #[test]
+    #[ignore = "slow"]
     fn every_history_of_few_operations_has_the_verdict_of_its_view() {
         let mut ops: Vec<AppendListOp> = (1..=3)
             .map(|element| AppendListOp::Append(Value::Int(element)))

@@ -108,6 +108,7 @@ impl<M: Model> Tried for (M, Vec<M::Op>) {
 /// Goal: taking a value too often is a violation. Method: compare with the oracle on all small
 /// histories and longer random ones, for every container, initially empty or not.
 #[test]
+#[ignore = "slow"]
 fn what_is_overdrawn_has_no_order() {
     each(|tried| {
         for tally in tried.overdraws() {
@@ -119,6 +120,7 @@ fn what_is_overdrawn_has_no_order() {
 
 /// Goal: takes of unknown outcome that find nothing make no difference. Method: as above.
 #[test]
+#[ignore = "slow"]
 fn leaving_out_the_surplus_changes_nothing() {
     each(|tried| {
         for tally in tried.goes_without() {

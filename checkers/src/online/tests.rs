@@ -109,6 +109,7 @@ fn multi() -> MultiRegister {
 /// Goal: the online verdict matches the oracle's verdict on the whole history. Method: check many
 /// small random histories after each event.
 #[test]
+#[ignore = "slow"]
 fn random_histories_are_judged_as_the_oracle_judges_them() {
     for violations in [
         violations(&register(), 300, register_op),

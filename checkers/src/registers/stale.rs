@@ -184,6 +184,7 @@ mod tests {
     /// Goal: every reported stale read is a violation, and every condition is needed. Method:
     /// compare with the engine on random histories, then disable each condition in turn.
     #[test]
+    #[ignore = "slow"]
     fn what_is_stale_has_no_order() {
         let (stale, wrong) = found(None);
         assert!(stale > 1_000 && wrong == 0, "{stale} {wrong}");

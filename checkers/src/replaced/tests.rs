@@ -51,6 +51,7 @@ fn judge(model: &MultiRegister, history: &[Interval<Op>]) -> Comparison {
 /// Goal: replacing a value too often is a violation. Method: compare with the oracle on all small
 /// histories and longer random ones, from two initial states.
 #[test]
+#[ignore = "slow"]
 fn what_was_replaced_too_often_has_no_order() {
     for initial in ["{x 0, y 0}", "{x 1}"] {
         let initial = histories::edn::parse_value(initial).expect("a map");

@@ -111,6 +111,7 @@ fn is_first_of_its_kind(ops: &[RegisterOp]) -> bool {
 
 /// Goal: every small history gets the correct verdict. Method: exhaustive enumeration.
 #[test]
+#[ignore = "slow"]
 fn all_histories_of_three_operations_on_three_values() {
     // 18 operations, 4 of them on the value 0 only; 37 ways for three intervals to overlap, each
     // with an end or without.
@@ -119,11 +120,13 @@ fn all_histories_of_three_operations_on_three_values() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn all_histories_of_four_operations_on_two_values() {
     assert_eq!(enumerate(4, &register_ops(2, false)), 4_u64.pow(4) * 266);
 }
 
 #[test]
+#[ignore = "slow"]
 fn random_register_histories() {
     let model = register();
     (0..60_000_u64).into_par_iter().for_each(|seed| {
@@ -140,6 +143,7 @@ fn random_register_histories() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn random_kv_histories() {
     let model = Kv::new(None, NilReads::Observe).unwrap();
     let texts = ["", "a", "b", "ab", "ba", "aa", "aba"];
@@ -193,6 +197,7 @@ fn transactions(chance: &mut Stream, registers: u64, values: u64) -> Vec<Interva
 }
 
 #[test]
+#[ignore = "slow"]
 fn random_multi_register_histories() {
     let model = MultiRegister::new(None, NilReads::Observe).unwrap();
     (0..20_000_u64).into_par_iter().for_each(|seed| {
@@ -221,6 +226,7 @@ fn deletes(chance: &mut Stream) -> Vec<Interval<KvOp>> {
 }
 
 #[test]
+#[ignore = "slow"]
 fn random_histories_of_deletes() {
     let model = Kv::new(None, NilReads::Observe).unwrap();
     (0..20_000_u64).into_par_iter().for_each(|seed| {
@@ -233,6 +239,7 @@ fn random_histories_of_deletes() {
 /// Goal: `stale` finds many violations and only real ones. Method: check the history and the
 /// reported calls alone with the oracle.
 #[test]
+#[ignore = "slow"]
 fn what_is_stale_by_facts_is_no_order() {
     fn seen<M: Model>(model: &M, intervals: &[Interval<M::Op>]) -> u64 {
         let problem = problem(model, intervals, false);

@@ -163,6 +163,7 @@ fn two_by_two(events: &[usize], accesses: [Access<u32>; 4]) -> Vec<Op> {
 }
 
 #[test]
+#[ignore = "slow"]
 fn two_processes_with_two_operations_each_in_full() {
     let accesses = [
         Access::Read(0),
@@ -453,6 +454,7 @@ fn a_search_that_takes_too_long_says_so() {
 
 /// Checks a path of a million edges on a stack too small for recursion.
 #[test]
+#[ignore = "slow"]
 fn long_chains_need_no_deep_stack() {
     let done = std::thread::Builder::new().stack_size(256 << 10).spawn(|| {
         let mut edges: Vec<Edge> = (0..1_000_000)

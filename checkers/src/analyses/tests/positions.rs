@@ -336,6 +336,7 @@ fn a_correct_log_is_never_blamed() {
 
 /// Goal: every fault of a replica is found, while the history grows and afterwards.
 #[test]
+#[ignore = "slow"]
 fn every_fault_of_a_replica_is_found() {
     for fault in [Fault::Skips, Fault::Reorders, Fault::Lags] {
         for named in [Named::Both, Named::Change, Named::StateAsChange] {

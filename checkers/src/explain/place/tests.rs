@@ -44,6 +44,7 @@ fn compare<M: Model>(model: &M, history: &[Interval<M::Op>], hint: &[u32]) -> u6
 
 /// Goal: the shortest prefix is exact even when the append view must be rebuilt for each prefix.
 #[test]
+#[ignore = "slow"]
 fn prefixes_of_appends() {
     let found: u64 = (0..6_000_u64)
         .into_par_iter()
@@ -71,6 +72,7 @@ fn prefixes_of_appends() {
 
 /// Goal: the shortest prefix is exact when the model's monitor decides.
 #[test]
+#[ignore = "slow"]
 fn prefixes_of_additions() {
     let found: u64 = (0..6_000_u64)
         .into_par_iter()

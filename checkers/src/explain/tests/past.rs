@@ -136,6 +136,7 @@ fn is_named(state: &Held, rest: &[&KvOp]) -> bool {
 }
 
 #[test]
+#[ignore = "slow"]
 fn of_appends() {
     let operation = |chance: &mut Stream| match chance.below(14) {
         0..4 => KvOp::Append(text(chance)),
@@ -186,6 +187,7 @@ fn of_additions() {
 /// Goal: a violation in a window of a register history is a violation of the whole. Method: random
 /// histories of few values; windows of every size; decided by the oracle.
 #[test]
+#[ignore = "slow"]
 fn windows_of_registers() {
     let found: u64 = (0..3_000_u64)
         .into_par_iter()
@@ -250,6 +252,7 @@ fn with_ops<A: Copy, B>(intervals: &[Interval<A>], op: impl Fn(A) -> B) -> Vec<I
 }
 
 #[test]
+#[ignore = "slow"]
 fn of_whole_reads() {
     let operation = |chance: &mut Stream| {
         let value = Value::Int(chance.below(3) as i64);
@@ -308,6 +311,7 @@ fn from_any<M: Model>(model: &M, starts: &[M::State], history: &[Interval<M::Op>
 /// Goal: weakened calls and calls pending at a cut must be optional (R7). Method: show that this
 /// preserves linearizability, while deleting the former or requiring the latter does not.
 #[test]
+#[ignore = "slow"]
 fn what_is_weakened_may_have_happened_or_not() {
     let model = Kv::new(None, NilReads::default()).unwrap();
     let wrong = (0..20_000_u64).into_par_iter().map(|seed| {

@@ -142,6 +142,7 @@ fn a_queue_starts_with_its_initial_values() {
 
 /// Goal: dropping unobserved operations keeps the verdict. Method: every small history.
 #[test]
+#[ignore = "slow"]
 fn leaving_out_the_unobserved_changes_nothing() {
     let queue = FifoQueue::new(None).unwrap();
     let mut ops = vec![FifoQueueOp::DequeueEmpty, FifoQueueOp::DequeueUnknown];

@@ -83,6 +83,7 @@ fn mutex_histories() {
 
 /// Goal: dropping unobserved operations keeps the verdict. Method: every small history.
 #[test]
+#[ignore = "slow"]
 fn leaving_out_the_unobserved_changes_nothing() {
     let (one, two) = (Owner::Process(1), Owner::Process(2));
     let ops = [

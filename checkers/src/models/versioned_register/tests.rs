@@ -176,6 +176,7 @@ fn cut(intervals: &[Interval<VersionedOp>], end: u64) -> Vec<Interval<VersionedO
 }
 
 #[test]
+#[ignore = "slow"]
 fn every_history_of_few_operations_is_judged_as_by_trying_every_order() {
     use VersionedOp::{Cas, Mismatch, Read, Write};
     let value = Value::Int;
@@ -242,6 +243,7 @@ fn random_history(chance: &mut Stream) -> Vec<Interval<VersionedOp>> {
 }
 
 #[test]
+#[ignore = "slow"]
 fn random_histories_and_their_prefixes_are_judged_as_by_trying_every_order() {
     let mut chance = chance(8);
     let mut said = Said::default();

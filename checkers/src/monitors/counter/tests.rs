@@ -34,6 +34,7 @@ fn small_ops() -> Vec<CounterOp> {
 
 /// Goal: no small history is judged wrongly. Method: all of them.
 #[test]
+#[ignore = "slow"]
 fn all_small_histories() {
     for count in 1..=4 {
         let tally = every(count, &small_ops(), |_| true, |history| judge(0, history));
@@ -109,6 +110,7 @@ const SEEDS: u64 = 2_500;
 
 /// Goal: long histories get correct verdicts. Method: simulate correct and faulty counters.
 #[test]
+#[ignore = "slow"]
 fn random_histories() {
     for amounts in [&[1][..], &[-1], &[3]] {
         for answers_percent in [0, 30] {

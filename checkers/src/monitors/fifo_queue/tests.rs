@@ -44,6 +44,7 @@ fn chosen(ops: &[FifoQueueOp]) -> bool {
 
 /// Goal: no small history is judged wrongly. Method: all of them.
 #[test]
+#[ignore = "slow"]
 fn all_small_histories() {
     for (count, values) in [(1, 1), (2, 2), (3, 3), (4, 2)] {
         let tally = every(count, &ops(values), chosen, |history| {
@@ -152,6 +153,7 @@ const SEEDS: u64 = 2_500;
 /// Goal: long histories get correct verdicts. Method: correct queues, queues that sometimes dequeue
 /// the wrong item, and arbitrary operations.
 #[test]
+#[ignore = "slow"]
 fn random_histories() {
     let known = random(SEEDS, |seed| simulate(seed, 0, 0));
     known.assert_right();

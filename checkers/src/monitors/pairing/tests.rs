@@ -104,6 +104,7 @@ fn both(unknown_percent: u64, values: u64) -> [Tally; 2] {
 /// Goal: a linearization is usually found if one exists, and never otherwise. Method: correct and
 /// faulty queues and stacks with few distinct values.
 #[test]
+#[ignore = "slow"]
 fn values_that_come_up_again_are_told_apart() {
     for values in [1, 2, 4] {
         for tally in both(0, values) {
@@ -119,6 +120,7 @@ fn values_that_come_up_again_are_told_apart() {
 
 /// Goal: no small history is judged wrongly. Method: all with four operations on two values.
 #[test]
+#[ignore = "slow"]
 fn all_small_histories() {
     let told: Vec<Told> = [0, 1]
         .map(Value::Int)

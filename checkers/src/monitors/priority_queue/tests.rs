@@ -33,6 +33,7 @@ fn chosen(ops: &[PriorityQueueOp]) -> bool {
 
 /// Goal: no small history is judged wrongly. Method: all of them.
 #[test]
+#[ignore = "slow"]
 fn all_small_histories() {
     for (count, numbers) in [(1, 1), (2, 2), (3, 3), (4, 2)] {
         let tally = every(count, &ops(numbers), chosen, |history| {

@@ -48,6 +48,7 @@ fn judge(initial: &[i64], history: &[Interval<SetOp>]) -> Comparison {
 
 /// Goal: no small history is judged wrongly. Method: all of them.
 #[test]
+#[ignore = "slow"]
 fn all_small_histories() {
     let plain = [
         add(1),

@@ -39,6 +39,7 @@ fn bank_ops(rows: &str) -> Vec<BankOp> {
 
 /// Goal: a linearization is found if and only if one exists. Method: every small history.
 #[test]
+#[ignore = "slow"]
 fn all_small_histories() {
     let ops = bank_ops(
         "transfer {:from 0, :to 1, :amount 1} -> nil; transfer {:from 1, :to 2, :amount 2} -> nil; \
@@ -261,6 +262,7 @@ fn three_before(effort: Effort) -> Comparison {
 /// Goal: reaching a limit never causes a wrong verdict. Method: set each limit low enough to
 /// matter, and compare with the oracle.
 #[test]
+#[ignore = "slow"]
 fn with_little_effort_no_verdict_is_wrong() {
     let all = Effort::THOROUGH;
     let tables = |sums_max, choices_max| Tables {

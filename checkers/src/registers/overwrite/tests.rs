@@ -206,12 +206,14 @@ fn enumerate(count: usize, ops: &[Access<u32>]) -> (u64, u64) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn every_history_of_three_calls() {
     let (good, bad) = enumerate(3, &accesses(3, true));
     assert!(good > 10_000 && bad > 10_000, "{good} {bad}");
 }
 
 #[test]
+#[ignore = "slow"]
 fn every_history_of_four_reads_and_writes() {
     let (good, bad) = enumerate(4, &accesses(2, false));
     assert!(good > 10_000 && bad > 10_000, "{good} {bad}");

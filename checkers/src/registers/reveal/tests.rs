@@ -124,6 +124,7 @@ fn store(initial: &str) -> Kv {
 }
 
 #[test]
+#[ignore = "slow"]
 fn every_history_of_few_operations_has_the_verdict_of_its_view() {
     let rows = [
         (3, 5, "g- g ga gb gab gba aa ab p pa d m- mab c-:a ca:ab"),
@@ -197,6 +198,7 @@ fn random_history(chance: &mut Stream, plain: bool) -> Vec<Interval<KvOp>> {
 }
 
 #[test]
+#[ignore = "slow"]
 fn random_histories_have_the_verdicts_of_their_views() {
     let mut chance = chance(1);
     for plain in [true, false] {

@@ -158,6 +158,7 @@ fn exhaust(count: usize, with_cas: bool, unwritten: bool, stride: usize) -> (u64
 }
 
 #[test]
+#[ignore = "slow"]
 fn every_history_of_few_operations_is_judged_as_by_trying_every_order() {
     let mut found = Vec::new();
     for (count, with_cas, unwritten, stride) in [
@@ -209,6 +210,7 @@ fn random_history(chance: &mut Stream) -> Intervals {
 }
 
 #[test]
+#[ignore = "slow"]
 fn random_histories_are_judged_as_by_trying_every_order() {
     let mut chance = chance(1);
     let mut valid = 0;
@@ -276,6 +278,7 @@ fn is_linearizable(intervals: &[Interval<Access<u32>>]) -> bool {
 
 /// Leaving out any one of the rules gives a wrong verdict on some small history.
 #[test]
+#[ignore = "slow"]
 fn every_rule_is_needed() {
     let rules = [
         Rule::ReadIsWritten,

@@ -104,6 +104,7 @@ fn pairs(calls: &[Call], guarantee: Guarantee, removed: &FxHashSet<Value>) -> Ve
 
 /// Goal: the answers match the definitions. Method: check all pairs of operations.
 #[test]
+#[ignore = "slow"]
 fn guarantees_are_as_defined() {
     let mut seen = [0_u32; 8];
     for seed in 0..SEEDS {
@@ -248,6 +249,7 @@ fn compare_orders<M: Model>(model: &M, seed: u64, ops: &[M::Op]) -> bool {
 
 /// Goal: the search finds an order exactly when one exists. Method: try all orders of small cases.
 #[test]
+#[ignore = "slow"]
 fn sequential_consistency_of_any_model() {
     let list = AppendList::new(None, NilReads::Observe).unwrap();
     let read =

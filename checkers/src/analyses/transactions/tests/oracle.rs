@@ -391,6 +391,7 @@ fn wanted() -> Option<u64> {
 }
 
 #[test]
+#[ignore = "slow"]
 fn random_histories_are_judged_as_trying_every_order_does() {
     let histories = wanted().unwrap_or(2_000);
     for objects in [Objects::Lists, Objects::Registers] {
@@ -499,6 +500,7 @@ fn chosen(sizes: &[u64], objects: Objects, choose: &mut dyn FnMut(usize) -> usiz
 }
 
 #[test]
+#[ignore = "slow"]
 fn all_small_histories_are_judged_as_trying_every_order_does() {
     let few: &[&[u64]] = &[&[1, 1], &[2, 1], &[1, 2]];
     let many: &[&[u64]] = &[

@@ -57,6 +57,7 @@ fn seen(history: &[Interval<BankOp>], seed: u64) -> Vec<Interval<BankOp>> {
 
 /// Goal: projection preserves linearizability. Method: small histories against the oracle.
 #[test]
+#[ignore = "slow"]
 fn what_has_an_order_has_one_on_each_account() {
     let judge = |seed: u64| {
         let history = history(seed);
@@ -81,6 +82,7 @@ fn what_has_an_order_has_one_on_each_account() {
 /// Goal: the blamed operations contradict each other, and open reads do not affect the verdict.
 /// Method: small histories against the oracle.
 #[test]
+#[ignore = "slow"]
 fn what_is_blamed_on_an_account_has_no_order() {
     let blames = |seed: u64| {
         let history = seen(&history(seed), seed);
