@@ -16,6 +16,7 @@ mod input;
 mod jepsen;
 mod known;
 pub mod maelstrom;
+mod manual;
 mod replay;
 mod run;
 mod runs;
@@ -30,7 +31,8 @@ use std::process::ExitCode;
 use clap::Parser;
 
 use crate::controller::{self, CONDUCTOR};
-use crate::reports::progress::say;
+use crate::reports::colour;
+use crate::reports::progress::{self, say};
 use crate::reports::terminal::harmless;
 use args::{Cli, Command};
 use exit::Exit;
@@ -85,6 +87,7 @@ pub fn run(args: impl IntoIterator<Item = OsString>) -> End {
             });
         }
     };
+    progress::set_quiet(cli.quiet);
     End::Command(match cli.command {
         Command::Run(args) => run::run(&args),
         Command::Check(args) => check::check(&args),
@@ -101,6 +104,8 @@ pub fn run(args: impl IntoIterator<Item = OsString>) -> End {
         Command::Init(args) => init::init(&args),
         Command::Doctor(args) => doctor::doctor(&args),
         Command::Heal(args) => heal::heal(&args),
+        Command::Completions(args) => manual::completions(&args),
+        Command::Man(args) => manual::man(&args),
         Command::RaftKv(args) => return End::Stage(raft_kv::cli::run(args)),
     })
 }
@@ -155,7 +160,21 @@ fn write_junit<E: std::fmt::Display>(
 /// `| head`) is no error.
 fn print(text: &str) {
     use std::io::Write;
-    let _ = std::io::stdout()
-        .lock()
-        .write_all(harmless(text).as_bytes());
+    let text = harmless(text);
+    let text = if colour::is_wanted() {
+        colour::verdicts(&text).into()
+    } else {
+        text
+    };
+    let _ = std::io::stdout().lock().write_all(text.as_bytes());
+}
+
+/// Prints a verdict's text, or with `--quiet` its first line.
+fn print_verdict(text: &str) {
+    print(
+        text.split_inclusive('\n')
+            .next()
+            .filter(|_| progress::is_quiet())
+            .unwrap_or(text),
+    );
 }

@@ -20,13 +20,13 @@ use crate::units::ms;
 mod environment;
 mod exits;
 mod logs;
-mod losses;
+pub(crate) mod losses;
 pub(crate) mod named_models;
 mod nodes;
 pub mod of_maelstrom;
 pub(crate) mod parts;
 mod protocol;
-mod terms;
+pub(crate) mod terms;
 
 /// The nemesis' event for a node that ended by itself: value `{node, text}`.
 pub const NODE_EXIT: &str = "node-exit";
@@ -51,6 +51,8 @@ pub const CUT_SHORT: &str = "cut-short";
 /// The problems say of each node why it does not serve, nil for one that does; the logs, how those of nodes
 /// in doubt end; and the nodes without data have written nothing to disk.
 pub const NODES: &str = "nodes";
+/// The nemesis event that ties a packet capture to the run's time: value `{zero_unix_us}`.
+pub const CAPTURE: &str = "capture";
 /// The nemesis event for a disturbance that no fault caused. Its value is a sentence.
 pub const DISTURBANCE: &str = "disturbance";
 

@@ -11,6 +11,7 @@ pub mod cli;
 pub mod controller;
 pub mod coverage;
 pub mod criteria;
+pub mod diagnosis;
 pub mod interrupt;
 pub mod judge;
 pub mod known;
@@ -21,8 +22,10 @@ pub mod reports;
 pub mod roles;
 pub mod store;
 pub mod versions;
+pub mod violations;
 pub mod zoo;
 
+mod catalog;
 mod log_times;
 mod serve;
 mod units;
@@ -37,6 +40,7 @@ use interrupt::Interrupt;
 use judge::Judged;
 use plan::Plan;
 use store::{RunFolder, StoreError};
+use violations::Violations;
 
 /// What became of a run.
 #[derive(Debug)]
@@ -58,6 +62,8 @@ pub struct Outcome {
     pub online: online::Findings,
     /// What could not be written, such as the report on a full disk, or not be judged.
     pub complaints: Vec<String>,
+    /// Every key in violation.
+    pub violations: Violations,
 }
 
 /// Makes the run that a plan describes and judges what its clients saw.
@@ -74,7 +80,16 @@ pub fn run(
     let folder = RunFolder::create(store, plan)?;
     let mut beside = online::Beside::start(plan, &folder);
     let conducted = controller::conduct(plan, &folder, interrupt, &mut |notice| {
-        beside.pass_on(notice, watch);
+        beside.pass_on(notice, &mut |notice| {
+            if let Notice::Progress(progress) = notice {
+                // Only for `runs` and `serve`.
+                let _ = folder.write(
+                    catalog::PROGRESS_FILE,
+                    reports::progress::describe(progress, plan.duration_ms).as_bytes(),
+                );
+            }
+            watch(notice);
+        });
     });
     let mut outcome = Outcome {
         folder,
@@ -85,13 +100,20 @@ pub fn run(
         stopped: conducted.stopped,
         online: beside.finish(),
         complaints: Vec::new(),
+        violations: Violations::default(),
     };
     // The live check's result must survive a kill during the final check. A failure to write it is
     // reported by the second write.
     let _ = reports::write_verdict(&outcome);
     outcome.failure = conducted.failure;
     match judge_run(&outcome) {
-        Ok(judged) => outcome.judged = Some(judged),
+        Ok((history, judged)) => {
+            let model = criteria::Criteria::of_plan(plan)
+                .ok()
+                .and_then(|it| it.model);
+            outcome.violations = Violations::find(&history, &judged.report, model.as_ref());
+            outcome.judged = Some((history, judged));
+        }
         Err(why) => {
             outcome.failure.get_or_insert(why.into());
             outcome
@@ -106,6 +128,7 @@ pub fn run(
     }
     let unwritten = reports::write(&outcome);
     outcome.complaints.extend(unwritten);
+    let _ = std::fs::remove_file(outcome.folder.path().join(catalog::PROGRESS_FILE));
     Ok(outcome)
 }
 

@@ -4,8 +4,8 @@
 //! was first seen with that length at that time.
 
 use std::fs;
-use std::io;
-use std::path::Path;
+use std::io::{self, BufRead, BufReader};
+use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 const EXTENSION: &str = "times";
@@ -17,4 +17,76 @@ pub fn write(log: &Path, lengths: impl Iterator<Item = (u64, Duration)>) -> io::
         log.with_added_extension(EXTENSION),
         lines.collect::<String>(),
     )
+}
+
+/// A line of a log.
+#[derive(Debug, PartialEq, Eq)]
+pub struct Line {
+    pub number: u64,
+    pub time_ms: u64,
+    pub text: String,
+}
+
+/// Returns the logs below a folder that have an index, in order.
+pub fn logs_in(folder: &Path) -> Vec<PathBuf> {
+    let mut logs = Vec::new();
+    for entry in fs::read_dir(folder).into_iter().flatten().flatten() {
+        let path = entry.path();
+        match entry.file_type() {
+            Ok(kind) if kind.is_dir() => logs.extend(logs_in(&path)),
+            Ok(kind) if kind.is_file() && path.with_added_extension(EXTENSION).is_file() => {
+                logs.push(path)
+            }
+            _ => {}
+        }
+    }
+    logs.sort();
+    logs
+}
+
+/// Reads the lines of a log, each with the time of its first byte.
+pub fn read(log: &Path) -> io::Result<impl Iterator<Item = Line> + use<>> {
+    let index = fs::read_to_string(log.with_added_extension(EXTENSION))?;
+    let entry = |line: &str| {
+        line.split_once(' ')
+            .and_then(|(length, time)| length.parse().ok().zip(time.parse().ok()))
+    };
+    let index: Vec<(u64, u64)> = index.lines().map_while(entry).collect();
+    let lines = BufReader::new(fs::File::open(log)?)
+        .split(b'\n')
+        .map_while(Result::ok);
+    Ok((1..).zip(lines).scan(0, move |offset, (number, bytes)| {
+        let (_, time_ms) = *index.get(index.partition_point(|(length, _)| length <= offset))?;
+        *offset += bytes.len() as u64 + 1;
+        Some(Line {
+            number,
+            time_ms,
+            text: String::from_utf8_lossy(&bytes).into_owned(),
+        })
+    }))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_line_has_the_time_at_which_it_began() {
+        let folder = tempfile::tempdir().unwrap();
+        let log = folder.path().join("stderr.log");
+        fs::write(&log, "a\nb\ncc\nd").unwrap();
+        write(
+            &log,
+            [(4, 10), (5, 20), (8, 30)]
+                .map(|(length, ms)| (length, Duration::from_millis(ms)))
+                .into_iter(),
+        )
+        .unwrap();
+        let lines: Vec<String> = read(&log)
+            .unwrap()
+            .map(|it| format!("{} {} {}", it.number, it.time_ms, it.text))
+            .collect();
+        assert_eq!(lines, ["1 10 a", "2 10 b", "3 20 cc", "4 30 d"]);
+        assert_eq!(logs_in(folder.path()), [log]);
+    }
 }

@@ -1,6 +1,7 @@
 //! Reports: the same verdict for a terminal, for a program, for a CI server, for a browser. Each
 //! is a pure function of what is in the run folder.
 
+pub(crate) mod colour;
 pub mod context;
 pub mod html;
 pub mod json;
@@ -33,16 +34,20 @@ pub fn write(outcome: &Outcome) -> Vec<String> {
         write("messages.svg", diagram.svg().into_string());
     }
     if let Some((history, judged)) = &outcome.judged {
-        let input = html::Input {
-            plan: &outcome.plan,
+        let page = html::Page {
+            title: &outcome.name(),
             history,
             report: &judged.report,
-            folder: &outcome.name(),
-            replay_command: &outcome.replay_command(),
+            violations: &outcome.violations,
+            command: &outcome.replay_command(),
             checked_in_ms: Some(judged.elapsed_ms),
+            plan: Some(&outcome.plan),
+            folder: Some(outcome.folder.path()),
+            failure: outcome.why_not_made(),
             unavailable: &outcome.unavailable,
+            messages: diagram.as_ref(),
         };
-        write("report.html", html::render_with(&input, diagram.as_ref()));
+        write("report.html", page.render());
     }
     complaints
 }
@@ -86,7 +91,12 @@ impl Outcome {
             failure: self.why_not_made(),
             unavailable: &self.unavailable,
         };
-        Some(text::render(judged, history, &context))
+        Some(text::render_with_keys(
+            judged,
+            history,
+            &context,
+            self.violations.summary().as_deref(),
+        ))
     }
 
     /// The run folder as people see it: relative to the working directory where it is below.

@@ -4,7 +4,7 @@ mod listing;
 
 use std::convert::Infallible;
 use std::fs::File;
-use std::io::{self, Read};
+use std::io::{self, Read, Write};
 use std::net::{IpAddr, TcpListener};
 use std::path::{Path, PathBuf};
 use std::time::Duration;
@@ -21,11 +21,11 @@ use hyper::{Method, Request, Response, StatusCode};
 use hyper_util::rt::{TokioIo, TokioTimer};
 use percent_encoding::percent_decode_str;
 
+use crate::reports::html::POLICY;
+
 const CHUNK_BYTES: u64 = 64 << 10;
 const HTML: &str = "text/html; charset=utf-8";
 const TEXT: &str = "text/plain; charset=utf-8";
-/// Nodes write into the store, so nothing in it may run scripts or load anything.
-const POLICY: &str = "default-src 'none'; style-src 'unsafe-inline'";
 
 type Content = Box<dyn Read + Send>;
 
@@ -74,7 +74,9 @@ fn answer<B>(store: &Path, is_local: bool, request: &Request<B>) -> Response<Con
             "ask for localhost or an IP address\n",
         );
     }
-    match locate(store, request.uri().path()).and_then(|path| open(store, &path).ok()) {
+    match locate(store, request.uri().path())
+        .and_then(|path| open(store, &path, request.uri().query().unwrap_or("")).ok())
+    {
         Some((kind, content)) => response(StatusCode::OK, kind, content),
         None => refuse(StatusCode::NOT_FOUND, "the store has no such file\n"),
     }
@@ -101,17 +103,52 @@ fn locate(store: &Path, url_path: &str) -> Option<PathBuf> {
     (path.starts_with(store) && (path.is_dir() || path.is_file())).then_some(path)
 }
 
-fn open(store: &Path, path: &Path) -> io::Result<(&'static str, Content)> {
+fn open(store: &Path, path: &Path, query: &str) -> io::Result<(&'static str, Content)> {
+    if path.is_dir() && query == "archive" {
+        return Ok(("application/x-tar", archive(path)?));
+    }
     if path.is_dir() {
-        return Ok((HTML, Box::new(io::Cursor::new(listing::page(store, path)?))));
+        return Ok((
+            HTML,
+            Box::new(io::Cursor::new(listing::page(store, path, query)?)),
+        ));
     }
     let kind = match path.extension().and_then(|it| it.to_str()) {
         Some("html") => HTML,
         Some("svg") => "image/svg+xml",
-        Some("json" | "jsonl" | "log" | "toml" | "txt" | "xml" | "py") => TEXT,
+        Some("json" | "jsonl" | "log" | "toml" | "txt" | "times" | "xml" | "py") => TEXT,
         _ => "application/octet-stream",
     };
     Ok((kind, Box::new(File::open(path)?)))
+}
+
+/// Streams a folder as a tar archive. Links stay links, and sockets and pipes are left out.
+fn archive(folder: &Path) -> io::Result<Content> {
+    fn add(tar: &mut tar::Builder<io::PipeWriter>, path: &Path, name: &Path) -> io::Result<()> {
+        match path.symlink_metadata()?.file_type() {
+            kind if kind.is_dir() => path
+                .read_dir()?
+                .flatten()
+                .try_for_each(|entry| add(tar, &entry.path(), &name.join(entry.file_name()))),
+            kind if kind.is_file() || kind.is_symlink() => tar.append_path_with_name(path, name),
+            _ => Ok(()),
+        }
+    }
+    let ((reader, writer), folder) = (io::pipe()?, folder.to_owned());
+    std::thread::Builder::new()
+        .name("archive".to_owned())
+        .spawn(move || {
+            let mut tar = tar::Builder::new(writer);
+            tar.follow_symlinks(false);
+            // A broken header makes tar report that the archive is incomplete.
+            add(
+                &mut tar,
+                &folder,
+                Path::new(folder.file_name().unwrap_or_default()),
+            )
+            .or_else(|_| tar.get_mut().write_all(&[0xff; 512]))
+        })?;
+    Ok(Box::new(reader))
 }
 
 fn response(status: StatusCode, kind: &'static str, content: Content) -> Response<Content> {
@@ -119,7 +156,8 @@ fn response(status: StatusCode, kind: &'static str, content: Content) -> Respons
     *response.status_mut() = status;
     for (name, value) in [
         (CONTENT_TYPE, kind),
-        (CONTENT_SECURITY_POLICY, POLICY),
+        // Nodes write into the store, so only the report's own script may run.
+        (CONTENT_SECURITY_POLICY, POLICY.as_str()),
         (X_CONTENT_TYPE_OPTIONS, "nosniff"),
     ] {
         response

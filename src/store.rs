@@ -28,14 +28,6 @@ pub struct RunFolder {
     path: PathBuf,
 }
 
-/// What lists of runs read of a `verdict.json` or `campaign.json`.
-#[derive(Debug, serde::Deserialize)]
-pub(crate) struct StoredVerdict {
-    pub verdict: String,
-    pub reason: Option<String>,
-    pub operations: u64,
-}
-
 /// Why a run folder cannot be made, read or written.
 #[derive(Debug, thiserror::Error)]
 pub enum StoreError {

@@ -33,7 +33,7 @@ pub struct RunSummary {
     pub verdict: Verdict,
     /// Why, unless valid.
     pub reason: Option<String>,
-    /// Why the run was not made to its end, if so.
+    /// Why the run stopped early, if so.
     pub failure: Option<String>,
     /// The kinds of faults that this machine does not allow.
     pub unavailable: Vec<UnavailableFault>,

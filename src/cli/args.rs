@@ -7,6 +7,7 @@ use std::path::PathBuf;
 
 use clap::{Args, Parser, Subcommand, ValueEnum};
 
+pub use super::runs::RunFilter;
 use crate::plan::{DiskKind, HistoryFormat, NetworkBackend};
 use crate::store::DEFAULT_STORE;
 pub use searches::{CampaignArgs, MixArgs, ScenarioArgs, ZooArgs};
@@ -20,6 +21,9 @@ pub struct Cli {
     /// What to do.
     #[command(subcommand)]
     pub command: Command,
+    /// Show no progress; run, replay, maelstrom and check print only the verdict's line
+    #[arg(long, short, global = true)]
+    pub quiet: bool,
 }
 
 const EXIT_CODES: &str = "\
@@ -59,6 +63,10 @@ pub enum Command {
     Doctor(DoctorArgs),
     /// Remove what killed runs have left on this machine, on hosts, or in a Docker engine
     Heal(HealArgs),
+    /// Print a completion script for a shell
+    Completions(super::manual::CompletionsArgs),
+    /// Write the man pages into a folder
+    Man(super::manual::ManArgs),
     /// Serve as one node of the embedded system under test, a small Raft key-value store
     RaftKv(raft_kv::cli::Args),
 }
@@ -327,6 +335,9 @@ pub struct CheckArgs {
     /// Where the verdict is valid, write the proof: an order of the operations of each key
     #[arg(long, value_name = "CERT", conflicts_with = "verify")]
     pub certificate: Option<PathBuf>,
+    /// Write the report into this HTML file
+    #[arg(long, value_name = "FILE", conflicts_with = "verify")]
+    pub report: Option<PathBuf>,
     /// Instead of judging the history, check a proof written by --certificate (give the same other
     /// options as then)
     #[arg(long, value_name = "CERT", conflicts_with_all = ["check_time", "check_memory"])]
@@ -412,6 +423,9 @@ pub struct ReplayArgs {
 /// `runs`.
 #[derive(Debug, Clone, Args)]
 pub struct RunsArgs {
+    /// Which of them are listed.
+    #[command(flatten)]
+    pub filter: RunFilter,
     /// Where the runs are.
     #[command(flatten)]
     pub store: StoreArgs,

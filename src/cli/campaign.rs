@@ -7,7 +7,7 @@ use super::{fail, print};
 use crate::campaign::{self, Campaign, Course, Experiments, RUNS_UNLIMITED};
 use crate::plan;
 use crate::reports::json;
-use crate::reports::progress::{Display, say};
+use crate::reports::progress::{Display, inform, say};
 use crate::store;
 
 /// Makes the runs, tells of each, writes the summary.
@@ -32,7 +32,7 @@ pub fn campaign(args: &CampaignArgs) -> Exit {
         .junit
         .clone()
         .unwrap_or_else(|| folder.join("junit.xml"));
-    say(format_args!(
+    inform(format_args!(
         "campaign with seed {}: {} in {:.0} s",
         plan.seed,
         match args.runs {
@@ -61,7 +61,7 @@ pub fn campaign(args: &CampaignArgs) -> Exit {
                 campaign::write(so_far, &folder, &junit);
             }
             if let Some(run) = so_far.runs.last() {
-                say(format_args!("seed {}: {}", run.seed, run.message()));
+                inform(format_args!("seed {}: {}", run.seed, run.message()));
             }
         },
     );

@@ -17,14 +17,16 @@ use super::args::{CheckArgs, KeysArg, LimitArgs, NilReadsArg};
 use super::bounds::Bounds;
 use super::exit::Exit;
 use super::input::{Source, history_file, suggest};
-use super::{fail, jepsen, print};
+use super::{fail, jepsen, print, print_verdict};
 use crate::certificates::{self, WriteError};
 use crate::criteria::Criteria;
 use crate::judge::{Judged, judge, parts};
+use crate::plan::Plan;
 use crate::reports::json::{self, Document};
 use crate::reports::progress::say;
-use crate::reports::text;
+use crate::reports::{html, text};
 use crate::units::amount;
+use crate::violations::Violations;
 
 /// What to do about what must not happen.
 const DEFECT: &str = "(hint: this is a defect of the checker: please report it)";
@@ -35,7 +37,7 @@ pub fn check(args: &CheckArgs) -> Exit {
     if let Some(judged) = in_parts(args, &bounds).transpose() {
         bounds.end();
         return match judged {
-            Ok((part, judged)) => show(args, &part, &judged),
+            Ok((part, criteria, judged)) => show(args, &part, &criteria, &judged),
             Err(problem) => fail(Exit::Usage, problem),
         };
     }
@@ -66,7 +68,7 @@ pub fn check(args: &CheckArgs) -> Exit {
             if !args.numbers_by_value {
                 name_other_form(&history, &criteria, &mut judged.report);
             }
-            let exit = show(args, &history, &judged);
+            let exit = show(args, &history, &criteria, &judged);
             match &args.certificate {
                 Some(file) => match model_of(&criteria) {
                     Ok(model) => certify(args, file, &history, model, exit),
@@ -87,7 +89,10 @@ pub fn check(args: &CheckArgs) -> Exit {
 }
 
 /// Judges a long history in parts. Returns `None` if it is short or must be read whole.
-fn in_parts(args: &CheckArgs, bounds: &Bounds) -> Result<Option<(History, Judged)>, String> {
+fn in_parts(
+    args: &CheckArgs,
+    bounds: &Bounds,
+) -> Result<Option<(History, Criteria, Judged)>, String> {
     let is_changed =
         args.numbers_by_value || args.failed_cas.is_some() || matches!(args.keys, KeysArg::Tuple);
     let is_own = ["auto", "jsonl", "binary"].contains(&args.format.as_str());
@@ -111,7 +116,8 @@ fn in_parts(args: &CheckArgs, bounds: &Bounds) -> Result<Option<(History, Judged
     }
     warn_if_torn(parts.outline());
     let criteria = settle_criteria(args, &mut parts.outline().clone(), Format::Jsonl)?;
-    parts::judge_parts(parts, &criteria, &bounds.left(limits)).map(Some)
+    let (part, judged) = parts::judge_parts(parts, &criteria, &bounds.left(limits))?;
+    Ok(Some((part, criteria, judged)))
 }
 
 fn warn_if_torn(history: &History) {
@@ -123,13 +129,72 @@ fn warn_if_torn(history: &History) {
 }
 
 /// Prints the verdict and returns its exit code.
-fn show(args: &CheckArgs, history: &History, judged: &Judged) -> Exit {
+fn show(args: &CheckArgs, history: &History, criteria: &Criteria, judged: &Judged) -> Exit {
     if args.output.json {
         print_json(&Document::of_check(judged).with_history(history));
     } else {
-        print(&text::render(judged, history, &text::Context::default()));
+        print_verdict(&text::render(judged, history, &text::Context::default()));
     }
-    judged.report.verdict.into()
+    let exit = Exit::from(judged.report.verdict);
+    match args
+        .report
+        .as_ref()
+        .map(|file| (file, write_report(args, file, history, criteria, judged)))
+    {
+        Some((file, Err(error))) => {
+            let failed = fail(
+                Exit::Usage,
+                format!("failed to write {}: {error}", file.display()),
+            );
+            if exit == Exit::Violation {
+                exit
+            } else {
+                failed
+            }
+        }
+        _ => exit,
+    }
+}
+
+fn write_report(
+    args: &CheckArgs,
+    file: &Path,
+    history: &History,
+    criteria: &Criteria,
+    judged: &Judged,
+) -> std::io::Result<()> {
+    let source = history_file(&args.file)
+        .ok()
+        .and_then(|it| it.canonicalize().ok());
+    if source.is_some() && source == file.canonicalize().ok() {
+        return Err(std::io::Error::other("that is the history itself"));
+    }
+    let typed: Vec<String> = std::env::args_os()
+        .skip(1)
+        .map(|word| word.to_string_lossy().into_owned())
+        .collect();
+    let plan = Plan::read(&args.file.join("plan.toml")).ok();
+    let page = html::Page {
+        title: &args
+            .file
+            .file_name()
+            .unwrap_or(args.file.as_os_str())
+            .to_string_lossy(),
+        history,
+        report: &judged.report,
+        violations: &Violations::find(history, &judged.report, criteria.model.as_ref()),
+        command: &format!(
+            "whitewater {}",
+            shlex::try_join(typed.iter().map(String::as_str)).unwrap_or_default()
+        ),
+        checked_in_ms: Some(judged.elapsed_ms),
+        plan: plan.as_ref(),
+        folder: plan.as_ref().map(|_| &*args.file),
+        failure: None,
+        unavailable: &[],
+        messages: None,
+    };
+    std::fs::write(file, page.render())
 }
 
 /// Says so where a verdict may depend on the form of a number: a value was found that was written in

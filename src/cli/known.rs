@@ -9,7 +9,7 @@ use super::exit::Exit;
 use super::run::listen;
 use super::{fail, print, write_junit};
 use crate::known::{self, Behaviour, Listed, Row, Search, Table};
-use crate::reports::progress::say;
+use crate::reports::progress::{inform, say};
 use crate::reports::{json, junit};
 use crate::units::amount;
 
@@ -124,7 +124,7 @@ fn fetch(behaviours: &[&Behaviour]) -> Exit {
 }
 
 fn tell(row: &Row) {
-    say(format_args!(
+    inform(format_args!(
         "{}: {} after {}, {:.0} s: {}",
         row.known.name,
         row.status.name(),

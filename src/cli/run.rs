@@ -2,12 +2,12 @@
 
 use super::args::{OutputArgs, RunArgs};
 use super::exit::Exit;
-use super::{fail, print};
+use super::{fail, print, print_verdict};
 use crate::Outcome;
 use crate::interrupt::Interrupt;
 use crate::plan::{self, Plan};
 use crate::reports::json::{self, Document};
-use crate::reports::progress::{Display, say};
+use crate::reports::progress::{Display, inform, say};
 use crate::units::amount;
 
 /// Makes the run that was asked for.
@@ -85,7 +85,7 @@ fn announce(plan: &Plan) {
         [] => String::new(),
         bugs => format!(" with {}", bugs.join(", ")),
     };
-    say(format_args!(
+    inform(format_args!(
         "{} of {}{bugs}, {}, workload {}, {}, {:.1} s, seed {}",
         amount(plan.system.nodes.len() as u64, "node"),
         plan.system.name,
@@ -102,24 +102,24 @@ fn tell(outcome: &Outcome, output: &OutputArgs) -> Exit {
         print(&json::to_text(&Document::of_run(outcome)));
         print("\n");
     } else if let Some(text) = outcome.text() {
-        print(&text);
+        print_verdict(&text);
     }
     for complaint in &outcome.complaints {
         say(format_args!("whitewater: {complaint}"));
     }
-    match outcome.why_not_made() {
-        Some(failure) => {
-            let what = match outcome.judged {
-                Some(_) => "stopped early",
-                None => "could not be made",
-            };
-            say(format_args!("whitewater: the run {what}: {failure}"));
-            say(format_args!(
-                "whitewater: its folder is {}",
-                outcome.shown_path()
-            ));
-            outcome.exit()
-        }
-        None => outcome.exit(),
+    // The text's headline has the failure, unless a violation takes its place.
+    let is_stated = !output.json && outcome.judged.is_some() && outcome.exit() != Exit::Violation;
+    if let Some(failure) = outcome.why_not_made().filter(|_| !is_stated) {
+        let what = if outcome.judged.is_some() {
+            "stopped early"
+        } else {
+            "could not be made"
+        };
+        say(format_args!("whitewater: the run {what}: {failure}"));
+        say(format_args!(
+            "whitewater: its folder is {}",
+            outcome.shown_path()
+        ));
     }
+    outcome.exit()
 }

@@ -1,55 +1,102 @@
-//! `whitewater runs`: list the stored runs with their verdicts.
+//! `whitewater runs`: lists the stored runs with their verdicts.
+
+use clap::Args;
 
 use super::args::RunsArgs;
 use super::exit::Exit;
 use super::{fail, print};
-use crate::reports::terminal::one_line;
-use crate::store::{RunFolder, StoredVerdict};
+use crate::catalog::{self, Entry, FIELDS};
+use crate::reports::terminal::{one_line, width};
+use crate::store::RunFolder;
 
-/// Lists them, oldest first.
+/// Which runs are listed.
+#[derive(Debug, Clone, Default, Args)]
+pub struct RunFilter {
+    /// Only runs with this verdict
+    #[arg(long, value_parser = ["valid", "invalid", "unknown", "running", "none"])]
+    verdict: Option<String>,
+    /// Only runs with this cause, e.g. two-leaders (docs/report.md)
+    #[arg(long, value_name = "NAME")]
+    cause: Option<String>,
+    /// Only runs of this system
+    #[arg(long, value_name = "NAME")]
+    system: Option<String>,
+    /// Only runs of this workload
+    #[arg(long, value_name = "NAME")]
+    workload: Option<String>,
+    /// Only runs with this bug switched on
+    #[arg(long, value_name = "NAME")]
+    bug: Option<String>,
+    /// Only runs with this seed
+    #[arg(long, value_name = "N")]
+    seed: Option<String>,
+}
+
+/// Lists them, newest first.
 pub fn runs(args: &RunsArgs) -> Exit {
-    let folders = match RunFolder::list(&args.store.store) {
+    let store = &args.store.store;
+    let folders = match RunFolder::list(store) {
         Ok(folders) => folders,
         Err(error) => return fail(Exit::Usage, error),
     };
-    if folders.is_empty() {
-        print(&format!("no runs in {}\n", args.store.store.display()));
+    let RunFilter {
+        verdict,
+        cause,
+        system,
+        workload,
+        bug,
+        seed,
+    } = &args.filter;
+    let filters = [
+        ("verdict", verdict),
+        ("cause", cause),
+        ("system", system),
+        ("workload", workload),
+        ("bug", bug),
+        ("seed", seed),
+    ];
+    let filters: Vec<_> = filters
+        .iter()
+        .filter_map(|(name, value)| Some((*name, value.as_deref()?)))
+        .collect();
+    let read = |folder: &RunFolder| {
+        Some(Entry {
+            path: store.join(folder.path().file_name()?),
+            ..Entry::read(&folder.path().canonicalize().ok()?)?
+        })
+    };
+    let entries = catalog::select(folders.iter().filter_map(read).collect(), &filters, "time");
+    if entries.is_empty() {
+        print(&format!(
+            "no {}runs in {}\n",
+            if folders.is_empty() { "" } else { "such " },
+            store.display()
+        ));
         return Exit::Valid;
     }
-    print("verdict   operations  faults                 run\n");
-    for folder in &folders {
-        print(&line(folder, &args.store.store));
+    let widths = FIELDS.map(|name| {
+        entries
+            .iter()
+            .map(|entry| width(entry.field(name)))
+            .fold(name.len(), usize::max)
+    });
+    let print_row = |cells: [&str; 8], run: &str| {
+        let cells = cells
+            .iter()
+            .zip(widths)
+            .map(|(cell, width)| format!("{cell:<width$}  "));
+        print(&(one_line(&(cells.collect::<String>() + run)) + "\n"));
+    };
+    print_row(FIELDS, "run");
+    for entry in &entries {
+        print_row(
+            entry.fields.each_ref().map(String::as_str),
+            &entry.path.to_string_lossy(),
+        );
+        entry
+            .reason
+            .iter()
+            .for_each(|reason| print(&format!("    {}\n", one_line(reason))));
     }
     Exit::Valid
-}
-
-fn line(folder: &RunFolder, store: &std::path::Path) -> String {
-    let name = folder.path().file_name().unwrap_or_default();
-    let path = store.join(name);
-    let faults = folder.plan().map_or_else(
-        |_| "?".to_owned(),
-        |plan| {
-            let kinds: Vec<&str> = plan.faults.kinds.keys().map(|kind| kind.name()).collect();
-            if kinds.is_empty() {
-                "none".to_owned()
-            } else {
-                kinds.join(",")
-            }
-        },
-    );
-    let none = |reason: &str| ("none".to_owned(), "?".to_owned(), Some(reason.to_owned()));
-    let (verdict, operations, reason) = match std::fs::read(folder.verdict_path()) {
-        Ok(text) => match serde_json::from_slice::<StoredVerdict>(&text) {
-            Ok(stored) => (stored.verdict, stored.operations.to_string(), stored.reason),
-            Err(_) => none("its verdict.json cannot be read"),
-        },
-        Err(_) => none("it never came to a verdict"),
-    };
-    let reason = reason.map_or_else(String::new, |reason| {
-        format!("{:<45}{}\n", "", one_line(&reason))
-    });
-    format!(
-        "{verdict:<9} {operations:>10}  {faults:<21}  {}\n{reason}",
-        one_line(&path.to_string_lossy())
-    )
 }

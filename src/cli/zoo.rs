@@ -8,7 +8,7 @@ use super::args::ZooArgs;
 use super::exit::Exit;
 use super::run::listen;
 use super::{fail, print, write_junit};
-use crate::reports::progress::say;
+use crate::reports::progress::inform;
 use crate::reports::{json, junit};
 use crate::units::amount;
 use crate::zoo::{self, Method, Row, Zoo};
@@ -58,7 +58,7 @@ pub fn zoo(args: &ZooArgs) -> Exit {
 
 fn tell(row: &Row) {
     let how = row.reason.as_deref().unwrap_or("every run was valid");
-    say(format_args!(
+    inform(format_args!(
         "{}: {} after {}, {:.0} s: {how}",
         row.bug,
         row.status.name(),

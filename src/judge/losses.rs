@@ -54,7 +54,7 @@ pub(super) fn losses(nemesis: &[Event], faults: &[FaultSpan]) -> Vec<String> {
 }
 
 /// What the power failures that a fault made took, nodes that lost the same together.
-fn of_fault(fault: &FaultSpan) -> Vec<String> {
+pub(crate) fn of_fault(fault: &FaultSpan) -> Vec<String> {
     let mut losses: Vec<(String, Vec<&str>)> = Vec::new();
     for (node, loss) in lost(fault) {
         let parts = [unsynced_names(loss), unsynced_bytes(loss)];

@@ -28,8 +28,12 @@ pub(super) fn terms(nemesis: &[Event], faults: &[FaultSpan], recovered: bool) ->
     roles.said.iter().find(|role| role.term.is_some())?;
     let mut findings = Vec::new();
     if roles.terms_are_kept {
-        findings.extend(forgotten(&roles.said));
-        findings.extend(shared(&roles.said));
+        findings.extend(
+            forgotten(&roles.said)
+                .into_iter()
+                .chain(shared(&roles.said))
+                .map(|it| it.text),
+        );
     }
     if recovered && findings.is_empty() {
         findings.extend(went_back(&roles.said));
@@ -65,8 +69,15 @@ fn takes_what_was_synced(fault: &FaultSpan) -> bool {
     matches!(kind, Some(Kind::BitFlip | Kind::LyingFsync)) && fault.inject.is_some()
 }
 
+/// A report of a node that contradicts an earlier one.
+pub(crate) struct Breach {
+    pub at_ns: u64,
+    pub term: u64,
+    pub text: String,
+}
+
 /// Nodes whose own term went back.
-fn forgotten(said: &[Role]) -> Vec<String> {
+pub(crate) fn forgotten(said: &[Role]) -> Vec<Breach> {
     // Of each node the term that it must keep, and the last that it said, with the time.
     let mut known: BTreeMap<&str, (u64, u64, u64)> = BTreeMap::new();
     let mut findings = Vec::new();
@@ -77,11 +88,16 @@ fn forgotten(said: &[Role]) -> Vec<String> {
         }
         let Some(term) = role.term else { continue };
         if term < *kept {
-            findings.push(format!(
+            let text = format!(
                 "{} forgot its term: it was in term {kept}, and in term {term} at {}",
                 role.node,
                 seconds(role.at_ns)
-            ));
+            );
+            findings.push(Breach {
+                at_ns: role.at_ns,
+                term,
+                text,
+            });
             *kept = term;
         }
         if term != *last {
@@ -92,19 +108,24 @@ fn forgotten(said: &[Role]) -> Vec<String> {
 }
 
 /// Terms in which two nodes led.
-fn shared(said: &[Role]) -> Vec<String> {
-    let mut led: BTreeMap<u64, Vec<&str>> = BTreeMap::new();
+pub(crate) fn shared(said: &[Role]) -> Vec<Breach> {
+    let mut led: BTreeMap<u64, Vec<&Role>> = BTreeMap::new();
     for role in said.iter().filter(|role| role.leads) {
         let Some(term) = role.term else { continue };
         let nodes = led.entry(term).or_default();
-        if !nodes.contains(&&*role.node) {
-            nodes.push(&role.node);
+        if nodes.iter().all(|it| it.node != role.node) {
+            nodes.push(role);
         }
     }
     let shared = led.into_iter().filter(|(_, nodes)| nodes.len() > 1);
     let shared = shared.map(|(term, nodes)| {
         let count = amount(nodes.len() as u64, "leader");
-        format!("{count} in term {term}: {}", nodes.join(", "))
+        let names: Vec<&str> = nodes.iter().map(|role| &*role.node).collect();
+        Breach {
+            at_ns: nodes[1].at_ns,
+            term,
+            text: format!("{count} in term {term}: {}", names.join(", ")),
+        }
     });
     shared.collect()
 }

@@ -1,15 +1,18 @@
-//! The report of a run as one HTML page that needs nothing else: no network, no scripts.
+//! The report as one HTML page that needs no network.
 //!
-//! From the top down it answers: what is the verdict, why, what happened over time, what did the
-//! clients see just then, and what was done to the cluster.
+//! From the top: the verdict and its cause, the cluster and its logs around the violation, the clients'
+//! operations, the proof, and all checks and faults. Only the middle part needs the page's script.
 
-mod chart;
 mod cycle;
+mod explorer;
 mod facts;
 mod frame;
+mod issue;
 mod lanes;
 mod scale;
 mod tables;
+
+use std::path::Path;
 
 use checkers::{Counterexample, Report, Verdict};
 use histories::{History, Outcome};
@@ -19,9 +22,12 @@ use super::lamport::Diagram;
 use super::text::still_holds;
 use crate::controller::notice::UnavailableFault;
 use crate::coverage::coverage;
+use crate::diagnosis::diagnose;
 use crate::plan::Plan;
 use crate::reports::transactions::Violation;
 use crate::versions::versions;
+use crate::violations::Violations;
+pub(crate) use explorer::POLICY;
 use facts::{Facts, plain};
 use scale::duration;
 
@@ -48,96 +54,156 @@ pub struct Input<'a> {
 
 /// The page. The same input always gives the same page.
 pub fn render(run: &Input<'_>) -> String {
-    render_with(run, None)
-}
-
-/// The page with a diagram of messages, where the run has one.
-pub fn render_with(run: &Input<'_>, messages: Option<&Diagram>) -> String {
-    let facts = Facts::new(run.history);
-    let found = run.report.counterexample.as_ref();
-    let page = html! {
-        (DOCTYPE)
-        html lang="en" {
-            head {
-                meta charset="utf-8";
-                meta name="viewport" content="width=device-width, initial-scale=1";
-                // Whatever a history contains, the page loads and runs nothing.
-                meta http-equiv="Content-Security-Policy"
-                    content="default-src 'none'; style-src 'unsafe-inline'";
-                title { (run.report.verdict) " – " (run.folder) }
-                style { (PreEscaped(STYLE)) }
-            }
-            body {
-                (definitions())
-                (heading(run, &facts))
-                @if let Some(violation) = Violation::first(&run.report.checks, run.history) {
-                    (cycle::transactions(&violation))
-                }
-                h2 { "Checks" }
-                (tables::checks(run.report))
-                @if let Some(found) = found { (counterexample(&facts, found)) }
-                @if let Some(diagram) = messages {
-                    h2 { (diagram.title()) }
-                    div.messages.from-end[diagram.ends_in_violation()] tabindex="0" { (diagram.svg()) }
-                }
-                h2 { "Operations per second" }
-                (chart::rate(&facts))
-                h2 { "Latency" }
-                (chart::latency(&facts))
-                h2 { (timeline_title(&facts, found)) }
-                (lanes::timeline(&facts, found))
-                h2 { "Faults" }
-                (tables::coverage(&coverage(run.history), run.unavailable))
-                (tables::faults(&facts))
-                @let versions = versions(run.history);
-                @if !versions.is_empty() {
-                    h2 { "Versions" }
-                    (tables::versions(&versions))
-                }
-                h2 { "Leaders" }
-                (tables::leaders(&facts))
-                footer { "Whitewater " (env!("CARGO_PKG_VERSION")) ", run " (run.folder) }
-            }
-        }
+    let page = Page {
+        title: run.folder,
+        history: run.history,
+        report: run.report,
+        violations: &Violations::find(run.history, run.report, None),
+        command: run.replay_command,
+        checked_in_ms: run.checked_in_ms,
+        plan: Some(run.plan),
+        folder: None,
+        failure: None,
+        unavailable: run.unavailable,
+        messages: None,
     };
-    super::terminal::harmless(&page.into_string()).into_owned()
+    page.render()
 }
 
-/// Verdict, what was run, and how to run it again.
-fn heading(run: &Input<'_>, facts: &Facts) -> Markup {
-    let (plan, report) = (run.plan, run.report);
-    let verdict = report.verdict;
-    html! {
-        h1 { (run.folder) " " span.badge.(verdict.as_str()) { (verdict.as_str()) } }
-        @if let Some(reason) = &report.reason { p.reason { (reason) } }
-        @else if verdict == Verdict::Valid {
-            p.reason { "A correct system could have produced this history." }
-        }
-        @if run.history.torn {
-            p.warning { "The last line of the history was cut off in the middle and is left out: "
-                "the recorder did not end by itself." }
-        }
-        dl.facts {
-            (fact("system", &plan.system.name))
-            (fact("nodes", &nodes(plan)))
-            (fact("workload", &plan.workload.name))
-            (fact("model", if plan.check.model.is_empty() { "–" } else { &plan.check.model }))
-            (fact("clients", &plan.workload.clients.to_string()))
-            (fact("seed", &plan.seed.to_string()))
-            (fact("bugs switched on", &or_none(&plan.system.bugs)))
-            (fact("kinds of faults", &or_none(&plan.faults.kinds.keys().collect::<Vec<_>>())))
-            div.wide {
-                dt { "operations" }
-                dd {
-                    (report.operations) ": " (facts.count(Outcome::Ok)) " ok, "
-                    (facts.count(Outcome::Fail)) " fail, " (facts.count(Outcome::Info)) " info"
+/// Everything that a page can show. A history that was only checked has no plan or folder.
+pub(crate) struct Page<'a> {
+    pub title: &'a str,
+    pub history: &'a History,
+    pub report: &'a Report,
+    pub violations: &'a Violations,
+    /// The command that repeats the run or the check.
+    pub command: &'a str,
+    pub checked_in_ms: Option<u64>,
+    pub plan: Option<&'a Plan>,
+    /// The run folder, for logs and the packet capture.
+    pub folder: Option<&'a Path>,
+    /// Why the run stopped early.
+    pub failure: Option<&'a str>,
+    pub unavailable: &'a [UnavailableFault],
+    pub messages: Option<&'a Diagram>,
+}
+
+impl Page<'_> {
+    pub fn render(&self) -> String {
+        let facts = Facts::new(self.history);
+        let page = html! {
+            (DOCTYPE)
+            html lang="en" {
+                head {
+                    meta charset="utf-8";
+                    meta name="viewport" content="width=device-width, initial-scale=1";
+                    meta http-equiv="Content-Security-Policy" content=(*POLICY);
+                    title { (self.verdict()) " – " (self.title) }
+                    style { (PreEscaped(STYLE)) }
+                }
+                body {
+                    (definitions())
+                    header { (self.heading()) (self.summary(&facts)) }
+                    main {
+                        @if let Some(violation) = Violation::first(&self.report.checks, self.history) {
+                            (cycle::transactions(&violation))
+                        }
+                        (explorer::markup(self))
+                        (self.record(&facts))
+                    }
+                    footer { "Whitewater " (env!("CARGO_PKG_VERSION")) ", " (self.title) }
+                    (explorer::script(self, &facts))
                 }
             }
-            (fact("recorded / planned time", &times(plan, facts)))
-            (fact("keys checked", &checked(run)))
+        };
+        super::terminal::harmless(&page.into_string()).into_owned()
+    }
+
+    /// A run that stopped early is never valid.
+    fn verdict(&self) -> Verdict {
+        self.report
+            .verdict
+            .max(self.failure.map_or(Verdict::Valid, |_| Verdict::Unknown))
+    }
+
+    /// The verdict, its cause, and how to repeat it.
+    fn heading(&self) -> Markup {
+        let (verdict, causes) = (self.verdict(), diagnose(self.history, self.report));
+        html! {
+            h1 { (self.title) " " span.badge.(verdict.as_str()) { (verdict.as_str()) } }
+            @if let [first, others @ ..] = &causes[..] {
+                p #cause .warning.reason { strong { (first.title) "." } " " (first.evidence.join(" ")) }
+                @for cause in others { p.muted { "Also fits: " (cause.title) "." } }
+            }
+            @if let Some(failure) = self.failure { p.warning.lines { "The run stopped early: " (failure) } }
+            @if let Some(reason) = &self.report.reason { p.reason { (reason) } }
+            @else if verdict == Verdict::Valid {
+                p.reason { "A correct system could have produced this history." }
+            }
+            @if self.history.torn {
+                p.warning { "The last line of the history was cut off in the middle and is left out." }
+            }
+            @for parts in self.report.checks.iter().filter(|check| check.name == "parts") {
+                p.muted { (parts.details.join("; ")) }
+            }
+            pre.command title="repeats it; click to select" { (self.command) }
+            @if verdict == Verdict::Invalid {
+                div.controls {
+                    button #copy { "Copy as issue" } output #copied {}
+                    details #issue {
+                        summary { "Markdown" }
+                        textarea readonly rows="14" aria-label="the issue" { (issue::markdown(self, causes.first())) }
+                    }
+                }
+            }
         }
-        p.muted { "Run it again:" }
-        pre.command title="click to select" { (run.replay_command) }
+    }
+
+    /// What was run.
+    fn summary(&self, facts: &Facts) -> Markup {
+        let [ok, fail, info] =
+            [Outcome::Ok, Outcome::Fail, Outcome::Info].map(|it| facts.count(it));
+        html! {
+            dl.facts {
+                @if let Some(plan) = self.plan {
+                    (fact("system", &plan.system.name))
+                    (fact("nodes", &nodes(plan)))
+                    (fact("workload", &plan.workload.name))
+                    (fact("model", if plan.check.model.is_empty() { "–" } else { &plan.check.model }))
+                    (fact("clients", &plan.workload.clients.to_string()))
+                    (fact("seed", &plan.seed.to_string()))
+                    (fact("bugs switched on", &or_none(&plan.system.bugs)))
+                    (fact("kinds of faults", &or_none(&plan.faults.kinds.keys().collect::<Vec<_>>())))
+                    (fact("recorded / planned time", &times(plan, facts)))
+                }
+                (fact("operations", &format!("{}: {ok} ok, {fail} fail, {info} info", ok + fail + info)))
+                (fact("keys checked", &checked(self)))
+            }
+            @if facts.operations.is_empty() { p { "No operations were recorded." } }
+        }
+    }
+
+    /// The proof and the tables, which need no script.
+    fn record(&self, facts: &Facts) -> Markup {
+        let versions = versions(self.history);
+        html! {
+            @if let Some(found) = &self.report.counterexample { section.wide { (counterexample(facts, found)) } }
+            @if let Some(diagram) = self.messages {
+                h2 { (diagram.title()) }
+                div.messages.from-end[diagram.ends_in_violation()] tabindex="0" { (diagram.svg()) }
+            }
+            section.wide { h2 { "Checks" } (tables::checks(self.report)) }
+            @if self.plan.is_some() || self.history.header.run.is_some() {
+                section.wide {
+                    h2 { "Faults" }
+                    (tables::coverage(&coverage(self.history), self.unavailable))
+                    (tables::faults(facts))
+                    @if !versions.is_empty() { h2 { "Versions" } (tables::versions(&versions)) }
+                    h2 { "Leaders" }
+                    (tables::leaders(facts))
+                }
+            }
+        }
     }
 }
 
@@ -164,7 +230,7 @@ fn or_none(names: &[impl ToString]) -> String {
         .join(", ")
 }
 
-fn checked(run: &Input<'_>) -> String {
+fn checked(run: &Page<'_>) -> String {
     let keys = run.report.keys;
     run.checked_in_ms
         .map_or_else(|| keys.to_string(), |ms| format!("{keys}, in {ms} ms"))
@@ -201,18 +267,10 @@ fn counterexample(facts: &Facts, found: &Counterexample) -> Markup {
             h3 { "Why" }
             ol.explanation { @for line in &found.explanation { li { (line) } } }
         }
-        h3 { "What holds all the same" }
+        h3 { "Weaker guarantees" }
         ul.explanation { @for line in still_holds(found) { li { (line) } } }
         h3 { "The operations" }
         (tables::core(facts, found))
-    }
-}
-
-fn timeline_title(facts: &Facts, found: Option<&Counterexample>) -> &'static str {
-    match found {
-        Some(_) => "Clients around the violation",
-        None if facts.bands.is_empty() => "Clients at the beginning",
-        None => "Clients around the first fault",
     }
 }
 

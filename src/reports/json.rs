@@ -1,12 +1,13 @@
 //! The verdict for programs: one JSON document, described in `docs/json.md`.
 
-use checkers::{Check, Counterexample, Verdict};
+use checkers::{Check, Counterexample, Report, Verdict};
 use histories::History;
 use serde::Serialize;
 
 use crate::Outcome;
 use crate::controller::notice::UnavailableFault;
 use crate::coverage::KindCoverage;
+use crate::diagnosis::{Cause, diagnose};
 use crate::judge::Judged;
 use crate::reports::operations::{OperationType, by_type};
 use crate::reports::terminal::harmless_json;
@@ -20,6 +21,9 @@ pub struct Document<'a> {
     pub verdict: Verdict,
     /// Why, unless valid.
     pub reason: Option<&'a str>,
+    /// What happened inside the cluster, the most specific cause first.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub causes: Vec<Cause>,
     /// How many operations there were, failed ones included.
     pub operations: u64,
     /// How many keys were judged on their own.
@@ -58,7 +62,7 @@ pub struct RunDocument<'a> {
     pub seed: u64,
     /// The command that does it again.
     pub replay: String,
-    /// Why the run was not made to its end, if so.
+    /// Why the run stopped early, if so.
     pub failure: Option<&'a str>,
     /// Whether it was ended early: by request, or at the first violation.
     pub stopped: bool,
@@ -75,6 +79,7 @@ impl<'a> Document<'a> {
         Document {
             verdict: report.verdict,
             reason: report.reason.as_deref(),
+            causes: Vec::new(),
             operations: report.operations,
             keys: report.keys,
             elapsed_ms: judged.elapsed_ms,
@@ -92,7 +97,14 @@ impl<'a> Document<'a> {
     /// The same with what only the history itself tells.
     pub fn with_history(self, history: &History) -> Self {
         let violation = Violation::first(self.checks, history);
+        let report = Report::new(
+            self.operations,
+            self.keys,
+            self.checks.to_vec(),
+            self.counterexample.cloned(),
+        );
         Document {
+            causes: diagnose(history, &report),
             operation_types: by_type(history),
             versions: versions(history),
             transactions: violation.map_or_else(Vec::new, |it| it.transactions),
@@ -116,6 +128,7 @@ impl<'a> Document<'a> {
             None => Document {
                 verdict: Verdict::Unknown,
                 reason: None,
+                causes: Vec::new(),
                 operations: 0,
                 keys: 0,
                 elapsed_ms: 0,

@@ -3,6 +3,7 @@
 
 use std::fmt;
 use std::io::Write;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use indicatif::{ProgressBar, ProgressDrawTarget, ProgressStyle};
@@ -10,10 +11,28 @@ use indicatif::{ProgressBar, ProgressDrawTarget, ProgressStyle};
 use crate::controller::notice::{Notice, OnlineProgress, Progress};
 use crate::units::amount;
 
-use super::terminal::harmless;
+use super::terminal::{harmless, one_line, shortened, width};
 
 /// Where there is no terminal, every so many milliseconds a line says where the run stands.
 const PLAIN_LINE_MS: u64 = 5_000;
+
+/// Whether `--quiet` was given. Like standard error itself, it belongs to the process.
+static IS_QUIET: AtomicBool = AtomicBool::new(false);
+
+pub(crate) fn set_quiet(is_quiet: bool) {
+    IS_QUIET.store(is_quiet, Ordering::Relaxed);
+}
+
+pub(crate) fn is_quiet() -> bool {
+    IS_QUIET.load(Ordering::Relaxed)
+}
+
+/// Says a line of progress, unless `--quiet` was given.
+pub(crate) fn inform(line: impl fmt::Display) {
+    if !is_quiet() {
+        say(line);
+    }
+}
 
 /// Shows notices to a person.
 #[derive(Debug)]
@@ -26,9 +45,14 @@ pub struct Display {
 impl Display {
     /// A display for a run of this length.
     pub fn new(duration_ms: u64) -> Self {
-        let bar = ProgressBar::with_draw_target(Some(duration_ms), ProgressDrawTarget::stderr());
+        let target = if is_quiet() {
+            ProgressDrawTarget::hidden()
+        } else {
+            ProgressDrawTarget::stderr()
+        };
+        let bar = ProgressBar::with_draw_target(Some(duration_ms), target);
         // A template without placeholders that do not exist is always accepted.
-        if let Ok(style) = ProgressStyle::with_template("{spinner} {wide_msg}") {
+        if let Ok(style) = ProgressStyle::with_template("{spinner} {msg}") {
             bar.set_style(style);
         }
         bar.set_message("starting the cluster");
@@ -77,7 +101,7 @@ impl Display {
             }
             Notice::Phase { text } => {
                 self.line(text);
-                self.bar.set_message(text.clone());
+                self.bar.set_message(folded(text));
             }
             Notice::Finished { stopped, events } => {
                 let early = if *stopped { "stopped early; " } else { "" };
@@ -102,16 +126,16 @@ impl Display {
                 .is_none_or(|last| progress.at_ms >= last + PLAIN_LINE_MS);
             if due {
                 self.last_line_ms = Some(progress.at_ms);
-                say(text);
+                inform(text);
             }
         } else {
-            self.bar.set_message(text);
+            self.bar.set_message(folded(&text));
         }
     }
 
     fn line(&self, text: &str) {
         if self.bar.is_hidden() {
-            say(text);
+            inform(text);
         } else {
             self.bar.println(harmless(text));
         }
@@ -130,7 +154,7 @@ pub fn say(line: impl fmt::Display) {
 }
 
 /// `12.5 of 30.0 s  15230 operations, 1210/s (ok 98.2 %, fail 0.3 %, info 1.5 %)  leader n3 …`
-fn describe(progress: &Progress, duration_ms: u64) -> String {
+pub(crate) fn describe(progress: &Progress, duration_ms: u64) -> String {
     let count = progress.ok + progress.fail + progress.info;
     let share = |part: u64| match count {
         0 => 0.0,
@@ -155,6 +179,21 @@ fn describe(progress: &Progress, duration_ms: u64) -> String {
         share(progress.info),
         progress.leader.as_deref().unwrap_or("unknown"),
     )
+}
+
+/// Breaks a progress line between its parts, so that it fits 80 columns beside the spinner.
+fn folded(text: &str) -> String {
+    const COLUMNS: usize = 77;
+    let mut lines: Vec<String> = Vec::new();
+    for part in one_line(text).split("  ") {
+        match lines.last_mut() {
+            Some(line) if width(line) + 2 + width(part) <= COLUMNS => {
+                *line = format!("{line}  {part}")
+            }
+            _ => lines.push(shortened(part, COLUMNS).into_owned()),
+        }
+    }
+    lines.join("\n  ")
 }
 
 /// `checked through t = 12.3 s ✓`
@@ -218,6 +257,8 @@ mod tests {
             ..progress
         };
         let online = describe(&online, 30_000);
+        assert!(folded(&online).lines().all(|line| width(line) < 80));
+        assert_eq!(folded(&online).replace('\n', ""), online);
         assert!(
             online.ends_with("pause  checked through t = 12.3 s ✓"),
             "{online}"

@@ -13,6 +13,7 @@ use super::transactions::Violation;
 use super::{messages, operations};
 use crate::controller::notice::UnavailableFault;
 use crate::coverage::KindCoverage;
+use crate::diagnosis::diagnose;
 use crate::judge::{DISK, Judged};
 use crate::roles::{Leader, Roles};
 use crate::units::amount;
@@ -49,7 +50,7 @@ pub struct Context<'a> {
     pub stopped: bool,
     /// Whether that was because of a violation found while it went on.
     pub at_violation: bool,
-    /// Why the run was not made to its end, if so: then nothing is said to be valid.
+    /// Why the run stopped early, if so: then nothing is said to be valid.
     pub failure: Option<&'a str>,
     /// The kinds of faults that could not be injected on this machine.
     pub unavailable: &'a [UnavailableFault],
@@ -57,19 +58,34 @@ pub struct Context<'a> {
 
 /// The whole text, ending with a newline.
 pub fn render(judged: &Judged, history: &History, context: &Context<'_>) -> String {
+    render_with_keys(judged, history, context, None)
+}
+
+/// The whole text, with a sentence on all keys in violation.
+pub(crate) fn render_with_keys(
+    judged: &Judged,
+    history: &History,
+    context: &Context<'_>,
+    violated: Option<&str>,
+) -> String {
     let report = &judged.report;
     let mut text = headline(report, context.failure);
     text.extend(not_tried(context.unavailable).map(|lost| format!("{lost}\n")));
     text.extend(idle(judged).map(|idle| format!("{idle}\n")));
-    if let Some(counterexample) = &report.counterexample {
-        text.push_str(&explain(counterexample, history));
-    }
-    if let Some(violation) = Violation::first(&report.checks, history) {
-        text.push_str(&explain_transactions(&violation, history));
-    }
+    text.extend(
+        diagnose(history, report)
+            .first()
+            .map(|cause| format!("\n{}", hanging("", &one_line(&cause.to_string())))),
+    );
+    text.push_str(&proof(report, history));
+    text.extend(violated.map(|keys| format!("\n{}", hanging("", &one_line(keys)))));
     text.push('\n');
+    let stated = report
+        .reason
+        .as_deref()
+        .filter(|_| context.failure.is_none() || report.verdict == Verdict::Invalid);
     for check in &report.checks {
-        text.push_str(&check_lines(check));
+        text.push_str(&check_lines(check, stated));
     }
     text.push_str(&operations::table(&operations::by_type(history)));
     text.push_str(&coverage_lines(&judged.coverage, context.unavailable));
@@ -108,6 +124,17 @@ pub fn render(judged: &Judged, history: &History, context: &Context<'_>) -> Stri
     text
 }
 
+/// The operations or transactions that contradict each other, and why.
+pub(crate) fn proof(report: &Report, history: &History) -> String {
+    let operations = report
+        .counterexample
+        .as_ref()
+        .map(|found| explain(found, history));
+    let transactions = Violation::first(&report.checks, history)
+        .map(|found| explain_transactions(&found, history));
+    operations.into_iter().chain(transactions).collect()
+}
+
 /// The kinds of faults that this machine does not allow, with the first cause; `None` where it allows all.
 pub fn not_tried(unavailable: &[UnavailableFault]) -> Option<String> {
     let first = unavailable.first()?;
@@ -136,10 +163,7 @@ fn idle(judged: &Judged) -> Option<String> {
 /// The verdict in one line, with its reason.
 pub fn headline(report: &Report, failure: Option<&str>) -> String {
     if let (Some(failure), true) = (failure, report.verdict < Verdict::Invalid) {
-        return format!(
-            "UNKNOWN: the run was not made to its end: {}\n",
-            one_message(failure)
-        );
+        return format!("UNKNOWN: the run stopped early: {}\n", one_message(failure));
     }
     let word = match report.verdict {
         Verdict::Valid => "VALID: nothing contradicts a correct system",
@@ -152,9 +176,10 @@ pub fn headline(report: &Report, failure: Option<&str>) -> String {
     }
 }
 
-fn check_lines(check: &Check) -> String {
+/// A check's row. A reason that the headline has stated is not repeated.
+fn check_lines(check: &Check, stated: Option<&str>) -> String {
     let mut text = format!("  {:<16} {:<8}", check.name, check.verdict);
-    if let Some(reason) = &check.reason {
+    if let Some(reason) = check.reason.as_deref().filter(|it| Some(*it) != stated) {
         let _ = write!(text, " {}", one_line(reason));
     }
     text.truncate(text.trim_end().len());
@@ -295,7 +320,7 @@ fn explain(counterexample: &Counterexample, history: &History) -> String {
             text.push_str(&bullet(line));
         }
     }
-    text.push_str("\nWhat holds all the same:\n");
+    text.push_str("\nWeaker guarantees:\n");
     for line in still_holds(counterexample) {
         text.push_str(&bullet(&line));
     }

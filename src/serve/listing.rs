@@ -1,82 +1,127 @@
 //! A folder of the store as a page: its runs and campaigns, newest first, and its other files.
 
-use std::cmp::Reverse;
+use std::collections::{BTreeMap, BTreeSet};
 use std::io;
 use std::path::{Path, PathBuf};
 
 use maud::{DOCTYPE, Markup, PreEscaped, html};
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 
+use crate::catalog::{self, Entry, FIELDS};
+use crate::log_times::logs_in;
 use crate::reports::html::STYLE;
-use crate::store::StoredVerdict;
+use crate::reports::terminal::harmless;
 
 const ESCAPED: &AsciiSet = &NON_ALPHANUMERIC.remove(b'/').remove(b'-').remove(b'.');
 
-pub(super) fn page(store: &Path, folder: &Path) -> io::Result<String> {
+const FILTERS: [&str; 6] = ["verdict", "cause", "system", "workload", "bug", "seed"];
+
+/// The query may have a value for each filter, and a field to `sort` by.
+pub(super) fn page(store: &Path, folder: &Path, query: &str) -> io::Result<String> {
+    let query: BTreeMap<_, _> = form_urlencoded::parse(query.as_bytes()).collect();
+    let asked = |name: &str| query.get(name).map(|it| &**it).filter(|it| !it.is_empty());
     let mut paths: Vec<PathBuf> = folder
         .read_dir()?
         .flatten()
         .map(|entry| entry.path())
         .collect();
     paths.sort();
-    let (mut judged, mut others) = (Vec::new(), Vec::new());
-    for path in paths {
-        match verdict(store, &path) {
-            Some(verdict) => judged.push((path, verdict)),
-            None => others.push(path),
-        }
-    }
-    judged
-        .sort_by_cached_key(|(path, _)| Reverse(path.metadata().and_then(|it| it.modified()).ok()));
-    let link = |path: &Path, text: &str| link(store, path, text);
+    let mut entries = Vec::new();
+    paths.retain(|path| Entry::read(path).map(|entry| entries.push(entry)).is_none());
+    let own = Entry::read(folder);
+    let is_live = entries
+        .iter()
+        .chain(&own)
+        .any(|entry| entry.field("verdict") == "running");
+    let form = (!entries.is_empty()).then(|| form(&entries, asked));
+    let filters: Vec<_> = FILTERS
+        .iter()
+        .filter_map(|name| Some((*name, asked(name)?)))
+        .collect();
+    let entries = catalog::select(entries, &filters, asked("sort").unwrap_or("time"));
+    let logs = folder
+        .join("nodes")
+        .canonicalize()
+        .ok()
+        .filter(|it| it.starts_with(store))
+        .map(|it| logs_in(&it));
     let page = html! {
         (DOCTYPE)
         html lang="en" {
             head {
                 meta charset="utf-8";
                 meta name="viewport" content="width=device-width, initial-scale=1";
+                @if is_live { meta http-equiv="refresh" content="2"; }
                 title { (name(folder)) }
                 style { (PreEscaped(STYLE)) }
             }
             body {
                 h1 { (name(folder)) }
                 @if let Some(parent) = folder.parent().filter(|_| folder != store) {
-                    p { "in " (link(parent, &name(parent))) }
+                    p { "in " a href=(url(store, parent)) { (name(parent)) } }
                 }
-                @if !judged.is_empty() {
-                    table {
-                        tr { th { "run" } th { "verdict" } th { "operations" } th { "open" } th { "reason" } }
-                        @for (path, stored) in &judged {
-                            tr {
-                                td style="white-space:nowrap" { (link(path, &name(path))) }
-                                td { span.badge.(stored.verdict) { (stored.verdict) } }
-                                td { (stored.operations) }
-                                td style="white-space:nowrap" {
-                                    @for file in ["report.html", "messages.svg", "summary.txt"] {
-                                        @if path.join(file).is_file() { (link(&path.join(file), file)) " " }
-                                    }
-                                }
-                                td { (stored.reason.as_deref().unwrap_or_default()) }
-                            }
-                        }
+                @if let Some(own) = own { (table(store, &[own])) }
+                @if let Some(form) = &form { (form) (table(store, &entries)) }
+                ul {
+                    @for path in paths.iter().chain(logs.iter().flatten()) {
+                        li { a href=(url(store, path)) { (path.strip_prefix(folder).unwrap_or(path).display()) } }
                     }
                 }
-                ul { @for path in &others { li { (link(path, &name(path))) } } }
-                @if judged.is_empty() && others.is_empty() { p { "This folder is empty." } }
+                @if form.is_none() && paths.is_empty() { p { "This folder is empty." } }
             }
         }
     };
-    Ok(page.into_string())
+    Ok(harmless(&page.into_string()).into_owned())
 }
 
-/// The verdict of a run's or a campaign's folder.
-fn verdict(store: &Path, folder: &Path) -> Option<StoredVerdict> {
-    let files = ["verdict.json", "campaign.json"].map(|name| folder.join(name).canonicalize());
-    let file = files
-        .into_iter()
-        .flatten()
-        .find(|file| file.starts_with(store) && file.is_file())?;
-    serde_json::from_slice(&std::fs::read(file).ok()?).ok()
+fn form<'a>(entries: &[Entry], asked: impl Fn(&str) -> Option<&'a str>) -> Markup {
+    let choice = |name: &str, default: &str, values: BTreeSet<&str>| {
+        html! {
+            label {
+                (name) " "
+                select name=(name) {
+                    option value="" { (default) }
+                    @for value in values { option selected[asked(name) == Some(value)] { (value) } }
+                }
+            }
+        }
+    };
+    html! {
+        form.controls {
+            @for name in FILTERS { (choice(name, "all", entries.iter().map(|it| it.field(name)).collect())) }
+            (choice("sort", "newest first", FILTERS.into()))
+            button { "Show" }
+        }
+    }
+}
+
+fn table(store: &Path, entries: &[Entry]) -> Markup {
+    let files = [
+        ("report.html", "report"),
+        ("messages.svg", "messages"),
+        ("summary.txt", "summary"),
+    ];
+    html! {
+        section.wide { table {
+            tr { @for field in FIELDS { th { (field) } } th { "open" } }
+            @for Entry { path, fields: [verdict, others @ ..], reason } in entries {
+                tr.nowrap {
+                    td { span.badge.(verdict) { (verdict) } }
+                    @for field in others { td { (field) } }
+                    td {
+                        @for (file, text) in files {
+                            @if path.join(file).is_file() { a href=(url(store, &path.join(file))) { (text) } " " }
+                        }
+                        a href=(url(store, path)) title=(name(path)) {
+                            (if path.join("campaign.json").exists() { "campaign" } else { "logs and files" })
+                        }
+                        " " a href={ (url(store, path)) "?archive" } download={ (name(path)) ".tar" } { "archive" }
+                    }
+                }
+                @if let Some(reason) = reason { tr { td {} td.muted colspan="8" { (reason) } } }
+            }
+        } }
+    }
 }
 
 fn name(path: &Path) -> String {
@@ -86,7 +131,7 @@ fn name(path: &Path) -> String {
         .into_owned()
 }
 
-fn link(store: &Path, path: &Path, text: &str) -> Markup {
+fn url(store: &Path, path: &Path) -> String {
     let inside = path.strip_prefix(store).unwrap_or(path).to_string_lossy();
-    html! { a href={ "/" (utf8_percent_encode(&inside, ESCAPED)) } { (text) } }
+    format!("/{}", utf8_percent_encode(&inside, ESCAPED))
 }

@@ -137,12 +137,12 @@ fn runs_without_a_readable_verdict_or_plan_are_listed_as_such() {
     let output = whitewater(&["runs", "--store", text(store.path())]).expect(0);
     let lines: Vec<&str> = output.stdout.lines().skip(1).collect();
     for (line, starts, holds) in [
-        (0, "none ", "1-killed"),
-        (1, "  ", "it never came to a verdict"),
-        (2, "none ", "2-garbled"),
-        (3, "  ", "its verdict.json cannot be read"),
-        (4, "none ", "3-planless"),
-        (6, "invalid  ", "4-good"),
+        (0, "invalid  ", "4-good"),
+        (2, "none ", "3-planless"),
+        (4, "none ", "2-garbled"),
+        (5, "  ", "its verdict.json cannot be read"),
+        (6, "none ", "1-killed"),
+        (7, "  ", "it never came to a verdict"),
     ] {
         let line: &str = lines[line];
         assert!(line.starts_with(starts) && line.contains(holds), "{output}");
@@ -242,4 +242,18 @@ fn every_link_of_the_documents_leads_to_a_file() {
         }
     }
     assert!(links >= 8, "only {links} links found in the documents");
+}
+
+#[test]
+fn completions_and_man_pages_have_the_options() {
+    whitewater(&["completions", "bash"])
+        .expect(0)
+        .says(&["--fault-interval"]);
+    let folder = store();
+    whitewater(&["man", text(folder.path())]).expect(0);
+    assert!(
+        fs::read_to_string(folder.path().join("whitewater-run.1"))
+            .unwrap()
+            .contains(r"fault\-interval")
+    );
 }

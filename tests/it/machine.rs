@@ -154,7 +154,7 @@ fn a_full_disk_ends_the_run_and_loses_nothing() {
     command.args(["-rm", "sh", "-c", body, BINARY, text(&disk)]);
     let output = Running::start(command).finish().expect(4).says(&[
         "the history cannot be written: No space left on device",
-        "UNKNOWN: the run was not made to its end",
+        "UNKNOWN: the run stopped early",
         "hint: free some space",
     ]);
     assert!(!output.stdout.contains("VALID"), "{output}");

@@ -6,6 +6,7 @@
 #![allow(clippy::unwrap_used)]
 
 mod basics;
+mod browser;
 mod campaigns;
 mod certificates;
 mod clients;
@@ -32,6 +33,7 @@ mod network;
 mod online;
 mod processes;
 mod replicas;
+mod report;
 mod runs;
 mod schema;
 mod serve;

@@ -58,11 +58,23 @@ fn it_serves_the_store_and_no_path_leads_out_of_it() {
         .next()
         .unwrap();
     assert!(address.starts_with("127.0.0.1:"), "{said}");
+    let live = run.with_file_name("live");
+    fs::create_dir(&live).unwrap();
+    fs::write(live.join("plan.toml"), "").unwrap();
+    fs::write(live.join("progress.txt"), "1.5 of 30.0 s").unwrap();
     let absolute = format!("GET /{}", text(&secret));
     for (request, host, status, part) in [
         ("GET /", address, 200, "/a%20run/report.html"),
         ("GET /", "localhost:1", 200, "&lt;b&gt;"),
         ("GET /a%20run/report.html", address, 200, "the report"),
+        (
+            "GET /?verdict=valid&sort=seed",
+            address,
+            200,
+            "<th>open</th></tr></table>",
+        ),
+        ("GET /?verdict=running", address, 200, "1.5 of 30.0 s"),
+        ("GET /a%20run?archive", address, 200, "the report"),
         ("GET /../secret.txt", address, 404, "no such"),
         ("GET /%2e%2e%2fsecret.txt", address, 404, "no such"),
         (&absolute, address, 404, "no such"),

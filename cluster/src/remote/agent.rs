@@ -202,7 +202,7 @@ impl Agent {
                     met.map_err(|error| format!("failed to listen: {error}")),
                 );
             }
-            Ask::Launch(launch) => answer(id, self.launch(launch)),
+            Ask::Launch(launch) => answer(id, self.launch(*launch)),
             Ask::Kill => answer(id, self.on(|node, name| node.kill(name))),
             Ask::Terminate { grace_ms } => {
                 answer(id, self.on(|node, name| node.terminate(name, grace_ms)));

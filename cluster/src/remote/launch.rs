@@ -133,7 +133,7 @@ pub(super) fn launch(
     };
     let limit = Duration::from_millis(all.ready_limit_ms);
     let preparing = PREPARE_LIMIT * u32::try_from(spec.prepare.len()).unwrap_or(u32::MAX);
-    session.ask::<()>(Ask::Launch(launch), limit + preparing)?;
+    session.ask::<()>(Ask::Launch(Box::new(launch)), limit + preparing)?;
     if let Some(port) = port {
         reach(session, &spec.name, SocketAddr::from((address, port)), hint)?;
     }

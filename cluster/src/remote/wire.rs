@@ -25,7 +25,7 @@ pub(super) enum Ask {
     /// Awaits one connection, and says its token there: the port, `u16`.
     Meet,
     /// Starts the node for the first time and waits until it serves: nothing.
-    Launch(Launch),
+    Launch(Box<Launch>),
     /// Ends every process of the node: evidence.
     Kill,
     /// Asks the node to end: evidence.

@@ -1,5 +1,7 @@
 //! What the conductor adds to the history besides faults: the disks, what transactions must be, and who leads.
 
+use std::time::UNIX_EPOCH;
+
 use histories::{RecordError, Value};
 use workloads::clients::Node;
 
@@ -7,7 +9,7 @@ use super::super::view::{Answer, Leader};
 use super::Run;
 use crate::criteria::Criteria;
 use crate::judge::of_maelstrom::{AVAILABILITY, CONSISTENCY, MESSAGES};
-use crate::judge::{CUT_SHORT, DISK, DISTURBANCE, SQL};
+use crate::judge::{CAPTURE, CUT_SHORT, DISK, DISTURBANCE, SQL};
 use crate::plan::DiskKind;
 use crate::roles::{LEADER, ROLE};
 
@@ -45,6 +47,16 @@ impl Run<'_> {
             let _ = self
                 .recorder
                 .note(MESSAGES, cluster.net().stats(operations));
+        }
+        if self.plan.network.pcap {
+            let zero = UNIX_EPOCH
+                .elapsed()
+                .unwrap_or_default()
+                .saturating_sub(self.clock.elapsed());
+            let value = number("zero_unix_us", zero.as_micros().try_into().ok());
+            let _ = self
+                .recorder
+                .note(CAPTURE, Value::Map(value.into_iter().collect()));
         }
         for text in self.cluster.disturbances(self.clock.beginning()) {
             let _ = self.recorder.note(DISTURBANCE, text.into());

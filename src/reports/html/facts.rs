@@ -1,12 +1,11 @@
 //! What the page shows of a history, put together once.
 
 use std::collections::BTreeMap;
-use std::ops::Range;
 use std::sync::Arc;
 
 use histories::{Event, FaultSpan, History, Operation, Outcome, Value};
 
-use super::scale::Unit;
+use super::scale::in_ms;
 use crate::judge::NODE_EXIT;
 use crate::roles::{Leader, Roles};
 
@@ -87,14 +86,6 @@ impl Facts {
             .count()
     }
 
-    /// Which lane an operation belongs to: its client where the number of clients is known (a
-    /// client goes on under its number plus the number of clients after an unknown outcome), else
-    /// its process.
-    pub(super) fn lane(&self, operation: &Operation) -> u64 {
-        self.clients
-            .map_or(operation.process, |clients| operation.process % clients)
-    }
-
     /// `client 3, process 13`, or only the process where clients are not known.
     pub(super) fn who(&self, operation: &Operation) -> String {
         let process = operation.process;
@@ -113,8 +104,8 @@ impl Band {
         let words = [&*fault.kind, &shape, &fault.targets.join(" ")].join(" ");
         let words: Vec<&str> = words.split_whitespace().collect();
         let label = format!("#{} {}", fault.id, words.join(" "));
-        let from = Unit::Ms.format(inject.time_ns, 3);
-        let to = to_ns.map_or_else(|| "never healed".to_owned(), |ns| Unit::Ms.format(ns, 3));
+        let from = in_ms(inject.time_ns, 3);
+        let to = to_ns.map_or_else(|| "never healed".to_owned(), |ns| in_ms(ns, 3));
         let title = format!(
             "{label}: {from} to {to} ms, {}",
             readable(&fault.parameters)
@@ -236,7 +227,7 @@ pub(super) fn describe(operation: &Operation) -> String {
 
 /// Everything there is to say of an operation, for a hover.
 pub(super) fn details(facts: &Facts, operation: &Operation) -> String {
-    let ms = |ns| Unit::Ms.format(ns, 6);
+    let ms = |ns| in_ms(ns, 6);
     let mut lines = vec![
         describe(operation),
         facts.who(operation),
@@ -279,14 +270,4 @@ pub(super) fn shorten(text: &str, characters: usize) -> String {
         .take(characters.saturating_sub(1))
         .chain(['…'])
         .collect()
-}
-
-/// The time in which an operation is drawn: to the end of the history when it never completed.
-pub(super) fn drawn(operation: &Operation, end_ns: u64) -> Range<u64> {
-    let begin = operation.invoked.time_ns;
-    begin
-        ..operation
-            .ended
-            .map_or(end_ns, |ended| ended.time_ns)
-            .max(begin)
 }

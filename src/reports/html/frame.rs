@@ -283,7 +283,7 @@ pub(super) fn time_axis(axis: &TimeAxis, y: &Range<f64>) -> Markup {
             }
         }
         text.middle.small.muted x=(Px(middle)) y=(Px(y.end + axis_height(axis) - 8.0)) {
-            "time since the run's start (" (axis.unit.name()) ")"
+            "time since the run's start (ms)"
         }
     }
 }
@@ -293,15 +293,6 @@ pub(super) fn swatch(class: &str) -> Markup {
     html! {
         svg.swatch viewBox="0 0 22 12" aria-hidden="true" {
             rect class=(class) x="1" y="1" width="20" height="10" {}
-        }
-    }
-}
-
-/// A sample of a line.
-pub(super) fn line_swatch(class: &str) -> Markup {
-    html! {
-        svg.swatch viewBox="0 0 22 12" aria-hidden="true" {
-            line class=(class) x1="1" x2="21" y1="6" y2="6" {}
         }
     }
 }

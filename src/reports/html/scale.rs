@@ -25,50 +25,21 @@ impl fmt::Display for Px {
     }
 }
 
-/// A unit of time on an axis.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum Unit {
-    Ms,
-    S,
+const NS_PER_MS: u64 = 1_000_000;
+
+/// Formats a time in milliseconds, rounded to so many decimals.
+pub(super) fn in_ms(time_ns: u64, decimals: u32) -> String {
+    let digits = 10_u128.pow(decimals);
+    let scaled = (u128::from(time_ns) * digits + u128::from(NS_PER_MS / 2)) / u128::from(NS_PER_MS);
+    match decimals as usize {
+        0 => scaled.to_string(),
+        width => format!("{}.{:0width$}", scaled / digits, scaled % digits),
+    }
 }
 
-impl Unit {
-    fn ns(self) -> u64 {
-        match self {
-            Unit::Ms => 1_000_000,
-            Unit::S => 1_000_000_000,
-        }
-    }
-
-    pub(super) fn name(self) -> &'static str {
-        match self {
-            Unit::Ms => "ms",
-            Unit::S => "s",
-        }
-    }
-
-    /// The time in this unit, rounded to so many decimals.
-    pub(super) fn format(self, time_ns: u64, decimals: u32) -> String {
-        let digits = 10_u64.pow(decimals.min(9));
-        let scaled = u128::from(time_ns) * u128::from(digits) + u128::from(self.ns() / 2);
-        let scaled = scaled / u128::from(self.ns());
-        let (whole, part) = (scaled / u128::from(digits), scaled % u128::from(digits));
-        if decimals == 0 {
-            return whole.to_string();
-        }
-        format!("{whole}.{part:0width$}", width = decimals.min(9) as usize)
-    }
-
-    /// How many decimals show every multiple of the step.
-    fn decimals(self, step_ns: u64) -> u32 {
-        let mut decimals = 0;
-        let mut unit = self.ns();
-        while unit > step_ns && decimals < 9 {
-            unit /= 10;
-            decimals += 1;
-        }
-        decimals
-    }
+/// Returns how many decimals of a millisecond show every multiple of the step.
+fn decimals(step_ns: u64) -> u32 {
+    NS_PER_MS.ilog10().saturating_sub(step_ns.max(1).ilog10())
 }
 
 /// A duration as people say it: `850 µs`, `12.5 ms`, `3.20 s`, `4.5 min`, `2.0 h`.
@@ -105,7 +76,6 @@ pub(super) struct Break {
 pub(super) struct TimeAxis {
     /// The whole width; moments beyond the axis are at its edges.
     pub plot: Range<f64>,
-    pub unit: Unit,
     /// Moments and their places, both ascending; at least one.
     knots: Vec<(u64, f64)>,
     /// Which knots begin a compressed stretch.
@@ -114,12 +84,11 @@ pub(super) struct TimeAxis {
 
 impl TimeAxis {
     /// Every nanosecond as wide as every other.
-    pub(super) fn linear(time_ns: Range<u64>, plot: Range<f64>, unit: Unit) -> Self {
+    pub(super) fn linear(time_ns: Range<u64>, plot: Range<f64>) -> Self {
         let end_ns = time_ns.end.max(time_ns.start.saturating_add(1));
         let knots = vec![(time_ns.start, plot.start), (end_ns, plot.end)];
         TimeAxis {
             plot,
-            unit,
             knots,
             broken: Vec::new(),
         }
@@ -135,7 +104,6 @@ impl TimeAxis {
         spans: &[Range<u64>],
         plot: Range<f64>,
         margin_px: f64,
-        unit: Unit,
     ) -> Self {
         moments.sort_unstable();
         moments.dedup();
@@ -154,7 +122,6 @@ impl TimeAxis {
             let knots = place(&moments, &distances, &broken, &inner);
             let axis = TimeAxis {
                 plot: plot.clone(),
-                unit,
                 knots,
                 broken,
             };
@@ -171,7 +138,7 @@ impl TimeAxis {
         }
         // The loop runs at least once; the fallback is the axis of a single moment.
         best.map_or_else(
-            || TimeAxis::linear(moments[0]..moments[0], plot, unit),
+            || TimeAxis::linear(moments[0]..moments[0], plot),
             |(_, axis)| axis,
         )
     }
@@ -269,13 +236,13 @@ impl TimeAxis {
         let ends = self.broken.iter().copied().chain([self.knots.len() - 1]);
         for end in ends {
             let part = &self.knots[begin..=end];
-            let decimals = self.unit.decimals(step(part));
+            let decimals = decimals(step(part));
             let mut any = false;
             for time_ns in round_moments(part) {
-                any |= push(self.x(time_ns), self.unit.format(time_ns, decimals));
+                any |= push(self.x(time_ns), in_ms(time_ns, decimals));
             }
             if !any {
-                push(part[0].1, self.unit.format(part[0].0, 3));
+                push(part[0].1, in_ms(part[0].0, 3));
             }
             begin = end + 1;
         }
@@ -348,81 +315,6 @@ pub(super) fn round_up(x: f64) -> f64 {
         .map(|digit| digit * power)
         .find(|round| *round >= x * (1.0 - 1e-9))
         .unwrap_or(10.0 * power)
-}
-
-/// Amounts from the bottom up, beginning at zero.
-#[derive(Debug, Clone)]
-pub(super) struct LinearScale {
-    top: f64,
-    step: f64,
-    y: Range<f64>,
-}
-
-impl LinearScale {
-    /// Up to a round number not less than `most`; `y` is from the top of the plot to its bottom.
-    pub(super) fn new(most: f64, y: Range<f64>) -> Self {
-        let labels = ((y.end - y.start) / 30.0).clamp(1.0, 6.0);
-        let step = round_up(most / labels).max(1.0);
-        let top = (most / step).ceil().max(1.0) * step;
-        LinearScale { top, step, y }
-    }
-
-    pub(super) fn y(&self, amount: f64) -> f64 {
-        self.y.end - (self.y.end - self.y.start) * (amount / self.top).clamp(0.0, 1.0)
-    }
-
-    pub(super) fn ticks(&self) -> Vec<Tick> {
-        let count = (self.top / self.step).round() as usize;
-        (0..=count)
-            .map(|i| i as f64 * self.step)
-            .map(|amount| Tick {
-                at: self.y(amount),
-                label: format!("{amount:.0}"),
-            })
-            .collect()
-    }
-}
-
-/// Durations from the bottom up, each power of ten as high as every other.
-#[derive(Debug, Clone)]
-pub(super) struct LogScale {
-    low: i32,
-    high: i32,
-    y: Range<f64>,
-}
-
-impl LogScale {
-    /// Over whole powers of ten of a millisecond that contain both durations.
-    pub(super) fn new(least_ns: u64, most_ns: u64, y: Range<f64>) -> Self {
-        let low = log10_ms(least_ns).floor() as i32;
-        let high = (log10_ms(most_ns).ceil() as i32).max(low + 1);
-        LogScale { low, high, y }
-    }
-
-    pub(super) fn y(&self, ns: u64) -> f64 {
-        let part = (log10_ms(ns) - f64::from(self.low)) / f64::from(self.high - self.low);
-        self.y.end - (self.y.end - self.y.start) * part.clamp(0.0, 1.0)
-    }
-
-    /// One label a power of ten, in milliseconds.
-    pub(super) fn ticks(&self) -> Vec<Tick> {
-        (self.low..=self.high)
-            .map(|power| {
-                let part = f64::from(power - self.low) / f64::from(self.high - self.low);
-                let decimals = usize::try_from(-power).unwrap_or(0);
-                let label = format!("{:.decimals$}", 10_f64.powi(power));
-                Tick {
-                    at: self.y.end - (self.y.end - self.y.start) * part,
-                    label,
-                }
-            })
-            .collect()
-    }
-}
-
-/// The power of ten of a duration in milliseconds; nothing is below a microsecond.
-fn log10_ms(ns: u64) -> f64 {
-    (ns.max(1_000) as f64 / 1e6).log10()
 }
 
 #[cfg(test)]

@@ -6,7 +6,7 @@ use maud::{Markup, html};
 
 use super::cycle;
 use super::facts::{Facts, describe, outcome_name, readable, shorten};
-use super::scale::Unit;
+use super::scale::in_ms;
 use crate::controller::notice::UnavailableFault;
 use crate::coverage::KindCoverage;
 use crate::versions::VersionSpan;
@@ -46,9 +46,9 @@ fn anomalies(check: &str, found: &[Anomaly]) -> Markup {
                         td { (anomaly.kind) }
                         td { (anomaly.text) }
                         td { @for one in &anomaly.operations {
-                            div { (one.index) @if let Some(end) = one.end_index { "–" (end) } } } }
+                            div { a href={ "#op-" (one.index) } { (one.index) } @if let Some(end) = one.end_index { "–" (end) } } } }
                         td.number { @for one in &anomaly.operations {
-                            div { (Unit::Ms.format(one.invoked_ns, 3)) } } }
+                            div { (in_ms(one.invoked_ns, 3)) } } }
                     }
                 }
             }
@@ -88,7 +88,7 @@ pub(super) fn core(facts: &Facts, found: &Counterexample) -> Markup {
                 @for (i, one) in found.core.iter().enumerate() {
                     @let operation = &one.operation;
                     tr.bad-row[i == found.culprit] {
-                        td { (operation.invoked.index)
+                        td { a href={ "#op-" (operation.invoked.index) } { (operation.invoked.index) }
                             @if let Some(ended) = operation.ended { "–" (ended.index) } }
                         td { code { (describe(operation)) } }
                         td { (facts.who(operation)) }
@@ -229,7 +229,7 @@ pub(super) fn leaders(facts: &Facts) -> Markup {
                 tbody {
                     @for leader in facts.leaders.iter().take(ROWS_MAX) {
                         tr {
-                            td.number { (Unit::Ms.format(leader.at_ns, 3)) }
+                            td.number { (in_ms(leader.at_ns, 3)) }
                             td { (leader.node.as_deref().unwrap_or("none")) }
                             td.number { @if let Some(term) = leader.term { (term) } }
                         }
@@ -245,7 +245,7 @@ pub(super) fn leaders(facts: &Facts) -> Markup {
                 tbody {
                     @for exit in facts.exits.iter().take(ROWS_MAX) {
                         tr {
-                            td.number { (Unit::Ms.format(exit.at_ns, 3)) }
+                            td.number { (in_ms(exit.at_ns, 3)) }
                             td { (exit.node) }
                             td.lines { (exit.details) }
                         }
@@ -267,7 +267,7 @@ fn left_out(rows: usize) -> Markup {
 
 /// A time with full precision, or a dash.
 fn at(point: Option<Point>) -> String {
-    point.map_or_else(|| "–".to_owned(), |point| Unit::Ms.format(point.time_ns, 6))
+    point.map_or_else(|| "–".to_owned(), |point| in_ms(point.time_ns, 6))
 }
 
 /// A value, folded away when it is long.

@@ -5,9 +5,8 @@ use std::ops::Range;
 use checkers::{
     Check, CoreOperation, Finding, Guarantee, Guarantees, StaleRead, Staleness, Standing,
 };
-use histories::{Event, EventType, Fault, FaultPhase, Header, Operation, Process, RunInfo, Value};
+use histories::{Event, EventType, Fault, FaultPhase, Header, Process, RunInfo, Value};
 
-use super::chart::{Sample, percentile, thin};
 use super::*;
 
 const MS: u64 = 1_000_000;
@@ -145,7 +144,7 @@ fn page_of(history: &History, counterexample: Option<Counterexample>) -> String 
 fn check_page(page: &str) {
     assert!(page.starts_with("<!DOCTYPE html>") && page.ends_with("</html>"));
     for outside in [
-        "http://", "https://", "//cdn", " src=", "href=", "@import", "<script", "<link",
+        "http://", "https://", "//cdn", " src=", "href=\"h", "@import", "<link",
     ] {
         assert!(!page.contains(outside), "the page has {outside}");
     }
@@ -206,7 +205,6 @@ fn every_operation_of_the_counterexample_appears() {
         "the second reason",
         "No fault was in force meanwhile",
         "whitewater replay runs/run-7",
-        "Clients around the violation",
     ] {
         assert!(page.contains(text), "no {text:?}");
     }
@@ -257,7 +255,7 @@ fn faults_in_force_are_named_and_shaded() {
     assert!(page.contains("shape: one"));
     assert!(page.contains("evidence of heal"));
     // Partition has its usual style, an unknown kind the first free one.
-    assert!(page.contains("shade fault-2") && page.contains("shade fault-3"));
+    assert!(page.contains("shade fault-2") && page.contains("\"style\":3"));
 }
 
 #[test]
@@ -272,7 +270,6 @@ fn a_fault_that_failed_is_told_but_not_shaded() {
     assert!(page.contains("error at 901.000000 ms"));
     assert!(page.contains("<strong class=\"bad\">no</strong>"));
     assert!(!page.contains("shade fault"));
-    assert!(page.contains("Clients at the beginning"));
 }
 
 #[test]
@@ -281,8 +278,7 @@ fn a_fault_that_was_never_healed_lasts_to_the_end() {
     story.fault(1, "pause", &[(1_005 * MS, FaultPhase::Inject)]);
     let page = page_of(&story.history(), None);
     assert!(page.contains("not healed"));
-    assert!(page.contains("shade fault-1"));
-    assert!(page.contains("Clients around the first fault"));
+    assert!(page.contains("\"label\":\"#1 pause"));
 }
 
 #[test]
@@ -365,7 +361,7 @@ fn whatever_a_history_says_is_only_text() {
         checked_in_ms: None,
         unavailable: &[],
     });
-    assert!(page.matches("&lt;script&gt;").count() > 30);
+    assert!(page.matches("&lt;script&gt;").count() > 20);
     for opening in ["<script", "<img", "</style>", "</title></style>"] {
         let expected = clean.matches(opening).count();
         assert_eq!(page.matches(opening).count(), expected, "{opening}");
@@ -466,137 +462,6 @@ fn of_a_large_counterexample_the_operations_before_the_culprit_are_drawn() {
     assert_eq!(page.matches("class=\"lane\"").count(), 40);
     assert_eq!(page.matches("✗ cannot be placed").count(), 1);
     assert_eq!(page.matches("<code>write k1 ").count(), 200);
-}
-
-#[test]
-fn the_timeline_is_bounded_and_keeps_the_counterexample() {
-    let mut story = Story {
-        clients: 1_000,
-        ..Story::default()
-    };
-    for process in 0..1_000 {
-        let from = (process % 10) * MS;
-        story.call(process, "read", 7, from..from + 900 * MS, EventType::Ok);
-        story.call(
-            process,
-            "read",
-            7,
-            from + 1_000 * MS..from + 1_001 * MS,
-            EventType::Ok,
-        );
-    }
-    let history = story.history();
-    let core: Vec<_> = core_of(&history)
-        .into_iter()
-        .filter(|one| one.operation.process == 997)
-        .collect();
-    let page = page_of(&history, Some(found(core)));
-    let timeline = page.split("Clients around the violation").nth(1).unwrap();
-    assert!(timeline.contains(">client 997<"));
-    assert_eq!(timeline.matches(">client ").count(), 40);
-    assert!(timeline.matches("<rect class=\"bar").count() <= 400 + 4);
-    assert!(timeline.contains("lanes are shown"));
-}
-
-#[test]
-fn thinning_keeps_the_slowest_of_every_stretch() {
-    let operation = stale().history().operations().get(0);
-    for (buckets, each) in [(120, 500), (120, 3), (1, 100_000), (120, 0)] {
-        let bucket = |n: u64| {
-            (0..each)
-                .map(|i| Sample {
-                    latency_ns: n + i,
-                    operation: &operation,
-                })
-                .collect()
-        };
-        let by_bucket: Vec<Vec<Sample<'_>>> = (0..buckets).map(bucket).collect();
-        let kept = thin(&by_bucket);
-        assert!(kept.len() <= 4_000, "{buckets} of {each}: {}", kept.len());
-        let all = usize::try_from(buckets * each).unwrap();
-        assert!(
-            kept.len() >= all.min(1_900),
-            "{buckets} of {each}: {}",
-            kept.len()
-        );
-        for samples in &by_bucket {
-            let Some(slowest) = samples.last() else {
-                continue;
-            };
-            assert!(
-                kept.iter()
-                    .any(|sample| sample.latency_ns == slowest.latency_ns)
-            );
-        }
-    }
-}
-
-#[test]
-fn percentiles_are_of_the_nearest_rank() {
-    let operation: Operation = stale().history().operations().get(0);
-    let samples = |count: u64| -> Vec<Sample<'_>> {
-        (1..=count)
-            .map(|latency_ns| Sample {
-                latency_ns,
-                operation: &operation,
-            })
-            .collect()
-    };
-    for (count, percent, expected) in [
-        (0, 50, None),
-        (1, 50, Some(1)),
-        (1, 99, Some(1)),
-        (100, 50, Some(50)),
-        (200, 99, Some(198)),
-    ] {
-        assert_eq!(
-            percentile(&samples(count), percent),
-            expected,
-            "{percent} % of {count}"
-        );
-    }
-}
-
-#[test]
-fn rates_are_operations_per_second() {
-    // 10 s with 20 operations each 100 ms: 200 a second throughout, nothing at 0 or below.
-    let mut story = Story {
-        clients: 20,
-        ..Story::default()
-    };
-    for tick in 0..100_u64 {
-        for process in 0..20 {
-            let from = tick * 100 * MS;
-            story.call(process, "read", 7, from..from + 50 * MS, EventType::Ok);
-        }
-    }
-    story.leader(10_000 * MS, "n1", 1);
-    let page = page_of(&story.history(), None);
-    let rate = page
-        .split("operations per second over time")
-        .nth(1)
-        .unwrap();
-    let line = rate.split("<path class=\"line ok\"").nth(1).unwrap();
-    let path = attributes(line, "d")[0];
-    let heights: Vec<f64> = path[1..]
-        .split('L')
-        .map(|point| point.split(' ').nth(1).unwrap().parse().unwrap())
-        .collect();
-    assert_eq!(heights.len(), 100);
-    assert!(
-        heights.iter().all(|y| (y - heights[0]).abs() < 0.2),
-        "{heights:?}"
-    );
-    // The line runs along the top label: 200.
-    let top = rate
-        .split(">200</text>")
-        .next()
-        .unwrap()
-        .rsplit(" y=\"")
-        .next()
-        .unwrap();
-    let top: f64 = top.trim_end_matches('"').parse().unwrap();
-    assert!((top - 4.0 - heights[0]).abs() < 0.2);
 }
 
 #[test]

@@ -17,7 +17,7 @@ fn a_long_empty_stretch_is_compressed() {
             .flat_map(|span| [span.start, span.end])
             .collect::<Vec<_>>()
     };
-    let axis = TimeAxis::broken(moments(), &spans, 300.0..1_100.0, 70.0, Unit::Ms);
+    let axis = TimeAxis::broken(moments(), &spans, 300.0..1_100.0, 70.0);
     let broken: Vec<_> = axis.breaks().collect();
     assert_eq!(broken.len(), 1);
     assert_eq!(broken[0].skipped_ns, 9_998 * MS);
@@ -36,7 +36,7 @@ fn an_axis_without_empty_stretches_is_whole() {
         .iter()
         .flat_map(|span| [span.start, span.end])
         .collect();
-    let axis = TimeAxis::broken(moments, &spans, 0.0..800.0, 50.0, Unit::Ms);
+    let axis = TimeAxis::broken(moments, &spans, 0.0..800.0, 50.0);
     assert_eq!(axis.breaks().count(), 0);
 }
 
@@ -59,7 +59,7 @@ fn time_axes_are_monotone_and_their_labels_apart() {
             .windows(2)
             .map(|m| m[0].min(m[1])..m[0].max(m[1]))
             .collect();
-        let axis = TimeAxis::broken(moments.clone(), &spans, 100.0..900.0, 80.0, Unit::Ms);
+        let axis = TimeAxis::broken(moments.clone(), &spans, 100.0..900.0, 80.0);
         let mut sorted = moments;
         sorted.extend([0, u64::MAX]);
         sorted.sort_unstable();
@@ -82,7 +82,7 @@ fn time_axes_are_monotone_and_their_labels_apart() {
             "seed {seed}"
         );
         check_apart(&axis, seed);
-        let linear = TimeAxis::linear(sorted[0]..sorted[1], 0.0..800.0, Unit::S);
+        let linear = TimeAxis::linear(sorted[0]..sorted[1], 0.0..800.0);
         check_apart(&linear, seed);
     }
 }
@@ -99,7 +99,7 @@ fn check_apart(axis: &TimeAxis, seed: u64) {
 
 #[test]
 fn spans_beyond_the_axis_reach_the_edges() {
-    let axis = TimeAxis::broken(vec![10, 20], &[], 0.0..100.0, 20.0, Unit::Ms);
+    let axis = TimeAxis::broken(vec![10, 20], &[], 0.0..100.0, 20.0);
     for (from_ns, to_ns, expected) in [
         (0, Some(15), Some(0.0..50.0)),
         (15, None, Some(50.0..100.0)),
@@ -116,42 +116,15 @@ fn spans_beyond_the_axis_reach_the_edges() {
 }
 
 #[test]
-fn amounts_and_durations_have_round_labels_in_order() {
-    for (most, expected) in [(0.0, "1"), (7.0, "8"), (1_234.0, "1500"), (40.0, "40")] {
-        let ticks = LinearScale::new(most, 0.0..180.0).ticks();
-        assert_eq!(ticks.last().unwrap().label, expected);
-        assert!(ticks.windows(2).all(|pair| pair[0].at > pair[1].at));
-    }
-    let scale = LogScale::new(250_000, 73 * MS, 0.0..300.0);
-    let labels: Vec<String> = scale.ticks().into_iter().map(|tick| tick.label).collect();
-    assert_eq!(labels, ["0.1", "1", "10", "100"]);
-    assert_eq!(
-        (scale.y(MS / 10), scale.y(MS), scale.y(100 * MS)),
-        (300.0, 200.0, 0.0)
-    );
-    assert_eq!(scale.y(0), 300.0);
-    for (x, expected) in [
-        (0.0, 1.0),
-        (0.11, 0.2),
-        (1.0, 1.0),
-        (2.1, 5.0),
-        (600.0, 1_000.0),
-    ] {
-        assert!((round_up(x) - expected).abs() < 1e-9, "{x}");
-    }
-}
-
-#[test]
 fn times_are_written_exactly() {
-    for (ns, unit, decimals, expected) in [
-        (12_345_678, Unit::Ms, 6, "12.345678"),
-        (12_345_678, Unit::Ms, 3, "12.346"),
-        (999_999, Unit::Ms, 0, "1"),
-        (1_500_000_000, Unit::S, 1, "1.5"),
-        (u64::MAX, Unit::Ms, 6, "18446744073709.551615"),
-        (0, Unit::Ms, 3, "0.000"),
+    for (ns, decimals, expected) in [
+        (12_345_678, 6, "12.345678"),
+        (12_345_678, 3, "12.346"),
+        (999_999, 0, "1"),
+        (u64::MAX, 6, "18446744073709.551615"),
+        (0, 3, "0.000"),
     ] {
-        assert_eq!(unit.format(ns, decimals), expected);
+        assert_eq!(in_ms(ns, decimals), expected);
     }
     for (ns, expected) in [
         (999, "999 ns"),

@@ -1,0 +1,404 @@
+//! The named causes, each with the evidence that it needs.
+
+use std::collections::{BTreeSet, HashSet};
+
+use checkers::Pattern;
+use faults::Kind;
+use histories::{FaultSpan, Operation, Outcome, Value};
+
+use super::scene::{Scene, end_ns};
+use crate::judge::{NODE_EXIT, losses, terms};
+use crate::units::{seconds, span};
+
+/// A cause's title, and its facts besides the contradiction itself.
+pub(super) type Finding = (String, Vec<String>);
+type Test = fn(&Scene<'_>) -> Option<Finding>;
+
+/// All causes, the most specific first.
+pub(super) const ALL: [(&str, Test); 16] = [
+    ("forgotten-term", forgotten_term),
+    ("two-leaders", two_leaders),
+    ("applied-twice", applied_twice),
+    ("clock-fault", clock_fault),
+    ("member-change", member_change),
+    ("deposed-leader", deposed_leader),
+    ("damaged-data", damaged_data),
+    ("power-loss", power_loss),
+    ("diverged-replicas", diverged_replicas),
+    ("follower-read", follower_read),
+    ("restart", restart),
+    ("leader-change", leader_change),
+    ("race", race),
+    ("node-failure", node_failure),
+    ("no-leader", no_leader),
+    ("no-recovery", no_recovery),
+];
+
+/// How long after its end a fault on members or clocks is still taken to matter.
+const AFTERMATH_NS: u64 = 1_000_000_000;
+
+fn forgotten_term(scene: &Scene<'_>) -> Option<Finding> {
+    scene.violated("terms")?;
+    let first = terms::forgotten(&scene.roles.said).into_iter().next()?;
+    Some((
+        "A node forgot its term".to_owned(),
+        [first.text]
+            .into_iter()
+            .chain(scene.nearest_fault())
+            .collect(),
+    ))
+}
+
+fn two_leaders(scene: &Scene<'_>) -> Option<Finding> {
+    scene
+        .violated("terms")
+        .filter(|_| scene.roles.terms_are_kept)?;
+    let shared = terms::shared(&scene.roles.said);
+    let of_culprit = scene.culprit.as_ref().and_then(|it| scene.role(it)?.term);
+    let found = shared
+        .iter()
+        .find(|it| Some(it.term) == of_culprit)
+        .or(shared.first())?;
+    let facts = [format!("The nodes reported {}", found.text)]
+        .into_iter()
+        .chain(scene.nearest_fault());
+    Some((
+        format!("Two leaders in term {}", found.term),
+        facts.collect(),
+    ))
+}
+
+/// A result has an element twice that only one operation put there.
+fn applied_twice(scene: &Scene<'_>) -> Option<Finding> {
+    let title = |what: &str| format!("{what} was applied twice");
+    if scene.pattern == Some(Pattern::AppliedTwice) {
+        return Some((title("An operation"), Vec::new()));
+    }
+    let elements = |value: &Value| match value {
+        Value::Text(text) => text.split_whitespace().map(Value::from).collect(),
+        Value::List(elements) => elements.clone(),
+        _ => vec![value.clone()],
+    };
+    let (culprit, mut seen) = (scene.culprit.as_ref()?, HashSet::new());
+    let twice = elements(&culprit.output)
+        .into_iter()
+        .find(|element| !seen.insert(element.clone()))?;
+    let operations = scene.history.operations();
+    let mut sources = operations.iter().filter(|it| {
+        it.key == culprit.key
+            && it.outcome != Outcome::Fail
+            && elements(&it.input) == [twice.clone()]
+    });
+    let source = sources.next().filter(|_| sources.next().is_none())?;
+    let fact = format!(
+        "It has {twice} twice, which only the {} at {} wrote",
+        source.f,
+        seconds(source.invoked.time_ns)
+    );
+    Some(match &source.path[..] {
+        [] => (title("An update"), vec![fact]),
+        path => (
+            title("A retry"),
+            vec![
+                fact,
+                format!("That request went to {}", path.join(", then ")),
+            ],
+        ),
+    })
+}
+
+/// The answering node's clock was wrong, and it was either deposed or the only node involved.
+fn clock_fault(scene: &Scene<'_>) -> Option<Finding> {
+    let (missed, culprit) = scene.pair()?;
+    let kinds = [
+        Kind::ClockJump,
+        Kind::ClockDrift,
+        Kind::ClockFreeze,
+        Kind::ClockStrobe,
+    ];
+    let faults = scene.faults_within(
+        &kinds,
+        missed.invoked.time_ns.saturating_sub(AFTERMATH_NS),
+        end_ns(culprit),
+    );
+    let fault = faults.into_iter().find(|fault| hits(fault, culprit))?;
+    let title = match deposed(scene) {
+        Some(_) => "A deposed leader with a wrong clock still answered",
+        None if is_one_leader(scene) => "A leader missed an update after a clock fault",
+        None => return None,
+    };
+    Some((
+        title.to_owned(),
+        vec![format!("Its clock was changed by {}", scene.name(fault))],
+    ))
+}
+
+/// Two nodes answered as leaders while a node had lost its vote or was getting it back.
+fn member_change(scene: &Scene<'_>) -> Option<Finding> {
+    let (missed, culprit) = scene
+        .pair()
+        .filter(|(missed, culprit)| missed.node != culprit.node)?;
+    scene
+        .role(missed)
+        .zip(scene.role(culprit))
+        .filter(|(one, other)| one.leads && other.leads)?;
+    let faults = scene.faults_within(
+        &[Kind::MemberChange],
+        missed.invoked.time_ns.saturating_sub(AFTERMATH_NS),
+        end_ns(culprit),
+    );
+    let fact = format!("The voters were changed by {}", scene.name(faults.first()?));
+    Some((
+        "Two leaders disagreed during a change of members".to_owned(),
+        vec![fact],
+    ))
+}
+
+fn deposed_leader(scene: &Scene<'_>) -> Option<Finding> {
+    let facts = [deposed(scene)?].into_iter().chain(scene.nearest_fault());
+    Some((
+        "A deposed leader still answered".to_owned(),
+        facts.collect(),
+    ))
+}
+
+/// The culprit came from a leader of an older term than the operation that it missed.
+fn deposed(scene: &Scene<'_>) -> Option<String> {
+    let (missed, culprit) = scene.pair()?;
+    let (new, old) = (
+        scene.role(missed)?,
+        scene.role(culprit).filter(|role| role.leads)?,
+    );
+    let is_older = match (old.term, new.term) {
+        (Some(old), Some(new)) => old < new,
+        _ => {
+            let leaders = &scene.roles.leaders;
+            new.leads
+                && old.at_ns < new.at_ns
+                && leaders
+                    .iter()
+                    .any(|it| it.node.as_ref() == Some(&new.node) && it.at_ns > old.at_ns)
+        }
+    };
+    (is_older && old.node != new.node).then(|| format!("{old} had been replaced as leader"))
+}
+
+fn damaged_data(scene: &Scene<'_>) -> Option<Finding> {
+    let culprit = scene.culprit.as_ref()?;
+    let from_ns = scene
+        .missed
+        .as_ref()
+        .map_or(0, |missed| missed.invoked.time_ns);
+    let faults = scene.faults_within(&[Kind::BitFlip, Kind::TornWrite], from_ns, end_ns(culprit));
+    let fault = faults.into_iter().find(|fault| hits(fault, culprit))?;
+    Some((
+        "A node answered after its files were damaged".to_owned(),
+        vec![format!("They were damaged by {}", scene.name(fault))],
+    ))
+}
+
+fn power_loss(scene: &Scene<'_>) -> Option<Finding> {
+    let (missed, culprit) = lost(scene)?;
+    let faults = scene.faults_within(
+        &[Kind::PowerLoss, Kind::CrashPoint, Kind::TornWrite],
+        missed.invoked.time_ns,
+        end_ns(culprit),
+    );
+    let loss = faults.into_iter().flat_map(losses::of_fault).next()?;
+    Some((
+        "An acknowledged update is missing after a power loss".to_owned(),
+        vec![format!("Data was {loss}")],
+    ))
+}
+
+fn diverged_replicas(scene: &Scene<'_>) -> Option<Finding> {
+    scene.violated("replicas")?;
+    let fact = "The nodes' states still differed when every fault was healed and no client wrote"
+        .to_owned();
+    Some((
+        "The replicas diverged".to_owned(),
+        [fact].into_iter().chain(scene.nearest_fault()).collect(),
+    ))
+}
+
+/// A follower's read missed an operation of the same or a later term, which its leader has.
+fn follower_read(scene: &Scene<'_>) -> Option<Finding> {
+    let (missed, culprit) = scene
+        .pair()
+        .filter(|(missed, culprit)| missed.node != culprit.node)?;
+    let role = scene
+        .role(culprit)
+        .filter(|role| !role.leads && ["read", "get"].contains(&&*culprit.f))?;
+    (role.term <= scene.role(missed)?.term && !has_new_leader(scene)).then(|| {
+        (
+            "A follower answered a read from an old state".to_owned(),
+            Vec::new(),
+        )
+    })
+}
+
+/// The answering node or a majority was restarted in between.
+fn restart(scene: &Scene<'_>) -> Option<Finding> {
+    use Kind::{
+        CrashLoop, CrashPoint, Kill, KillAtStart, PowerLoss, Reboot, Restart, Rollback, SlowStart,
+        Upgrade,
+    };
+    let (missed, culprit) = lost(scene)?;
+    let kinds = [
+        CrashLoop,
+        CrashPoint,
+        Kill,
+        KillAtStart,
+        PowerLoss,
+        Reboot,
+        Restart,
+        Rollback,
+        SlowStart,
+        Upgrade,
+    ];
+    let mut faults = scene.faults_within(&kinds, end_ns(missed), end_ns(culprit));
+    // A node that was down all along never had the update.
+    faults.retain(|fault| {
+        fault
+            .inject
+            .is_some_and(|it| it.time_ns >= missed.invoked.time_ns)
+            || &*fault.kind == CrashPoint.name()
+    });
+    let restarted: BTreeSet<_> = faults.iter().flat_map(|fault| &fault.targets).collect();
+    let of_majority = faults
+        .first()
+        .filter(|_| restarted.len() > scene.nodes() / 2);
+    let fault = faults
+        .iter()
+        .find(|fault| hits(fault, culprit))
+        .or(of_majority)?;
+    Some((
+        "An acknowledged update is missing after a restart".to_owned(),
+        vec![format!("In between came {}", scene.name(fault))],
+    ))
+}
+
+fn leader_change(scene: &Scene<'_>) -> Option<Finding> {
+    let (missed, culprit) = lost(scene)?;
+    let (old, new) = (scene.role(missed)?, scene.role(culprit)?);
+    let has_changed = old.term < new.term
+        || (new.term.is_none()
+            && (has_new_leader(scene) || (old.leads && new.leads && old.node != new.node)));
+    has_changed.then(|| {
+        (
+            "An acknowledged update is missing after a change of leader".to_owned(),
+            Vec::new(),
+        )
+    })
+}
+
+/// One node, in one term and with no fault in between, gave two overlapping updates answers that conflict.
+fn race(scene: &Scene<'_>) -> Option<Finding> {
+    let (_, culprit) = scene.pair().filter(|_| is_one_leader(scene))?;
+    let is_update = |it: &&Operation| {
+        !["read", "get"].contains(&&*it.f) && it.outcome == Outcome::Ok && it.node == culprit.node
+    };
+    let updates: Vec<&Operation> = scene.operations.iter().filter(is_update).collect();
+    let pair = updates
+        .windows(2)
+        .find(|pair| pair[1].invoked.time_ns < end_ns(pair[0]))?;
+    let fact = format!(
+        "A {} and a {} were sent {} apart",
+        pair[0].f,
+        pair[1].f,
+        span(pair[1].invoked.time_ns - pair[0].invoked.time_ns)
+    );
+    let is_calm = scene
+        .faults_within(Kind::ALL, pair[0].invoked.time_ns, end_ns(culprit))
+        .is_empty();
+    is_calm.then(|| {
+        (
+            "Concurrent updates conflicted on one node, without a fault".to_owned(),
+            vec![fact],
+        )
+    })
+}
+
+fn node_failure(scene: &Scene<'_>) -> Option<Finding> {
+    let check = scene.violated("logs").or_else(|| scene.violated("nodes"))?;
+    let exit = scene
+        .history
+        .events
+        .nemesis()
+        .find(|event| &*event.f == NODE_EXIT);
+    let exit = exit.and_then(|exit| {
+        Some(format!(
+            "{} exited at {}",
+            exit.value.get("node")?.as_text()?,
+            seconds(exit.time_ns)
+        ))
+    });
+    Some((
+        "A node failed".to_owned(),
+        exit.or_else(|| check.reason.clone()).into_iter().collect(),
+    ))
+}
+
+/// The cluster did not recover, and terms grew without a leader.
+fn no_leader(scene: &Scene<'_>) -> Option<Finding> {
+    scene.violated("recovery")?;
+    let healed_ns = scene
+        .faults
+        .iter()
+        .filter_map(|fault| fault.heal)
+        .map(|it| it.time_ns)
+        .max()
+        .unwrap_or(0);
+    let since = scene
+        .roles
+        .said
+        .iter()
+        .filter(|role| role.at_ns >= healed_ns)
+        .take_while(|role| !role.leads);
+    let terms: BTreeSet<u64> = since.filter_map(|role| role.term).collect();
+    let fact = format!(
+        "No node was seen to lead in terms {} to {}, after the last fault",
+        terms.first()?,
+        terms.last()?
+    );
+    (terms.len() > 2).then(|| ("Elections kept failing".to_owned(), vec![fact]))
+}
+
+fn no_recovery(scene: &Scene<'_>) -> Option<Finding> {
+    scene
+        .violated("recovery")
+        .map(|_| ("The cluster did not recover".to_owned(), Vec::new()))
+}
+
+/// Returns the pair of operations if the first had ended before the culprit began.
+fn lost<'a>(scene: &'a Scene<'_>) -> Option<(&'a Operation, &'a Operation)> {
+    let is_invented =
+        scene.pattern == Some(Pattern::OutOfNowhere) || applied_twice(scene).is_some();
+    scene
+        .pair()
+        .filter(|(missed, culprit)| !is_invented && end_ns(missed) <= culprit.invoked.time_ns)
+}
+
+fn has_new_leader(scene: &Scene<'_>) -> bool {
+    scene.pair().is_some_and(|(missed, culprit)| {
+        scene
+            .roles
+            .changes_ns()
+            .iter()
+            .any(|at| (end_ns(missed)..end_ns(culprit)).contains(at))
+    })
+}
+
+fn is_one_leader(scene: &Scene<'_>) -> bool {
+    let term = |operation| scene.role(operation).and_then(|role| role.term);
+    scene.pair().is_some_and(|(missed, culprit)| {
+        missed.node == culprit.node && term(missed) == term(culprit)
+    })
+}
+
+fn hits(fault: &FaultSpan, operation: &Operation) -> bool {
+    operation
+        .node
+        .as_ref()
+        .is_some_and(|node| fault.targets.contains(node))
+}

@@ -1,0 +1,259 @@
+// Two canvases of tracks over one shared range of time. A track has a label, a height and `draw`.
+
+const LEFT = 84;
+const LANES_MAX = 64;
+const NODE_STATES = {
+  kill: 'down', restart: 'down', reboot: 'down', 'power-loss': 'down', 'crash-loop': 'down',
+  pause: 'paused', partition: 'cut off',
+};
+const clients = distinct('client');
+const plots = [
+  { canvas: $('#cluster'), tracks: clusterTracks },
+  { canvas: $('#clients'), tracks: clientTracks },
+];
+
+// Draws in CSS pixels, with the style sheet's colours.
+class Pen {
+  constructor(canvas, height) {
+    this.width = canvas.clientWidth;
+    canvas.width = this.width * devicePixelRatio;
+    canvas.height = height * devicePixelRatio;
+    this.context = canvas.getContext('2d');
+    this.context.scale(devicePixelRatio, devicePixelRatio);
+    this.context.font = '12px system-ui, sans-serif';
+    this.context.textBaseline = 'middle';
+    this.style = getComputedStyle(canvas);
+    this.colours = {};
+  }
+
+  x(time) {
+    const share = (time - state.from) / (state.to - state.from);
+    return LEFT + (this.width - LEFT) * Math.min(Math.max(share, 0), 1);
+  }
+
+  time(x) {
+    return state.from + ((state.to - state.from) * (x - LEFT)) / (this.width - LEFT);
+  }
+
+  use(colour) {
+    if (colour === this.colour) return;
+    this.colour = colour;
+    this.context.fillStyle = this.colours[colour] ??= this.style.getPropertyValue(`--${colour}`);
+  }
+
+  box(colour, x, y, width, height) {
+    this.use(colour);
+    this.context.fillRect(x, y, width, height);
+  }
+
+  // Writes as much of a text as fits.
+  text(colour, text, x, y, room = this.width - x) {
+    if (room < 24) return;
+    const share = room / this.context.measureText(text).width;
+    this.use(colour);
+    this.context.fillText(share >= 1 ? text : `${text.slice(0, text.length * share - 2)}…`, x, y);
+  }
+
+  // A pixel stays free, so that neighbours do not merge.
+  bar(colour, { from, to }, y, height, label, ink = 'on-bar') {
+    if (!isVisible({ from, to })) return;
+    const [x, width] = [this.x(from), this.x(to) - this.x(from)];
+    this.box(colour, x, y, Math.max(width - 1, 1), height);
+    if (label) this.text(ink, label, x + 4, y + height / 2 + 1, width - 8);
+  }
+}
+
+const isVisible = ({ from, to }) => from <= state.to && to >= state.from;
+
+function drawPlots() {
+  for (const plot of plots) {
+    plot.drawn = plot.tracks();
+    let height = 4;
+    for (const track of plot.drawn) [track.y, height] = [height, height + track.height];
+    plot.pen = new Pen(plot.canvas, height + 22);
+    drawAxis(plot.pen, height);
+    // From the bottom, so that the lines from operations cross the nodes' lanes.
+    for (const track of [...plot.drawn].reverse()) {
+      plot.pen.text('text', track.label, 6, track.y + Math.min(track.height, 22) / 2, LEFT - 8);
+      track.draw(plot.pen, track.y);
+    }
+    if (plot.dragged) {
+      plot.pen.context.globalAlpha = 0.25;
+      plot.pen.bar('ok', plot.dragged, 0, height);
+    }
+  }
+}
+
+function drawAxis(pen, height) {
+  const least = pen.time(LEFT + 100) - state.from;
+  if (!(least > 0)) return;
+  const power = 10 ** Math.floor(Math.log10(least));
+  const step = power * [1, 2, 5, 10].find((factor) => factor * power >= least);
+  const digits = Math.max(0, 6 - Math.floor(Math.log10(step)));
+  for (let tick = 0; tick * step <= state.to - state.from; tick++) {
+    const time = (Math.ceil(state.from / step) + tick) * step;
+    pen.box('grid', pen.x(time), 0, 1, height + 16);
+    pen.text('muted', `${(time / 1e6).toFixed(digits)} s`, pen.x(time) + 3, height + 12);
+  }
+}
+
+function clusterTracks() {
+  const faults = data.faults.filter(isVisible);
+  const core = state.violation?.operations.slice(-16) ?? [];
+  const shown = data.nodes.filter(({ name }, at) => at < 32 || core.some((it) => it.node === name));
+  const nodes = shown.map((node) => nodeTrack(node, faults));
+  const kinds = [...new Set(data.faults.map((fault) => fault.kind))];
+  const faultTrack = (kind) => ({
+    label: kind,
+    height: 20,
+    draw(pen, y) {
+      for (const fault of faults.filter((it) => it.kind === kind)) {
+        pen.bar(`f${fault.style}`, fault, y + 1, 17, fault.label);
+      }
+    },
+  });
+  return [...core.map((it) => coreTrack(it, nodes)), ...nodes, ...kinds.map(faultTrack)];
+}
+
+// An operation of the counterexample, joined to the node that answered it.
+function coreTrack(operation, nodes) {
+  const colour = operation === state.violation.culprit ? 'bad' : operation.outcome;
+  const label = [operation.text, operation.node].filter(Boolean).join(' on ');
+  const node = nodes.find((track) => track.label === operation.node);
+  return {
+    label: `client ${operation.client}`,
+    height: 30,
+    operations: [operation],
+    draw(pen, y) {
+      const last = pen.width - pen.context.measureText(label).width - 4;
+      const x = Math.max(LEFT, Math.min(pen.x(operation.from), last));
+      pen.text(isVisible(operation) ? colour : 'muted', label, x, y + 8);
+      pen.bar(colour, operation, y + 16, 9);
+      if (!node || operation.to < state.from || operation.to > state.to) return;
+      pen.box(colour, pen.x(operation.to) - 1, y + 16, 1, node.y - y - 16);
+      pen.box(colour, pen.x(operation.to) - 4, node.y - 2, 7, 7);
+    },
+  };
+}
+
+function nodeTrack({ name, roles, exits }, faults) {
+  const hits = faults.filter((it) => it.nodes.split(' ').includes(name));
+  return {
+    label: name,
+    height: 38,
+    draw(pen, y) {
+      pen.box('grid', LEFT, y + 10, pen.width, 1);
+      roles.forEach((role, at) => {
+        const span = { from: role[0], to: roles[at + 1]?.[0] ?? END };
+        const colour = { leader: 'good', follower: 'grid', silent: 'page' }[role[1]];
+        pen.bar(colour, span, y + 2, 18, roleName(role), colour === 'good' ? 'on-bar' : 'text');
+      });
+      for (const fault of hits.filter((it) => Object.hasOwn(NODE_STATES, it.kind))) {
+        pen.bar(`f${fault.style}`, fault, y + 20, 14, NODE_STATES[fault.kind]);
+      }
+      for (const time of exits.filter((it) => isVisible({ from: it, to: it }))) {
+        pen.text('bad', '× exited', pen.x(time) - 4, y + 28);
+      }
+    },
+  };
+}
+
+function clientTracks() {
+  const visible = operations.filter(isVisible);
+  const lanes = clients.slice(0, LANES_MAX).map(() => []);
+  const laneOf = new Map(clients.map((client, at) => [client, lanes[at % LANES_MAX]]));
+  for (const operation of visible) laneOf.get(operation.client).push(operation);
+  const buckets = summarise(visible);
+  const gap = { from: data.gap?.[0], to: data.gap?.[1] };
+  return [
+    { label: 'per second', height: 110, draw: (pen, y) => drawRates(pen, y, buckets) },
+    { label: 'latency', height: 110, draw: (pen, y) => drawLatencies(pen, y, buckets) },
+    { label: 'longest gap', height: 24, draw: (pen, y) => pen.bar('muted', gap, y + 2, 17, 'no answer') },
+    ...lanes.map(laneTrack),
+  ];
+}
+
+// Buckets of the visible time: from single operations where the page has all, else from the overview.
+function summarise(visible) {
+  if (state.from < columns.complete[0] || state.to > columns.complete[1] || visible.length > 20000) {
+    const width = END / data.overview.length;
+    const bucket = ([ok, fail, info, median, highest], at) =>
+      ({ from: at * width, to: (at + 1) * width, ok, fail, info, median, highest });
+    return data.overview.map(bucket).filter(isVisible);
+  }
+  const length = Math.min(Math.max(visible.length >> 3, 20), 200);
+  const width = (state.to - state.from) / length;
+  const buckets = Array.from({ length }, (_, at) => {
+    const from = state.from + at * width;
+    return { from, to: from + width, ok: 0, fail: 0, info: 0, latencies: [] };
+  });
+  for (const { from, to, outcome } of visible) {
+    const bucket = buckets[Math.floor((to - state.from) / width)];
+    if (bucket) bucket[outcome]++;
+    if (outcome === 'ok') bucket?.latencies.push(to - from);
+  }
+  for (const bucket of buckets) {
+    const sorted = bucket.latencies.sort((a, b) => a - b);
+    [bucket.median, bucket.highest] = [sorted[(sorted.length - 1) >> 1], sorted.at(-1)];
+  }
+  return buckets;
+}
+
+function drawRates(pen, y, buckets) {
+  const most = Math.max(1, ...buckets.map((it) => it.ok + it.fail + it.info));
+  for (const bucket of buckets) {
+    let top = y + 104;
+    for (const outcome of OUTCOMES) {
+      const height = (84 * bucket[outcome]) / most;
+      pen.bar(outcome, bucket, (top -= height), height);
+    }
+  }
+  const rate = (most * 1e6) / (buckets[0].to - buckets[0].from);
+  pen.box('axis', LEFT, y + 20, pen.width, 0.5);
+  pen.text('muted', `${Number(rate.toPrecision(3))}/s`, LEFT + 4, y + 11);
+  OUTCOMES.forEach((outcome, at) => pen.text(outcome, `■ ${outcome}`, 6, y + 34 + 16 * at));
+}
+
+function drawLatencies(pen, y, buckets) {
+  const timed = buckets.filter((it) => it.median > 0);
+  const low = Math.floor(Math.log10(Math.min(...timed.map((it) => it.median))));
+  const high = Math.floor(Math.log10(Math.max(...timed.map((it) => it.highest)))) + 1;
+  const place = (time) => y + 104 - (88 * (Math.log10(time) - low)) / (high - low);
+  for (const [at, name, colour] of [[0, 'highest', 'fail'], [1, 'median', 'ok']]) {
+    for (const bucket of timed) pen.bar(colour, bucket, place(bucket[name]) - 1, 3);
+    pen.text(colour, `■ ${name}`, 6, y + 34 + 16 * at);
+  }
+  for (let power = low; power <= high; power++) {
+    pen.box('axis', LEFT, place(10 ** power), pen.width, 0.5);
+    pen.text('text', duration(10 ** power), LEFT + 4, place(10 ** power) - 7);
+  }
+}
+
+function laneTrack(lane, at) {
+  const isMarked = (it) => it === state.selected || state.violation?.notes.has(it.index);
+  return {
+    label: `client ${clients[at]}${at + LANES_MAX < clients.length ? ', …' : ''}`,
+    height: 20,
+    operations: lane,
+    draw(pen, y) {
+      // Of operations closer than two pixels, one of each outcome is drawn.
+      const free = { ok: 0, fail: 0, info: 0 };
+      for (const operation of lane) {
+        const end = pen.x(operation.to);
+        if (end < free[operation.outcome]) continue;
+        free[operation.outcome] = end + 2;
+        pen.bar(operation.outcome, operation, y + 2, 15, operation.text);
+      }
+      for (const it of lane.filter(isMarked)) {
+        pen.bar(it === state.selected ? 'text' : 'bad', it, y, 19, it.text);
+      }
+    },
+  };
+}
+
+// Returns the operation within a few pixels of a point of a plot.
+function operationAt({ drawn, pen }, x, y) {
+  const lane = drawn.find((track) => y < track.y + track.height)?.operations ?? [];
+  const distance = (it) => Math.max(pen.x(it.from) - x, x - pen.x(it.to), 0);
+  return lane.filter((it) => distance(it) < 5).sort((a, b) => distance(a) - distance(b))[0];
+}

@@ -1,0 +1,57 @@
+//! A violation as Markdown, to paste into an issue tracker.
+
+use super::Page;
+use crate::diagnosis::Cause;
+use crate::reports::terminal::one_line;
+use crate::reports::text;
+
+/// Trackers limit the length of an issue.
+const PLAN_BYTES_MAX: usize = 40_000;
+
+/// Returns the diagnosis, the operations, the replay command and the plan.
+pub(super) fn markdown(page: &Page<'_>, cause: Option<&Cause>) -> String {
+    let mut parts = Vec::from_iter(cause.map(|cause| {
+        format!(
+            "**{}.** {}",
+            cause.title,
+            escaped(&cause.evidence.join(" "))
+        )
+    }));
+    parts.push(fenced(
+        "text",
+        &(text::headline(page.report, None) + &text::proof(page.report, page.history)),
+    ));
+    parts.push(format!(
+        "To repeat it, with Whitewater {}:",
+        env!("CARGO_PKG_VERSION")
+    ));
+    parts.push(fenced("sh", page.command));
+    parts.extend(page.plan.map(|plan| match plan.to_toml() {
+        plan if plan.len() > PLAN_BYTES_MAX => {
+            "The plan is too long to paste: attach `plan.toml` from the run folder.".to_owned()
+        }
+        plan => format!(
+            "<details><summary>plan.toml, for whitewater run --plan</summary>\n\n{}\n\n</details>",
+            fenced("toml", &plan)
+        ),
+    }));
+    parts.join("\n\n") + "\n"
+}
+
+/// The fence is longer than any run of backticks in the text.
+fn fenced(language: &str, text: &str) -> String {
+    let longest = text.split(|it| it != '`').map(str::len).max().unwrap_or(0);
+    let fence = "`".repeat(longest.max(2) + 1);
+    format!("{fence}{language}\n{}\n{fence}", text.trim_end())
+}
+
+fn escaped(text: &str) -> String {
+    let escape = |it: char| {
+        "\\`*_[<@&"
+            .contains(it)
+            .then_some('\\')
+            .into_iter()
+            .chain([it])
+    };
+    one_line(text).chars().flat_map(escape).collect()
+}

@@ -1,0 +1,155 @@
+//! A headless Chromium, driven by its DevTools protocol over pipes. It opens only local files.
+
+use std::io::{BufRead, BufReader, Write};
+use std::path::Path;
+use std::process::{Child, Command, Stdio};
+use std::sync::mpsc::{Receiver, channel};
+
+use serde_json::{Value, json};
+use tempfile::TempDir;
+
+use crate::support::{LIMIT, eventually, store, text, there_is};
+
+/// The protocol uses descriptors 3 and 4. No name is resolved, so the browser reaches nothing.
+const START: &str = "exec chromium --headless --no-sandbox --disable-gpu --no-first-run --no-proxy-server \
+    --disable-background-networking --disable-component-update --host-resolver-rules='MAP * ~NOTFOUND' \
+    --window-size=1280,900 --remote-debugging-pipe --user-data-dir=\"$0\" about:blank 3<&0 4>&1 >/dev/null 2>&1";
+
+/// One tab. Any error in its console fails the test.
+pub struct Browser {
+    child: Child,
+    messages: Receiver<Value>,
+    session: Option<Value>,
+    _profile: TempDir,
+}
+
+impl Browser {
+    pub fn start() -> Option<Self> {
+        let profile = there_is("chromium", "--version").then(store)?;
+        let mut child = Command::new("sh")
+            .args(["-c", START, text(profile.path())])
+            .stdin(Stdio::piped())
+            .stdout(Stdio::piped())
+            .spawn()
+            .unwrap();
+        let (output, (sender, messages)) =
+            (BufReader::new(child.stdout.take().unwrap()), channel());
+        std::thread::spawn(move || {
+            output
+                .split(0)
+                .map_while(|bytes| serde_json::from_slice(&bytes.ok()?).ok())
+                .try_for_each(|it| sender.send(it))
+        });
+        let mut browser = Browser {
+            child,
+            messages,
+            session: None,
+            _profile: profile,
+        };
+        let tab = browser.call("Target.createTarget", json!({ "url": "about:blank" }));
+        browser.session = Some(
+            browser.call(
+                "Target.attachToTarget",
+                json!({ "targetId": tab["targetId"], "flatten": true }),
+            )["sessionId"]
+                .take(),
+        );
+        browser.call("Runtime.enable", json!({}));
+        browser.call("Log.enable", json!({}));
+        Some(browser)
+    }
+
+    #[track_caller]
+    pub fn call(&mut self, method: &str, params: Value) -> Value {
+        let mut request = json!({ "id": 1, "method": method, "params": params });
+        if let Some(session) = &self.session {
+            request["sessionId"] = session.clone();
+        }
+        self.child
+            .stdin
+            .as_mut()
+            .unwrap()
+            .write_all(format!("{request}\0").as_bytes())
+            .unwrap();
+        loop {
+            let mut message = self.messages.recv_timeout(LIMIT).unwrap();
+            let is_error = message["method"] == "Runtime.exceptionThrown"
+                || message["params"]["entry"]["level"] == "error";
+            assert!(
+                !is_error
+                    && message["error"].is_null()
+                    && message["result"]["exceptionDetails"].is_null(),
+                "{request}: {message}"
+            );
+            if message["id"] == 1 {
+                return message["result"].take();
+            }
+        }
+    }
+
+    pub fn open(&mut self, file: &Path, fragment: &str) {
+        let url = format!("file://{}{fragment}", text(file));
+        self.call("Page.navigate", json!({ "url": url }));
+        self.until(&format!(
+            "location.href === {url:?} && document.readyState === 'complete'"
+        ));
+    }
+
+    #[track_caller]
+    pub fn eval(&mut self, expression: &str) -> Value {
+        self.call(
+            "Runtime.evaluate",
+            json!({ "expression": expression, "returnByValue": true, "awaitPromise": true }),
+        )["result"]["value"]
+            .take()
+    }
+
+    #[track_caller]
+    pub fn until(&mut self, condition: &str) {
+        eventually(condition, || self.eval(condition) == true);
+    }
+
+    /// Returns the text of an element, once the page has been drawn again.
+    #[track_caller]
+    pub fn text(&mut self, selector: &str) -> String {
+        let text = self.eval(&format!("new Promise(requestAnimationFrame).then(() => document.querySelector({selector:?}).textContent)"));
+        text.as_str().unwrap().to_owned()
+    }
+
+    pub fn press(&mut self, key: &str) {
+        let (code, text) = match key {
+            "Tab" => (9, ""),
+            "Enter" => (13, "\r"),
+            "Home" => (36, ""),
+            _ => (0, ""),
+        };
+        for kind in ["keyDown", "keyUp"] {
+            self.call(
+                "Input.dispatchKeyEvent",
+                json!({ "type": kind, "key": key, "windowsVirtualKeyCode": code, "text": text }),
+            );
+        }
+    }
+
+    /// Moves the focus to an element by the Tab key alone.
+    #[track_caller]
+    pub fn tab_to(&mut self, id: &str) {
+        let is_reached = (0..500).any(|_| {
+            self.press("Tab");
+            self.eval("document.activeElement.id") == id
+        });
+        assert!(is_reached, "{id}");
+    }
+
+    /// Sends a mouse event at this point of the window. The wheel turns away from the user.
+    pub fn mouse(&mut self, kind: &str, x: u32, y: u32) {
+        self.call("Input.dispatchMouseEvent", json!({ "type": kind, "x": x, "y": y, "button": "left", "clickCount": 1, "deltaX": 0, "deltaY": -100 }));
+    }
+}
+
+impl Drop for Browser {
+    fn drop(&mut self) {
+        // It exits when its pipe is closed, which `wait` does first.
+        let _ = self.child.wait();
+    }
+}

@@ -1,0 +1,212 @@
+//! The reports of failing runs, as a reader uses them in a browser.
+
+use std::fmt::Write;
+use std::fs;
+use std::path::{Path, PathBuf};
+
+use serde_json::{Value, json};
+
+use crate::browser::Browser;
+use crate::support::{
+    cluster_lock, has_namespaces, only_run, read_json, run_in, store, text, whitewater,
+};
+
+/// Returns the length of the visible time, in milliseconds.
+fn span(browser: &mut Browser) -> f64 {
+    let ends: Vec<f64> = browser
+        .text("#view")
+        .split(' ')
+        .filter_map(|it| it.parse().ok())
+        .collect();
+    ends[1] - ends[0]
+}
+
+/// Checks a history of writes to two keys, with a stale read of each at the end. Returns its report.
+fn checked(folder: &Path, writes: u64, name: &str, value: impl Fn(u64) -> Value) -> PathBuf {
+    let mut lines = String::new();
+    for number in 0..writes + 2 {
+        let (f, value) = if number < writes {
+            ("write", value(number))
+        } else {
+            ("read", value(number - 4))
+        };
+        let fields = format!(
+            r#""process":{},"f":"{f}","key":{},"value":{value},"node":{}"#,
+            number % 10,
+            json!(format!("{name}{}", number % 2)),
+            json!(name)
+        );
+        for (kind, index) in [("invoke", 2 * number), ("ok", 2 * number + 1)] {
+            writeln!(
+                lines,
+                r#"{{"index":{index},"time":{},"type":"{kind}",{fields}}}"#,
+                index * 1_234_567
+            )
+            .unwrap();
+        }
+    }
+    let (history, report) = (
+        folder.join("history.jsonl"),
+        folder.join(format!("{writes}.html")),
+    );
+    fs::write(&history, lines).unwrap();
+    let output = whitewater(&[
+        "check",
+        text(&history),
+        "--model",
+        "register",
+        "--report",
+        text(&report),
+        "--quiet",
+    ])
+    .expect(1);
+    assert_eq!(output.stdout.lines().count(), 1, "{output}");
+    report
+}
+
+#[test]
+fn a_failing_run_shows_its_cause_its_logs_and_its_capture() {
+    if !has_namespaces() {
+        return;
+    }
+    let (_lock, store) = (cluster_lock(), store());
+    let options = [
+        "--bug",
+        "follower-read",
+        "--nodes",
+        "3",
+        "--faults",
+        "none",
+        "--pcap",
+    ];
+    run_in(store.path(), &options)
+        .expect(1)
+        .says(&["A follower answered a read", "found in violation: "]);
+    let listed = |cause| whitewater(&["runs", "--store", text(store.path()), "--cause", cause]);
+    listed("follower-read").says(&["invalid", "raft-kv"]);
+    listed("restart").says(&["no such runs"]);
+    let run = only_run(store.path());
+    let found = read_json(&run.join("verdict.json"))["counterexample"].take();
+    let culprit = &found["operations"][found["culprit"].as_u64().unwrap() as usize]["index"];
+    let Some(mut browser) = Browser::start() else {
+        return;
+    };
+    browser.open(&run.join("report.html"), "");
+    for (selector, part) in [
+        ("#cause", "(follower, term "),
+        ("#selected", &format!("Operation {culprit}:")),
+        ("#logs tbody", "n1/stderr.log:"),
+        ("#capture", "frame.time_epoch >= "),
+        ("#issue textarea", "```sh\nwhitewater replay "),
+        ("#issue textarea", "[workload]"),
+    ] {
+        assert!(
+            browser.text(selector).contains(part),
+            "{part} in {}",
+            browser.text(selector)
+        );
+    }
+    browser.call(
+        "Emulation.setDeviceMetricsOverride",
+        json!({ "width": 480, "height": 800, "deviceScaleFactor": 2, "mobile": false }),
+    );
+    assert_eq!(
+        browser.eval("document.documentElement.scrollWidth <= 480"),
+        true
+    );
+}
+
+#[test]
+fn keys_mouse_and_links_lead_through_a_report() {
+    let (_lock, folder) = (cluster_lock(), store());
+    let Some(mut browser) = Browser::start() else {
+        return;
+    };
+    let report = checked(folder.path(), 200, "k", Value::from);
+    browser.open(&report, "");
+    let (first, near) = (browser.text("#selected"), span(&mut browser));
+    for note in ["wrote the stale value", "overwrote it", "cannot be placed"] {
+        assert!(browser.text("#operations tbody").contains(note), "{note}");
+    }
+    for (key, is_first) in [("n", false), ("p", true), ("k", false), ("j", true)] {
+        browser.press(key);
+        assert_eq!(browser.text("#selected") == first, is_first, "{key}");
+    }
+    browser.tab_to("copy");
+    browser.press("Enter");
+    browser.until("document.querySelector('#copied').value !== ''");
+    browser.tab_to("jump");
+    browser.press("0");
+    let whole = span(&mut browser);
+    browser.press("+");
+    assert!(whole > 10.0 * near && (span(&mut browser) - whole / 2.0).abs() < 0.01);
+    browser.press("Enter");
+    assert_eq!(span(&mut browser), near);
+
+    assert!(browser.text("#count").ends_with("of 101"));
+    browser.tab_to("filter-key");
+    browser.press("Home");
+    assert!(browser.text("#count").ends_with("of 202"));
+
+    browser.open(&report, "#op-200");
+    browser.until(
+        "document.querySelector('#selected').textContent.startsWith('Operation 200: write 100')",
+    );
+    browser.eval("document.querySelector('#clients').scrollIntoView()");
+    let before = span(&mut browser);
+    // The next operation, in the second client's lane.
+    ["mousePressed", "mouseReleased"]
+        .iter()
+        .for_each(|kind| browser.mouse(kind, 920, 278));
+    assert!(
+        browser
+            .text("#selected")
+            .starts_with("Operation 202: write 101")
+    );
+    for (kind, x) in [
+        ("mousePressed", 400),
+        ("mouseMoved", 600),
+        ("mouseReleased", 600),
+    ] {
+        browser.mouse(kind, x, 50);
+    }
+    assert!(span(&mut browser) < before / 4.0);
+    let dragged = browser.text("#view");
+    browser.mouse("mouseWheel", 500, 50);
+    browser.until(&format!(
+        "document.querySelector('#view').value !== {dragged:?}"
+    ));
+}
+
+#[test]
+fn hostile_text_stays_text_and_a_long_history_stays_small() {
+    let (_lock, folder) = (cluster_lock(), store());
+    let Some(mut browser) = Browser::start() else {
+        return;
+    };
+    let hostile = "</script></textarea><img src=x onerror=f()><!--\u{202e}\u{1b}```";
+    browser.open(
+        &checked(folder.path(), 10, hostile, |number| {
+            format!("{hostile}{number}").into()
+        }),
+        "",
+    );
+    assert!(browser.text("#operations tbody").contains("<img src=x"));
+    assert!(!browser.text("body").contains(['\u{202e}', '\u{1b}']));
+    assert_eq!(
+        browser.eval("[document.images.length, document.scripts.length]"),
+        json!([0, 3])
+    );
+
+    let report = checked(folder.path(), 99_998, "k", |number| {
+        format!("{number} {}", "x".repeat(40)).into()
+    });
+    assert!(
+        report.metadata().unwrap().len() <= 5_000_000,
+        "{:?}",
+        report.metadata()
+    );
+    browser.open(&report, "");
+    browser.press("0");
+    assert!(browser.text("#count").ends_with("of 50000"));
+}
