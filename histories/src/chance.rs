@@ -1,4 +1,4 @@
-//! Numbers by chance, for tests.
+//! Pseudo-random numbers for tests.
 
 /// splitmix64.
 pub(crate) struct Chance(pub u64);

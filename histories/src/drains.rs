@@ -1,17 +1,18 @@
-//! Drains of queues: many dequeues as one operation.
+//! Expands queue drains into dequeues.
 
 use std::sync::Arc;
 
 use crate::{History, Operation, Outcome, Value};
 
-/// What Jepsen calls them.
+/// Jepsen's name for the operation that empties a queue.
 pub(crate) const DRAIN: &str = "drain";
 pub(crate) const DEQUEUE: &str = "dequeue";
 
 impl History {
-    /// Reads every `drain` that answered as the dequeues it stands for, all under way as long as it
-    /// was: one for each value of its list, and one that found nothing. Whether there was any. Of the
-    /// events only the clients' operations are left then.
+    /// Replaces each successful `drain` with dequeues over the same interval: one for each
+    /// returned value, and one that finds the queue empty.
+    ///
+    /// Returns true if there was such a drain. In that case only client operations are kept.
     pub fn expand_drains(&mut self) -> bool {
         let is_drain = |one: &Operation| &*one.f == DRAIN && one.outcome == Outcome::Ok;
         let operations = self.operations();

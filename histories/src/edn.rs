@@ -1,8 +1,8 @@
 //! EDN, the data notation of Clojure (<https://github.com/edn-format/edn>), in which Jepsen writes
 //! histories.
 //!
-//! Beyond the notation's own page this reads what Clojure prints: ratios, `##NaN`, hexadecimal
-//! numbers, regular expressions, metadata, `#:ns{…}` maps. A tag passes through what it tags.
+//! Besides the specification, the reader accepts Clojure's printed forms: ratios, `##NaN`,
+//! hexadecimal numbers, regular expressions, metadata and `#:ns{…}` maps. Tags are ignored.
 
 use std::borrow::Cow;
 use std::fmt;
@@ -10,10 +10,10 @@ use std::fmt;
 use crate::Value;
 use crate::scanner::{Liberties, Scanner, SyntaxError};
 
-/// How deep values may be nested: the reader recurses, and the stack is finite.
+/// The maximum nesting depth. It keeps the recursive reader from overflowing the stack.
 pub const DEPTH_MAX: usize = 64;
 
-/// Why a text is not one EDN value: what was expected, where, and what is there.
+/// An EDN syntax error, with its offset and the expected and actual tokens.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct EdnError(SyntaxError);
 
@@ -25,13 +25,13 @@ impl fmt::Display for EdnError {
 
 impl std::error::Error for EdnError {}
 
-/// Reads a text that is one value and nothing else but comments, such as `{:x 0, :y 0}`.
+/// Parses a single EDN value, such as `{:x 0, :y 0}`. Comments may surround it.
 ///
 /// Keywords and symbols become `Text` without the colon; sets become a sorted `List`.
 ///
 /// # Errors
 ///
-/// When it is none.
+/// Fails unless the text is exactly one valid value.
 pub fn parse_value(text: &str) -> Result<Value, EdnError> {
     let mut reader = Reader::new(text);
     let value = reader.value().map_err(EdnError)?;
@@ -42,14 +42,14 @@ pub fn parse_value(text: &str) -> Result<Value, EdnError> {
     }
 }
 
-/// Walks through EDN text.
+/// A recursive-descent EDN parser.
 #[derive(Clone)]
 pub(crate) struct Reader<'a> {
     scanner: Scanner<'a>,
     depth: usize,
 }
 
-/// How a collection ends, and what people call it.
+/// A collection's closing delimiter and its description in error messages.
 const LIST: (u8, &str) = (b')', "the `)` of the list");
 const VECTOR: (u8, &str) = (b']', "the `]` of the vector");
 const BRACE: (u8, &str) = (b'}', "the `}` of the map or set");
@@ -62,7 +62,7 @@ impl<'a> Reader<'a> {
         }
     }
 
-    /// One that lets people take [`Liberties`].
+    /// Creates a reader that tolerates [`Liberties`].
     pub fn lenient(text: &'a str) -> Self {
         Reader {
             scanner: Scanner::lenient(text),
@@ -70,28 +70,28 @@ impl<'a> Reader<'a> {
         }
     }
 
-    /// Those that were taken.
+    /// Returns the syntax deviations seen so far.
     pub fn liberties(&self) -> Liberties {
         self.scanner.liberties()
     }
 
-    /// The byte it stands at.
+    /// Returns the current byte offset.
     pub fn offset(&self) -> usize {
         self.scanner.offset()
     }
 
-    /// That `expected` is not what stands here.
+    /// Builds a syntax error at the current offset.
     pub fn error(&self, expected: &str) -> SyntaxError {
         self.scanner.error(expected)
     }
 
-    /// Whether nothing but space, comments and discarded values is left.
+    /// Returns true if only whitespace, comments and discarded values remain.
     pub fn at_end(&mut self) -> Result<bool, SyntaxError> {
         self.skip()?;
         Ok(self.scanner.peek().is_none())
     }
 
-    /// The next byte that belongs to a value, tags and metadata passed over.
+    /// Skips whitespace, tags and metadata, and returns the next byte without consuming it.
     pub fn peek(&mut self) -> Result<Option<u8>, SyntaxError> {
         self.skip()?;
         while self.prefix()? {
@@ -100,17 +100,17 @@ impl<'a> Reader<'a> {
         Ok(self.scanner.peek())
     }
 
-    /// Takes the opening bracket of the collection that [`Reader::peek`] found.
+    /// Consumes the opening bracket that [`Reader::peek`] found.
     pub fn open(&mut self) {
         self.scanner.take_char();
     }
 
-    /// Takes `byte`, the end of a collection, if it is next.
+    /// Consumes the closing delimiter `byte` if it is next.
     pub fn take(&mut self, byte: u8) -> bool {
         self.scanner.take(byte)
     }
 
-    /// Takes a map, handing over each entry: the key, whether the value is a keyword, the value.
+    /// Parses a map. Calls `entry` with each key, whether its value is a keyword, and the value.
     pub fn map(
         &mut self,
         mut entry: impl FnMut(Value, bool, Value) -> Result<(), String>,
@@ -119,7 +119,7 @@ impl<'a> Reader<'a> {
             return Err(self.error("a map, `{`"));
         }
         self.scanner.take(b'{');
-        // The first complaint is kept: the syntax of the whole map comes first.
+        // Keep the first callback error but finish parsing: syntax errors take precedence.
         let mut complaint = Ok(());
         self.entries("", |key, is_keyword, value| {
             if complaint.is_ok() {
@@ -129,7 +129,7 @@ impl<'a> Reader<'a> {
         Ok(complaint)
     }
 
-    /// Takes a value.
+    /// Parses the next value.
     pub fn value(&mut self) -> Result<Value, SyntaxError> {
         self.depth += 1;
         if self.depth > DEPTH_MAX {
@@ -150,7 +150,7 @@ impl<'a> Reader<'a> {
         Ok(value)
     }
 
-    /// Passes over space, commas, comments and `#_` with what it discards.
+    /// Skips whitespace, commas, comments and values discarded by `#_`.
     fn skip(&mut self) -> Result<(), SyntaxError> {
         loop {
             self.scanner.take_while(is_space);
@@ -164,7 +164,7 @@ impl<'a> Reader<'a> {
         }
     }
 
-    /// Passes over one tag (`#inst`) or one piece of metadata (`^{…}`, `^:once`).
+    /// Skips one tag (`#inst`) or metadata form (`^{…}`, `^:once`). Returns true if it found one.
     fn prefix(&mut self) -> Result<bool, SyntaxError> {
         if self.scanner.take(b'^') {
             self.value()?;
@@ -185,7 +185,7 @@ impl<'a> Reader<'a> {
         Ok(tagged)
     }
 
-    /// What begins with `#` and is no tag.
+    /// Parses a `#` form other than a tag.
     fn dispatch(&mut self) -> Result<Value, SyntaxError> {
         let from = self.offset();
         self.scanner.take(b'#');
@@ -211,7 +211,7 @@ impl<'a> Reader<'a> {
         }
     }
 
-    /// What stands between the brackets of a list, vector or set.
+    /// Parses the elements of a list, vector or set.
     fn elements(&mut self, (close, wanted): (u8, &str)) -> Result<Vec<Value>, SyntaxError> {
         let mut values = Vec::new();
         self.scanner.take_char();
@@ -227,7 +227,7 @@ impl<'a> Reader<'a> {
         }
     }
 
-    /// A set, sorted: it has no order, so none that was written may tell two of them apart.
+    /// Parses a set and sorts it, so that the written order does not affect equality.
     fn set(&mut self) -> Result<Value, SyntaxError> {
         let mut values = self.elements(BRACE)?;
         values.sort_unstable();
@@ -241,7 +241,7 @@ impl<'a> Reader<'a> {
         Ok(Value::Map(map))
     }
 
-    /// The entries of a map whose `{` is taken.
+    /// Parses the entries of a map after its opening `{`.
     fn entries(
         &mut self,
         namespace: &str,
@@ -264,7 +264,7 @@ impl<'a> Reader<'a> {
         }
     }
 
-    /// A keyword; `namespace` is that of the map around it.
+    /// Parses a keyword. `namespace` is the enclosing map's namespace.
     fn keyword(&mut self, namespace: &str) -> Result<Value, SyntaxError> {
         let from = self.offset();
         self.scanner.take(b':');
@@ -286,7 +286,7 @@ impl<'a> Reader<'a> {
         ))
     }
 
-    /// A number, `nil`, `true`, `false` or a symbol.
+    /// Parses a number, `nil`, `true`, `false` or a symbol.
     fn atom(&mut self) -> Result<Value, SyntaxError> {
         let from = self.offset();
         let word = self.scanner.take_while(is_constituent);
@@ -339,7 +339,7 @@ impl<'a> Reader<'a> {
         }
     }
 
-    /// `#"…"`, kept as it is written.
+    /// Parses `#"…"` and keeps the pattern verbatim.
     fn regular_expression(&mut self) -> Result<Value, SyntaxError> {
         self.scanner.take(b'"');
         let from = self.offset();
@@ -350,14 +350,14 @@ impl<'a> Reader<'a> {
             if self.scanner.take(b'"') {
                 return Ok(Value::from(self.scanner.slice(from, to)));
             }
-            // The character after a backslash never ends it.
+            // An escaped character never closes the pattern.
             if !self.scanner.take(b'\\') || self.scanner.take_char().is_none() {
                 return Err(self.error("the closing `\"` of a regular expression"));
             }
         }
     }
 
-    /// `\a`, `\newline`, `\u0041`, `\o101`.
+    /// Parses a character literal: `\a`, `\newline`, `\u0041`, `\o101`.
     fn character(&mut self) -> Result<Value, SyntaxError> {
         let from = self.offset();
         self.scanner.take(b'\\');
@@ -392,8 +392,8 @@ impl<'a> Reader<'a> {
     }
 }
 
-/// A number: whole ones as such where they fit, others as they are written (a whole one without
-/// its `N`, so that it equals the same number of another format).
+/// Parses a number. Anything that does not fit `i64` is kept as text. A big integer loses its `N`
+/// suffix, so that it equals the same number read from another format.
 fn number(word: &str) -> Option<Value> {
     let unsigned = word.strip_prefix(['+', '-']).unwrap_or(word);
     let (negative, plus) = (word.starts_with('-'), word.starts_with('+'));
@@ -421,7 +421,7 @@ fn number(word: &str) -> Option<Value> {
     (ratio || is_decimal(unsigned)).then(|| Value::from(word))
 }
 
-/// `1.5`, `1e9`, `1.5e-3`, `2M`.
+/// Returns true for decimals such as `1.5`, `1e9`, `1.5e-3` and `2M`.
 fn is_decimal(text: &str) -> bool {
     let text = text.strip_suffix('M').unwrap_or(text);
     let (mantissa, exponent) = match text.split_once(['e', 'E']) {
@@ -437,7 +437,7 @@ fn is_digits(text: &str) -> bool {
     !text.is_empty() && text.bytes().all(|byte| byte.is_ascii_digit())
 }
 
-/// The character of up to three octal digits.
+/// Converts up to three octal digits to a character.
 fn octal(digits: &str) -> Option<char> {
     let digits = (1..=3).contains(&digits.len()).then_some(digits)?;
     char::from_u32(u32::from_str_radix(digits, 8).ok()?)

@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use crate::Value;
 
-/// Who an event belongs to.
+/// The process that an event belongs to.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, PartialOrd, Ord)]
 pub enum Process {
     /// A logical single-threaded client.
@@ -14,7 +14,7 @@ pub enum Process {
     Nemesis,
 }
 
-/// As people write it: the number, or `nemesis`.
+/// Prints the client number, or `nemesis`.
 impl fmt::Display for Process {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
@@ -24,7 +24,7 @@ impl fmt::Display for Process {
     }
 }
 
-/// What happened to an operation.
+/// The type of an event: an invocation or one of three completions.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub enum EventType {
     /// The operation began: stamped just before the request was sent.
@@ -33,7 +33,7 @@ pub enum EventType {
     Ok,
     /// It certainly did not take effect, and never will.
     Fail,
-    /// Nobody knows: it may take effect at any later time. Every fault event has this type too.
+    /// The outcome is unknown: it may take effect at any later time. Also used for fault events.
     Info,
 }
 
@@ -46,7 +46,7 @@ impl EventType {
         EventType::Info,
     ];
 
-    /// Its name in files.
+    /// Returns the name used in history files.
     pub fn name(self) -> &'static str {
         match self {
             EventType::Invoke => "invoke",
@@ -56,7 +56,7 @@ impl EventType {
         }
     }
 
-    /// The type of that name.
+    /// Returns the type with this name.
     pub fn from_name(name: &str) -> Option<Self> {
         Self::ALL.into_iter().find(|kind| kind.name() == name)
     }
@@ -65,22 +65,22 @@ impl EventType {
 /// One line of a history.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Event {
-    /// Position in the history: 0, 1, 2 …; the one total order.
+    /// The event's rank in the history's total order: 0, 1, 2, …
     pub index: u64,
     /// Nanoseconds since the run's start on the controller's monotonic clock (`time` in files).
     /// Foreign histories without times get their index.
     pub time_ns: u64,
-    /// Who.
+    /// The client or the nemesis.
     pub process: Process,
-    /// What happened (`type` in files).
+    /// The event type (`type` in files).
     pub kind: EventType,
     /// The name of the operation (`read`, `write`, `cas`, …) or of the fault.
     pub f: Arc<str>,
-    /// The key operated on, where the workload has keys.
+    /// The key, if the workload has keys.
     pub key: Option<Value>,
     /// The argument (on `invoke`) or the result (on completion).
     pub value: Value,
-    /// The node that the client spoke to last.
+    /// The last node that the client contacted.
     pub node: Option<Arc<str>>,
     /// Why an operation failed, or why its outcome is unknown.
     pub error: Option<Arc<str>>,

@@ -1,5 +1,5 @@
-//! The events of a history as columns: about 28 bytes an event, 8 more where there are keys, names
-//! and values by number.
+//! Columnar event storage. An event takes about 28 bytes, plus 8 if the history has keys. Names and
+//! values are interned.
 
 mod copy;
 mod halves;
@@ -28,93 +28,92 @@ pub(crate) use values::Values;
 
 use crate::{Event, EventType, Position, Process, Value};
 
-/// How many events one history can hold.
+/// The maximum number of events in a history.
 pub const EVENTS_MAX: usize = u32::MAX as usize - 1;
 
-/// Room is made for so many events at once at most: a file's beginning may mislead.
+/// Caps one reservation, because an estimate from the start of a file can be wrong.
 const RESERVED_EVENTS_MAX: usize = 1 << 24;
 
 /// The events of a history, in order, each at a position from 0.
 ///
-/// Every field is a column. Names (of operations, nodes, errors) are [`Symbol`]s and values are
-/// [`Packed`], both by number in tables of this history. [`Events::get`] puts an [`Event`]
-/// together; the columns themselves are at hand for whoever looks at millions of events.
+/// Each field is a column. Names of operations, nodes and errors are [`Symbol`]s and values are
+/// [`Packed`]. Both refer to this history's tables. [`Events::get`] assembles an [`Event`]; use the
+/// columns directly to scan millions of events.
 ///
-/// Two are equal when their events are, whatever the numbers, and whether or not they were read
-/// from lines.
+/// Equality compares the events. It ignores interned IDs and source line numbers.
 #[derive(Clone, Default)]
 pub struct Events {
     pub(crate) times: Vec<u64>,
-    /// As long as up to the last event that has a key; nil is none.
+    /// Nil means no key. The column may stop after the last event that has a key.
     pub(crate) keys: Vec<Packed>,
     pub(crate) values: Vec<Packed>,
     pub(crate) fs: Vec<Symbol>,
-    /// The process of each event, by its number in `processes`.
+    /// Each event's process, as an index into `processes`.
     pub(crate) slots: Vec<u32>,
     pub(crate) kinds: Vec<EventType>,
     pub(crate) indexes: Steps,
     /// 0 for an event that was not read from a line.
     pub(crate) lines: Steps,
-    /// The node's symbol plus one, 0 for none; as long as up to the last event that has one.
+    /// The node's symbol plus one, or 0 for none. May stop after the last event that has a node.
     pub(crate) nodes: Vec<u32>,
-    /// Position and error, of the events that have one.
+    /// The position and error of each event that has an error.
     pub(crate) errors: Vec<(u32, Symbol)>,
-    /// Of the events that have a path: position, and where it ends in `path_nodes`.
+    /// For each event with a path: its position and the path's end offset in `path_nodes`.
     pub(crate) paths: Vec<(u32, u32)>,
     pub(crate) path_nodes: Vec<Symbol>,
-    /// Where answers stand in the system's log.
+    /// Log positions reported by the system under test.
     pub(crate) positions: Positions,
     /// The positions of the nemesis' events.
     pub(crate) nemesis: Vec<u32>,
     pub(crate) processes: Processes,
     pub(crate) symbols: Symbols,
     pub(crate) table: Values,
-    /// What was done to make sense of the file they are from, in words.
+    /// Descriptions of the repairs made while reading the file.
     pub(crate) notes: Vec<String>,
-    /// Which events are one operation, where that was given and is not to be found out by process.
+    /// Explicit invocation and completion pairs. If `None`, events are paired by process.
     pub(crate) pairs: Option<Vec<[u32; 2]>>,
 }
 
 impl Events {
-    /// No events.
+    /// Creates an empty list of events.
     pub fn new() -> Self {
         Self::default()
     }
 
-    /// How many there are.
+    /// Returns the number of events.
     #[inline]
     pub fn len(&self) -> usize {
         self.times.len()
     }
 
-    /// Whether there are none.
+    /// Returns true if there are no events.
     pub fn is_empty(&self) -> bool {
         self.times.is_empty()
     }
 
-    /// Adds an event at the end. A key of nil is no key.
+    /// Appends an event. A nil key counts as no key.
     ///
     /// # Panics
     ///
-    /// When there are [`EVENTS_MAX`] already: more than 150 GB of them.
+    /// Panics if there are already [`EVENTS_MAX`] events, which take more than 150 GB.
     pub fn push(&mut self, event: Event) {
         self.push_at(event, Position::default());
     }
 
-    /// Adds an event at the end, whose answer stands there in the system's log.
+    /// Appends an event with its position in the system's log.
     ///
     /// # Panics
     ///
-    /// As [`Events::push`] does.
+    /// See [`Events::push`].
     pub fn push_at(&mut self, event: Event, position: Position) {
         self.push_with_line(&event, position, 0);
     }
 
-    /// The event at a position.
+    /// Returns the event at `position`.
     ///
     /// # Panics
     ///
-    /// When there is none, as a slice does.
+    /// Panics if `position` is out of bounds.
     pub fn get(&self, position: usize) -> Event {
         let name = |symbol: Symbol| self.symbols.name(symbol).clone();
         let key = self.key(position);
@@ -132,17 +131,17 @@ impl Events {
         }
     }
 
-    /// The first event.
+    /// Returns the first event.
     pub fn first(&self) -> Option<Event> {
         (!self.is_empty()).then(|| self.get(0))
     }
 
-    /// The last event.
+    /// Returns the last event.
     pub fn last(&self) -> Option<Event> {
         self.len().checked_sub(1).map(|last| self.get(last))
     }
 
-    /// Every event, in order.
+    /// Iterates over the events in order.
     pub fn iter(&self) -> Iter<'_> {
         Iter {
             events: self,
@@ -150,23 +149,23 @@ impl Events {
         }
     }
 
-    /// The events of the nemesis, in order, found without a look at the others.
+    /// Iterates over the nemesis events in order, without scanning client events.
     pub fn nemesis(&self) -> impl Iterator<Item = Event> + '_ {
         self.nemesis.iter().map(|at| self.get(*at as usize))
     }
 
-    /// The positions of the nemesis' events, in order.
+    /// Returns the positions of the nemesis events, in order.
     pub fn nemesis_positions(&self) -> &[u32] {
         &self.nemesis
     }
 
-    /// The index of the event at a position.
+    /// Returns the index of the event at `position`.
     #[inline]
     pub fn index(&self, position: usize) -> u64 {
         self.indexes.get(position)
     }
 
-    /// The line that the event at a position was read from, 1-based.
+    /// Returns the 1-based source line of the event at `position`.
     #[inline]
     pub fn line(&self, position: usize) -> Option<u32> {
         match self.lines.get(position) {
@@ -175,20 +174,20 @@ impl Events {
         }
     }
 
-    /// The process of the event at a position.
+    /// Returns the process of the event at `position`.
     #[inline]
     pub fn process(&self, position: usize) -> Process {
         self.processes.process(self.slots[position])
     }
 
-    /// The node of the event at a position.
+    /// Returns the node of the event at `position`.
     #[inline]
     pub fn node(&self, position: usize) -> Option<Symbol> {
         let node = self.nodes.get(position).copied()?;
         node.checked_sub(1).map(Symbol)
     }
 
-    /// The error of the event at a position.
+    /// Returns the error of the event at `position`.
     pub fn error(&self, position: usize) -> Option<Symbol> {
         let at = self
             .errors
@@ -196,7 +195,7 @@ impl Events {
         at.ok().map(|at| self.errors[at].1)
     }
 
-    /// The path of the event at a position.
+    /// Returns the path of the event at `position`.
     pub fn path(&self, position: usize) -> &[Symbol] {
         let found = self
             .paths
@@ -208,104 +207,103 @@ impl Events {
         &self.path_nodes[begin as usize..self.paths[at].1 as usize]
     }
 
-    /// Where the answer that the event at a position brought stands in the system's log; nothing is
-    /// in it where the history does not say.
+    /// Returns the event's position in the system's log, which is empty if none was recorded.
     pub fn log_position(&self, position: usize) -> Position {
         self.positions.get(position)
     }
 
-    /// The events whose answers have a position in the system's log, in order, each with it.
+    /// Iterates over the recorded log positions in event order, each after its event's position.
     pub fn log_positions(&self) -> impl Iterator<Item = (usize, Position)> + '_ {
         let rows = self.positions.iter();
         rows.map(|(event, position)| (event as usize, position))
     }
 
-    /// The column of times, in nanoseconds.
+    /// Returns the column of times, in nanoseconds.
     pub fn times_ns(&self) -> &[u64] {
         &self.times
     }
 
-    /// The column of types.
+    /// Returns the column of event types.
     pub fn kinds(&self) -> &[EventType] {
         &self.kinds
     }
 
-    /// The column of operations' names.
+    /// Returns the column of operation names.
     pub fn fs(&self) -> &[Symbol] {
         &self.fs
     }
 
-    /// The key of the event at a position; nil is none.
+    /// Returns the key of the event at `position`, or nil if it has none.
     #[inline]
     pub fn key(&self, position: usize) -> Packed {
         self.keys.get(position).copied().unwrap_or(Packed::NIL)
     }
 
-    /// The column of values.
+    /// Returns the column of values.
     pub fn values(&self) -> &[Packed] {
         &self.values
     }
 
-    /// The name of a symbol of this history.
+    /// Returns the name of a symbol.
     ///
     /// # Panics
     ///
-    /// When it is a symbol of another history that has more names.
+    /// May panic if the symbol belongs to another history.
     #[inline]
     pub fn symbol_name(&self, symbol: Symbol) -> &str {
         self.symbols.name(symbol)
     }
 
-    /// The symbol of a name, if the name occurs in this history.
+    /// Returns the symbol for `name`, if the name occurs in this history.
     pub fn symbol(&self, name: &str) -> Option<Symbol> {
         self.symbols.find(name)
     }
 
-    /// How many symbols there are: their numbers are below this.
+    /// Returns the number of symbols. All symbol numbers are below it.
     pub fn symbols_len(&self) -> usize {
         self.symbols.names().len()
     }
 
-    /// The value of a packed one of this history.
+    /// Unpacks a value.
     ///
     /// # Panics
     ///
-    /// When it is of another history that has more values.
+    /// May panic if the value belongs to another history.
     pub fn value_of(&self, packed: Packed) -> Value {
         self.table.value_of(packed)
     }
 
-    /// The text that a packed value is, if it is one.
+    /// Returns the string, if `packed` is text.
     ///
     /// # Panics
     ///
-    /// As [`Events::value_of`] does.
+    /// See [`Events::value_of`].
     #[inline]
     pub fn text(&self, packed: Packed) -> Option<&str> {
         self.table.text(packed)
     }
 
-    /// The elements of the list that a packed value is, if it is one.
+    /// Returns the elements, if `packed` is a list.
     ///
     /// # Panics
     ///
-    /// As [`Events::value_of`] does.
+    /// See [`Events::value_of`].
     #[inline]
     pub fn list(&self, packed: Packed) -> Option<List<'_>> {
         self.table.list(packed)
     }
 
-    /// The packed form of a value that occurs in this history or stands for itself.
+    /// Returns the packed form of `value`, if it is inline or already interned.
     pub fn find(&self, value: &Value) -> Option<Packed> {
         self.table.find(value)
     }
 
-    /// The packed form of a value, which gets a number now if it needs one.
+    /// Packs a value, interning it if necessary.
     pub fn pack(&mut self, value: &Value) -> Packed {
         self.table.pack(value)
     }
 
-    /// About how many bytes all this takes on the heap, but for what texts hold.
+    /// Estimates heap usage in bytes, excluding string contents.
     pub fn heap_bytes(&self) -> usize {
         fn of<T>(column: &Vec<T>) -> usize {
             column.capacity() * size_of::<T>()
@@ -318,7 +316,7 @@ impl Events {
         wide + narrow + rare + steps + self.table.heap_bytes()
     }
 
-    /// Adds an event that was read from a line (0 for none).
+    /// Appends an event with its source line (0 for none).
     pub(crate) fn push_with_line(&mut self, event: &Event, in_log: Position, line: u32) {
         let position = self.next_position();
         self.positions.push(position, in_log);
@@ -345,12 +343,11 @@ impl Events {
         }
     }
 
-    /// The name of a symbol, shared.
     pub(crate) fn shared_name(&self, symbol: Symbol) -> Arc<str> {
         self.symbols.name(symbol).clone()
     }
 
-    /// Makes room for so many events, as far as a guess is worth it.
+    /// Reserves capacity for an estimated number of further events, up to a cap.
     pub(crate) fn reserve(&mut self, events: usize) {
         let events = events.min(RESERVED_EVENTS_MAX);
         self.times.reserve(events);
@@ -366,20 +363,20 @@ impl Events {
         }
     }
 
-    /// Gives the events the indexes from `first` on.
+    /// Assigns consecutive indexes, starting at `first`.
     pub(crate) fn number_from(&mut self, first: u64) {
         self.indexes = Steps::default();
         self.indexes.count_from(first, self.len());
     }
 
-    /// Takes each event's index for its time.
+    /// Sets each event's time to its index.
     pub(crate) fn count_as_time(&mut self) {
         for (position, time_ns) in self.times.iter_mut().enumerate() {
             *time_ns = self.indexes.get(position);
         }
     }
 
-    /// Adds all events of another history, whose lines begin so many lines later here.
+    /// Appends the events of `other`, adding `line_base` to their line numbers.
     pub(crate) fn append(&mut self, mut other: Events, line_base: u32) {
         let base = self.next_position();
         let room = EVENTS_MAX - self.len();
@@ -427,7 +424,6 @@ impl Events {
         self.pairs = None;
     }
 
-    /// The position that the next event gets.
     #[inline]
     pub(crate) fn next_position(&self) -> u32 {
         assert!(
@@ -437,7 +433,7 @@ impl Events {
         self.len() as u32
     }
 
-    /// Adds what every event has but its stamp ([`Events::stamp`] must follow).
+    /// Appends an event's slot, type, name, key and value. [`Events::stamp`] must follow.
     #[inline]
     pub(crate) fn push_row(
         &mut self,
@@ -461,7 +457,7 @@ impl Events {
         self.pairs = None;
     }
 
-    /// Adds index, time and line of the event that was begun with [`Events::push_row`].
+    /// Appends the index, time and line of the event started by [`Events::push_row`].
     #[inline]
     pub(crate) fn stamp(&mut self, index: u64, time_ns: u64, line: u32) {
         self.indexes.push(index);
@@ -469,7 +465,7 @@ impl Events {
         self.times.push(time_ns);
     }
 
-    /// Says which node the event at `position`, the last so far, is of.
+    /// Sets the node of the event at `position`, which must be the last event.
     #[inline]
     pub(crate) fn set_node(&mut self, position: u32, node: Symbol) {
         if self.nodes.len() < position as usize {
@@ -478,7 +474,7 @@ impl Events {
         self.nodes.push(node.0 + 1);
     }
 
-    /// Makes what was added to the nodes of paths the path of the event at `position`.
+    /// Assigns the nodes just pushed to `path_nodes` to the event at `position`.
     pub(crate) fn end_path(&mut self, position: u32) {
         let end = u32::try_from(self.path_nodes.len());
         self.paths
@@ -496,8 +492,7 @@ impl PartialEq for Events {
 
 impl Eq for Events {}
 
-/// Events by themselves have no positions in the system's log: those of the columns are not looked
-/// at.
+/// Ignores log positions, because an `Event` does not carry one.
 impl PartialEq<[Event]> for Events {
     fn eq(&self, other: &[Event]) -> bool {
         self.len() == other.len() && self.iter().zip(other).all(|(mine, other)| mine == *other)
@@ -545,7 +540,7 @@ impl<'a> IntoIterator for &'a Events {
     }
 }
 
-/// The events of a history, one after the other.
+/// An iterator over the events of a history.
 #[derive(Debug, Clone)]
 pub struct Iter<'a> {
     events: &'a Events,

@@ -1,48 +1,48 @@
-//! Fault events: what was done to the cluster, when, to whom, and what shows that it took effect.
+//! Fault events: each fault's kind, phase, targets and evidence of effect.
 
 use std::sync::Arc;
 
 use crate::{Event, EventType, Process, Value};
 
-/// Where in its life a fault is.
+/// A stage in a fault's lifecycle.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub enum FaultPhase {
-    /// About to be injected: its undo is noted, nothing is done yet.
+    /// The undo is recorded, but the fault is not injected yet.
     Begin,
-    /// Injected: in force from here on.
+    /// The fault is injected, and is active from here on.
     Inject,
-    /// Undone: out of force from here on.
+    /// The fault is undone, and is inactive from here on.
     Heal,
     /// It could not be injected or healed; the evidence says why.
     Error,
 }
 
-/// A fault as an event of the nemesis records it (the event's `f` is `kind`, its `value` the rest).
+/// A fault as recorded in a nemesis event. The event's `f` is `kind`; its `value` holds the rest.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Fault {
-    /// The number of this fault in the run's schedule: its events share it.
+    /// The fault's number in the run's schedule, shared by all its events.
     pub id: u64,
-    /// What kind: `kill`, `pause`, `partition`, …
+    /// The kind of fault: `kill`, `pause`, `partition`, …
     pub kind: Arc<str>,
-    /// Where in its life.
+    /// The lifecycle stage.
     pub phase: FaultPhase,
     /// The nodes it acts on.
     pub targets: Vec<Arc<str>>,
     /// Its exact parameters, e.g. the shape of a partition and the directed links cut.
     pub parameters: Value,
-    /// What shows that it took effect, e.g. packets dropped, process state, pid gone.
+    /// Evidence that it took effect, e.g. dropped packets, process state or a missing PID.
     pub evidence: Value,
-    /// Whether the evidence shows an effect (`None` while that cannot be told yet).
+    /// Whether the evidence shows an effect; `None` if that is not known yet.
     pub effective: Option<bool>,
 }
 
-/// Why an event is not a fault event: which part is missing or of the wrong kind.
+/// The error for an event whose fault fields are missing or have the wrong type.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("expected {expected} of a fault event, found {found}")]
 pub struct NotAFault {
-    /// What was expected.
+    /// The expected field and type.
     pub expected: &'static str,
-    /// What is there instead.
+    /// The actual value.
     pub found: String,
 }
 
@@ -55,7 +55,7 @@ impl FaultPhase {
         FaultPhase::Error,
     ];
 
-    /// Its name in files.
+    /// Returns the name used in history files.
     pub fn name(self) -> &'static str {
         match self {
             FaultPhase::Begin => "begin",
@@ -67,7 +67,7 @@ impl FaultPhase {
 }
 
 impl Fault {
-    /// This fault as an event of the nemesis.
+    /// Converts the fault to a nemesis event.
     pub fn to_event(&self, index: u64, time_ns: u64) -> Event {
         let id =
             i64::try_from(self.id).map_or_else(|_| Value::from(self.id.to_string()), Value::Int);
@@ -103,7 +103,7 @@ impl Fault {
     }
 }
 
-/// Reads back what [`Fault::to_event`] wrote.
+/// The inverse of [`Fault::to_event`].
 impl TryFrom<&Event> for Fault {
     type Error = NotAFault;
 
@@ -135,7 +135,7 @@ impl TryFrom<&Event> for Fault {
     }
 }
 
-/// The part as `read` understands it, or what was expected instead.
+/// Converts a field with `read`, or fails with `expected`.
 fn expect<T>(
     expected: &'static str,
     value: &Value,

@@ -1,19 +1,21 @@
-//! What other recorders do that looks like a contradiction, and is none.
+//! Repairs harmless inconsistencies in histories from other recorders.
 //!
-//! A history that is consistent as it stands is looked at once, as one of ours. Only one that is not
-//! is mended, as far as its meaning is beyond doubt, and says so in its notes.
+//! A consistent history is validated once, like a native one. An inconsistent history is repaired
+//! only where its meaning is unambiguous, and each repair is added to its notes.
 
 use crate::drains::{DEQUEUE, DRAIN};
 use crate::formats::{ReadError, ReadErrorKind};
 use crate::validate::Contradiction;
 use crate::{Event, EventType, Events, History, Position, Process};
 
-/// Threads that race to the history stamp their answers within a few milliseconds of each other; only
-/// invocations may have the time for which they were planned, seconds before. Where the time of an
-/// answer steps back further, and no index says otherwise, the file is in another order than the events.
+/// The largest backward time step that a race between recording threads can explain.
+///
+/// Racing threads stamp responses within a few milliseconds of each other. Only invocations may
+/// carry their scheduled time, seconds earlier. If a response steps back further and the events
+/// have no indexes, the file is out of order.
 const RACE_NS_MAX: u64 = 1_000_000_000;
 
-/// What the events say of themselves.
+/// The optional fields that the file's events have.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Given {
     /// Whether they have an index.
@@ -22,7 +24,7 @@ pub(crate) struct Given {
     pub processes: bool,
 }
 
-/// Proves a history of another recorder consistent, after mending what is no contradiction.
+/// Validates a foreign history, repairing harmless inconsistencies.
 pub(crate) fn prove(history: &mut History, given: Given) -> Result<(), ReadError> {
     let mut notes = Vec::new();
     while let Err(found) = history.validate() {
@@ -51,17 +53,17 @@ pub(crate) fn prove(history: &mut History, given: Given) -> Result<(), ReadError
     Ok(())
 }
 
-/// Whether the times say nothing. Of events at one time nobody would know which came first.
+/// Returns true if all times are equal, which would leave the order of events unknown.
 fn is_without_times(events: &Events) -> bool {
     let times = events.times_ns();
     times.len() > 2 && times.first() == times.last()
 }
 
-/// Puts times in the order of the events.
+/// Adjusts timestamps to match the order of the events.
 ///
-/// Jepsen stamps an event, appends it to the history and only then sends the request, so that
-/// threads race between the first two. The order of the history is the true one: a time that is
-/// before another that precedes it becomes the next after that.
+/// Jepsen stamps an event, appends it to the history and only then sends the request. Threads race
+/// between the first two steps, so the file order is authoritative. A time that steps back is moved
+/// to just after its predecessor.
 fn follow_order(events: &mut Events, indexed: bool) -> Result<String, ReadError> {
     let (mut steps, mut farthest_ns) = (0, 0);
     let [mut before, mut latest, mut put] = [0_u64; 3];
@@ -75,7 +77,7 @@ fn follow_order(events: &mut Events, indexed: bool) -> Result<String, ReadError>
             return Err(ReadErrorKind::Unordered { back_ns }.at_line(line));
         }
         farthest_ns = farthest_ns.max(back_ns);
-        // Events of one time stay so: nobody knows which came first.
+        // Preserve ties: the order of simultaneous events is unknown.
         let is_tie = time_ns == before && time_ns == put;
         if time_ns <= put && !is_tie && position > 0 {
             put = put.saturating_add(1);
@@ -95,8 +97,8 @@ fn follow_order(events: &mut Events, indexed: bool) -> Result<String, ReadError>
     ))
 }
 
-/// Puts the events in the order of their indexes, as after they were sorted by something else. Where
-/// an index comes up again, it counts something else than the events: then the order of the file counts.
+/// Sorts the events by index, for files that were sorted by another field. If an index repeats,
+/// the indexes do not number the events, and the file order is kept.
 fn follow_index(events: &mut Events) -> String {
     let mut order: Vec<usize> = (0..events.len()).collect();
     order.sort_by_key(|at| events.index(*at));
@@ -118,15 +120,15 @@ fn follow_index(events: &mut Events) -> String {
     "the events are in another order than their indexes, which count".to_owned()
 }
 
-/// Whether the events have times of their own; else their indexes stand for them.
+/// Returns true if the events have real times rather than copies of their indexes.
 fn is_timed(events: &Events) -> bool {
     (0..events.len()).any(|at| events.times[at] != events.index(at))
 }
 
-/// Finds out which operations without a process overlap: an end belongs to the one open operation of
-/// its name, or to the one that has its value too. `None` where there are several.
+/// Assigns processes to overlapping operations that have none. A completion matches the only open
+/// operation with its name, or with its name and value. Returns `None` if there is no unique match.
 fn name_processes(events: &mut Events) -> Option<String> {
-    // By process, where the operation began that it has open.
+    // The position of each process's open invocation.
     let mut open: Vec<Option<usize>> = Vec::new();
     let mut named = Vec::with_capacity(events.len());
     for position in 0..events.len() {
@@ -157,7 +159,7 @@ fn name_processes(events: &mut Events) -> Option<String> {
     Some(note.to_owned())
 }
 
-/// Whose operation an event ends, if only one can be meant.
+/// Returns the process whose operation `end` completes, if the match is unique.
 fn begun_by(events: &Events, open: &[Option<usize>], end: usize) -> Option<usize> {
     let of_name = |(process, begun): (usize, &Option<usize>)| {
         let begun = (*begun)?;
@@ -174,7 +176,7 @@ fn begun_by(events: &Events, open: &[Option<usize>], end: usize) -> Option<usize
     }
 }
 
-/// Where there are only completions, reads each as an operation of its own, one after the other.
+/// Inserts an invocation just before each completion, if the history has only completions.
 fn add_invocations(events: &mut Events) -> Option<String> {
     let is_client = |at: usize| events.process(at) != Process::Nemesis;
     if (0..events.len()).any(|at| is_client(at) && events.kinds[at] == EventType::Invoke) {
@@ -212,8 +214,8 @@ fn add_invocations(events: &mut Events) -> Option<String> {
     Some(note.to_owned())
 }
 
-/// Jepsen's clients of queues log every dequeue of a drain as the end of an invocation of `drain`:
-/// such an invocation is one of a dequeue.
+/// Renames `drain` invocations that complete as `dequeue`. Jepsen's queue clients log each dequeue
+/// of a drain that way.
 fn split_drains(events: &mut Events) -> Option<String> {
     let (drain, dequeue) = (events.symbol(DRAIN)?, events.symbol(DEQUEUE)?);
     let mut open = vec![None; events.processes.len()];
@@ -234,7 +236,7 @@ fn split_drains(events: &mut Events) -> Option<String> {
     (split > 0).then(|| format!("dequeues within a drain are read as such: {split}"))
 }
 
-/// A time as people say it.
+/// A duration in nanoseconds, displayed in a readable unit.
 pub(crate) struct Span(pub u64);
 
 impl std::fmt::Display for Span {

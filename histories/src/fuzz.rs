@@ -1,18 +1,18 @@
-//! What the fuzz targets run on any bytes, and the tests on the kept corpus and on mutations of it:
-//! nothing that is read makes a reader panic, and what was read is a history like any other.
+//! Checks shared by the fuzz targets and the corpus tests. No input may make a reader panic, and
+//! any accepted input must yield a well-formed history.
 //!
 //! Only built for tests and with the feature `fuzz`.
 
 use crate::formats::{binary, edn_lines, jsonl, window};
 use crate::{Format, History, read, write_binary, write_jsonl};
 
-/// Reads the bytes in a format, and tries everything on the history if it is one.
+/// Parses `bytes` in `format` and exercises the resulting history, if any.
 ///
 /// # Panics
 ///
-/// When a promise is broken, so that the fuzzer or the test finds it.
+/// Panics if an invariant is violated, so that the fuzzer or test reports it.
 pub fn survive(format: Format, bytes: &[u8]) {
-    // Without right checksums little of a binary history is looked at.
+    // Also try with recomputed checksums, since a mismatch stops the binary reader early.
     for repaired in [false, true] {
         if repaired && format != Format::Binary {
             break;
@@ -49,12 +49,12 @@ pub fn survive(format: Format, bytes: &[u8]) {
                 "reading in pieces and as a whole disagree"
             );
         }
-        // Whatever the format is recognised to be, recognising it is harmless.
+        // Format detection must not panic, whatever it returns.
         let _ = crate::detect(&bytes);
     }
 }
 
-/// All that can be done with a history that was read.
+/// Exercises validation, the views and round trips through every format.
 fn try_all(history: &History) {
     assert_eq!(history.validate(), Ok(()), "read, and not consistent");
     let operations = history.operations().to_vec();
@@ -78,7 +78,7 @@ fn try_all(history: &History) {
         if crate::write(history, format, &mut bytes).is_ok()
             && let Ok(again) = read("h", &bytes, Some(format))
         {
-            // It may say that it cannot be expressed; it must not panic.
+            // An error is acceptable here, but a panic is not.
             let _ = crate::compare(history, &again, format);
         }
     }
@@ -92,10 +92,10 @@ mod tests {
     use super::*;
     use crate::chance::Chance;
 
-    /// Mutations of each file of the corpus.
+    /// The number of mutations per corpus file.
     const ROUNDS: usize = 800;
 
-    /// Changes a few places of a file.
+    /// Applies a few random edits.
     fn mutate(bytes: &mut Vec<u8>, chance: &mut Chance) {
         for _ in 0..=chance.below(3) {
             let at = chance.below(bytes.len());
@@ -120,8 +120,7 @@ mod tests {
         }
     }
 
-    /// Goal: no bytes make a reader panic or break a promise. Method: the corpus of each target,
-    /// and seeded mutations of it.
+    /// Runs the fuzz checks on each target's corpus and on seeded mutations of it.
     #[test]
     fn the_corpus_and_its_mutations() {
         let corpus = Path::new(env!("CARGO_MANIFEST_DIR")).join("../fuzz/corpus");
@@ -146,7 +145,7 @@ mod tests {
         }
     }
 
-    /// The corpus has histories, not only what is refused.
+    /// Each corpus includes valid histories, not only rejected inputs.
     #[test]
     fn the_corpus_is_read() {
         let corpus = Path::new(env!("CARGO_MANIFEST_DIR")).join("../fuzz/corpus");

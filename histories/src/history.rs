@@ -1,4 +1,4 @@
-//! A whole history in memory, and the operations its events pair up to.
+//! The in-memory history and its operations.
 
 use std::sync::Arc;
 
@@ -7,54 +7,54 @@ use crate::{Events, FailedCas, Inconsistency, Value, validate};
 /// A recorded history: header, and events in index order.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct History {
-    /// What the file says of itself.
+    /// The file's metadata.
     pub header: Header,
-    /// The events, sorted by index, proved consistent when read.
+    /// The events, sorted by index. The readers validate them.
     pub events: Events,
     /// Whether the last line was torn (cut off in the middle, as after `kill -9`) and left out.
     pub torn: bool,
-    /// How a `fail` of a `cas` is meant here; the reader sets what its format means by it.
+    /// The meaning of a failed `cas`. The reader sets it according to the format.
     pub failed_cas: FailedCas,
-    /// Names of fields in the file that mean nothing here and were passed over, the first twenty or so.
+    /// The names of unknown fields that the reader ignored, up to about twenty.
     pub passed_over: Vec<String>,
 }
 
 impl History {
-    /// What the reader did to make sense of the file, in words; nothing for a clean one.
+    /// Describes the repairs that the reader made. Empty for a clean file.
     pub fn notes(&self) -> &[String] {
         &self.events.notes
     }
 
-    /// Whether the history contradicts itself: index and time never go back, every completion has
-    /// its invocation (same name and key), and no process has two operations open.
+    /// Checks that the history is consistent: indexes and times never go back, every completion has
+    /// an invocation with the same name and key, and no process has two operations open.
     ///
     /// # Errors
     ///
-    /// The first contradiction, with the line of the event, and of the other event involved.
+    /// Returns the first contradiction, with the locations of the events involved.
     pub fn validate(&self) -> Result<(), Inconsistency> {
         validate::validate(&self.events)
     }
 }
 
-/// What a history says of its own making. Foreign formats have none of it.
+/// Metadata about a history's origin. It is empty for foreign formats.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Header {
     /// Set when Whitewater recorded it.
     pub run: Option<RunInfo>,
 }
 
-/// How a run of Whitewater made the history; enough to check it again with no other file.
+/// The run that recorded a history. This is enough to recheck it without other files.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct RunInfo {
     /// The system under test.
     pub system: String,
     /// The workload.
     pub workload: String,
-    /// The consistency model's name, as `check --model` takes it; empty where there is none.
+    /// The model's name for `check --model`, or empty if there is none.
     pub model: String,
     /// The nodes' names.
     pub nodes: Vec<String>,
-    /// How many clients ran side by side.
+    /// The number of concurrent clients.
     pub clients: u64,
     /// The fault kinds that were scheduled.
     pub faults: Vec<String>,
@@ -82,14 +82,14 @@ pub enum Outcome {
     Info,
 }
 
-/// One call by one process: an invocation, and perhaps a completion.
+/// One call by one process: an invocation and an optional completion.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Operation {
     /// The calling process.
     pub process: u64,
     /// The operation's name.
     pub f: Arc<str>,
-    /// The key, where the workload has keys.
+    /// The key, if the workload has keys.
     pub key: Option<Value>,
     /// The argument.
     pub input: Value,
@@ -99,15 +99,15 @@ pub struct Operation {
     pub outcome: Outcome,
     /// When it was invoked.
     pub invoked: Point,
-    /// When its completion was recorded. For an outcome of `Info` this is when the client gave up,
-    /// not a bound: such an operation stays open for ever.
+    /// When its completion was recorded. For `Info`, this is only when the client gave up: the
+    /// operation may still take effect at any later time.
     pub ended: Option<Point>,
-    /// The node spoken to last.
+    /// The last node contacted.
     pub node: Option<Arc<str>>,
-    /// Why it failed or is unknown.
+    /// The reason for a failed or unknown outcome.
     pub error: Option<Arc<str>>,
-    /// All nodes tried, where more than one.
+    /// All nodes tried, if there was more than one.
     pub path: Vec<Arc<str>>,
-    /// The line of the invocation in the file it was read from, where there is one.
+    /// The invocation's source line, if it has one.
     pub line: Option<u32>,
 }

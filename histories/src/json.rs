@@ -1,8 +1,8 @@
 //! JSON values, one line at a time (RFC 8259).
 //!
-//! Numbers keep what was written when they do not fit `i64`, and objects keep their order; common
-//! parsers lose both. An EDN map may have keys that are no strings: it is written as
-//! `{"$map":[[key,value],…]}`, and read back from that.
+//! Unlike common parsers, this one preserves the text of numbers that do not fit `i64` and the
+//! order of object members. A map with non-string keys, which EDN allows, is encoded as
+//! `{"$map":[[key,value],…]}`.
 
 use std::borrow::Cow;
 use std::fmt::{self, Display};
@@ -14,14 +14,14 @@ use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use crate::Value;
 use crate::scanner::{Scanner, SyntaxError};
 
-/// How deep values may be nested: the reader recurses, and the stack is finite. Enough for every
-/// value that the EDN reader accepts, one level of which takes at most three here.
+/// The maximum nesting depth, which prevents stack overflow. It covers every value that the EDN
+/// reader accepts, since one EDN level takes at most three JSON levels.
 const DEPTH_MAX: usize = 256;
 
 /// The key that marks a map whose keys are not all text.
 const MAP: &str = "$map";
 
-/// Reads a text that is one JSON value and nothing else.
+/// Parses exactly one JSON value.
 pub(crate) fn parse(text: &str) -> Result<Value, SyntaxError> {
     let mut scanner = Scanner::new(text);
     let value = value(&mut scanner, 0)?;
@@ -29,20 +29,18 @@ pub(crate) fn parse(text: &str) -> Result<Value, SyntaxError> {
     Ok(value)
 }
 
-/// Reads the value that is next.
 pub(crate) fn next_value(scanner: &mut Scanner<'_>) -> Result<Value, SyntaxError> {
     value(scanner, 0)
 }
 
-/// Reads the value at the beginning of a text, as that of a member of an object, and says how long
-/// it is.
+/// Parses an object member's value at the start of `text`. Returns it with its length in bytes.
 pub(crate) fn parse_member(text: &str) -> Option<(Value, usize)> {
     let mut scanner = Scanner::new(text);
     let value = value(&mut scanner, 1).ok()?;
     Some((value, scanner.offset()))
 }
 
-/// Reads a text that is one JSON object, and hands each member to `member`.
+/// Parses exactly one JSON object, calling `member` for each member.
 pub(crate) fn parse_object(
     text: &str,
     mut member: impl FnMut(&str, Value) -> Result<(), String>,
@@ -53,7 +51,7 @@ pub(crate) fn parse_object(
     Ok(complaint)
 }
 
-/// Reads the JSON object that is next, and hands each member to `member`.
+/// Parses the next JSON object, calling `member` for each member.
 pub(crate) fn next_object(
     scanner: &mut Scanner<'_>,
     mut member: impl FnMut(&str, Value) -> Result<(), String>,
@@ -62,8 +60,8 @@ pub(crate) fn next_object(
     if scanner.peek() != Some(b'{') {
         return Err(scanner.error("a JSON object, `{`"));
     }
-    // The first complaint of `member` is kept: the syntax of the whole line comes first, so that
-    // a torn line is never taken for a wrong one.
+    // Keep the first callback error but finish parsing. Syntax errors take precedence, so that a
+    // torn line is never reported as malformed.
     let mut complaint = Ok(());
     members(scanner, 0, |name, value| {
         if complaint.is_ok() {
@@ -150,7 +148,7 @@ fn write_map(entries: &[(Value, Value)], out: &mut Vec<u8>) {
     }
 }
 
-/// The keys, when all are text and the first one cannot be taken for [`MAP`].
+/// Returns the keys, if all are text and the first is not [`MAP`].
 fn names(entries: &[(Value, Value)]) -> Option<Vec<&str>> {
     let names: Vec<&str> = entries
         .iter()
@@ -159,7 +157,7 @@ fn names(entries: &[(Value, Value)]) -> Option<Vec<&str>> {
     (names.first() != Some(&MAP)).then_some(names)
 }
 
-/// The same JSON as in a history.
+/// Uses the same JSON representation as history files.
 impl Serialize for Value {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         match self {
@@ -179,8 +177,8 @@ impl Serialize for Value {
     }
 }
 
-/// From the same JSON as in a history. A number that does not fit is refused: whoever needs it as
-/// it was written reads the history.
+/// Uses the same JSON representation as history files, but rejects numbers that do not fit `i64`.
+/// Only the history readers preserve those.
 impl<'de> Deserialize<'de> for Value {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
         deserializer.deserialize_any(ValueVisitor)
@@ -328,7 +326,7 @@ fn object(scanner: &mut Scanner<'_>, depth: usize) -> Result<Value, SyntaxError>
     Ok(map_of(entries))
 }
 
-/// The map that the members of an object stand for.
+/// Converts an object's members to a map, decoding the `$map` form.
 fn map_of(entries: Vec<(Value, Value)>) -> Value {
     match entries.as_slice() {
         [(Value::Text(name), Value::List(pairs))] if **name == *MAP => match pairs_of(pairs) {
@@ -420,7 +418,7 @@ fn end(scanner: &mut Scanner<'_>) -> Result<(), SyntaxError> {
     }
 }
 
-/// Passes over space, and over comments where they may be.
+/// Skips whitespace, and comments if the scanner is lenient.
 pub(crate) fn skip_space(scanner: &mut Scanner<'_>) {
     loop {
         scanner.take_while(|byte| matches!(byte, b' ' | b'\t' | b'\r' | b'\n'));

@@ -1,8 +1,8 @@
-//! What happened: operations, events, the recorder and the history formats.
+//! Histories of concurrent operations: events, the recorder and the file formats.
 //!
-//! A history is read ([`read`], [`read_file`]) or recorded ([`Recorder`]), is proved consistent
-//! ([`History::validate`]), and is then looked at in two ways: as operations
-//! ([`History::operations`]) and as faults ([`History::faults`]).
+//! A history is read ([`read`], [`read_file`]) or recorded ([`Recorder`]), and then validated
+//! ([`History::validate`]). It has two views: operations ([`History::operations`]) and faults
+//! ([`History::faults`]).
 
 #[cfg(test)]
 mod chance;

@@ -1,17 +1,17 @@
-//! Numbers that are written in several forms: `17`, `17.0` and `"17"`.
+//! Normalises different representations of a number, such as `17`, `17.0` and `"17"`.
 //!
-//! Values are equal when they are written alike, so these are three. Some systems answer in another
-//! form than they were asked in.
+//! Values are compared by representation, so these are three distinct values. Some systems return a
+//! number in a different form from the one that was written.
 
 use std::collections::{HashMap, HashSet};
 
 use crate::{EventType, History, Packed, Process, Value};
 
-/// Numbers of more digits are left as they are written: two of them may be one floating-point number.
+/// Longer decimals are left unchanged, because two of them could round to the same `f64`.
 const DIGITS_MAX: usize = 15;
 
 impl History {
-    /// Takes numbers that say the same for the same, however they are written, texts included.
+    /// Rewrites numbers and numeric strings in all keys and values to a canonical form.
     pub fn unify_numbers(&mut self) {
         let events = &mut self.events;
         let mut unified: HashMap<Packed, Packed> = HashMap::new();
@@ -27,7 +27,7 @@ impl History {
         }
     }
 
-    /// A number that is written as a text or a fraction, and the plain one; `None` where there is none.
+    /// Finds an integer written as a string or decimal. Returns it with its canonical form.
     pub fn odd_number(&self) -> Option<(Value, Value)> {
         let events = &self.events;
         let clients = (0..events.len()).filter(|at| events.process(*at) != Process::Nemesis);
@@ -46,8 +46,8 @@ impl History {
         found
     }
 
-    /// A value that was found and that nobody wrote, with the same number in the form in which it was
-    /// written; `None` where there is none.
+    /// Finds a number that was read in a form that no client wrote, but was written in another.
+    /// Returns the form read and the form written.
     pub fn other_form(&self) -> Option<(Value, Value)> {
         let events = &self.events;
         let clients = (0..events.len()).filter(|at| events.process(*at) != Process::Nemesis);
@@ -77,12 +77,12 @@ impl History {
                 }
             });
         }
-        // The same one each time.
+        // Take the minimum for a deterministic result.
         pairs.into_iter().min()
     }
 }
 
-/// Hands over every value in a value that holds no others.
+/// Calls `each` on every integer and string in `value`, recursively.
 fn each_scalar(value: &Value, each: &mut impl FnMut(&Value)) {
     match value {
         Value::List(values) => values.iter().for_each(|value| each_scalar(value, each)),
@@ -97,7 +97,7 @@ fn each_scalar(value: &Value, each: &mut impl FnMut(&Value)) {
     }
 }
 
-/// The value with every number in the plainest form.
+/// Returns `value` with every number in canonical form.
 fn unify(value: &Value) -> Value {
     match value {
         Value::Text(text) => number(text).unwrap_or_else(|| value.clone()),
@@ -114,11 +114,11 @@ fn unify(value: &Value) -> Value {
     }
 }
 
-/// The number that a text is, a whole one as such.
+/// Parses a number into its canonical form: `Int` if it is an integer, and text otherwise.
 fn number(text: &str) -> Option<Value> {
     let text = text.trim_ascii();
     let digits = text.strip_suffix(['M', 'N']).unwrap_or(text);
-    // Not `inf` or `nan`, which are numbers to the parser.
+    // Reject `inf` and `nan`, which the `f64` parser accepts.
     digits.bytes().next_back().filter(u8::is_ascii_digit)?;
     if let Ok(whole) = digits.parse() {
         return Some(Value::Int(whole));

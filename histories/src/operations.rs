@@ -1,4 +1,4 @@
-//! Pairing: from events to operations, and back.
+//! Pairs events into operations, and converts operations back to events.
 
 use std::iter::FusedIterator;
 
@@ -8,29 +8,29 @@ use crate::{
     Symbol, Value,
 };
 
-/// How a `fail` of a `cas` that carries no error is to be understood. The formats differ.
+/// The meaning of a failed `cas` that carries no error. It depends on the format.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Hash)]
 pub enum FailedCas {
-    /// It looked, and found another value than the one expected: an observation. The operation
-    /// becomes `Ok` with the output `false`.
+    /// The `cas` observed a value other than the expected one. The operation becomes `Ok` with the
+    /// output `false`.
     Observed,
-    /// It only says that nothing was changed.
+    /// The `cas` changed nothing, and implies nothing about the value.
     #[default]
     NoEffect,
 }
 
-/// The one operation whose negative answer some formats write as `fail`.
+/// The only operation whose negative result some formats record as `fail`.
 pub(crate) const CAS: &str = "cas";
 
-/// Stands for "no completion" in a pair.
+/// Marks a missing completion in a pair.
 const NONE: u32 = u32::MAX;
 
-/// The clients' operations of a history, by invocation: each with its completion where there is
-/// one. Made by [`History::operations`]; can be read by several threads at once.
+/// A history's client operations, in invocation order. Created by [`History::operations`]. Several
+/// threads can read it at once.
 ///
-/// An operation with no completion, or with one of type `info`, is of unknown outcome
-/// ([`Outcome::Info`]). The output of a `cas` that is `ok` and says nothing, or repeats the argument, is
-/// `true`: some formats mean that.
+/// An operation with an `info` completion, or none, has an unknown outcome ([`Outcome::Info`]). An
+/// `ok` `cas` that returns nil or its own argument gets the output `true`, because some formats
+/// record success that way.
 #[derive(Debug, Clone)]
 pub struct Operations<'a> {
     events: &'a Events,
@@ -41,21 +41,21 @@ pub struct Operations<'a> {
     cas: Option<Symbol>,
 }
 
-/// One operation's beginning or end, in the order of the events: see [`Operations::turns`].
+/// An invocation or completion, as yielded by [`Operations::turns`].
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub struct Turn {
     /// The operation's number.
     pub number: u32,
     /// The event's position in [`Events`].
     pub position: u32,
-    /// Whether the operation has its completion here, and not its invocation.
+    /// True for the completion, false for the invocation.
     pub ends: bool,
-    /// A number below [`Operations::berths_len`] that no other operation has meanwhile: what is
-    /// known of an operation under way is found by it without a table of all operations.
+    /// A slot below [`Operations::berths_len`], unique among the operations in flight. Callers can
+    /// index their state by it instead of keeping a table of all operations.
     pub berth: u32,
 }
 
-/// Where in a history something happened.
+/// An event's location in a history.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Place {
     /// The event's position in [`Events`].
@@ -66,15 +66,15 @@ pub struct Place {
     pub time_ns: u64,
 }
 
-/// An operation without its texts: cheap to make and to copy. Its symbols and values are those of
-/// its history.
+/// An operation that is cheap to create and copy. Its symbols and packed values refer to its
+/// history's tables.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub struct PackedOperation {
     /// The calling process.
     pub process: u64,
     /// The operation's name.
     pub f: Symbol,
-    /// The key; nil where there is none.
+    /// The key, or nil if there is none.
     pub key: Packed,
     /// The argument.
     pub input: Packed,
@@ -89,10 +89,10 @@ pub struct PackedOperation {
 }
 
 impl History {
-    /// The clients' operations, by invocation.
+    /// Returns the client operations in invocation order.
     ///
-    /// Expects a history that [`History::validate`] accepts, as every reader returns; in others a
-    /// completion without invocation is passed over.
+    /// The history should pass [`History::validate`], as every reader's result does. Otherwise,
+    /// completions without an invocation are ignored.
     pub fn operations(&self) -> Operations<'_> {
         let pairs = self.events.pairs.clone();
         Operations {
@@ -103,13 +103,13 @@ impl History {
         }
     }
 
-    /// A history of these operations: that which [`History::operations`] gives back, in order of
-    /// invocation (of two with one index, in the order given).
+    /// Builds a history from operations. [`History::operations`] returns them in invocation order,
+    /// with ties in the order given.
     ///
-    /// Unlike in a recorded history, a process may have several of them open at once, and an
-    /// operation may end before it begins, so that a checker's own checks can be tried. Where an
-    /// invocation and a completion have one index, the invocation comes first. An operation that
-    /// has an outcome but no end gets one after everything else.
+    /// Unlike in a recorded history, a process may have several operations open, and an operation
+    /// may end before it begins. This allows testing a checker's input validation. An invocation
+    /// precedes a completion with the same index. An operation with a known outcome but no end
+    /// completes after all other events.
     pub fn from_operations(operations: &[Operation]) -> History {
         let points = operations
             .iter()
@@ -138,7 +138,7 @@ impl History {
     }
 }
 
-/// The events that an operation is made of.
+/// Returns an operation's invocation and completion events.
 fn events_of(operation: &Operation, last: Point) -> (Event, Option<Event>) {
     let ended = operation
         .ended
@@ -196,58 +196,58 @@ fn pair(events: &Events) -> Vec<[u32; 2]> {
 }
 
 impl<'a> Operations<'a> {
-    /// How many there are.
+    /// Returns the number of operations.
     #[inline]
     pub fn len(&self) -> usize {
         self.pairs.len()
     }
 
-    /// Whether there are none.
+    /// Returns true if there are no operations.
     pub fn is_empty(&self) -> bool {
         self.pairs.is_empty()
     }
 
-    /// The events they are of.
+    /// Returns the underlying events.
     #[inline]
     pub fn events(&self) -> &'a Events {
         self.events
     }
 
-    /// The name of a symbol.
+    /// Returns the name of a symbol.
     ///
     /// # Panics
     ///
-    /// When it is a symbol of another history that has more names.
+    /// May panic if the symbol belongs to another history.
     #[inline]
     pub fn symbol_name(&self, symbol: Symbol) -> &'a str {
         self.events.symbol_name(symbol)
     }
 
-    /// The value of a packed one.
+    /// Unpacks a value.
     ///
     /// # Panics
     ///
-    /// When it is of another history that has more values.
+    /// May panic if the value belongs to another history.
     pub fn value_of(&self, packed: Packed) -> Value {
         self.events.value_of(packed)
     }
 
-    /// The positions in the events of the invocation and of the completion.
+    /// Returns the event positions of an operation's invocation and completion.
     ///
     /// # Panics
     ///
-    /// When there is no such operation, as a slice does.
+    /// Panics if `number` is out of bounds.
     #[inline]
     pub fn positions(&self, number: usize) -> (usize, Option<usize>) {
         let [invoked, ended] = self.pairs[number];
         (invoked as usize, (ended != NONE).then_some(ended as usize))
     }
 
-    /// How an operation ended, and its result (nil unless the outcome is `Ok`).
+    /// Returns an operation's outcome and result. The result is nil unless the outcome is `Ok`.
     ///
     /// # Panics
     ///
-    /// When there is no such operation, as a slice does.
+    /// Panics if `number` is out of bounds.
     #[inline]
     pub fn outcome(&self, number: usize) -> (Outcome, Packed) {
         let (invoked, ended) = self.positions(number);
@@ -257,22 +257,21 @@ impl<'a> Operations<'a> {
         }
     }
 
-    /// Where an operation's answer stands in the system's log; nothing is in it where the history
-    /// does not say.
+    /// Returns an operation's position in the system's log, which is empty if none was recorded.
     ///
     /// # Panics
     ///
-    /// When there is no such operation, as a slice does.
+    /// Panics if `number` is out of bounds.
     pub fn log_position(&self, number: usize) -> Position {
         let (_, ended) = self.positions(number);
         ended.map_or_else(Position::default, |ended| self.events.log_position(ended))
     }
 
-    /// The process of an operation, when it was invoked, and when it ended.
+    /// Returns an operation's process and the locations of its invocation and completion.
     ///
     /// # Panics
     ///
-    /// When there is no such operation, as a slice does.
+    /// Panics if `number` is out of bounds.
     #[inline]
     pub fn span(&self, number: usize) -> (u64, Place, Option<Place>) {
         let (invoked, ended) = self.positions(number);
@@ -281,11 +280,11 @@ impl<'a> Operations<'a> {
         (process, self.place(invoked), ended)
     }
 
-    /// An operation without its texts.
+    /// Returns an operation in packed form.
     ///
     /// # Panics
     ///
-    /// When there is no such operation, as a slice does.
+    /// Panics if `number` is out of bounds.
     #[inline]
     pub fn packed(&self, number: usize) -> PackedOperation {
         let (invoked, ended) = self.positions(number);
@@ -304,11 +303,11 @@ impl<'a> Operations<'a> {
         }
     }
 
-    /// An operation.
+    /// Returns an operation with its names and values unpacked.
     ///
     /// # Panics
     ///
-    /// When there is no such operation, as a slice does.
+    /// Panics if `number` is out of bounds.
     pub fn get(&self, number: usize) -> Operation {
         let packed = self.packed(number);
         let (invoked, ended) = self.positions(number);
@@ -338,7 +337,7 @@ impl<'a> Operations<'a> {
         }
     }
 
-    /// Every beginning and end of an operation, in the order of the events.
+    /// Iterates over all invocations and completions in event order.
     pub fn turns(&self) -> Turns<'_> {
         let number_of = match self.events.pairs.is_some() {
             true => self.by_position(),
@@ -353,7 +352,7 @@ impl<'a> Operations<'a> {
         }
     }
 
-    /// How many different berths the operations have while they are under way.
+    /// Returns the number of berths, the slots for operations in flight.
     pub fn berths_len(&self) -> usize {
         match self.events.pairs.is_some() {
             true => self.len(),
@@ -361,7 +360,7 @@ impl<'a> Operations<'a> {
         }
     }
 
-    /// For each event the operation that ends there.
+    /// Maps each event position to the operation that completes there, or to `NONE`.
     fn by_position(&self) -> Vec<u32> {
         let mut number_of = vec![NONE; self.events.len()];
         for (number, [_, ended]) in (0_u32..).zip(&self.pairs) {
@@ -372,7 +371,7 @@ impl<'a> Operations<'a> {
         number_of
     }
 
-    /// Every operation, in order of invocation.
+    /// Iterates over the operations in invocation order.
     pub fn iter(&self) -> OperationIter<'_> {
         OperationIter {
             operations: self,
@@ -380,12 +379,12 @@ impl<'a> Operations<'a> {
         }
     }
 
-    /// Every operation, in order of invocation, at once.
+    /// Collects the operations in invocation order.
     pub fn to_vec(&self) -> Vec<Operation> {
         self.iter().collect()
     }
 
-    /// Outcome and result, as the completion at a position says.
+    /// Derives the outcome and result from the completion at `ended`.
     #[inline]
     fn result(&self, invoked: usize, ended: usize) -> (Outcome, Packed) {
         let value = self.events.values[ended];
@@ -417,7 +416,7 @@ impl<'a> Operations<'a> {
 }
 
 impl Place {
-    /// Index and time alone.
+    /// Returns the index and time.
     pub fn point(self) -> Point {
         Point {
             index: self.index,
@@ -445,7 +444,7 @@ impl<'a> IntoIterator for &'a Operations<'_> {
     }
 }
 
-/// The operations of a history, one after the other.
+/// An iterator over the operations of a history.
 #[derive(Debug, Clone)]
 pub struct OperationIter<'a> {
     operations: &'a Operations<'a>,
@@ -477,10 +476,10 @@ impl DoubleEndedIterator for OperationIter<'_> {
 impl ExactSizeIterator for OperationIter<'_> {}
 impl FusedIterator for OperationIter<'_> {}
 
-/// The beginnings and ends of operations, one after the other.
+/// An iterator over invocations and completions.
 ///
-/// Where operations are told apart by process, a process has one under way at a time, which is
-/// remembered by the process' number; where they were given, by the position of its end.
+/// If events are paired by process, each process has at most one operation in flight, which is
+/// tracked by process slot. Explicit pairs are tracked by the position of their completion.
 #[derive(Debug, Clone)]
 pub struct Turns<'a> {
     operations: &'a Operations<'a>,
@@ -536,7 +535,6 @@ impl Turns<'_> {
 
 impl FusedIterator for Turns<'_> {}
 
-/// Where an event stands.
 pub(crate) fn point(event: &Event) -> Point {
     Point {
         index: event.index,

@@ -1,12 +1,11 @@
-//! An operation from its events, one after the other: for whoever reads a history while it grows.
-//! [`crate::Operations`] has those of a whole one.
+//! Builds an operation from its events, for readers of a growing history. Use
+//! [`crate::Operations`] for a complete history.
 
 use crate::operations::{CAS, point};
 use crate::{Event, EventType, FailedCas, Operation, Outcome, Value};
 
 impl Operation {
-    /// The operation that an invocation by this process begins, as far as the invocation tells:
-    /// its outcome is unknown.
+    /// Creates an operation from its invocation, with an unknown outcome.
     pub fn begun_by(process: u64, event: &Event) -> Self {
         Operation {
             process,
@@ -24,7 +23,7 @@ impl Operation {
         }
     }
 
-    /// Adds what its completion tells.
+    /// Updates the operation from its completion event.
     pub fn complete(&mut self, event: &Event, failed_cas: FailedCas) {
         let cas = &*self.f == CAS;
         let says_nothing = event.value.is_nil() || event.value == self.input;
@@ -54,7 +53,7 @@ mod tests {
     use super::*;
     use crate::{Events, History, Process};
 
-    /// Goal: an operation made from its events one by one is the one of the whole history.
+    /// Incremental pairing gives the same operation as pairing the whole history.
     #[test]
     fn operations_are_the_same_one_by_one_and_of_a_whole_history() {
         let event = |index, kind, f: &str, value: Value| Event {

@@ -1,28 +1,27 @@
-//! Where an answer stands in the log of the system under test.
+//! Positions in the log of the system under test.
 
-/// Where an answer stands in the log of the system under test, as the system itself says: etcd's
-/// revisions, ZooKeeper's `zxid`, a Raft log index. One log orders every change of the system, so a
-/// position belongs to one change.
+/// A log position that the system under test reports with a response, such as an etcd revision, a
+/// ZooKeeper `zxid` or a Raft log index. A single log orders all changes, so each position
+/// identifies one change.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Hash)]
 pub struct Position {
-    /// That of the change that the operation made, or whose value it read (`position` in files).
+    /// The position of the change that the operation made or read (`position` in files).
     pub change: Option<u64>,
-    /// That of the last change in the state that answered (`as_of` in files).
+    /// The position of the last change in the state that served the request (`as_of` in files).
     pub as_of: Option<u64>,
-    /// Whether a read may be answered from an older state, since the system promises no more for
-    /// it (`stale` in files).
+    /// Whether the system's guarantees allow this read to see an older state (`stale` in files).
     pub stale: bool,
 }
 
 impl Position {
-    /// The position of a change, and nothing else.
+    /// Creates a position with only `change` set.
     pub fn of_change(change: u64) -> Self {
         Position {
             change: Some(change),
             ..Position::default()
         }
     }
-    /// Which parts there are, as bits.
+    /// Returns bit flags for the fields that are set.
     #[inline]
     pub(crate) fn parts(self) -> u8 {
         let change = if self.change.is_some() { CHANGE } else { 0 };
@@ -30,7 +29,7 @@ impl Position {
         change | as_of | if self.stale { STALE } else { 0 }
     }
 
-    /// The position of these parts; `None` where there are none, or others than are known.
+    /// Rebuilds a position from its flags. Returns `None` if `parts` is zero or has unknown bits.
     pub(crate) fn from_parts(parts: u8, change: u64, as_of: u64) -> Option<Self> {
         let known = CHANGE | AS_OF | STALE;
         (parts != 0 && parts & !known == 0).then(|| Position {

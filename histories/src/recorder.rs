@@ -1,4 +1,4 @@
-//! The recorder: the one place where events get their index and their time.
+//! The recorder, which alone assigns indexes and times to events.
 
 use std::io::{self, Write};
 use std::mem;
@@ -13,44 +13,44 @@ use crate::{
     Encoding, Event, EventType, FailedCas, Fault, Header, Outcome, Point, Position, Process, Value,
 };
 
-/// How many recorded events may wait for the writer. A caller that finds the queue full waits.
+/// The capacity of the writer's queue. Recording blocks while the queue is full.
 pub const QUEUE_EVENTS_MAX: usize = 4096;
 
-/// How many bytes the writer gathers before it writes although more events are waiting.
+/// The writer flushes a batch of this size even if more events are queued.
 const BATCH_BYTES_MAX: usize = 64 * 1024;
 
-/// How many events a recorded chunk has at most: fewer than a chunk could have, since what is not
-/// written yet is lost when this process is killed.
+/// The maximum number of events in a recorded chunk. It is below the format's limit, because
+/// buffered events are lost if the process is killed.
 pub const RECORDED_CHUNK_EVENTS_MAX: usize = 4096;
 
-/// How long a recorded event waits at most for others of its chunk, in milliseconds.
+/// The longest time that an event waits for its chunk to fill, in milliseconds.
 pub const CHUNK_LINGER_MS_MAX: u64 = 50;
 
-/// How long the writer leaves events in the queue before it looks again.
+/// The writer's polling interval.
 const LINGER: Duration = Duration::from_millis(1);
 
-/// How often the writer looks in vain before it sleeps until it is woken.
+/// The number of empty polls before the writer blocks on the queue.
 const LOOKS_MAX: usize = 20;
 
-/// Sees every event once it is written, on the writer's thread, in order.
+/// A callback that receives each event after it is written, in order, on the writer thread.
 pub type Observer = Box<dyn FnMut(&Event) + Send>;
 
-/// What a client is about to ask for.
+/// A request that a client is about to send.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Invocation {
     /// The calling process; it must have no other operation open.
     pub process: u64,
     /// The operation's name.
     pub f: Arc<str>,
-    /// The key, where the workload has keys.
+    /// The key, if the workload has keys.
     pub key: Option<Value>,
     /// The argument.
     pub value: Value,
-    /// The node it will be sent to first, where that is known.
+    /// The first node it will be sent to, if known.
     pub node: Option<Arc<str>>,
 }
 
-/// What a client learnt of an operation.
+/// The result of an operation, as its client saw it.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Completion {
     /// The calling process.
@@ -63,15 +63,15 @@ pub struct Completion {
     pub outcome: Outcome,
     /// The result.
     pub value: Value,
-    /// The node spoken to last.
+    /// The last node contacted.
     pub node: Option<Arc<str>>,
-    /// Why it failed or is unknown.
+    /// The reason for a failed or unknown outcome.
     pub error: Option<Arc<str>>,
-    /// Every node tried, where there was more than one.
+    /// All nodes tried, if there was more than one.
     pub path: Vec<Arc<str>>,
 }
 
-/// How much a recorder has written.
+/// Counts of the events and bytes written.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct Recorded {
     /// All events.
@@ -80,7 +80,7 @@ pub struct Recorded {
     pub invoked: u64,
     /// Operations that took effect.
     pub ok: u64,
-    /// Operations that certainly did not.
+    /// Operations that definitely had no effect.
     pub fail: u64,
     /// Operations given up with unknown outcome.
     pub info: u64,
@@ -90,48 +90,46 @@ pub struct Recorded {
     pub bytes: u64,
 }
 
-/// Why an event could not be recorded. What was written before stays readable.
+/// An error from recording an event. Events already written remain readable.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum RecordError {
-    /// The history could not be written; every later call says so too.
+    /// Writing failed. Every later call returns the same error.
     #[error("the history cannot be written: {message}")]
     Write {
-        /// What kind of failure.
+        /// The kind of I/O error.
         kind: io::ErrorKind,
-        /// The system's words.
+        /// The I/O error's message.
         message: String,
     },
-    /// The writer's thread ended early, because the observer panicked.
+    /// The writer thread exited early because the observer panicked.
     #[error("the writer of the history stopped: its observer failed")]
     Stopped,
-    /// The recorder was finished before.
+    /// The recorder has already finished.
     #[error("the history is finished already")]
     Finished,
 }
 
-/// Records a history as it happens: JSON lines or chunks, written by a thread of its own.
+/// Records a live history as JSON lines or binary chunks, written by a background thread.
 ///
 /// An operation's interval may be widened, never narrowed, so call [`Recorder::invoke`] *before*
-/// the request is sent and [`Recorder::complete`] *after* the response was received. Both take
-/// index and time while they hold one short lock, so that the order of the file, of the indexes and
-/// of the times is the same. A client that gives up without a completion records nothing: its
-/// operation stays open.
+/// the request is sent and [`Recorder::complete`] *after* the response is received. Both assign
+/// the index and time under one short lock, so file order, index order and time order agree. If a
+/// client gives up without recording a completion, its operation stays open.
 ///
-/// The line of an event is written about a millisecond after it happened, without waiting for the
-/// disk: when this process is killed, the events still in the queue are lost, and the last line may
-/// be torn. A chunk is written when it has [`RECORDED_CHUNK_EVENTS_MAX`] events or its first is
-/// [`CHUNK_LINGER_MS_MAX`] old: so much more is lost then. What is left is always a beginning of
-/// the history.
+/// A line is written about a millisecond after its event, without syncing to disk. If the process
+/// is killed, queued events are lost and the last line may be torn. A binary history also loses
+/// its pending chunk, which is written once it has [`RECORDED_CHUNK_EVENTS_MAX`] events or is
+/// [`CHUNK_LINGER_MS_MAX`] old. The file always holds a prefix of the history.
 pub struct Recorder {
     stamp: Mutex<Stamp>,
     failure: Arc<OnceLock<RecordError>>,
     writer: Mutex<Writer>,
 }
 
-/// An event, and where its answer stands in the system's log.
+/// An event with its position in the system's log.
 type Placed = (Event, Position);
 
-/// What gives events their place: held for as long as that takes, and no longer.
+/// The state that orders events. It is locked only to stamp and enqueue one.
 struct Stamp {
     next_index: u64,
     last_time_ns: u64,
@@ -145,11 +143,11 @@ enum Writer {
 }
 
 impl Recorder {
-    /// Starts a history of JSON lines, as [`Recorder::start_as`] does.
+    /// Starts a JSON lines history. See [`Recorder::start_as`].
     ///
     /// # Errors
     ///
-    /// As there.
+    /// Fails in the same cases as `start_as`.
     pub fn start(
         out: impl Write + Send + 'static,
         header: &Header,
@@ -165,7 +163,7 @@ impl Recorder {
     ///
     /// # Errors
     ///
-    /// When the header cannot be written or the writer's thread cannot be started.
+    /// Fails if the header cannot be written or the writer thread cannot be spawned.
     pub fn start_as(
         encoding: Encoding,
         mut out: impl Write + Send + 'static,
@@ -217,7 +215,7 @@ impl Recorder {
     ///
     /// # Errors
     ///
-    /// When the history cannot be written; the request should then not be sent.
+    /// Fails if the history cannot be written. Do not send the request in that case.
     pub fn invoke(&self, invocation: Invocation) -> Result<Point, RecordError> {
         let Invocation {
             process,
@@ -244,17 +242,17 @@ impl Recorder {
     ///
     /// # Errors
     ///
-    /// When the history cannot be written.
+    /// Fails if the history cannot be written.
     pub fn complete(&self, completion: Completion) -> Result<Point, RecordError> {
         self.complete_at(completion, Position::default())
     }
 
-    /// Records how an operation ended, and where the answer stands in the system's log. Call it
-    /// after the response was received.
+    /// Records a completion with its position in the system's log. Call it after the response is
+    /// received.
     ///
     /// # Errors
     ///
-    /// When the history cannot be written.
+    /// Fails if the history cannot be written.
     pub fn complete_at(
         &self,
         completion: Completion,
@@ -289,20 +287,20 @@ impl Recorder {
         self.record_at(event, position)
     }
 
-    /// Records what happens to a fault.
+    /// Records a fault event.
     ///
     /// # Errors
     ///
-    /// When the history cannot be written.
+    /// Fails if the history cannot be written.
     pub fn fault(&self, fault: &Fault) -> Result<Point, RecordError> {
         self.record(fault.to_event(0, 0))
     }
 
-    /// Records something else that the nemesis saw or did, such as a change of leader.
+    /// Records a nemesis event other than a fault, such as a leader change.
     ///
     /// # Errors
     ///
-    /// When the history cannot be written.
+    /// Fails if the history cannot be written.
     pub fn note(&self, f: &str, value: Value) -> Result<Point, RecordError> {
         self.record(Event {
             index: 0,
@@ -318,12 +316,12 @@ impl Recorder {
         })
     }
 
-    /// Ends the history: waits until all is written, and says how much that was. Later events are
-    /// refused. To finish twice is harmless.
+    /// Waits until all events are written and returns the totals. Later events are rejected.
+    /// Calling this again returns the same result.
     ///
     /// # Errors
     ///
-    /// When not everything could be written.
+    /// Fails if some events could not be written.
     pub fn finish(&self) -> Result<Recorded, RecordError> {
         let mut writer = locked(&self.writer);
         locked(&self.stamp).queue = None;
@@ -350,7 +348,7 @@ impl Recorder {
             return Err(failure.clone());
         }
         let mut stamp = locked(&self.stamp);
-        // A clock that goes back would make a history that nobody can read.
+        // Keep times monotonic, or readers would reject the history.
         let time_ns = stamp.last_time_ns.max((stamp.clock)());
         let index = stamp.next_index;
         event.index = index;
@@ -367,15 +365,15 @@ impl Recorder {
     }
 }
 
-/// A recorder that is dropped unfinished still writes all that it was given.
+/// Dropping the recorder writes all queued events.
 impl Drop for Recorder {
     fn drop(&mut self) {
-        // Whoever wants to know of a failure calls `finish`.
+        // Callers that need the error must call `finish` themselves.
         let _ = self.finish();
     }
 }
 
-/// The writer's thread: writes what there is, and waits for more when there is nothing.
+/// Runs the writer thread: writes batches of events until the queue closes or a write fails.
 fn write_events(
     queue: &Receiver<Placed>,
     mut out: impl Write,
@@ -431,11 +429,11 @@ fn write_events(
 /// Events that are not written yet.
 struct Pending {
     form: Form,
-    /// When they are to be written at the latest; `None` when there are none.
+    /// The deadline for writing the pending chunk, if there is one.
     due: Option<Instant>,
 }
 
-/// What events become.
+/// The buffer for each encoding.
 enum Form {
     Lines(Vec<u8>),
     Chunk(Box<Chunk>),
@@ -461,7 +459,7 @@ impl Pending {
         }
     }
 
-    /// Whether no more are to be added before they are written.
+    /// Returns true if the buffer must be written before it takes more events.
     fn is_full(&self) -> bool {
         match &self.form {
             Form::Lines(lines) => lines.len() >= BATCH_BYTES_MAX,
@@ -469,7 +467,7 @@ impl Pending {
         }
     }
 
-    /// Whether they are to be written now: lines always, a chunk when it is worth it or late.
+    /// Returns true if it is time to write: always for lines, and for a full or overdue chunk.
     fn is_due(&self) -> bool {
         match self.form {
             Form::Lines(_) => true,
@@ -477,7 +475,7 @@ impl Pending {
         }
     }
 
-    /// Adds what is to be written to `bytes`, and begins anew.
+    /// Moves the encoded events to `bytes` and resets the buffer.
     fn take(&mut self, bytes: &mut Vec<u8>) -> io::Result<()> {
         self.due = None;
         match &mut self.form {
@@ -490,11 +488,10 @@ impl Pending {
     }
 }
 
-/// Waits for the next event, until `due` where that is given.
+/// Waits for the next event, or until `due` if it is set.
 ///
-/// A caller that finds the writer asleep in `recv` has to wake it, which costs it several times as
-/// much as the rest of recording. So the writer goes to look by itself, every so often, and only
-/// when nothing came for a while does it go to sleep.
+/// Waking a writer that is blocked in `recv` costs the caller several times as much as the rest of
+/// recording. The writer therefore polls, and blocks only after an idle period.
 fn wait(queue: &Receiver<Placed>, due: Option<Instant>) -> Result<Placed, RecvTimeoutError> {
     for _ in 0..LOOKS_MAX {
         match queue.try_recv() {
@@ -525,7 +522,7 @@ impl Recorded {
     }
 }
 
-// By value, as `map_err` hands it over.
+// Takes the error by value for use with `map_err`.
 fn write_error(error: io::Error) -> RecordError {
     RecordError::Write {
         kind: error.kind(),
@@ -533,8 +530,7 @@ fn write_error(error: io::Error) -> RecordError {
     }
 }
 
-/// What is behind a lock, also when a clock panicked while holding it: every field is valid at any
-/// moment.
+/// Locks a mutex, ignoring poisoning by a panicking clock. The guarded fields are always valid.
 fn locked<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
     mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }

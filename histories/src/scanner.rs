@@ -1,23 +1,23 @@
-//! Walking through text: what the JSON and the EDN reader have in common.
+//! The text scanner shared by the JSON and EDN parsers.
 
 use std::fmt;
 
-/// How much of an unexpected token a message repeats, in characters.
+/// Error messages quote at most this many characters of an unexpected token.
 const FOUND_CHARS_MAX: usize = 24;
 
-/// Why text is not what it should be, and at which byte.
+/// A syntax error at a byte offset.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct SyntaxError {
-    /// The byte at which it goes wrong; the text's length when the text ends too early.
+    /// The offset of the error, or the text's length if it ends too early.
     pub offset: usize,
-    /// What was expected there.
+    /// A description of the expected input.
     pub expected: String,
-    /// What is there; `None` for the end of the text.
+    /// The actual token, or `None` at the end of the text.
     pub found: Option<String>,
 }
 
 impl SyntaxError {
-    /// Whether more text could have made it right.
+    /// Returns true if the text ended too early, so that more input could fix the error.
     pub fn cut_off(&self) -> bool {
         self.found.is_none()
     }
@@ -32,17 +32,17 @@ impl fmt::Display for SyntaxError {
     }
 }
 
-/// What people write that the notation does not know, and that can mean only one thing.
+/// Unambiguous syntax deviations that lenient parsing accepts.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub(crate) struct Liberties {
-    /// A comma where none belongs, such as after the last element.
+    /// An extra comma, such as after the last element.
     pub trailing_comma: bool,
     /// A line that begins with `#`.
     pub comment: bool,
 }
 
 impl Liberties {
-    /// Those of two texts.
+    /// Returns the union of both sets of deviations.
     pub fn and(self, other: Self) -> Self {
         Liberties {
             trailing_comma: self.trailing_comma || other.trailing_comma,
@@ -50,7 +50,7 @@ impl Liberties {
         }
     }
 
-    /// What is said of them.
+    /// Returns a note for each deviation seen.
     pub fn notes(self) -> impl Iterator<Item = String> {
         let notes = [
             (self.trailing_comma, "commas too many are passed over"),
@@ -64,12 +64,12 @@ impl Liberties {
     }
 }
 
-/// A position in a text.
+/// A cursor in a text.
 #[derive(Debug, Clone)]
 pub(crate) struct Scanner<'a> {
     text: &'a str,
     at: usize,
-    /// The liberties that were taken; `None` where none may be.
+    /// The deviations seen so far, or `None` in strict mode.
     liberties: Option<Liberties>,
 }
 
@@ -82,7 +82,7 @@ impl<'a> Scanner<'a> {
         }
     }
 
-    /// One that lets people take [`Liberties`].
+    /// Creates a scanner that tolerates [`Liberties`].
     pub fn lenient(text: &'a str) -> Self {
         Scanner {
             liberties: Some(Liberties::default()),
@@ -90,12 +90,12 @@ impl<'a> Scanner<'a> {
         }
     }
 
-    /// Those that were taken.
+    /// Returns the syntax deviations seen so far.
     pub fn liberties(&self) -> Liberties {
         self.liberties.unwrap_or_default()
     }
 
-    /// Passes over a comment that begins with `#`, if that is next and may be.
+    /// In lenient mode, skips a `#` comment if one is next.
     pub fn take_hash_comment(&mut self) -> bool {
         let is_next = self.peek() == Some(b'#')
             && matches!(
@@ -110,7 +110,7 @@ impl<'a> Scanner<'a> {
         true
     }
 
-    /// Passes over a comma between things that need none, if that is next and may be.
+    /// In lenient mode, skips a redundant comma if one is next.
     pub fn take_needless_comma(&mut self) {
         if let Some(liberties) = &mut self.liberties
             && self.text.as_bytes().get(self.at) == Some(&b',')
@@ -120,7 +120,7 @@ impl<'a> Scanner<'a> {
         }
     }
 
-    /// Takes `close` after a comma, if that is next and may be.
+    /// In lenient mode, consumes `close` if it is next. Call this after a comma.
     pub fn take_after_comma(&mut self, close: u8) -> bool {
         let is_next = self.peek() == Some(close);
         match &mut self.liberties {
@@ -130,29 +130,28 @@ impl<'a> Scanner<'a> {
         self.take(close)
     }
 
-    /// The byte it stands at.
+    /// Returns the current byte offset.
     pub fn offset(&self) -> usize {
         self.at
     }
 
-    /// The next byte, if any.
     pub fn peek(&self) -> Option<u8> {
         self.peek_ahead(0)
     }
 
-    /// The byte `distance` after the next.
+    /// Returns the byte `distance` bytes after the next one.
     pub fn peek_ahead(&self, distance: usize) -> Option<u8> {
         self.text.as_bytes().get(self.at + distance).copied()
     }
 
-    /// Takes `byte`, which must be ASCII, if it is next.
+    /// Consumes `byte`, which must be ASCII, if it is next.
     pub fn take(&mut self, byte: u8) -> bool {
         let next = self.peek() == Some(byte);
         self.at += usize::from(next);
         next
     }
 
-    /// Takes `word` if it is next.
+    /// Consumes `word` if it is next.
     pub fn take_word(&mut self, word: &str) -> bool {
         let next = self.text.as_bytes()[self.at..].starts_with(word.as_bytes());
         if next {
@@ -161,8 +160,8 @@ impl<'a> Scanner<'a> {
         next
     }
 
-    /// Takes bytes as long as `wanted` holds, and returns them. `wanted` must treat all bytes of a
-    /// character that is not ASCII alike.
+    /// Consumes and returns bytes while `wanted` holds. `wanted` must give the same answer for all
+    /// bytes of a multi-byte character.
     pub fn take_while(&mut self, wanted: impl Fn(u8) -> bool) -> &'a str {
         let from = self.at;
         let bytes = self.text.as_bytes();
@@ -172,20 +171,17 @@ impl<'a> Scanner<'a> {
         self.text.get(from..self.at).unwrap_or_default()
     }
 
-    /// Takes the next character.
     pub fn take_char(&mut self) -> Option<char> {
         let next = self.text.get(self.at..)?.chars().next()?;
         self.at += next.len_utf8();
         Some(next)
     }
 
-    /// The text between two offsets.
     pub fn slice(&self, from: usize, to: usize) -> &'a str {
         self.text.get(from..to).unwrap_or_default()
     }
 
-    /// The four hexadecimal digits after `\u`, and the second half of a surrogate pair where the
-    /// first half calls for one.
+    /// Parses the four hex digits after `\u`. After a high surrogate, also parses the low one.
     pub fn take_unicode_escape(&mut self) -> Result<char, SyntaxError> {
         let from = self.at;
         let first = self.take_hex4()?;
@@ -214,12 +210,12 @@ impl<'a> Scanner<'a> {
         Ok(code)
     }
 
-    /// That `expected` is not what stands here.
+    /// Builds a syntax error at the current offset.
     pub fn error(&self, expected: impl Into<String>) -> SyntaxError {
         self.error_at(self.at, expected)
     }
 
-    /// That `expected` is not what stands at `offset`.
+    /// Builds a syntax error at `offset`.
     pub fn error_at(&self, offset: usize, expected: impl Into<String>) -> SyntaxError {
         let rest = self.text.get(offset..).unwrap_or_default();
         SyntaxError {
@@ -230,7 +226,7 @@ impl<'a> Scanner<'a> {
     }
 }
 
-/// The first word of `rest`, quoted, or `None` at the end.
+/// Returns the first token of `rest`, quoted, or `None` if `rest` is empty.
 fn token(rest: &str) -> Option<String> {
     let first = rest.chars().next()?;
     let ends = |c: char| c.is_whitespace() || ",()[]{}\"".contains(c);

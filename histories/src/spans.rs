@@ -1,4 +1,4 @@
-//! Faults as spans of time: the events of one fault put together.
+//! Groups each fault's events into a time span.
 
 use std::sync::Arc;
 
@@ -10,33 +10,33 @@ use crate::{Fault, FaultPhase, History, Point, Value};
 pub struct FaultSpan {
     /// Its number in the schedule.
     pub id: u64,
-    /// What kind.
+    /// The kind of fault.
     pub kind: Arc<str>,
-    /// The nodes it acted on, as its last event names them.
+    /// The affected nodes, from the last event that lists any.
     pub targets: Vec<Arc<str>>,
-    /// Its exact parameters, as its last event names them.
+    /// The exact parameters, from the last event that has any.
     pub parameters: Value,
     /// When its injection began.
     pub begin: Option<Point>,
-    /// From when on it was in force; `None` when it never was.
+    /// When it became active, or `None` if it never did.
     pub inject: Option<Point>,
-    /// From when on it was out of force; `None` when it lasted to the end of the history.
+    /// When it was healed, or `None` if it lasted to the end of the history.
     pub heal: Option<Point>,
     /// When it could not be injected or healed, and why.
     pub error: Option<(Point, Value)>,
-    /// What showed its effect when it was injected.
+    /// The evidence of its effect, recorded at injection.
     pub inject_evidence: Value,
-    /// What showed its effect by the time it was healed.
+    /// The evidence of its effect, recorded at healing.
     pub heal_evidence: Value,
-    /// Whether it had an effect, as the last event that could tell says.
+    /// Whether it had an effect, according to the last event that reports this.
     pub effective: Option<bool>,
 }
 
 impl History {
-    /// The faults that were done to the cluster, by their first event.
+    /// Returns the faults, ordered by their first event.
     ///
-    /// Events of a nemesis that are not in our shape (foreign histories have such) are no faults:
-    /// they have neither number nor evidence.
+    /// Skips nemesis events that are not in Whitewater's fault format, as in foreign histories.
+    /// They have no ID or evidence.
     pub fn faults(&self) -> Vec<FaultSpan> {
         let mut spans: Vec<FaultSpan> = Vec::new();
         for event in self.events.nemesis() {

@@ -3,7 +3,7 @@
 use crate::events::NEMESIS;
 use crate::{EventType, Events, History, Packed, Process, Value};
 
-/// Operations that only ask: beside the key they have no argument.
+/// Operations that take no argument besides the key.
 const ASKS: [&str; 8] = [
     "read", "get", "dequeue", "drain", "pop", "acquire", "release", "generate",
 ];
@@ -13,26 +13,26 @@ const ASKS: [&str; 8] = [
 pub enum Tuples {
     /// They are not.
     No,
-    /// They can be taken for tuples, and for lists of two as well.
+    /// They could be either tuples or ordinary two-element lists.
     Perhaps,
-    /// They can be taken for nothing else: no event has a key, every argument is a list of two, that
-    /// of whatever only asks is `[key nil]` (and there is one), that of every cas
-    /// `[key [expected new]]`, and answers have the key too.
+    /// They must be tuples. No event has a key, and every argument is a two-element list. Reads and
+    /// similar queries have `[key nil]`, and there is at least one query or keyed transaction.
+    /// Every `cas` has `[key [expected new]]`, and results include the key too.
     Surely,
 }
 
-/// Why the values of a history are not tuples of key and value.
+/// The error for a value that is not a `[key value]` tuple.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("event {index}: expected a tuple [key value], found {found}")]
 pub struct NotTuples {
     /// The event's index.
     pub index: u64,
-    /// What it has instead.
+    /// The actual value.
     pub found: String,
 }
 
 impl History {
-    /// Whether the values are tuples of key and value.
+    /// Detects whether the values are `[key value]` tuples.
     pub fn tuples(&self) -> Tuples {
         let events = &self.events;
         let (mut surely, mut asks, mut any) = (true, false, false);
@@ -49,7 +49,7 @@ impl History {
             let Some([key, value]) = tuple(events, events.values[position]) else {
                 return Tuples::No;
             };
-            // Two steps of a transaction, whatever that is called.
+            // This is a two-step transaction, whatever the operation's name.
             if is_step(&key) && is_step(&value) {
                 return Tuples::No;
             }
@@ -62,7 +62,7 @@ impl History {
                     surely &= value.is_nil();
                 }
                 _ if key.as_list().is_some() => return Tuples::No,
-                // A transaction with a key around it.
+                // This may be a keyed transaction: `[key steps]`.
                 _ => {
                     let steps = value.as_list().unwrap_or_default();
                     asks |= !steps.is_empty() && steps.iter().all(is_step);
@@ -76,13 +76,14 @@ impl History {
         }
     }
 
-    /// Takes the key of every operation out of its value, `[key value]`. A completion may have a
-    /// value of nil instead, as after a timeout; and where answers are no tuples, as some clients
-    /// give them, they are the values.
+    /// Splits each operation's `[key value]` tuple into a key and a value.
+    ///
+    /// A completion may have nil instead, as after a timeout. Some clients return results without
+    /// the key; those results are kept unchanged.
     ///
     /// # Errors
     ///
-    /// The first value of a client that is no tuple; the history is then as before.
+    /// Fails at the first client value that is not a tuple, and leaves the history unchanged.
     pub fn split_tuples(&mut self) -> Result<(), NotTuples> {
         let answers_are_bare = self.answers_are_bare();
         let mut split: Vec<(Packed, Packed)> = Vec::with_capacity(self.events.len());
@@ -119,8 +120,8 @@ impl History {
         Ok(())
     }
 
-    /// Whether answers have no key, although arguments have one: some can be no tuple, and either
-    /// none can, or all are lists of elements.
+    /// Returns true if results omit the key. That requires a result that cannot be a tuple, and
+    /// either that no result can be one or that all results are plain lists of elements.
     fn answers_are_bare(&self) -> bool {
         let events = &self.events;
         let positions = (0..events.len()).zip(answers(events));
@@ -140,14 +141,14 @@ impl History {
     }
 }
 
-/// Whether a value is one thing that a transaction does: `[f key value]`.
+/// Returns true if `value` looks like a transaction step: `[f key value]`.
 fn is_step(value: &Value) -> bool {
     let step = value.as_list().unwrap_or_default();
     step.len() >= 2 && step[0].as_text().is_some()
 }
 
-/// For each event whether it is a client's answer: the end of an operation that succeeded, with
-/// another value than its beginning.
+/// Marks the events that carry a result: `ok` completions whose value is neither nil nor the
+/// invocation's argument.
 fn answers(events: &Events) -> Vec<bool> {
     let mut asked = vec![Packed::NIL; events.processes.len()];
     let answers = (0..events.len()).map(|position| {
@@ -167,7 +168,7 @@ fn answers(events: &Events) -> Vec<bool> {
     answers.collect()
 }
 
-/// The two values of a list of two.
+/// Returns the elements of a two-element list.
 fn tuple(events: &Events, packed: Packed) -> Option<[Value; 2]> {
     match events.value_of(packed) {
         Value::List(values) => values.try_into().ok(),

@@ -1,4 +1,4 @@
-//! Consistency: what no history may say, whoever recorded it.
+//! Consistency checks that every history must pass, regardless of its source.
 
 use std::fmt;
 use std::sync::Arc;
@@ -6,12 +6,12 @@ use std::sync::Arc;
 use crate::events::NEMESIS;
 use crate::{EventType, Events};
 
-/// Where an event stands, as a person finds it.
+/// An event's location, for error messages.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum At {
     /// A line of the file it was read from, 1-based.
     Line(u32),
-    /// Its index, where there is no file.
+    /// The event's index, if it has no source line.
     Index(u64),
 }
 
@@ -28,21 +28,21 @@ impl fmt::Display for At {
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("{at}: {contradiction}")]
 pub struct Inconsistency {
-    /// The event with which it begins to.
+    /// The first inconsistent event.
     pub at: At,
-    /// What it contradicts.
+    /// The rule that it violates.
     pub contradiction: Contradiction,
 }
 
-/// What a history cannot say.
+/// A violation of the rules for a well-formed history.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum Contradiction {
-    /// A completion and no open invocation.
+    /// A completion without an open invocation.
     #[error("{kind} of {f} completes an operation that process {process} has not invoked")]
     NotInvoked {
         /// The process.
         process: u64,
-        /// What the completion calls the operation.
+        /// The operation name in the completion.
         f: Arc<str>,
         /// The completion's type.
         kind: &'static str,
@@ -52,26 +52,26 @@ pub enum Contradiction {
     StillOpen {
         /// The process.
         process: u64,
-        /// What it invokes.
+        /// The name of the new operation.
         f: Arc<str>,
-        /// What is open.
+        /// The name of the open operation.
         open: Arc<str>,
-        /// Where that was invoked.
+        /// The location of the open invocation.
         invoked: At,
     },
-    /// A completion that names another operation than its invocation.
+    /// A completion whose operation name differs from its invocation's.
     #[error("process {process} completes {f}, but what it invoked on {invoked} is {open}")]
     OtherName {
         /// The process.
         process: u64,
-        /// What the completion calls it.
+        /// The name in the completion.
         f: Arc<str>,
-        /// What the invocation calls it.
+        /// The name in the invocation.
         open: Arc<str>,
-        /// Where that is.
+        /// The location of the invocation.
         invoked: At,
     },
-    /// A completion that names another key than its invocation.
+    /// A completion whose key differs from its invocation's.
     #[error("process {process} completes {f} of key {key}, but invoked it of another on {invoked}")]
     OtherKey {
         /// The process.
@@ -80,32 +80,32 @@ pub enum Contradiction {
         f: Arc<str>,
         /// The completion's key.
         key: String,
-        /// Where the invocation is.
+        /// The location of the invocation.
         invoked: At,
     },
-    /// Time that goes back.
+    /// A time earlier than the previous event's.
     #[error("time {time_ns} is before the time {before_ns} of {before}: time must not go back")]
     TimeGoesBack {
         /// The event's time.
         time_ns: u64,
-        /// The time of the event it follows.
+        /// The previous event's time.
         before_ns: u64,
-        /// Where that is.
+        /// The previous event's location.
         before: At,
     },
-    /// An index that does not follow the one before.
+    /// An index that is not greater than the previous event's.
     #[error("index {index} does not come after the index {before_index} of {before}")]
     IndexGoesBack {
         /// The event's index.
         index: u64,
-        /// The index of the event it follows.
+        /// The previous event's index.
         before_index: u64,
-        /// Where that is.
+        /// The previous event's location.
         before: At,
     },
 }
 
-/// Proves that the events do not contradict each other.
+/// Checks that the events are consistent with each other.
 pub(crate) fn validate(events: &Events) -> Result<(), Inconsistency> {
     // The invocation that each process has open, as its position plus one; 0 for none.
     let mut open: Vec<u32> = vec![0; events.processes.len()];
@@ -130,7 +130,7 @@ pub(crate) fn validate(events: &Events) -> Result<(), Inconsistency> {
     Ok(())
 }
 
-/// What is wrong with the order of an event and the one before it.
+/// Returns the contradiction for an event that is out of order with its predecessor.
 fn goes_back(events: &Events, position: usize) -> Contradiction {
     let before = at(events, position - 1);
     let (index, before_index) = (events.index(position), events.index(position - 1));
@@ -150,8 +150,8 @@ fn goes_back(events: &Events, position: usize) -> Contradiction {
 
 /// Checks an event against the operation its process has open.
 ///
-/// After an `info` the process has none open: Jepsen retires such a process, but some histories
-/// go on under the same number. The old operation then stays of unknown outcome for ever.
+/// An `info` frees the process. Jepsen retires such a process, but some histories reuse its number.
+/// The old operation's outcome remains unknown.
 #[inline]
 fn pairs(
     events: &Events,
@@ -199,12 +199,11 @@ fn pairs(
     })
 }
 
-/// What the operation of an event is called.
 fn name(events: &Events, position: usize) -> Arc<str> {
     events.shared_name(events.fs[position])
 }
 
-/// Where the event at `position` stands.
+/// Returns the event's source line, or its index if it has no line.
 fn at(events: &Events, position: usize) -> At {
     events
         .line(position)

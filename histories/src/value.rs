@@ -1,4 +1,4 @@
-//! The values operations carry: what a client wrote, read or compared.
+//! The arguments and results of operations.
 
 use std::cmp::Ordering;
 use std::fmt;
@@ -8,16 +8,16 @@ use std::sync::Arc;
 /// A value as a history records it, the same in every format.
 ///
 /// An EDN keyword (`:x`) is read as `Text("x")`: histories do not use a keyword and a string of the
-/// same name for different things. Maps are equal when they hold the same, in whatever order it was
-/// written: a client that reads what another wrote may get the entries in another order.
+/// same name for different things. Map equality ignores entry order, because a client may read the
+/// entries back in a different order.
 #[derive(Debug, Clone, Default)]
 pub enum Value {
     /// Nothing: `null` in JSON, `nil` in EDN.
     #[default]
     Nil,
-    /// A truth value.
+    /// A boolean.
     Bool(bool),
-    /// A whole number.
+    /// An integer.
     Int(i64),
     /// A string, a keyword, or a number that does not fit `Int` (kept as it was written).
     Text(Arc<str>),
@@ -28,7 +28,7 @@ pub enum Value {
 }
 
 impl Value {
-    /// The text of a `Text`.
+    /// Returns the string of a `Text`.
     pub fn as_text(&self) -> Option<&str> {
         match self {
             Value::Text(text) => Some(text),
@@ -36,7 +36,7 @@ impl Value {
         }
     }
 
-    /// The number of an `Int`.
+    /// Returns the integer of an `Int`.
     pub fn as_int(&self) -> Option<i64> {
         match self {
             Value::Int(number) => Some(*number),
@@ -44,7 +44,7 @@ impl Value {
         }
     }
 
-    /// The number of a whole number that is not negative, also of one that fits `u64` only.
+    /// Returns a non-negative integer, including one stored as text because it exceeds `i64`.
     pub fn as_u64(&self) -> Option<u64> {
         match self {
             Value::Int(number) => u64::try_from(*number).ok(),
@@ -53,7 +53,7 @@ impl Value {
         }
     }
 
-    /// The elements of a `List`.
+    /// Returns the elements of a `List`.
     pub fn as_list(&self) -> Option<&[Value]> {
         match self {
             Value::List(values) => Some(values),
@@ -61,7 +61,7 @@ impl Value {
         }
     }
 
-    /// What a `Map` holds under a text key.
+    /// Looks up a text key in a `Map`.
     pub fn get(&self, name: &str) -> Option<&Value> {
         match self {
             Value::Map(entries) => entries
@@ -71,12 +71,12 @@ impl Value {
         }
     }
 
-    /// Whether this is `Nil`.
+    /// Returns true if this is `Nil`.
     pub fn is_nil(&self) -> bool {
         matches!(self, Value::Nil)
     }
 
-    /// Which kind of value it is, as a number: values of different kinds are ordered by it.
+    /// Returns the variant's rank, which orders values of different kinds.
     fn kind(&self) -> u8 {
         match self {
             Value::Nil => 0,
@@ -138,14 +138,14 @@ impl Ord for Value {
     }
 }
 
-/// Whether two maps hold the same. Of an entry and another no more than once is asked whether they are
-/// equal, so that nesting does not multiply the work.
+/// Returns true if two maps have the same entries, in any order. Each pair of entries is compared
+/// at most once, so that nesting does not multiply the work.
 fn hold_the_same(entries: &[(Value, Value)], others: &[(Value, Value)]) -> bool {
     let count = others.len();
     let mut taken = vec![false; count];
     entries.len() == count
         && entries.iter().enumerate().all(|(at, entry)| {
-            // Most often it stands in the same place.
+            // Try the same index first, since the order usually matches.
             let found = (at..count)
                 .chain(0..at)
                 .find(|&other| !taken[other] && others[other] == *entry);
@@ -153,7 +153,7 @@ fn hold_the_same(entries: &[(Value, Value)], others: &[(Value, Value)]) -> bool 
         })
 }
 
-/// A number that is the same for maps that hold the same.
+/// Hashes a map independently of its entry order.
 fn digest(entries: &[(Value, Value)]) -> u64 {
     let of_entry = |entry: &(Value, Value)| {
         let mut hasher = DefaultHasher::new();
@@ -163,8 +163,8 @@ fn digest(entries: &[(Value, Value)]) -> u64 {
     entries.iter().map(of_entry).fold(0, u64::wrapping_add)
 }
 
-/// Any total order of maps. They are sorted only where their digests do not tell them apart: with
-/// every level of nesting that would double the work.
+/// Compares maps in an arbitrary total order. Entries are sorted only on a digest collision,
+/// because sorting would double the work at each level of nesting.
 fn compare(entries: &[(Value, Value)], others: &[(Value, Value)]) -> Ordering {
     let by_digest = digest(entries).cmp(&digest(others));
     let by_entries = || match hold_the_same(entries, others) {
@@ -210,7 +210,7 @@ impl From<Vec<Value>> for Value {
     }
 }
 
-/// As a person reads it in a report: `nil`, `5`, `"text"`, `[1 2]`, `{x 1}`.
+/// Formats the value for reports: `nil`, `5`, `"text"`, `[1 2]`, `{x 1}`.
 impl fmt::Display for Value {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
@@ -242,7 +242,7 @@ mod tests {
 
     use super::*;
 
-    /// Values in pairs that are equal, and between them only values that are not.
+    /// Values in the same row are equal, and values in different rows are not.
     #[test]
     fn maps_are_equal_in_whatever_order_they_were_written() {
         let rows = [
@@ -271,7 +271,7 @@ mod tests {
         }
     }
 
-    /// Were each level compared twice, this would take for ever.
+    /// Comparing each level twice would take exponential time here.
     #[test]
     fn maps_in_maps_are_compared_in_good_time() {
         let nest = |leaf: i64, turn: bool| {

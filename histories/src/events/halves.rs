@@ -5,7 +5,7 @@ use super::{
 };
 use crate::EventType;
 
-/// When something happened, and who did it.
+/// The columns for an event's order, time, type and process.
 pub(crate) struct Stamps<'a> {
     pub times: &'a mut Vec<u64>,
     pub slots: &'a mut Vec<u32>,
@@ -16,7 +16,7 @@ pub(crate) struct Stamps<'a> {
     pub processes: &'a mut Processes,
 }
 
-/// What it was.
+/// The remaining columns: names, keys, values, nodes, errors and log positions.
 pub(crate) struct Contents<'a> {
     pub keys: &'a mut Vec<Packed>,
     pub values: &'a mut Vec<Packed>,
@@ -31,7 +31,7 @@ pub(crate) struct Contents<'a> {
 }
 
 impl Events {
-    /// Both halves. Whoever adds an event adds all of it, in both.
+    /// Borrows both halves. The caller must add each event completely, to both.
     pub(crate) fn halves(&mut self) -> (Stamps<'_>, Contents<'_>) {
         self.pairs = None;
         let stamps = Stamps {
@@ -60,7 +60,7 @@ impl Events {
 }
 
 impl Stamps<'_> {
-    /// Makes room for so many events, as far as a guess is worth it.
+    /// Reserves capacity for an estimated number of further events, up to a cap.
     pub fn reserve(&mut self, events: usize) {
         let events = events.min(RESERVED_EVENTS_MAX);
         self.times.reserve(events);
@@ -70,14 +70,14 @@ impl Stamps<'_> {
 }
 
 impl Contents<'_> {
-    /// Makes room for so many events, as far as a guess is worth it.
+    /// Reserves capacity for an estimated number of further events, up to a cap.
     pub fn reserve(&mut self, events: usize) {
         let events = events.min(RESERVED_EVENTS_MAX);
         self.values.reserve(events);
         self.fs.reserve(events);
     }
 
-    /// Makes what was added to the nodes of paths the path of the event at `position`.
+    /// Assigns the nodes just pushed to `path_nodes` to the event at `position`.
     pub fn end_path(&mut self, position: u32) {
         let end = u32::try_from(self.path_nodes.len());
         self.paths

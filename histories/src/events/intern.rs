@@ -1,25 +1,25 @@
-//! Interning: a number for each different name, so that names are compared as numbers.
+//! Interns names, so that they can be compared as integers.
 
 use std::hash::{BuildHasher, Hasher, RandomState};
 use std::sync::{Arc, OnceLock};
 
-/// How many different names or values one history can hold.
+/// The maximum number of distinct names or values in a history.
 pub(crate) const NUMBERS_MAX: usize = u32::MAX as usize - 1;
 
-/// A name in a history: of an operation, a node, or an error. Two events of one history have the
-/// same symbol exactly when they have the same name.
+/// An interned name of an operation, node or error. Within one history, two symbols are equal if
+/// and only if their names are.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Hash, PartialOrd, Ord)]
 pub struct Symbol(pub(crate) u32);
 
 impl Symbol {
-    /// Its number: from 0, in the order in which the names came first.
+    /// Returns the symbol's number. Names are numbered from 0 in order of first appearance.
     #[inline]
     pub fn number(self) -> usize {
         self.0 as usize
     }
 }
 
-/// The names of a history.
+/// A history's symbol table.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Symbols {
     names: Vec<Arc<str>>,
@@ -27,29 +27,28 @@ pub(crate) struct Symbols {
 }
 
 impl Symbols {
-    /// The symbol of a name, which it gets now if it has none.
+    /// Returns the symbol for `name`, adding it if it is new.
     pub fn intern(&mut self, name: &str) -> Symbol {
         self.intern_with(name, || name.into())
     }
 
-    /// The same, without a copy of a name that is shared already.
+    /// Like `intern`, but shares the string instead of copying it.
     pub fn intern_shared(&mut self, name: &Arc<str>) -> Symbol {
         self.intern_with(name, || name.clone())
     }
 
-    /// The symbol of a name that has one.
+    /// Returns the symbol for `name`, if it is already interned.
     pub fn find(&self, name: &str) -> Option<Symbol> {
         let same = |number: u32| *self.names[number as usize] == *name;
         self.numbers.find(hash_text(name), same).map(Symbol)
     }
 
-    /// The name of a symbol of this history.
     #[inline]
     pub fn name(&self, symbol: Symbol) -> &Arc<str> {
         &self.names[symbol.number()]
     }
 
-    /// All names, by number.
+    /// Returns all names, indexed by symbol number.
     pub fn names(&self) -> &[Arc<str>] {
         &self.names
     }
@@ -66,10 +65,10 @@ impl Symbols {
     }
 }
 
-/// Numbers by hash: the things that are numbered are kept elsewhere, in order of their numbers.
+/// A hash index of item numbers. The caller stores the items, in number order.
 ///
-/// Open addressing with linear probing, at most half full; a slot has the number plus one (0 is
-/// free) and the hash, so that growing looks at no thing again.
+/// The table uses linear probing and is at most half full. A slot holds the number plus one (0
+/// means empty) and the hash, so growing does not rehash the items.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Numbers {
     slots: Vec<(u32, u32)>,
@@ -77,7 +76,7 @@ pub(crate) struct Numbers {
 }
 
 impl Numbers {
-    /// The number that has this hash and is `same`.
+    /// Returns the number that has this hash and satisfies `same`.
     #[inline]
     pub fn find(&self, hash: u32, same: impl Fn(u32) -> bool) -> Option<u32> {
         if self.slots.is_empty() {
@@ -94,7 +93,7 @@ impl Numbers {
         }
     }
 
-    /// Gives the next number to a thing that has none.
+    /// Assigns the next number to an item that is not yet in the table.
     pub fn add(&mut self, hash: u32) -> u32 {
         assert!(
             self.len < NUMBERS_MAX,
@@ -113,7 +112,6 @@ impl Numbers {
         number
     }
 
-    /// The bytes it takes on the heap.
     pub fn heap_bytes(&self) -> usize {
         self.slots.capacity() * size_of::<(u32, u32)>()
     }
@@ -128,7 +126,6 @@ impl Numbers {
     }
 }
 
-/// The hash of a text.
 #[inline]
 pub(crate) fn hash_text(text: &str) -> u32 {
     let mut hasher = Folded::new();
@@ -136,8 +133,8 @@ pub(crate) fn hash_text(text: &str) -> u32 {
     hasher.finish() as u32
 }
 
-/// A hash by folded multiplication: fast on short texts, and drawn anew for each process, so that
-/// no file can be made to fill one slot.
+/// A folded-multiply hasher, fast on short strings. It is seeded randomly per process to resist
+/// files crafted to collide.
 pub(crate) struct Folded(u64);
 
 impl Folded {
@@ -152,7 +149,7 @@ impl Folded {
         self.fold_both(word, 0);
     }
 
-    /// Two words at once, in the time of one.
+    /// Mixes in two words with one multiplication.
     #[inline]
     pub fn fold_both(&mut self, first: u64, second: u64) {
         let product = u128::from(self.0 ^ first) * u128::from(second ^ 0x9e37_79b9_7f4a_7c15);
@@ -169,7 +166,7 @@ impl Hasher for Folded {
         }
         let mut last = [0; 8];
         last[..words.remainder().len()].copy_from_slice(words.remainder());
-        // The length makes a text another than the same text with zeroes after it.
+        // Mix in the length, so that trailing zero bytes change the hash.
         self.fold(u64::from_le_bytes(last) ^ ((bytes.len() as u64) << 56));
     }
 
@@ -190,7 +187,7 @@ impl Hasher for Folded {
 
     #[inline]
     fn finish(&self) -> u64 {
-        // The high half is the better mixed.
+        // The high half is better mixed.
         self.0 ^ (self.0 >> 32)
     }
 }

@@ -1,8 +1,8 @@
-//! Lists of a history where they are, without a copy.
+//! Zero-copy views of list values.
 
 use super::packed::Packed;
 
-/// The elements of a list of a history, or the first of them.
+/// A borrowed list value, or a prefix of one.
 #[derive(Debug, Clone, Copy)]
 pub struct List<'a> {
     elements: Elements<'a>,
@@ -11,9 +11,9 @@ pub struct List<'a> {
 
 #[derive(Debug, Clone, Copy)]
 pub(crate) enum Elements<'a> {
-    /// Of a list that stands for itself.
+    /// An inline pair.
     Pair([Packed; 2]),
-    /// Of a list of small whole numbers.
+    /// Integers that fit `u32`.
     Small(&'a [u32]),
     Any(&'a [Packed]),
 }
@@ -25,7 +25,7 @@ impl Default for List<'_> {
 }
 
 impl<'a> List<'a> {
-    /// The list of two whole numbers of 30 bits.
+    /// Creates a list of two 30-bit integers.
     pub(crate) fn pair(first: i64, second: i64) -> Self {
         let pair = [first, second].map(|number| Packed::from_int(number).unwrap_or_default());
         List::of(Elements::Pair(pair))
@@ -40,18 +40,18 @@ impl<'a> List<'a> {
         List { elements, len }
     }
 
-    /// How many there are.
+    /// Returns the number of elements.
     #[inline]
     pub fn len(&self) -> usize {
         self.len
     }
 
-    /// Whether there are none.
+    /// Returns true if the list has no elements.
     pub fn is_empty(&self) -> bool {
         self.len == 0
     }
 
-    /// The element at a place from 0, if there is one.
+    /// Returns the element at index `at`, or `None` if it is out of bounds.
     #[inline]
     pub fn get(&self, at: usize) -> Option<Packed> {
         (at < self.len).then(|| match self.elements {
@@ -61,12 +61,12 @@ impl<'a> List<'a> {
         })
     }
 
-    /// The last element.
+    /// Returns the last element.
     pub fn last(&self) -> Option<Packed> {
         self.get(self.len.checked_sub(1)?)
     }
 
-    /// The first elements, so many or all.
+    /// Returns the first `len` elements, or the whole list if it is shorter.
     #[must_use]
     pub fn first(self, len: usize) -> Self {
         List {
@@ -75,17 +75,17 @@ impl<'a> List<'a> {
         }
     }
 
-    /// All elements, in order.
+    /// Iterates over the elements in order.
     pub fn iter(self) -> impl DoubleEndedIterator<Item = Packed> + ExactSizeIterator + use<'a> {
         (0..self.len).map(move |at| self.get(at).unwrap_or_default())
     }
 
-    /// Whether this is one of the elements.
+    /// Returns true if the list contains `element`.
     pub fn contains(self, element: Packed) -> bool {
         self.iter().any(|other| other == element)
     }
 
-    /// Whether the elements begin with these.
+    /// Returns true if `other` is a prefix of this list.
     pub fn starts_with(self, other: List<'_>) -> bool {
         self.first(other.len) == other
     }

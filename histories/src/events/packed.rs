@@ -2,23 +2,22 @@
 
 use crate::Value;
 
-/// A value in eight bytes: nil, truth values, whole numbers of 63 bits and lists of two whole
-/// numbers of 30 bits each stand for themselves; every other value is a number in the table of
-/// its history.
+/// A value packed into eight bytes. Nil, booleans, 63-bit integers and pairs of 30-bit integers are
+/// stored inline. Any other value is an index into its history's value table.
 ///
-/// Within one history two packed values are equal exactly when the values are. The order is any
-/// total order. What stands for itself is the same in every history ([`Packed::is_inline`]).
+/// Within one history, two packed values are equal if and only if the values are. Their order is
+/// total but arbitrary. Inline values ([`Packed::is_inline`]) are the same in every history.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, PartialOrd, Ord)]
 pub struct Packed(u64);
 
-/// The lowest bit is 0 for a whole number, which is in the other bits; else the three lowest bits
-/// say what the others are.
+/// If the lowest bit is 0, the other bits hold an integer. Otherwise the three lowest bits are one
+/// of these tags.
 const CONSTANT: u64 = 0b001;
 const PAIR: u64 = 0b101;
 const IN_TABLE: u64 = 0b111;
 const TAG_BITS: u32 = 3;
 
-/// The bits of each number of a pair.
+/// The width of each integer in a pair.
 const HALF_BITS: u32 = 30;
 
 impl Default for Packed {
@@ -28,20 +27,20 @@ impl Default for Packed {
 }
 
 impl Packed {
-    /// Nothing; also stands for "no key".
+    /// Nil, which also means "no key".
     pub const NIL: Packed = Packed(CONSTANT);
     /// `false`.
     pub const FALSE: Packed = Packed(CONSTANT | 1 << TAG_BITS);
     /// `true`.
     pub const TRUE: Packed = Packed(CONSTANT | 2 << TAG_BITS);
 
-    /// A truth value.
+    /// Packs a boolean.
     #[inline]
     pub fn from_bool(truth: bool) -> Self {
         if truth { Self::TRUE } else { Self::FALSE }
     }
 
-    /// A whole number, where it fits 63 bits.
+    /// Packs an integer, if it fits 63 bits.
     #[inline]
     pub fn from_int(number: i64) -> Option<Self> {
         let shifted = number << 1;
@@ -53,7 +52,7 @@ impl Packed {
         Packed(u64::from(number) << 1)
     }
 
-    /// The list of two whole numbers, where each fits 30 bits.
+    /// Packs a list of two integers, if each fits 30 bits.
     #[inline]
     pub fn from_pair(first: i64, second: i64) -> Option<Self> {
         let half = |number: i64| {
@@ -65,13 +64,13 @@ impl Packed {
         Some(Packed(PAIR | bits << TAG_BITS))
     }
 
-    /// Whether it is nil.
+    /// Returns true if the value is nil.
     #[inline]
     pub fn is_nil(self) -> bool {
         self == Self::NIL
     }
 
-    /// The truth value, if it is one.
+    /// Returns the boolean, if the value is one.
     #[inline]
     pub fn as_bool(self) -> Option<bool> {
         match self {
@@ -81,13 +80,13 @@ impl Packed {
         }
     }
 
-    /// The whole number, if it is one of 63 bits; the few that are longer are in the table.
+    /// Returns the integer, if the value is one that fits 63 bits. Wider ones are in the table.
     #[inline]
     pub fn as_int(self) -> Option<i64> {
         (self.0 & 1 == 0).then_some(self.0 as i64 >> 1)
     }
 
-    /// The numbers of a list of two whole numbers of 30 bits each.
+    /// Returns both elements, if the value is a list of two 30-bit integers.
     #[inline]
     pub fn as_pair(self) -> Option<(i64, i64)> {
         let half = |bits: u64| ((bits << (64 - HALF_BITS)) as i64) >> (64 - HALF_BITS);
@@ -97,25 +96,25 @@ impl Packed {
         })
     }
 
-    /// Whether it stands for itself, the same in every history.
+    /// Returns true if the value is stored inline, and so is the same in every history.
     #[inline]
     pub fn is_inline(self) -> bool {
         self.0 & IN_TABLE != IN_TABLE
     }
 
-    /// Its number in the history's table, from 0, unless it stands for itself.
+    /// Returns the index into the history's value table, or `None` for an inline value.
     #[inline]
     pub fn table_number(self) -> Option<usize> {
         (!self.is_inline()).then_some((self.0 >> TAG_BITS) as usize)
     }
 
-    /// All of it as a number: of use as a key of tables.
+    /// Returns the raw bits, for use as a lookup key.
     #[inline]
     pub fn to_bits(self) -> u64 {
         self.0
     }
 
-    /// What [`Packed::to_bits`] gave, if it is of a value that stands for itself.
+    /// Inverts [`Packed::to_bits`]. Returns `None` unless the bits are a valid inline value.
     #[inline]
     pub(crate) fn from_inline_bits(bits: u64) -> Option<Self> {
         let packed = Packed(bits);
@@ -128,13 +127,13 @@ impl Packed {
         canonical.then_some(packed)
     }
 
-    /// The number in the table that bits mean which are of no value that stands for itself.
+    /// Returns the table index, if `bits` is tagged as a table reference.
     #[inline]
     pub(crate) fn table_number_of_bits(bits: u64) -> Option<u64> {
         (bits & IN_TABLE == IN_TABLE).then_some(bits >> TAG_BITS)
     }
 
-    /// The value, if it stands for itself.
+    /// Unpacks an inline value.
     pub(crate) fn inline_value(self) -> Option<Value> {
         if let Some(number) = self.as_int() {
             return Some(Value::Int(number));
@@ -159,7 +158,7 @@ mod tests {
     use super::super::Values;
     use super::*;
 
-    /// Equal values pack alike, others do not, and each comes back.
+    /// Packing preserves equality and inequality, and round-trips.
     #[test]
     fn packed_equality_is_equality() {
         let list = |values: &[i64]| Value::List(values.iter().copied().map(Value::Int).collect());

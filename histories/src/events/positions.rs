@@ -1,22 +1,21 @@
-//! The positions in the system's log that events have: a column of those that have one, so that a
-//! history without positions pays nothing for them.
+//! A sparse column of log positions. It costs nothing if the history has none.
 
 use crate::Position;
 
 /// Positions by event, in order.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(crate) struct Positions {
-    /// Which events have one.
+    /// The events that have a log position.
     at: Vec<u32>,
-    /// Which parts each has ([`Position::parts`]).
+    /// Flags for the fields that are present ([`Position::parts`]).
     parts: Vec<u8>,
-    /// 0 where that part is missing, as in `as_ofs`.
+    /// A missing field is stored as 0, here and in `as_ofs`.
     changes: Vec<u64>,
     as_ofs: Vec<u64>,
 }
 
 impl Positions {
-    /// Gives the event a position, if there is anything in it. Events come in order.
+    /// Stores `position` unless it is empty. Events must be pushed in order.
     #[inline]
     pub fn push(&mut self, event: u32, position: Position) {
         let parts = position.parts();
@@ -28,23 +27,23 @@ impl Positions {
         }
     }
 
-    /// The position of an event; nothing is in it where the event has none.
+    /// Returns the event's log position, which is empty if none was stored.
     pub fn get(&self, event: usize) -> Position {
         let found = self.at.binary_search_by_key(&event, |at| *at as usize);
         found.map_or_else(|_| Position::default(), |at| self.row(at).1)
     }
 
-    /// How many events have one.
+    /// Returns the number of events with a log position.
     pub fn len(&self) -> usize {
         self.at.len()
     }
 
-    /// Every event that has one, with it.
+    /// Iterates over `(event, log position)` pairs.
     pub fn iter(&self) -> impl Iterator<Item = (u32, Position)> + Clone + '_ {
         (0..self.len()).map(|at| self.row(at))
     }
 
-    /// Adds those of another column, whose events come so many later here.
+    /// Moves the rows of `other` to the end, adding `base` to their event positions.
     pub fn append(&mut self, other: &mut Positions, base: u32) {
         self.at.extend(other.at.iter().map(|at| base + at));
         self.parts.append(&mut other.parts);
@@ -52,7 +51,6 @@ impl Positions {
         self.as_ofs.append(&mut other.as_ofs);
     }
 
-    /// The bytes it takes on the heap.
     pub fn heap_bytes(&self) -> usize {
         let numbers = self.changes.capacity() + self.as_ofs.capacity();
         self.at.capacity() * size_of::<u32>() + self.parts.capacity() + numbers * size_of::<u64>()

@@ -1,26 +1,26 @@
-//! The processes of a history, numbered, so that what is known of each is found by position.
+//! Maps processes to dense slot numbers, so that per-process state can live in a vector.
 
 use std::collections::HashMap;
 
 use crate::Process;
 
-/// The number of the nemesis.
+/// The slot of the nemesis.
 pub(crate) const NEMESIS: u32 = u32::MAX;
 
-/// Processes below this are found in a table, others by hash.
+/// Client IDs below this are looked up in a vector, the rest in a hash map.
 const DIRECT_MAX: u64 = 1 << 16;
 
-/// The client processes, each with a number from 0.
+/// The client processes, with slots numbered from 0.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Processes {
     clients: Vec<u64>,
-    /// Number plus one by process; 0 for none.
+    /// The slot plus one, indexed by client ID; 0 for none.
     direct: Vec<u32>,
     others: HashMap<u64, u32>,
 }
 
 impl Processes {
-    /// The number of a process, which it gets now if it has none.
+    /// Returns the slot of `process`, assigning one if it is new.
     #[inline]
     pub fn slot(&mut self, process: Process) -> u32 {
         match process {
@@ -29,7 +29,6 @@ impl Processes {
         }
     }
 
-    /// The number of a client process.
     #[inline]
     pub fn client_slot(&mut self, client: u64) -> u32 {
         if client < DIRECT_MAX {
@@ -47,7 +46,6 @@ impl Processes {
         }
     }
 
-    /// The process of a number.
     #[inline]
     pub fn process(&self, slot: u32) -> Process {
         if slot == NEMESIS {
@@ -57,18 +55,18 @@ impl Processes {
         }
     }
 
-    /// The client process of a number, which must not be the nemesis'.
+    /// Returns the client ID in `slot`, which must not be `NEMESIS`.
     #[inline]
     pub fn client(&self, slot: u32) -> u64 {
         self.clients[slot as usize]
     }
 
-    /// All client processes, by number.
+    /// Returns all client IDs, indexed by slot.
     pub fn clients(&self) -> &[u64] {
         &self.clients
     }
 
-    /// How many client processes there are.
+    /// Returns the number of client processes.
     pub fn len(&self) -> usize {
         self.clients.len()
     }

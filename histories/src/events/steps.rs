@@ -1,18 +1,17 @@
-//! A column of numbers that mostly grow by the same step, such as indexes and lines: then it takes
-//! no memory to speak of, else eight bytes a number.
+//! A column for numbers that are usually evenly spaced, such as indexes and line numbers. It takes
+//! constant space while they are, and eight bytes per number otherwise.
 
-/// Numbers, in order.
+/// A sequence stored as a first number and a step for as long as possible.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Steps {
     first: u64,
     step: u64,
     len: usize,
-    /// Every number, once they are found not to be evenly spaced.
+    /// All numbers, if they are not evenly spaced. Empty otherwise.
     listed: Vec<u64>,
 }
 
 impl Steps {
-    /// Adds a number.
     pub fn push(&mut self, number: u64) {
         if self.listed.is_empty() {
             match self.len {
@@ -30,7 +29,7 @@ impl Steps {
         self.len += 1;
     }
 
-    /// The number at a position, which must be one.
+    /// Returns the number at `at`, which must be in bounds.
     #[inline]
     pub fn get(&self, at: usize) -> u64 {
         if self.listed.is_empty() {
@@ -40,7 +39,7 @@ impl Steps {
         }
     }
 
-    /// Adds `len` numbers that begin with `first` and grow by one.
+    /// Appends `len` consecutive numbers, starting at `first`.
     pub fn count_from(&mut self, first: u64, len: usize) {
         if len == 0 {
             return;
@@ -68,7 +67,7 @@ impl Steps {
         }
     }
 
-    /// Adds the numbers of another column, each `base` larger.
+    /// Appends the numbers of `other`, adding `base` to each.
     pub fn append(&mut self, other: &Steps, base: u64) {
         if other.listed.is_empty() && other.step == 1 {
             self.count_from(other.first.wrapping_add(base), other.len);
@@ -79,7 +78,6 @@ impl Steps {
         }
     }
 
-    /// The bytes it takes on the heap.
     pub fn heap_bytes(&self) -> usize {
         self.listed.capacity() * size_of::<u64>()
     }

@@ -1,4 +1,4 @@
-//! The values of a history that do not stand for themselves. Each is kept once.
+//! The intern table for values that cannot be stored inline.
 
 use std::hash::Hasher;
 use std::sync::Arc;
@@ -8,41 +8,41 @@ use super::list::{Elements, List};
 use super::packed::Packed;
 use crate::Value;
 
-/// Values by number. Lists and maps hold packed values, so that equal ones hold the same numbers, and
-/// lower ones than their own.
+/// Interned values, indexed by number. Lists and maps hold packed values, so equal containers hold
+/// the same numbers. An element's number is always lower than its container's.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Values {
     kept: Vec<Kept>,
     numbers: Numbers,
     texts: Vec<Arc<str>>,
-    /// The elements of lists, and the keys and values of maps in turn.
+    /// List elements, and alternating map keys and values.
     elements: Vec<Packed>,
-    /// The elements of lists that only have small whole numbers, in half the space.
+    /// The elements of lists that hold only `u32` integers, in half the space.
     small: Vec<u32>,
-    /// The elements so far of lists that are being put together, the innermost last.
+    /// The elements of the lists under construction, innermost last.
     open: Vec<Packed>,
 }
 
-/// Where a value is.
+/// The storage location of a value.
 #[derive(Debug, Clone, Copy)]
 enum Kept {
-    /// Its place in `texts`.
+    /// An index into `texts`.
     Text(u32),
-    /// A whole number of 64 bits: its lower and its upper half.
+    /// The low and high halves of a 64-bit integer.
     Wide(u32, u32),
-    /// Where it begins in `elements`, and how many there are.
+    /// An offset and a length in `elements`.
     List(u32, u32),
-    /// The same in `small`.
+    /// An offset and a length in `small`.
     Small(u32, u32),
-    /// The same in `elements`, two for each entry.
+    /// An offset and a length in `elements`, with two elements per entry.
     Map(u32, u32),
 }
 
-/// A value that is not kept yet, by its hash.
+/// The hash of a value that is not yet in the table.
 struct Unknown(u32);
 
 impl Values {
-    /// The packed form of a value, which gets a number now if it needs one.
+    /// Packs a value, interning it if necessary.
     pub fn pack(&mut self, value: &Value) -> Packed {
         match value {
             Value::Nil => Packed::NIL,
@@ -68,12 +68,10 @@ impl Values {
         }
     }
 
-    /// The packed form of a text.
     pub fn pack_text(&mut self, text: &str) -> Packed {
         self.pack_with(text, || text.into())
     }
 
-    /// The packed form of a whole number.
     pub fn pack_int(&mut self, number: i64) -> Packed {
         let inline = Packed::from_int(number).ok_or(());
         inline.unwrap_or_else(|()| {
@@ -85,20 +83,19 @@ impl Values {
         })
     }
 
-    /// Begins a list or a map: what is added from now on is in it. To be handed to
-    /// [`Values::end_list`], or to [`Values::give_up`].
+    /// Starts a list or map and returns a marker for [`Values::end_list`] or [`Values::give_up`].
     #[inline]
     pub fn begin(&self) -> usize {
         self.open.len()
     }
 
-    /// Adds an element to the list that was begun last.
+    /// Adds an element to the innermost open list.
     #[inline]
     pub fn add(&mut self, element: Packed) {
         self.open.push(element);
     }
 
-    /// The list of what was added since it began.
+    /// Packs the elements added since `begin` as a list.
     pub fn end_list(&mut self, begin: usize) -> Packed {
         let elements = &self.open[begin..];
         let packed = self.find_list(elements).unwrap_or_else(|hash| {
@@ -122,12 +119,12 @@ impl Values {
         packed
     }
 
-    /// Forgets what was added since then.
+    /// Discards the elements added since `begin`.
     pub fn give_up(&mut self, begin: usize) {
         self.open.truncate(begin);
     }
 
-    /// The packed form of a value that stands for itself or has a number.
+    /// Returns the packed form of `value`, if it is inline or already interned.
     pub fn find(&self, value: &Value) -> Option<Packed> {
         let all = |values: &mut dyn Iterator<Item = &Value>| -> Option<Vec<Packed>> {
             values.map(|value| self.find(value)).collect()
@@ -148,7 +145,7 @@ impl Values {
         found.ok()
     }
 
-    /// The value of a packed one of this history.
+    /// Unpacks a value of this history.
     pub fn value_of(&self, packed: Packed) -> Value {
         let Some(number) = packed.table_number() else {
             return packed.inline_value().unwrap_or_default();
@@ -177,7 +174,7 @@ impl Values {
         }
     }
 
-    /// The text that a packed value is, if it is one.
+    /// Returns the string, if `packed` is text.
     #[inline]
     pub fn text(&self, packed: Packed) -> Option<&str> {
         match self.kept[packed.table_number()?] {
@@ -186,7 +183,7 @@ impl Values {
         }
     }
 
-    /// The elements of the list that a packed value is, if it is one.
+    /// Returns the elements, if `packed` is a list.
     #[inline]
     pub fn list(&self, packed: Packed) -> Option<List<'_>> {
         let Some(number) = packed.table_number() else {
@@ -204,12 +201,12 @@ impl Values {
         }
     }
 
-    /// How many have a number.
+    /// Returns the number of interned values.
     pub fn len(&self) -> usize {
         self.kept.len()
     }
 
-    /// Adds all values of another table, and says for each number there what has it here.
+    /// Interns all values of `other`. Returns their new packed forms, indexed by old number.
     pub fn append(&mut self, other: &Values) -> Vec<Packed> {
         let mut here: Vec<Packed> = Vec::with_capacity(other.len());
         for kept in &other.kept {
@@ -243,7 +240,7 @@ impl Values {
         here
     }
 
-    /// The bytes of the table, not of what its texts hold themselves.
+    /// Returns heap usage in bytes, excluding string contents.
     pub fn heap_bytes(&self) -> usize {
         self.kept.capacity() * size_of::<Kept>()
             + self.texts.capacity() * size_of::<Arc<str>>()
@@ -311,7 +308,7 @@ impl Values {
         })
     }
 
-    /// Maps are the same whatever the order of their entries.
+    /// Looks up a map, ignoring the order of its entries.
     fn find_map(&self, both: &[Packed]) -> Result<Packed, Unknown> {
         let entries: &[[Packed; 2]] = both.as_chunks().0;
         let of_entry = |entry: &[Packed; 2]| hash(&mut entry.iter().map(|packed| packed.to_bits()));
@@ -339,7 +336,6 @@ impl Values {
     }
 }
 
-/// The element of a list in half the space, if it is a small whole number.
 #[inline]
 fn small(element: Packed) -> Option<u32> {
     element
@@ -364,7 +360,7 @@ fn place(len: usize) -> u32 {
 fn hash(words: &mut impl Iterator<Item = u64>) -> u32 {
     let mut hasher = Folded::new();
     while let Some(first) = words.next() {
-        // No packed value has these bits, so that an odd number of words is another than an even one.
+        // Pad an odd number of words with a bit pattern that no packed value has.
         hasher.fold_both(first, words.next().unwrap_or(u64::MAX));
     }
     hasher.finish() as u32

@@ -1,4 +1,4 @@
-//! Our format for machines: the same history in about a tenth of the bytes and of the time.
+//! The binary history format. It takes about a tenth of the space and time of JSON lines.
 //!
 //! ```text
 //! magic (8 bytes), version (4 bytes)
@@ -6,15 +6,14 @@
 //!        payload: of a header frame the first line of the JSON format, of a chunk its events
 //! ```
 //!
-//! All numbers are little-endian. A chunk holds up to [`CHUNK_EVENTS_MAX`] events and every name
-//! and value they use, so that it can be read by itself. Each column of it has a width of 0, 1, 2,
-//! 4 or 8 bytes, the least that its largest number needs: such a column is read at the speed of
-//! memory, which bytes of varying length are not. Indexes and times are differences to the event
-//! before. See `encode` and `decode` for the columns.
+//! All numbers are little-endian. A chunk is self-contained: it holds up to [`CHUNK_EVENTS_MAX`]
+//! events and every name and value they use. Each column has the smallest width (0, 1, 2, 4 or 8
+//! bytes) that fits its largest number. Unlike varints, such columns decode at memory speed.
+//! Indexes and times are delta-encoded. See `encode` and `decode` for the columns.
 //!
-//! A file that ends within a frame, as after `kill -9`, is read without that frame, and the history
-//! says that it is torn. A checksum that is wrong is an error: of a frame's first 20 bytes, which
-//! say how long it is, as well as of the rest.
+//! If the file ends inside a frame, as after `kill -9`, the reader drops that frame and marks the
+//! history as torn. A checksum mismatch is an error, both in the payload and in the 20-byte frame
+//! header that holds its length.
 
 mod chunks;
 mod decode;
@@ -34,17 +33,17 @@ use super::jsonl;
 use super::parts::Start;
 use crate::{Events, FailedCas, Fault, Header, History, json};
 
-/// How a binary history begins. The first byte is no text, the last ones change when a tool takes
-/// the file for text all the same.
+/// The file signature. The first byte cannot start UTF-8 text, and the last four reveal corruption
+/// by a tool that treats the file as text.
 pub(crate) const MAGIC: [u8; 8] = *b"\x89WWH\r\n\x1a\n";
 
-/// The version that is written here, and the only one that is read.
+/// The only format version that is written and read.
 const VERSION: u32 = 1;
 
-/// The most events of one chunk.
+/// The maximum number of events in a chunk.
 pub const CHUNK_EVENTS_MAX: usize = 1 << 16;
 
-/// A chunk whose names and values are longer than this is ended.
+/// A chunk is closed once its strings reach about this size.
 const CHUNK_TEXT_BYTES_MAX: usize = 8 << 20;
 
 /// A history shorter than this is read on one thread.
@@ -54,18 +53,17 @@ const THREADS_BYTES_MIN: u64 = 1 << 18;
 const HEADER_FRAME: u8 = 1;
 const CHUNK_FRAME: u8 = 2;
 
-/// The flag of a chunk whose events have positions in the system's log. Those who do not know it
-/// refuse the chunk.
+/// Marks a chunk that has log positions. Readers that do not know the flag reject the chunk.
 const POSITIONS: u8 = 1 << 1;
 
-/// The length of what stands before a frame's payload.
+/// The size of a frame header.
 const FRAME_BYTES: usize = 20;
 
 /// Writes a history in the binary format, so that reading it gives the same events.
 ///
 /// # Errors
 ///
-/// Those of `out`.
+/// Fails if writing to `out` fails.
 pub fn write_binary(history: &History, mut out: impl Write) -> io::Result<()> {
     let mut bytes = Vec::new();
     write_beginning(&history.header, history.failed_cas, &mut bytes)?;
@@ -83,7 +81,7 @@ pub fn write_binary(history: &History, mut out: impl Write) -> io::Result<()> {
     out.flush()
 }
 
-/// Writes what stands before the first event.
+/// Writes the magic number, the version and the header frame.
 pub(crate) fn write_beginning(
     header: &Header,
     failed_cas: FailedCas,
@@ -96,7 +94,6 @@ pub(crate) fn write_beginning(
     write_frame(HEADER_FRAME, 0, 0, &line, out)
 }
 
-/// Writes a frame of so many events.
 fn write_frame(
     kind: u8,
     flags: u8,
@@ -117,7 +114,7 @@ fn write_frame(
     Ok(())
 }
 
-/// What stands before a frame's payload.
+/// A frame header.
 struct Frame {
     kind: u8,
     flags: u8,
@@ -127,12 +124,12 @@ struct Frame {
 }
 
 impl Frame {
-    /// Whether events of it have positions in the system's log.
+    /// Returns true if the chunk has log position columns.
     fn has_positions(&self) -> bool {
         self.flags & POSITIONS != 0
     }
 
-    /// `None` when its checksum is wrong.
+    /// Parses a frame header. Returns `None` on a checksum mismatch.
     fn parse(bytes: &[u8; FRAME_BYTES]) -> Option<Frame> {
         let number = |at: usize| {
             let four = bytes[at..].first_chunk::<4>();
@@ -177,7 +174,7 @@ fn read_with(source: impl Read, length: u64, two: bool) -> Result<History, ReadE
     Ok(history)
 }
 
-/// Reads the chunks from `start` on, until they have `bytes` together, and counts them in `start`.
+/// Reads chunks until their payloads total at least `bytes`, and counts them in `start`.
 pub(crate) fn read_section(
     source: &mut impl Read,
     start: &mut Start,
@@ -225,7 +222,7 @@ fn decode_chunk(
     Ok(chunk)
 }
 
-/// Whether reading on two threads gives what reading on one does.
+/// Checks that reading on one thread and on two gives the same result.
 #[cfg(any(test, feature = "fuzz"))]
 pub(crate) fn ways_agree(bytes: &[u8]) -> bool {
     let length = bytes.len() as u64;
@@ -236,7 +233,7 @@ pub(crate) fn ways_agree(bytes: &[u8]) -> bool {
     }
 }
 
-/// Makes all checksums right, also of frames that say something else than was written.
+/// Recomputes all checksums, so that mutated frames reach the decoder.
 #[cfg(any(test, feature = "fuzz"))]
 pub(crate) fn repair(bytes: &mut [u8]) {
     let mut at = MAGIC.len() + 4;
@@ -253,20 +250,20 @@ pub(crate) fn repair(bytes: &mut [u8]) {
     }
 }
 
-/// A binary history as it grows, in pieces that may end anywhere.
+/// An incremental reader for a growing binary history. Input may be split at any byte.
 #[derive(Debug, Default)]
 pub(crate) struct Growing {
-    /// What belongs to a frame whose end has not come yet.
+    /// The buffered bytes of an incomplete frame.
     rest: Vec<u8>,
-    /// Whether the header has come.
+    /// Whether the header has been read.
     began: bool,
-    /// How many chunks have come, and how many events in them.
+    /// The number of chunks read so far. `events` counts their events.
     chunks: usize,
     events: usize,
 }
 
 impl Growing {
-    /// The events of the chunks that end in these bytes, which follow those given before.
+    /// Consumes the next bytes and returns the events of the chunks they complete.
     pub fn take(&mut self, bytes: &[u8]) -> Result<Events, ReadError> {
         self.rest.extend_from_slice(bytes);
         let mut events = Events::new();
@@ -290,7 +287,7 @@ impl Growing {
         Ok(events)
     }
 
-    /// The frame at an offset, if it is there as a whole.
+    /// Returns the frame at offset `at`, if it is complete.
     fn frame(&self, at: usize) -> Result<Option<(Frame, &[u8])>, ReadError> {
         let rest = self.rest.get(at..).unwrap_or_default();
         let Some((head, rest)) = rest.split_first_chunk::<FRAME_BYTES>() else {
@@ -309,7 +306,7 @@ impl Growing {
     }
 }
 
-/// Reads the magic number, the version and the header; whether they are all there.
+/// Reads the magic number, the version and the header. Returns false if they are truncated.
 fn read_beginning(
     source: &mut impl Read,
     payload: &mut Vec<u8>,
@@ -346,17 +343,17 @@ fn read_beginning(
     Ok(true)
 }
 
-/// What comes next in a file.
+/// The result of reading a frame.
 enum Next {
-    /// A frame, whose payload is read.
+    /// A complete frame. Its payload is in the caller's buffer.
     Frame(Frame),
-    /// A part of a frame.
+    /// A truncated frame.
     Torn,
-    /// Nothing.
+    /// The end of the file.
     End,
 }
 
-/// Reads the frame of chunk number `chunk`, which comes after so many events.
+/// Reads the frame of chunk number `chunk`, which follows `first` events.
 fn read_frame(
     source: &mut impl Read,
     payload: &mut Vec<u8>,
@@ -386,7 +383,7 @@ fn read_frame(
     Ok(Next::Frame(frame))
 }
 
-/// Refuses a frame that is no chunk, or one that is written in a way that is unknown here.
+/// Rejects a frame that is not a chunk, has too many events or has unknown flags.
 fn check_frame(frame: &Frame, chunk: usize) -> Result<(), ReadError> {
     if frame.kind != CHUNK_FRAME || frame.events > CHUNK_EVENTS_MAX {
         return Err(malformed(&format!(
@@ -403,7 +400,7 @@ fn check_frame(frame: &Frame, chunk: usize) -> Result<(), ReadError> {
     Ok(())
 }
 
-/// Nothing of what a run did may be passed over: whatever looks like a fault event is one.
+/// Checks that every event that looks like a fault parses as one, so that no fault goes unnoticed.
 fn check_faults(events: &Events) -> Result<(), ReadError> {
     for event in events.nemesis() {
         if event.value.get("id").is_some() && event.value.get("phase").is_some() {
@@ -414,7 +411,7 @@ fn check_faults(events: &Events) -> Result<(), ReadError> {
     Ok(())
 }
 
-/// Reads until the buffer is full or the source ends; how much there was.
+/// Reads until the buffer is full or the source ends. Returns the number of bytes read.
 fn read_some(source: &mut impl Read, buffer: &mut [u8]) -> Result<usize, ReadError> {
     let mut count = 0;
     while count < buffer.len() {

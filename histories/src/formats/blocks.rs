@@ -1,18 +1,17 @@
-//! Text in blocks that end at line ends, so that no more of a file is in memory than is being
-//! read, and several threads can read.
+//! Splits text into blocks of whole lines, to bound memory use and allow parallel parsing.
 
 use std::io::{self, Read};
 
 use super::error::{ReadError, ReadErrorKind};
 use super::{BYTE_ORDER_MARK, HISTORY_BYTES_MAX};
 
-/// How long a block is; longer where a line is.
+/// The target block size. A block grows to fit a longer line.
 const BLOCK_BYTES: usize = 1 << 20;
 
-/// The blocks of a text.
+/// A reader that yields blocks of whole lines.
 pub(crate) struct Blocks<R> {
     source: R,
-    /// The beginning of a line whose end is not read yet.
+    /// The incomplete line left over from the previous block.
     rest: Vec<u8>,
     bytes: u64,
     bytes_max: u64,
@@ -20,11 +19,11 @@ pub(crate) struct Blocks<R> {
     ended: bool,
 }
 
-/// Hands each line of a text over, with its end, and its number from 1.
+/// Calls `each` with every line's 1-based number and its text, including the line ending.
 ///
 /// # Errors
 ///
-/// Those of `each`, and what is wrong with the text.
+/// Fails if `each` fails, or if the source is unreadable, too long or not UTF-8.
 pub(crate) fn each_line(
     source: impl Read,
     mut each: impl FnMut(u32, &str) -> Result<(), ReadError>,
@@ -43,17 +42,16 @@ pub(crate) fn each_line(
     Ok(())
 }
 
-/// Why there is no next block.
+/// An error from reading a block.
 #[derive(Debug)]
 pub(crate) enum BlockError {
-    /// The source fails.
     Io(io::Error),
-    /// The source is longer than it may be.
+    /// The source exceeds the size limit.
     TooLong,
 }
 
 impl<R: Read> Blocks<R> {
-    /// The blocks of a source of at most so many bytes.
+    /// Creates a reader that fails if the source exceeds `bytes_max`.
     pub fn new(source: R, bytes_max: u64) -> Self {
         Blocks {
             source,
@@ -65,9 +63,9 @@ impl<R: Read> Blocks<R> {
         }
     }
 
-    /// Puts the next block into `block` instead of what is in it: whole lines, but for the last
-    /// line of the last block, which may lack its end. A byte order mark at the beginning of the
-    /// text is left out. Whether there was a block.
+    /// Overwrites `block` with the next block. Returns false at the end of the source.
+    ///
+    /// Only the source's last line may lack a newline. A leading byte order mark is removed.
     pub fn next_into(&mut self, block: &mut Vec<u8>) -> Result<bool, BlockError> {
         block.clear();
         block.append(&mut self.rest);
@@ -94,7 +92,7 @@ impl<R: Read> Blocks<R> {
         Ok(!block.is_empty())
     }
 
-    /// Reads [`BLOCK_BYTES`] more, or what there is before the source ends.
+    /// Reads [`BLOCK_BYTES`] more bytes, or fewer at the end of the source.
     fn fill(&mut self, block: &mut Vec<u8>) -> Result<(), BlockError> {
         block.reserve(BLOCK_BYTES);
         let mut some = (&mut self.source).take(BLOCK_BYTES as u64);

@@ -1,6 +1,6 @@
-//! EDN with one operation a line, as Jepsen saves it, read on several threads.
+//! A parallel reader for EDN with one operation per line, as Jepsen saves it.
 //!
-//! What is laid out otherwise, and whatever is wrong, is left to the reader of EDN of any shape.
+//! Other layouts and malformed input fall back to the general EDN reader.
 
 use std::io::{Read, Seek};
 use std::str;
@@ -25,10 +25,10 @@ pub(super) fn read(mut source: impl Read + Seek + Send, length: u64) -> Result<H
     maps::read_edn(Window::new(source))
 }
 
-/// The operations of lines.
+/// The operations parsed so far.
 struct Operations {
     assembly: Assembly,
-    /// How many lines there were.
+    /// The number of lines read.
     count: u32,
 }
 
@@ -73,7 +73,7 @@ impl Lines for Operations {
 }
 
 impl Operations {
-    /// Reads a line that is not plain, if there is one operation on it that says all it should.
+    /// Parses a line that the fast path rejected. Accepts a blank line or one complete operation.
     fn read_line(&mut self, line: &[u8]) -> Option<()> {
         let mut reader = Reader::lenient(str::from_utf8(line).ok()?);
         if !reader.at_end().ok()? {
@@ -87,7 +87,7 @@ impl Operations {
     }
 }
 
-/// Whether this reader, where it reads the bytes at all, reads what the one for any shape does.
+/// Checks that this reader agrees with the general one on any input that it accepts.
 #[cfg(any(test, feature = "fuzz"))]
 pub(crate) fn ways_agree(bytes: &[u8]) -> bool {
     let lines = threads::read::<Operations>(bytes, bytes.len() as u64).unwrap_or_default();

@@ -1,14 +1,14 @@
-//! JSON however it is laid out: objects in one array or one after the other, on as many lines as
-//! they like. So Elle's command line reads it, and `jq` and others print it.
+//! Reads JSON in any layout: an array or a sequence of objects, with arbitrary line breaks. Elle's
+//! command line reads this form, and tools such as `jq` print it.
 //!
 //! ```text
 //! [{"index":0,"process":0,"type":"invoke","f":"txn","value":[["append",3,1],["r",3,null]]},
 //!  {"index":1,"process":0,"type":"ok","f":"txn","value":[["append",3,1],["r",3,[1]]]}]
 //! ```
 //!
-//! The fields are those of our own format, whose header may come first. Without it, an operation
-//! without `f` is a transaction, and where no operation has a `process`, one process called them all,
-//! one after the other.
+//! The fields are those of the native format, and its header may come first. Without a header, an
+//! operation with no `f` is a transaction. If no operation has a `process` either, they are read as
+//! sequential calls by one process.
 
 use std::cell::Cell;
 use std::io::Read;
@@ -20,10 +20,10 @@ use super::window::Window;
 use crate::scanner::{Liberties, Scanner, SyntaxError};
 use crate::{FailedCas, Header, History, json};
 
-/// What an operation is that has no name.
+/// The default operation name.
 const TRANSACTION: &str = "txn";
 
-/// Reads either shape.
+/// Reads an array or a sequence of objects.
 pub(super) fn read(mut text: Window<impl Read>) -> Result<History, ReadError> {
     let layout = Layout::default();
     let mut objects = Lines::new(true);
@@ -53,28 +53,28 @@ pub(super) fn read(mut text: Window<impl Read>) -> Result<History, ReadError> {
     Ok(history)
 }
 
-/// Reads what stands at the beginning of a text, each with how long it is.
+/// Parsers for a prefix of the text. Each returns its result and the number of bytes consumed.
 #[derive(Default)]
 struct Layout {
-    /// The liberties that whoever wrote it took.
+    /// The syntax deviations seen so far.
     taken: Cell<Liberties>,
 }
 
 impl Layout {
-    /// Where the scanner stands, after what it read.
+    /// Records the scanner's syntax deviations and returns its offset.
     fn at(&self, scanner: &Scanner<'_>) -> usize {
         self.taken.set(self.taken.get().and(scanner.liberties()));
         scanner.offset()
     }
 
-    /// Whether this byte is next after space; both are passed over.
+    /// Skips whitespace, then consumes `byte` if it is next. Returns true if it was.
     fn taking(&self, text: &str, byte: u8) -> (bool, usize) {
         let mut scanner = Scanner::lenient(text);
         json::skip_space(&mut scanner);
         (scanner.take(byte), self.at(&scanner))
     }
 
-    /// Whether there is a first operation, passing over what is before it, or comes instead.
+    /// Advances to the first operation. Returns false after consuming an empty history.
     fn first(&self, text: &str, is_array: bool) -> (bool, usize) {
         let mut scanner = Scanner::lenient(text);
         json::skip_space(&mut scanner);
@@ -85,12 +85,12 @@ impl Layout {
         (!end, self.at(&scanner))
     }
 
-    /// Whether another operation comes after one, passing over what is before it, or comes instead.
+    /// Advances to the next operation. Returns false after consuming the end of the history.
     fn has_next(&self, text: &str, is_array: bool) -> Result<(bool, usize), SyntaxError> {
         let mut scanner = Scanner::lenient(text);
         json::skip_space(&mut scanner);
         if !is_array {
-            // As after a piece was cut out of an array.
+            // An excerpt from an array still has its commas.
             scanner.take_needless_comma();
             json::skip_space(&mut scanner);
             return Ok((scanner.peek().is_some(), self.at(&scanner)));
@@ -106,7 +106,7 @@ impl Layout {
         Ok((!end, self.at(&scanner)))
     }
 
-    /// The header of our format, if the next object is one.
+    /// Parses the next object if it is a Whitewater header.
     fn header(&self, text: &str) -> Result<(Option<FoundHeader>, usize), SyntaxError> {
         let mut scanner = Scanner::lenient(text);
         let object = json::next_value(&mut scanner)?;
@@ -138,7 +138,7 @@ impl Layout {
         Ok((fields, self.at(&scanner)))
     }
 
-    /// That nothing but space is left.
+    /// Checks that only whitespace remains.
     fn end(&self, text: &str) -> Result<((), usize), SyntaxError> {
         let mut scanner = Scanner::lenient(text);
         json::skip_space(&mut scanner);
@@ -149,5 +149,4 @@ impl Layout {
     }
 }
 
-/// What a header says, or why it says nothing.
 type FoundHeader = Result<(Header, FailedCas), ReadErrorKind>;

@@ -1,4 +1,4 @@
-//! Why a history cannot be read: which file, which line, what was expected.
+//! Errors from reading a history.
 
 use std::fmt;
 use std::io;
@@ -6,48 +6,48 @@ use std::io;
 use crate::foreign::Span;
 use crate::{At, Inconsistency};
 
-/// Why a history cannot be read.
+/// An error from reading a history, with its location.
 #[derive(Debug, thiserror::Error)]
 pub struct ReadError {
-    /// What the history is called: the file's path.
+    /// The history's name, usually its path.
     pub file: String,
-    /// The line, 1-based, where one is to blame.
+    /// The 1-based line, if the error has one.
     pub line: Option<u32>,
-    /// The column in characters, 1-based, where known.
+    /// The 1-based column in characters, if known.
     pub column: Option<u32>,
-    /// What is wrong.
+    /// The cause.
     pub kind: ReadErrorKind,
 }
 
-/// What is wrong with a history.
+/// The reason that a history cannot be read.
 #[derive(Debug)]
 #[non_exhaustive]
 pub enum ReadErrorKind {
-    /// The system does not let us read it.
+    /// An I/O error occurred.
     Unreadable(io::Error),
     /// It is longer than [`crate::HISTORY_BYTES_MAX`].
     TooLong,
-    /// There is nothing in it.
+    /// The file is empty.
     Empty,
-    /// It is in none of the formats.
+    /// The format is not recognised.
     Unrecognised,
     /// It is compressed, or an archive.
     Compressed {
-        /// The command that prints what is inside.
+        /// A command that prints the unpacked contents.
         program: &'static str,
     },
     /// It is not UTF-8.
     NotText,
     /// It is a Whitewater history of a version this program does not know.
     Version {
-        /// The version it says it has.
+        /// The version that the file declares.
         found: String,
     },
-    /// It is not what the format demands.
+    /// The file violates its format.
     Malformed(String),
-    /// It ends in the middle.
+    /// The file is truncated.
     CutOff(String),
-    /// A chunk of a binary history is not as it was written.
+    /// A chunk of a binary history fails its checksum.
     Damaged {
         /// Its number, from 0.
         chunk: usize,
@@ -56,14 +56,14 @@ pub enum ReadErrorKind {
         /// The position after its last event, where that is known.
         last: Option<usize>,
     },
-    /// Its times are in another order than its events, by more than recorders are out of step.
+    /// Time steps back further than a race between recording threads can explain.
     Unordered {
         /// How far time steps back.
         back_ns: u64,
     },
     /// It contradicts itself.
     Inconsistent(Inconsistency),
-    /// It names no process, and contradicts that one called all operations.
+    /// The history names no processes, and is inconsistent when read as a single process.
     InconsistentAlone(Box<Inconsistency>),
 }
 
@@ -94,7 +94,7 @@ impl ReadErrorKind {
 }
 
 impl ReadError {
-    /// The same of a history that names no process.
+    /// Adapts an inconsistency error for a history that names no processes.
     pub(crate) fn of_one_process(self) -> Self {
         let kind = match self.kind {
             ReadErrorKind::Inconsistent(found) => ReadErrorKind::InconsistentAlone(Box::new(found)),
@@ -104,7 +104,7 @@ impl ReadError {
     }
 }
 
-/// The column, 1-based and in characters, of the byte at an offset in a line.
+/// Converts a byte offset in `line` to a 1-based character column.
 pub(crate) fn column(line: &str, offset: usize) -> u32 {
     let before = line.get(..offset).unwrap_or(line);
     let chars = u32::try_from(before.chars().count());
@@ -183,7 +183,7 @@ impl fmt::Display for ReadErrorKind {
     }
 }
 
-/// The error of an event at a line.
+/// Keeps the event's line number, if it has one.
 impl From<Inconsistency> for ReadError {
     fn from(inconsistency: Inconsistency) -> Self {
         let at = inconsistency.at;

@@ -1,4 +1,4 @@
-//! The fields of one event, whichever format they were written in, and the events put together.
+//! Builds events from parsed fields, for all text formats.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -8,7 +8,7 @@ use super::plain::{self, Known};
 use crate::foreign::{self, Given};
 use crate::{Event, EventType, Events, History, Position, Process, Value};
 
-/// How many names of fields that are passed over are kept.
+/// Names of unknown fields are no longer collected once there are this many.
 const PASSED_OVER_MAX: usize = 20;
 
 /// How a format writes the names of fields, for messages.
@@ -20,12 +20,12 @@ pub(crate) enum Style {
     Edn,
 }
 
-/// What is known of one event, as it was written.
+/// The unvalidated fields of one event.
 #[derive(Debug, Default)]
 pub(crate) struct Fields {
-    /// The line it stands on.
+    /// The source line.
     pub line: u32,
-    /// The column it begins at, where the format has more than one event a line.
+    /// The starting column, for formats that allow several events per line.
     pub column: Option<u32>,
     pub index: Option<Value>,
     pub time: Option<Value>,
@@ -37,22 +37,22 @@ pub(crate) struct Fields {
     pub node: Option<Value>,
     pub error: Option<Value>,
     pub path: Option<Value>,
-    /// The parts of a position in the system's log, where they are what we mean by these names.
+    /// The log position fields. Each is set only if its value has the expected type.
     pub position: Option<Value>,
     pub as_of: Option<Value>,
     pub stale: Option<Value>,
     /// Whether the value was written as a keyword, such as `:timed-out`.
     pub value_is_keyword: bool,
-    /// Fields of other names.
+    /// The names of unknown fields.
     pub passed_over: Vec<String>,
 }
 
 impl Fields {
-    /// Takes one field; of those of other names the name only.
+    /// Sets a field. For an unknown field, records only the name.
     ///
     /// # Errors
     ///
-    /// When it was there already.
+    /// Fails if the field is already set.
     pub fn set(&mut self, style: Style, name: &str, value: Value) -> Result<(), String> {
         let field = match name {
             "index" => &mut self.index,
@@ -82,7 +82,7 @@ impl Fields {
         }
     }
 
-    /// Where the answer stands in the system's log.
+    /// Returns the event's position in the system's log.
     fn position(&self) -> Position {
         Position {
             change: self.position.as_ref().and_then(whole),
@@ -91,7 +91,7 @@ impl Fields {
         }
     }
 
-    /// The error of these fields.
+    /// Builds an error at this event's location.
     pub fn malformed(&self, what: String) -> ReadError {
         let kind = ReadErrorKind::Malformed(what);
         ReadError {
@@ -110,16 +110,16 @@ impl Style {
     }
 }
 
-/// Puts a history together, event by event.
+/// Builds a history one event at a time.
 pub(crate) struct Assembly {
     style: Style,
     events: Events,
     known: Box<Known>,
-    /// Whether the events have an index and a time of their own: all or none do.
+    /// Whether the events have explicit indexes. Either all do or none, and likewise for times.
     indexed: Option<bool>,
     timed: Option<bool>,
-    /// Whether the operations name no process, as in some examples of Elle: then one process called
-    /// them all, one after the other.
+    /// Whether the operations omit their process, as in some of Elle's examples. They are then
+    /// read as sequential calls by one process.
     anonymous: Option<bool>,
     passed_over: BTreeSet<String>,
 }
@@ -137,11 +137,11 @@ impl Assembly {
         }
     }
 
-    /// Names the process of operations that name none.
+    /// Assigns process 0 if the history's first operation had no process.
     ///
     /// # Errors
     ///
-    /// When some do.
+    /// Fails if this operation has a process and the earlier ones had none.
     pub fn name_process(&mut self, fields: &mut Fields) -> Result<(), ReadError> {
         let is_unnamed = fields.process.as_ref().is_none_or(Value::is_nil);
         if *self.anonymous.get_or_insert(is_unnamed) {
@@ -161,7 +161,7 @@ impl Assembly {
     ///
     /// # Errors
     ///
-    /// When one is missing or of the wrong kind.
+    /// Fails if a required field is missing or a field has the wrong type.
     pub fn push(&mut self, mut fields: Fields) -> Result<Event, ReadError> {
         if self.passed_over.len() < PASSED_OVER_MAX {
             self.passed_over
@@ -177,8 +177,8 @@ impl Assembly {
         }
     }
 
-    /// Adds the event of the line at the beginning of `text`, if it is a plain one that goes
-    /// with those before; how long it is with its end.
+    /// Adds the first line of `text` by the fast path and returns its length, with the line ending.
+    /// Returns `None` if it is not plain, or differs from earlier lines in having an index or time.
     #[inline]
     pub fn push_plain(&mut self, text: &[u8], line: u32) -> Option<usize> {
         let path_start = self.events.path_nodes.len();
@@ -209,8 +209,8 @@ impl Assembly {
         Some(length)
     }
 
-    /// Adds the events of another assembly, whose lines begin so many lines later here. Whether
-    /// they go with those before: all or none have an index, and a time.
+    /// Appends the events of `other`, adding `line_base` to their line numbers. Returns false if
+    /// only one of the two has indexes, or only one has times.
     pub fn append(&mut self, mut other: Assembly, line_base: u32) -> bool {
         for (mine, others) in [
             (&mut self.indexed, other.indexed),
@@ -232,17 +232,15 @@ impl Assembly {
         true
     }
 
-    /// Makes room for so many events.
     pub fn reserve(&mut self, events: usize) {
         self.events.reserve(events);
     }
 
-    /// How many events there are so far.
     pub fn events_len(&self) -> usize {
         self.events.len()
     }
 
-    /// Whether an event has a value that begins as this one is written, and goes on.
+    /// Returns true if the printed `value` is a proper prefix of some event's printed value.
     pub fn has_longer_value(&self, value: &Value) -> bool {
         let written = value.to_string();
         let written = written.trim_matches('"');
@@ -253,7 +251,7 @@ impl Assembly {
         })
     }
 
-    /// The events, not yet proved consistent, and the names of fields that were passed over.
+    /// Returns the unvalidated events and the names of unknown fields.
     pub fn into_events(self) -> (Events, Vec<String>) {
         (self.events, self.passed_over.into_iter().collect())
     }
@@ -263,7 +261,7 @@ impl Assembly {
         self.indexed != Some(false) && self.timed != Some(false)
     }
 
-    /// The history of another recorder, once it is proved consistent.
+    /// Repairs, validates and returns a foreign history.
     pub fn finish(self) -> Result<History, ReadError> {
         let given = Given {
             indexes: self.indexed == Some(true),
@@ -356,7 +354,7 @@ impl Assembly {
         })
     }
 
-    /// An index or a time; `wanted` says whether the events before had one.
+    /// Parses an index or a time. `wanted` is whether the earlier events had one.
     fn number(
         &self,
         name: &str,
@@ -389,7 +387,7 @@ impl Assembly {
         }
     }
 
-    /// One copy of each name, however often it occurs.
+    /// Interns `name` and returns the shared string.
     fn name(&mut self, name: &str) -> Arc<str> {
         let symbol = self.events.symbols.intern(name);
         self.events.shared_name(symbol)
@@ -407,20 +405,19 @@ impl Assembly {
     }
 }
 
-/// Whether a field of that name is a position in the system's log: foreign files may mean something
-/// else by it.
+/// Returns true if `value` can be a log position. Foreign files may use the same field names for
+/// other data.
 fn is_position(value: &Value) -> bool {
     value.is_nil() || whole(value).is_some()
 }
 
-/// A number that is whole and not negative, also where it is written as `1.5e9` or `"15"`.
+/// Parses a non-negative integer, also in forms such as `1.5e9` or `"15"`.
 fn whole(value: &Value) -> Option<u64> {
-    // From 2^53 on not every whole number is a floating-point number.
+    // Above 2^53, `f64` cannot represent every integer.
     whole_below(9e15, value)
 }
 
-/// A time: whole as well, but there it does no harm that a program rounded it, as in
-/// `1.7029384001234568e+18`.
+/// Parses a time. Rounding is harmless here, so `1.7029384001234568e+18` is accepted.
 fn moment(value: &Value) -> Option<u64> {
     whole_below(1.8e19, value)
 }

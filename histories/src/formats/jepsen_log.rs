@@ -1,4 +1,4 @@
-//! Jepsen's text log, and its `history.txt`: process, type, operation and value, divided by tabs.
+//! Reads Jepsen's text log and `history.txt`: tab-separated process, type, operation and value.
 //!
 //! ```text
 //! INFO  jepsen.util - 0   :invoke :write  4
@@ -6,9 +6,8 @@
 //! INFO [2023-10-08 18:08:39,970] jepsen worker nemesis - jepsen.util :nemesis :info :pause :all
 //! ```
 //!
-//! Between them are lines about other things. A line counts as an operation as soon as it looks
-//! like one, so that a damaged one is an error and not passed over. The log has no times worth
-//! keeping: the order of its lines is the order of events.
+//! Unrelated log lines are skipped. Any line that resembles an operation is parsed as one, so a
+//! damaged operation is an error. The log's timestamps are not useful: line order is event order.
 
 use std::borrow::Cow;
 use std::io::Read;
@@ -23,10 +22,10 @@ use crate::{Event, EventType, FailedCas, History, Value};
 /// The part of Jepsen that logs operations.
 const LOGGER: &str = "jepsen.util";
 
-/// How the process is called that injects faults.
+/// The name of the process that injects faults.
 const NEMESIS: &str = ":nemesis";
 
-/// Reads the operations of a log. In it, a failed `cas` found another value.
+/// Reads the operations of a log. In this format, a failed `cas` observed a different value.
 pub(super) fn read(source: impl Read) -> Result<History, ReadError> {
     let mut assembly = Assembly::new(Style::Edn);
     let mut operations = 0;
@@ -56,8 +55,8 @@ pub(super) fn read(source: impl Read) -> Result<History, ReadError> {
     })
 }
 
-/// The line without a terminal's colours, and with plain spaces: else it would be taken for one about
-/// something else.
+/// Strips terminal colours and replaces non-breaking spaces. Either would make an operation look
+/// like an unrelated line.
 fn without_paint(line: &str) -> Cow<'_, str> {
     if !line.contains('\u{1b}') && !line.contains('\u{a0}') {
         return Cow::Borrowed(line);
@@ -66,14 +65,14 @@ fn without_paint(line: &str) -> Cow<'_, str> {
     let mut pieces = line.split('\u{1b}');
     let mut plain = pieces.next().unwrap_or_default().to_owned();
     for piece in pieces {
-        // `[32m` and the like: to the first letter.
+        // An escape sequence such as `[32m` ends at its first letter.
         let end = piece.find(|c: char| c.is_ascii_alphabetic());
         plain.push_str(end.map_or("", |end| &piece[end + 1..]));
     }
     Cow::Owned(plain)
 }
 
-/// Whether one of the first lines is an operation.
+/// Returns true if one of the first `lines_max` lines is an operation.
 pub(crate) fn is_log(bytes: &[u8], lines_max: usize) -> bool {
     let lines = bytes.split(|byte| *byte == b'\n').take(lines_max);
     lines
@@ -87,7 +86,7 @@ pub(crate) fn is_log(bytes: &[u8], lines_max: usize) -> bool {
         })
 }
 
-/// Where in a line the operation begins, if it looks like one: with its process.
+/// Returns the offset of the process field, if the line looks like an operation.
 fn operation_start(line: &str) -> Option<usize> {
     let tabbed = |at: usize, token: &str| {
         line[..at].ends_with('\t') || line[at + token.len()..].starts_with('\t')
@@ -100,8 +99,8 @@ fn operation_start(line: &str) -> Option<usize> {
     if let Some(((start, _), _)) = typed {
         return Some(start);
     }
-    // No type that we know. It is an operation all the same when the logger of operations wrote
-    // it, or when it begins with a process, and a tab follows.
+    // The line has no known event type. It may still be an operation if it comes from the operation
+    // logger, or starts with a process and a tab.
     let logged = tokens(line)
         .skip_while(|(_, token)| token.trim_end_matches(':') != LOGGER)
         .skip(1)
@@ -133,7 +132,7 @@ fn operation(line: &str, start: usize, number: u32) -> Result<Fields, ReadError>
     let at = reader.offset();
     fields.value_is_keyword = reader.peek().map_err(failed)? == Some(b':');
     if text.starts_with(NEMESIS) && reader.peek().map_err(failed)?.is_some() {
-        // What the nemesis says is for people, and not always EDN.
+        // Nemesis values are meant for humans and are not always valid EDN.
         let said = &text[at..];
         fields.value =
             Some(crate::edn::parse_value(said).unwrap_or_else(|_| said.trim_ascii().into()));
@@ -144,7 +143,7 @@ fn operation(line: &str, start: usize, number: u32) -> Result<Fields, ReadError>
     if rest.trim_ascii().is_empty() {
         return Ok(fields);
     }
-    // Where spaces stand for tabs, as in what was pasted, only what did not succeed has a reason.
+    // Pasted text has spaces instead of tabs. There, only `fail` and `info` may have a reason.
     let kind = fields.kind.as_ref().and_then(Value::as_text);
     let has_reason = matches!(kind, Some("fail" | "info"));
     if !rest.starts_with('\t') && !has_reason {
@@ -161,16 +160,17 @@ fn operation(line: &str, start: usize, number: u32) -> Result<Fields, ReadError>
     Ok(fields)
 }
 
-/// Whether a line was copied from where text is shown: then it begins with its operation, has spaces
-/// for tabs, and never ends in the middle of a word.
+/// Returns true if the line looks pasted: it starts with its operation and has no tabs. Such a line
+/// is assumed not to end mid-word.
 fn is_pasted(line: &str, start: usize) -> bool {
     line[..start].trim_ascii().is_empty() && !line.contains('\t')
 }
 
-/// Whether the last thing in a file, with no newline after it, says what it would say with more
-/// text. More could have made another value of `1` or `:time`, but not of `[1 2]` or `nil`, nor of a
-/// number where no value in the file goes on like that. And to a failure, a reason could have been
-/// added, which matters to a compare-and-set alone.
+/// Returns true if truncation cannot have changed the meaning of a last line without a newline.
+///
+/// `1` or `:time` could be a truncated value, but `[1 2]` and `nil` cannot. A number is accepted if
+/// it is not a prefix of another value in the file. A failure could have lost its reason, which
+/// matters only for a compare-and-set.
 fn is_surely_whole(text: &str, last: &Event, before: &Assembly) -> bool {
     match last.kind {
         EventType::Info => true,
@@ -185,7 +185,7 @@ fn is_surely_whole(text: &str, last: &Event, before: &Assembly) -> bool {
     }
 }
 
-/// The words of a line, with their offsets.
+/// Splits a line into words with their byte offsets.
 fn tokens(line: &str) -> impl Iterator<Item = (usize, &str)> + Clone {
     let base = line.as_ptr() as usize;
     line.split_ascii_whitespace()

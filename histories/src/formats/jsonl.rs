@@ -1,4 +1,4 @@
-//! Our format: JSON lines, a header first, then one event a line.
+//! The native JSON lines format: a header, then one event per line.
 //!
 //! ```text
 //! {"format":"whitewater-history","version":1,"run":{"system":"raft-kv",…}}
@@ -7,14 +7,13 @@
 //! {"index":2,"time":9900,"process":"nemesis","type":"info","f":"kill","value":{"id":0,…}}
 //! ```
 //!
-//! `key`, `value`, `node`, `error`, `path` and the parts of a position in the system's log are left
-//! out where there is none. Without a header
-//! the same lines are read too; `index` and `time` may then be missing in all of them. A last line
-//! that ends in the middle, as `kill -9` leaves it, is left out, and the history says so.
+//! `key`, `value`, `node`, `error`, `path` and the log position fields are omitted when empty. The
+//! header is optional. Without it, `index` and `time` may be omitted from all lines. A truncated
+//! last line, as left by `kill -9`, is dropped and the history is marked as torn.
 //!
-//! Two readers stand behind one: the plain one reads blocks of lines on several threads and gives
-//! up on anything wrong; the exact one then reads all again, line by line, and finds the words. What
-//! is wrong with the lines may be right as JSON that is laid out otherwise: that is tried last.
+//! The fast ("plain") reader parses blocks of lines in parallel and gives up on any error. The
+//! exact reader then rereads the file line by line to produce the error message. As a last resort,
+//! the file is parsed as JSON in any layout.
 
 mod header;
 mod lines;
@@ -31,14 +30,14 @@ use crate::{Event, History, Position, Process, json};
 pub(crate) use header::{read_header, write_header};
 pub(super) use lines::Lines;
 
-/// The version of the format that is written here, and the newest that is read.
+/// The format version that is written, and the newest that can be read.
 pub const VERSION: u64 = 1;
 
 /// Writes a history in our format, so that reading it gives the same events.
 ///
 /// # Errors
 ///
-/// Those of `out`.
+/// Fails if writing to `out` fails.
 pub fn write_jsonl(history: &History, mut out: impl Write) -> io::Result<()> {
     let mut lines = Vec::new();
     write_header(&history.header, history.failed_cas, &mut lines);
@@ -66,8 +65,8 @@ pub(crate) fn read(mut source: impl Read + Seek + Send, length: u64) -> Result<H
     };
     source.rewind().map_err(unreadable)?;
     elle_json::read(Window::new(source)).map_err(|error| {
-        // Whoever got further knows better what is wrong. A line that is no JSON by itself, and has a
-        // column for that, may be the beginning of something.
+        // Prefer the error of the reader that got further. On a tie, a syntax error from the line
+        // reader (it has a column) may only mean that the line starts a multi-line value.
         let is_further = error.line > wrong.line;
         let is_as_far = error.line == wrong.line && wrong.column.is_some();
         if is_further || is_as_far {
@@ -78,7 +77,7 @@ pub(crate) fn read(mut source: impl Read + Seek + Send, length: u64) -> Result<H
     })
 }
 
-/// Whether the plain reader, where it reads the bytes at all, reads what the exact one does.
+/// Checks that the fast reader agrees with the exact one on any input that it accepts.
 #[cfg(any(test, feature = "fuzz"))]
 pub(crate) fn ways_agree(bytes: &[u8]) -> bool {
     let plain: Option<Lines> = threads::read(bytes, bytes.len() as u64).unwrap_or_default();

@@ -12,13 +12,13 @@ use crate::edn::Reader;
 use crate::scanner::{Liberties, SyntaxError};
 use crate::{History, Value};
 
-/// What a transaction is called where a history has nothing but transactions, and no names.
+/// The default operation name in a history of unnamed transactions.
 const TRANSACTION: &str = "txn";
 
 /// The operations of a key-value history of Porcupine.
 const KV_OPERATIONS: [&str; 3] = ["get", "put", "append"];
 
-/// Reads either shape: one list or vector of operations, or one operation after the other.
+/// Reads a list, a vector or a bare sequence of operation maps.
 pub(super) fn read_edn(mut text: Window<impl Read>) -> Result<History, ReadError> {
     let mut operations = Operations {
         assembly: Assembly::new(Style::Edn),
@@ -37,25 +37,25 @@ pub(super) fn read_edn(mut text: Window<impl Read>) -> Result<History, ReadError
     taken.note(operations.assembly.finish()?)
 }
 
-/// The liberties that whoever wrote a text took.
+/// The syntax deviations seen so far.
 #[derive(Default)]
 struct Taken(Cell<Liberties>);
 
 impl Taken {
-    /// Where a reader stands, after what it read.
+    /// Records the reader's syntax deviations and returns its offset.
     fn by(&self, reader: &Reader<'_>) -> usize {
         self.0.set(self.0.get().and(reader.liberties()));
         reader.offset()
     }
 
-    /// Says so in the history's notes.
+    /// Adds the deviations to the history's notes.
     fn note(self, mut history: History) -> Result<History, ReadError> {
         history.events.notes.extend(self.0.get().notes());
         Ok(history)
     }
 }
 
-/// How the list or vector ends that the text is, if it is one.
+/// Consumes the opening bracket of an enclosing list or vector, and returns its closing bracket.
 fn opening(text: &str, taken: &Taken) -> Result<(Option<u8>, usize), SyntaxError> {
     let mut reader = Reader::lenient(text);
     if reader.at_end()? {
@@ -71,7 +71,7 @@ fn opening(text: &str, taken: &Taken) -> Result<(Option<u8>, usize), SyntaxError
     Ok((close, taken.by(&reader)))
 }
 
-/// Whether another operation comes, passing over what is before it, or all that comes instead.
+/// Advances to the next operation. Returns false after consuming the end of the history.
 fn has_next(rest: &str, close: Option<u8>, taken: &Taken) -> Result<(bool, usize), SyntaxError> {
     let mut reader = Reader::lenient(rest);
     let mut end = reader.at_end()?;
@@ -84,7 +84,7 @@ fn has_next(rest: &str, close: Option<u8>, taken: &Taken) -> Result<(bool, usize
     Ok((!end, taken.by(&reader)))
 }
 
-/// Reads one operation a line.
+/// Reads one operation per line.
 pub(super) fn read_porcupine_kv(source: impl Read) -> Result<History, ReadError> {
     let mut assembly = Assembly::new(Style::Edn);
     let taken = Taken::default();
@@ -105,7 +105,7 @@ pub(super) fn read_porcupine_kv(source: impl Read) -> Result<History, ReadError>
     taken.note(assembly.finish()?)
 }
 
-/// The operation on a line, if there is one.
+/// Parses the operation on a line, if there is one.
 fn kv_line(
     line: &str,
     number: u32,
@@ -180,10 +180,10 @@ pub(super) fn operation(
     })
 }
 
-/// The operations of an EDN history, as they come.
+/// Collects the operations of an EDN history.
 struct Operations {
     assembly: Assembly,
-    /// Whether the operations have no `:f`, as in some examples of Elle: all are transactions.
+    /// Whether the operations omit `:f`, as in some of Elle's examples. They are then transactions.
     unnamed: Option<bool>,
 }
 

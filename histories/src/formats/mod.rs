@@ -1,4 +1,4 @@
-//! The formats histories come in: which one it is, and what it says.
+//! Detects, reads and writes history formats.
 
 pub(crate) mod binary;
 mod blocks;
@@ -39,44 +39,44 @@ use crate::History;
 /// Whitewater wrote have no limit; see [`Parts`].
 pub const HISTORY_BYTES_MAX: u64 = 4 << 30;
 
-/// How many lines of a log may come before the first operation, for it to be recognised.
+/// Format detection searches this many lines of a log for an operation.
 const CHATTER_LINES_MAX: usize = 100_000;
 
-/// As much of a file as is looked at first to recognise its format.
+/// The size of the file prefix that format detection tries first.
 const BEGINNING_BYTES: u64 = 1 << 20;
 
-/// A format of histories.
+/// A history file format.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub enum Format {
-    /// Ours: one JSON object a line, with or without our header.
+    /// Whitewater's text format: one JSON object per line, with an optional header.
     Jsonl,
-    /// Ours for machines: chunks of columns, each with a checksum.
+    /// Whitewater's binary format: checksummed chunks of columns.
     Binary,
     /// The text log that Jepsen prints while it runs, or its `history.txt`.
     JepsenLog,
-    /// What `elle-cli` reads: one JSON array of operations, or one operation after the other.
+    /// The input of `elle-cli`: a JSON array or sequence of operations.
     ElleJson,
-    /// Jepsen's `history.edn`: one list of operation maps, or one map after the other.
+    /// Jepsen's `history.edn`: a list or sequence of operation maps.
     Edn,
-    /// The key-value histories in the tests of Porcupine: one EDN map a line.
+    /// The key-value histories in Porcupine's tests: one EDN map per line.
     PorcupineKv,
 }
 
 /// A format that histories are recorded in.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Hash)]
 pub enum Encoding {
-    /// JSON lines, for people.
+    /// Human-readable JSON lines.
     #[default]
     Jsonl,
-    /// Chunks, for machines.
+    /// Compact binary chunks.
     Binary,
 }
 
 impl Encoding {
-    /// Every one.
+    /// All encodings.
     pub const ALL: [Encoding; 2] = [Encoding::Jsonl, Encoding::Binary];
 
-    /// The format it is.
+    /// Returns the corresponding format.
     pub fn format(self) -> Format {
         match self {
             Encoding::Jsonl => Format::Jsonl,
@@ -84,7 +84,7 @@ impl Encoding {
         }
     }
 
-    /// What the history of a run is called when it is recorded so.
+    /// Returns the file name of a run's history in this encoding.
     pub fn file_name(self) -> &'static str {
         match self {
             Encoding::Jsonl => "history.jsonl",
@@ -93,7 +93,7 @@ impl Encoding {
     }
 }
 
-/// A format's name that is none.
+/// The error for an unknown format name.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("unknown format {0:?}: expected jsonl, binary, jepsen-log, edn, elle-json or porcupine-kv")]
 pub struct UnknownFormat(pub String);
@@ -109,7 +109,7 @@ impl Format {
         Format::PorcupineKv,
     ];
 
-    /// Its name, as `--format` takes it.
+    /// Returns the name that `--format` accepts.
     pub fn name(self) -> &'static str {
         match self {
             Format::Jsonl => "jsonl",
@@ -137,20 +137,20 @@ impl FromStr for Format {
     }
 }
 
-/// Reads the history in a file; with no `format`, in the one it is recognised to be.
+/// Reads a history file. Detects the format if `format` is `None`.
 ///
 /// # Errors
 ///
-/// When the file cannot be read, and all that [`read`] complains of.
+/// Fails if the file cannot be read, and in the same cases as [`read`].
 pub fn read_file(path: &Path, format: Option<Format>) -> Result<History, ReadError> {
     open(path, format).map(|(history, _)| history)
 }
 
-/// Reads the history in a file as [`read_file`] does, and says which format it is in.
+/// Like [`read_file`], but also returns the format.
 ///
 /// # Errors
 ///
-/// As there.
+/// Fails in the same cases as `read_file`.
 pub fn open(path: &Path, format: Option<Format>) -> Result<(History, Format), ReadError> {
     let name = path.display().to_string();
     read_open(path, format).map_err(|error| ReadError {
@@ -159,7 +159,7 @@ pub fn open(path: &Path, format: Option<Format>) -> Result<(History, Format), Re
     })
 }
 
-/// Reads a file block by block, where it is one and its format allows; else as a whole.
+/// Streams the file in blocks if its type and format allow. Otherwise loads it whole.
 fn read_open(path: &Path, format: Option<Format>) -> Result<(History, Format), ReadError> {
     let unreadable = |error| ReadErrorKind::Unreadable(error).nowhere();
     let mut file = File::open(path).map_err(unreadable)?;
@@ -181,13 +181,13 @@ fn read_open(path: &Path, format: Option<Format>) -> Result<(History, Format), R
         Some(Format::Jsonl) if metadata.is_file() => jsonl::read(file, metadata.len()),
         Some(Format::Edn) if metadata.is_file() => edn_lines::read(file, metadata.len()),
         Some(format) => read_source(Cursor::new(bytes).chain(file), metadata.len(), format),
-        // What the beginning does not show, the whole may.
+        // The prefix was not enough to detect the format. Try the whole file.
         None => return read_bytes(&all(Cursor::new(bytes).chain(file))?, format),
     };
     Ok((history?, recognised.unwrap_or(Format::Jsonl)))
 }
 
-/// All bytes of a source.
+/// Reads the source to its end. Fails if it exceeds `HISTORY_BYTES_MAX`.
 fn all(source: impl Read) -> Result<Vec<u8>, ReadError> {
     let mut bytes = Vec::new();
     let mut source = source.take(HISTORY_BYTES_MAX + 1);
@@ -200,15 +200,15 @@ fn all(source: impl Read) -> Result<Vec<u8>, ReadError> {
     }
 }
 
-/// Reads the history in `bytes`; with no `format`, in the one it is recognised to be. `name` is
-/// what messages call it.
+/// Reads a history from `bytes`. Detects the format if `format` is `None`. Error messages refer to
+/// the history as `name`.
 ///
-/// The history is consistent when it is returned, and its times are in order.
+/// The returned history is consistent, and its times are in order.
 ///
 /// # Errors
 ///
-/// When the format is not recognised, and when a line is malformed, cut off (but for the last line
-/// of [`Format::Jsonl`]) or contradicts another; with the line.
+/// Fails if the format is not recognised, or if a line is malformed, truncated or inconsistent with
+/// another. The error names the line. [`Format::Jsonl`] allows a truncated last line.
 pub fn read(name: &str, bytes: &[u8], format: Option<Format>) -> Result<History, ReadError> {
     let read = read_bytes(bytes, format).map_err(|error| ReadError {
         file: name.to_owned(),
@@ -233,7 +233,7 @@ fn read_bytes(bytes: &[u8], format: Option<Format>) -> Result<(History, Format),
     read
 }
 
-/// Reads bytes as they are.
+/// Parses `bytes` without unwrapping them or cleaning up pasted text.
 fn read_text(bytes: &[u8], format: Option<Format>) -> Result<(History, Format), ReadError> {
     let format = match format {
         Some(format) => format,
@@ -247,10 +247,10 @@ fn read_text(bytes: &[u8], format: Option<Format>) -> Result<(History, Format), 
     Ok((history?, format))
 }
 
-/// Reads a history of about `length` bytes, of which no more is in memory than has to be.
+/// Reads a history of about `length` bytes, buffering as little as the format allows.
 fn read_source(source: impl Read, length: u64, format: Format) -> Result<History, ReadError> {
     match format {
-        // It may have to be read twice.
+        // The JSON lines reader may need to rewind.
         Format::Jsonl => read_bytes(&all(source)?, Some(format)).map(|(history, _)| history),
         Format::Binary => binary::read(source, length),
         Format::JepsenLog => jepsen_log::read(source),
@@ -260,11 +260,11 @@ fn read_source(source: impl Read, length: u64, format: Format) -> Result<History
     }
 }
 
-/// Tells by the beginning of a file which format it is in.
+/// Detects the format from the start of a file.
 ///
 /// # Errors
 ///
-/// When there is nothing in the file, or it is in none of the formats.
+/// Fails if the file is empty or in no known format.
 pub fn detect(bytes: &[u8]) -> Result<Format, ReadError> {
     if bytes.starts_with(&binary::MAGIC) {
         return Ok(Format::Binary);
@@ -293,12 +293,12 @@ pub fn detect(bytes: &[u8]) -> Result<Format, ReadError> {
     }
 }
 
-/// What follows this byte, after space and comments, if the text begins with it.
+/// Strips a leading `byte` and the whitespace and comments after it.
 fn inside(text: &[u8], byte: u8) -> Option<&[u8]> {
     Some(after_comments(text.strip_prefix(&[byte])?))
 }
 
-/// What comes after space and lines that begin with `# `, as people put before their data.
+/// Skips leading whitespace and comment lines that start with `# ` or `##`.
 fn after_comments(text: &[u8]) -> &[u8] {
     let mut rest = text.trim_ascii_start();
     while rest.starts_with(b"# ") || rest.starts_with(b"##") {
@@ -308,5 +308,5 @@ fn after_comments(text: &[u8]) -> &[u8] {
     rest
 }
 
-/// What some editors put at the beginning of a text.
+/// Some editors write this at the start of a file.
 const BYTE_ORDER_MARK: &[u8] = "\u{feff}".as_bytes();

@@ -61,7 +61,7 @@ impl Parts {
     ///
     /// # Errors
     ///
-    /// Those of [`read_file`](crate::read_file).
+    /// Fails in the same cases as [`read_file`](crate::read_file).
     pub fn open(path: &Path, memory_bytes: u64) -> Result<Option<Parts>, ReadError> {
         let name = path.display().to_string();
         let named = |error| ReadError {
@@ -128,11 +128,11 @@ impl Parts {
     ///
     /// # Errors
     ///
-    /// When the file cannot be read any more, or has changed.
+    /// Fails if the file has changed or can no longer be read.
     ///
     /// # Panics
     ///
-    /// When `number` is not below [`Parts::count`].
+    /// Panics if `number` is not below [`Parts::count`].
     pub fn read(&mut self, number: usize) -> Result<History, ReadError> {
         self.select(self.parts[number].clone())
             .map_err(|error| ReadError {
@@ -254,7 +254,7 @@ fn divide(sizes: &[u64], part_bytes: u64) -> Vec<Range<usize>> {
     let (mut parts, mut start, mut bytes) = (Vec::new(), 0, 0);
     for (key, size) in sizes.iter().enumerate() {
         (bytes, left) = (bytes + size, left - size);
-        // A small rest joins the last part: alone, it might show too little to be valid.
+        // Merge a small remainder into the last part. Alone, it might show too little to be valid.
         if left == 0 || (bytes >= share && left >= share / 4) {
             parts.push(start..key + 1);
             (start, bytes) = (key + 1, 0);

@@ -1,8 +1,8 @@
-//! What text picks up on its way through web pages, chats and editors.
+//! Cleans up text pasted from web pages, chats and editors.
 
 use super::error::ReadErrorKind;
 
-/// Characters that look like others, and what is meant.
+/// Typographic characters and their ASCII replacements.
 const LOOKALIKES: [(char, char); 7] = [
     ('\u{a0}', ' '),
     ('\u{2007}', ' '),
@@ -13,13 +13,13 @@ const LOOKALIKES: [(char, char); 7] = [
     ('„', '"'),
 ];
 
-/// How lines begin that are no data: the fences of code in Markdown, and comments.
+/// Prefixes of lines to ignore: Markdown code fences and comments.
 const NO_DATA: [&str; 2] = ["```", "//"];
 
-/// What is said of a text that is read only after this.
+/// The note added to a history that needed this cleanup.
 pub(super) const NOTE: &str = "lines that begin with ``` or // are passed over, and typographic spaces and quotes read as plain ones";
 
-/// Whether an error may come from that.
+/// Returns true if pasting could have caused `error`.
 pub(super) fn may_cause(error: &ReadErrorKind) -> bool {
     matches!(
         error,
@@ -27,7 +27,7 @@ pub(super) fn may_cause(error: &ReadErrorKind) -> bool {
     )
 }
 
-/// The text as it was meant, line by line; `None` where nothing of that is in it.
+/// Returns the cleaned text, or `None` if it is unchanged or not UTF-8.
 pub(super) fn plain(bytes: &[u8]) -> Option<String> {
     let text = str::from_utf8(bytes).ok()?;
     let mut plain = String::with_capacity(text.len());

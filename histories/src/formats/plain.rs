@@ -1,6 +1,6 @@
-//! Plain lines, read without detours: known fields, each once, whole numbers, ASCII texts without
-//! escapes. Whatever is not plain, and whatever is wrong, is left to the exact readers, so that these only
-//! have to be right when they say yes.
+//! The fast path for plain lines. A line is plain if it has only known fields, no duplicates,
+//! integer numbers and ASCII strings without escapes. All other lines, including invalid ones, go
+//! to the exact readers. The fast path may reject any line, but must be correct when it accepts.
 
 mod edn;
 mod json;
@@ -11,7 +11,7 @@ use crate::events::{Events, Packed, Symbol};
 use crate::{EventType, Position};
 use line::{Line, Text};
 
-/// The fields, as bits.
+/// One bit flag per field.
 const INDEX: u16 = 1;
 const TIME: u16 = 1 << 1;
 const PROCESS: u16 = 1 << 2;
@@ -25,13 +25,13 @@ const PATH: u16 = 1 << 9;
 const POSITION: u16 = 1 << 10;
 const AS_OF: u16 = 1 << 11;
 const STALE: u16 = 1 << 12;
-/// Those that every event has.
+/// The required fields.
 const NEEDED: u16 = PROCESS | TYPE | F;
 
-/// Lists within lists within lists: deeper ones are for the exact reader.
+/// Lists nested deeper than this go to the exact reader.
 const LIST_DEPTH_MAX: usize = 8;
 
-/// What a plain line says, its names and values interned already.
+/// A parsed plain line, with its names and values interned.
 pub(crate) struct PlainEvent {
     pub index: Option<u64>,
     pub time_ns: Option<u64>,
@@ -42,7 +42,7 @@ pub(crate) struct PlainEvent {
     pub value: Packed,
     pub node: Option<Symbol>,
     pub error: Option<Symbol>,
-    /// Whether nodes of its path were added to those of `events`.
+    /// Whether its path was pushed to `events.path_nodes`.
     pub has_path: bool,
     pub position: Position,
 }
@@ -65,9 +65,9 @@ impl PlainEvent {
     }
 }
 
-/// Reads the plain line at the beginning of `text`, and says how long it is with its end.
+/// Parses the first line of `text`. Returns the event and the line's length, with the line ending.
 ///
-/// `None` when it is not plain; some names may have been interned then, which does no harm.
+/// Returns `None` if the line is not plain. That may leave some names interned, which is harmless.
 #[inline]
 pub(crate) fn read(
     text: &[u8],
@@ -82,15 +82,15 @@ pub(crate) fn read(
         Style::Edn => edn::event(&mut line, events, known),
     };
     if event.is_none() {
-        // What a path or a list began.
+        // Roll back any partial path or list.
         events.path_nodes.truncate(path_start);
         events.table.give_up(list_start);
     }
     Some((event?, line.at))
 }
 
-/// Names and texts of up to seven bytes that were read lately, by their bytes as a number: looked
-/// up without hashing each again.
+/// A direct-mapped cache of names and strings of up to seven bytes, keyed by their bytes as an
+/// integer. A hit avoids hashing the string.
 #[derive(Debug, Clone)]
 pub(crate) struct Known {
     names: [(u64, Symbol); KNOWN],
@@ -102,7 +102,7 @@ const KNOWN: usize = 1 << KNOWN_BITS;
 
 impl Default for Known {
     fn default() -> Self {
-        // No plain text is zero bytes, so 0 is no text.
+        // Plain strings have no zero bytes, so 0 marks an empty slot.
         Known {
             names: [(0, Symbol(0)); KNOWN],
             texts: [(0, Packed::NIL); KNOWN],
@@ -110,27 +110,25 @@ impl Default for Known {
     }
 }
 
-/// Where a short text is looked for.
+/// Returns the cache slot for a short string.
 #[inline]
 fn place(short: u64) -> usize {
     (short.wrapping_mul(0x9e37_79b9_7f4a_7c15) >> (64 - KNOWN_BITS)) as usize
 }
 
 impl Known {
-    /// The symbol of a name.
     #[inline]
     fn symbol(&mut self, text: Text<'_>, events: &mut Events) -> Option<Symbol> {
         look_up(&mut self.names, text, |name| events.symbols.intern(name))
     }
 
-    /// The packed form of a text.
     #[inline]
     fn value(&mut self, text: Text<'_>, events: &mut Events) -> Option<Packed> {
         look_up(&mut self.texts, text, |text| events.table.pack_text(text))
     }
 }
 
-/// What a text stands for: as it was read lately, or as it is interned now.
+/// Looks `text` up in the cache, and interns it on a miss.
 #[inline]
 fn look_up<T: Copy>(
     known: &mut [(u64, T); KNOWN],

@@ -1,54 +1,52 @@
-//! A history of ours that is still being written, as it grows.
+//! Follows a Whitewater history while it is being written.
 
 use super::binary::{self, Growing};
 use super::error::{ReadError, ReadErrorKind};
 use super::fields::{Assembly, Fields, Style};
 use crate::{Event, Events, json};
 
-/// A line that is longer is no event of ours.
+/// The line length limit. Whitewater's events are shorter.
 const LINE_BYTES_MAX: usize = 64 << 20;
 
-/// Turns the bytes of a history in JSON lines, or of a binary one, into events, in pieces that may
-/// end anywhere.
+/// An incremental parser for JSON lines and binary histories. Input may be split at any byte.
 ///
-/// It takes the lines and chunks as they come: whether the events are consistent with each other is
-/// for whoever reads the whole history ([`crate::read`]).
+/// It does not check that the events are consistent with each other. [`crate::read`] does that for
+/// a whole history.
 #[derive(Debug, Default)]
 pub struct Tail {
-    /// The beginning of a line whose end has not come yet.
+    /// The buffered start of an incomplete line.
     rest: Vec<u8>,
-    /// How many lines have come.
+    /// The number of lines read.
     lines: u32,
-    /// Whether it is a binary history; `None` before the first byte.
+    /// `None` before the first byte. Then the binary reader, or `Some(None)` for JSON lines.
     chunks: Option<Option<Growing>>,
 }
 
 impl Tail {
-    /// Nothing has come yet.
+    /// Creates a parser at the start of a history.
     pub fn new() -> Self {
         Tail::default()
     }
 
-    /// The events whose lines end in these bytes, which follow those given before: without their
-    /// positions in the system's log, which [`Tail::take`] keeps.
+    /// Like [`Tail::take`], but returns the events without their log positions.
     ///
     /// # Errors
     ///
-    /// As there.
+    /// Fails in the same cases as `take`.
     pub fn push(&mut self, bytes: &[u8]) -> Result<Vec<Event>, ReadError> {
         Ok(self.take(bytes)?.iter().collect())
     }
 
-    /// The events whose lines end in these bytes, which follow those given before.
+    /// Consumes the next bytes and returns the events of the lines or chunks they complete.
     ///
     /// # Errors
     ///
-    /// When a whole line is no event, with the line; when a whole chunk is damaged.
+    /// Fails if a complete line is not an event, naming the line, or a complete chunk is damaged.
     pub fn take(&mut self, bytes: &[u8]) -> Result<Events, ReadError> {
         let Some(first) = bytes.first() else {
             return Ok(Events::new());
         };
-        // No text begins with this byte.
+        // UTF-8 text cannot start with this byte.
         let is_binary = *first == binary::MAGIC[0];
         let chunks = self
             .chunks
@@ -80,7 +78,7 @@ impl Tail {
         }
     }
 
-    /// Adds the event of a whole line; the header and an empty line have none.
+    /// Adds the event on a complete line. Skips the header and blank lines.
     fn line(&mut self, line: &[u8], assembly: &mut Assembly) -> Result<(), ReadError> {
         self.lines = self.lines.saturating_add(1);
         let number = self.lines as usize;
@@ -145,7 +143,7 @@ mod tests {
         }
     }
 
-    /// Goal: wherever the pieces end, the same events come. Method: all sizes of pieces.
+    /// The events do not depend on how the input is split.
     #[test]
     fn pieces_may_end_anywhere() {
         let history = history();

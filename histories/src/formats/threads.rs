@@ -1,4 +1,4 @@
-//! Blocks of lines, read by several threads and put together in order.
+//! Parses blocks of lines in parallel and merges the results in order.
 
 use std::collections::BTreeMap;
 use std::io::Read;
@@ -12,32 +12,32 @@ use super::blocks::{BlockError, Blocks};
 use super::error::ReadError;
 use super::fields::Assembly;
 
-/// About how long a line is, so that columns are made room for at once.
+/// A typical line length, used to preallocate columns.
 const USUAL_LINE_BYTES: usize = 80;
 
-/// How many threads read one file, at most: beyond that, putting together takes longer.
+/// The thread limit per file. With more threads, merging becomes the bottleneck.
 const THREADS_MAX: usize = 8;
 
-/// What was read of lines so far.
+/// A line parser whose results can be merged.
 pub(super) trait Lines: Send + Sized {
-    /// No lines; the first to come may be the first of the file.
+    /// Creates an empty parser. `is_beginning` is true for the file's first block.
     fn new(is_beginning: bool) -> Self;
 
-    /// Reads a block of lines. Whether all were right.
+    /// Parses a block of lines. Returns false if it rejects one.
     fn read(&mut self, block: &[u8]) -> bool;
 
-    /// Adds the lines of the next block. Whether they go together with those before.
+    /// Appends the next block's results. Returns false if they are incompatible with these.
     fn append(&mut self, next: Self) -> bool;
 
     /// Whether the last line was torn, so that none may follow.
     fn is_torn(&self) -> bool;
 
-    /// The events of the lines.
+    /// Returns the events parsed so far.
     fn assembly(&mut self) -> &mut Assembly;
 }
 
-/// Reads all lines of a source of about `length` bytes. `None` when a line is wrong, or may be:
-/// the exact reader is to say.
+/// Reads all lines of a source of about `length` bytes. Returns `None` if a line may be invalid.
+/// The caller must then fall back to the exact reader.
 pub(super) fn read<L: Lines>(
     source: impl Read + Send,
     length: u64,
@@ -52,7 +52,7 @@ pub(super) fn read<L: Lines>(
         return Ok(None);
     }
     if block.len() as u64 >= length || whole.is_torn() {
-        // One block, as far as one can tell.
+        // There is probably only one block, but `length` is an estimate.
         while blocks.next_into(&mut block)? {
             if !whole.read(&block) {
                 return Ok(None);
@@ -63,7 +63,7 @@ pub(super) fn read<L: Lines>(
     let read_so_far = block.len() as u64;
     let events = whole.assembly().events_len() as u64;
     let expected = events.saturating_mul(length.min(HISTORY_BYTES_MAX)) / read_so_far;
-    // A little more than expected, lest the columns move.
+    // Reserve a little extra to avoid reallocating the columns.
     whole
         .assembly()
         .reserve((expected + expected / 32) as usize);
@@ -71,7 +71,7 @@ pub(super) fn read<L: Lines>(
     read_on(whole, blocks, threads.min(THREADS_MAX))
 }
 
-/// A block's number, and what it says; `None` when it is wrong.
+/// A block's number and its parsed lines, or `None` if the parser rejected it.
 type Part<L> = (usize, Result<Option<L>, BlockError>);
 
 /// Reads the blocks after the first.
@@ -106,7 +106,7 @@ fn read_on<L: Lines>(
     })
 }
 
-/// Reads one block after the other, until there are none or nobody wants them.
+/// Parses blocks until the source ends or the receiver is dropped.
 fn read_blocks<L: Lines>(blocks: &Mutex<(Blocks<impl Read>, usize)>, parts: &SyncSender<Part<L>>) {
     let mut block = Vec::new();
     loop {

@@ -1,7 +1,7 @@
-//! Text without lines that mean anything, of which no more is in memory than is being read.
+//! A sliding window for streaming formats that are not line-based.
 //!
-//! Readers take one thing after the other from its beginning. Where the text that is there may end
-//! in the middle of what they take, they are asked again with more of it.
+//! Parsers consume items from the start of the window. If an item may extend past the buffered
+//! text, the window grows and the parser runs again.
 
 use std::io::Read;
 
@@ -12,30 +12,30 @@ use crate::scanner::SyntaxError;
 /// How much is read at once, in bytes.
 const BLOCK_BYTES: usize = 1 << 20;
 
-/// What is wrong at least so many bytes before the end of what is there is wrong whatever follows:
-/// no name and no number is as long.
+/// An error this far before the end of the buffer cannot be due to missing input, because no name
+/// or number is this long.
 const MARGIN_BYTES: usize = 1 << 16;
 
-/// How far readers look beyond what they take: `#` alone may become `#_`.
+/// The parsers' lookahead. For example, `#` may be the start of `#_`.
 const AHEAD_BYTES: usize = 1;
 
-/// The rest of a text.
+/// A buffered view of the unparsed text.
 pub(super) struct Window<R> {
     source: R,
     block_bytes: usize,
-    /// What is there of it. All before `at` is taken.
+    /// The buffer. Everything before `at` is consumed.
     text: String,
     at: usize,
-    /// The bytes of a character whose end is not there yet.
+    /// An incomplete UTF-8 sequence left over from the last read.
     torn: Vec<u8>,
-    /// How many bytes came from the source.
+    /// The number of bytes read from the source.
     bytes: u64,
-    /// Whether the first character is there.
+    /// Whether the first character has been read.
     begun: bool,
     ended: bool,
-    /// Where the rest begins.
+    /// The location of `at`.
     place: Place,
-    /// Where the operation begins that is being taken, or was last.
+    /// The start of the current or most recent operation.
     begin: Place,
 }
 
@@ -43,12 +43,12 @@ pub(super) struct Window<R> {
 type Place = (u32, u32);
 
 impl<R: Read> Window<R> {
-    /// The whole text of a source. A byte order mark at its beginning is left out.
+    /// Creates a window over `source`. A leading byte order mark is skipped.
     pub fn new(source: R) -> Self {
         Window::with_blocks(source, BLOCK_BYTES)
     }
 
-    /// The same, read in blocks of so many bytes.
+    /// Like `new`, with a custom block size.
     pub(super) fn with_blocks(source: R, block_bytes: usize) -> Self {
         Window {
             source,
@@ -64,17 +64,17 @@ impl<R: Read> Window<R> {
         }
     }
 
-    /// Says that an operation begins here, and where that is.
+    /// Marks the current location as the start of an operation, and returns it.
     pub fn begin(&mut self) -> Place {
         self.begin = self.place;
         self.begin
     }
 
-    /// Takes what `read` finds at the beginning of the rest, with how long it is.
+    /// Parses the next item with `read`, which returns the item and its length in bytes.
     ///
     /// # Errors
     ///
-    /// What `read` complains of, and what the source does.
+    /// Fails on a syntax error from `read`, or if the source cannot be read as text.
     pub fn take<T>(
         &mut self,
         read: impl Fn(&str) -> Result<(T, usize), SyntaxError>,
@@ -101,7 +101,7 @@ impl<R: Read> Window<R> {
         }
     }
 
-    /// Where the rest has gone on for so many bytes.
+    /// Returns the location `offset` bytes ahead.
     fn place_of(&self, offset: usize) -> Place {
         let rest = &self.text[self.at..];
         let passed = rest.get(..offset).unwrap_or(rest);
@@ -114,7 +114,7 @@ impl<R: Read> Window<R> {
         (add(line, lines), add(column, on_line.chars().count()))
     }
 
-    /// The error of a rest that is not in its format.
+    /// Converts a syntax error to a read error with a line and column.
     fn malformed(&self, error: &SyntaxError) -> ReadError {
         let place = self.place_of(error.offset);
         let what = match self.begin.0 {
@@ -129,7 +129,7 @@ impl<R: Read> Window<R> {
         }
     }
 
-    /// Makes the rest at least twice as long, unless the source ends; what is taken is forgotten.
+    /// Drops the consumed text, then at least doubles the rest unless the source ends.
     fn read_more(&mut self) -> Result<(), ReadError> {
         self.text.drain(..self.at);
         self.at = 0;
@@ -155,7 +155,7 @@ impl<R: Read> Window<R> {
         Ok(())
     }
 
-    /// Adds what is text of these bytes. The rest may be the beginning of a character.
+    /// Appends `bytes` as UTF-8, holding back an incomplete last character.
     fn add(&mut self, bytes: &[u8]) -> Result<(), ReadError> {
         let (text, torn) = match std::str::from_utf8(bytes) {
             Ok(text) => (text, &[][..]),
@@ -181,7 +181,7 @@ fn add(number: u32, more: usize) -> u32 {
     number.saturating_add(u32::try_from(more).unwrap_or(u32::MAX))
 }
 
-/// Whether a text that is read in pieces of any size says what it says as a whole.
+/// Checks that the result does not depend on the block size.
 #[cfg(any(test, feature = "fuzz"))]
 pub(crate) fn ways_agree(format: super::Format, bytes: &[u8]) -> bool {
     let read = |block_bytes| {
@@ -197,7 +197,7 @@ pub(crate) fn ways_agree(format: super::Format, bytes: &[u8]) -> bool {
         .all(|size| match (&whole, read(size)) {
             (Ok(whole), Ok(pieces)) => *whole == pieces,
             (Err(whole), Err(pieces)) => {
-                // What is not text is found out sooner where all is read at once.
+                // A larger block can reveal invalid UTF-8 ahead of an earlier syntax error.
                 matches!(whole.kind, ReadErrorKind::NotText)
                     || whole.to_string() == pieces.to_string()
             }

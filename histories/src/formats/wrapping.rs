@@ -1,11 +1,10 @@
-//! What files are wrapped in: compression, and other encodings of text than UTF-8 with newlines. It is
-//! taken off before any format looks at the bytes.
+//! Decompresses input and converts text to UTF-8 with newlines, before any format parser runs.
 
 use flate2::read::MultiGzDecoder;
 
 use super::error::{ReadError, ReadErrorKind};
 
-/// How a wrapping begins, and what it is.
+/// The magic bytes of each wrapping.
 const WRAPPINGS: [(&[u8], Wrapping); 9] = [
     (b"\x1f\x8b", Wrapping::Gzip),
     (b"\x28\xb5\x2f\xfd", Wrapping::Other("zstd -dc FILE")),
@@ -18,25 +17,25 @@ const WRAPPINGS: [(&[u8], Wrapping); 9] = [
     (b"\xfe\xff", Wrapping::Utf16(u16::from_be_bytes)),
 ];
 
-/// How many wrappings there may be around each other.
+/// The limit on nested wrappings.
 const LAYERS_MAX: usize = 5;
 
-/// Where an archive of `tar` says that it is one.
+/// The offset and value of a `tar` archive's magic bytes.
 const TAR: (usize, &[u8]) = (257, b"ustar");
 
-/// What is around a history.
+/// A compression format or text encoding around a history.
 #[derive(Clone, Copy)]
 enum Wrapping {
     Gzip,
     /// Text as Windows writes it.
     Utf16(fn([u8; 2]) -> u16),
-    /// Lines that end as on old Macs.
+    /// Classic Mac OS line endings.
     CarriageReturns,
-    /// What is left to a program, which prints what is inside.
+    /// An unsupported format, with a command that prints its contents.
     Other(&'static str),
 }
 
-/// Whether a file that begins so is wrapped in something.
+/// Returns true if a file with this prefix needs unwrapping.
 pub(super) fn is_wrapped(beginning: &[u8]) -> bool {
     wrapping(beginning).is_some()
 }
@@ -54,7 +53,7 @@ fn wrapping(beginning: &[u8]) -> Option<Wrapping> {
     {
         return Some(Wrapping::Other("tar -xOf FILE PATH"));
     }
-    // Without a byte order mark, every other byte of what histories begin with is zero.
+    // Detect UTF-16 without a byte order mark: a history's first characters each have a zero byte.
     match beginning {
         [first, 0, second, 0, ..] if *first > 0 && *second > 0 => {
             Some(Wrapping::Utf16(u16::from_le_bytes))
@@ -69,14 +68,14 @@ fn wrapping(beginning: &[u8]) -> Option<Wrapping> {
     }
 }
 
-/// What is inside of all wrappings.
+/// Removes all wrappings.
 ///
 /// # Errors
 ///
-/// When one is damaged, too long, or another program's to open.
+/// Fails if a layer is damaged, is too long or needs an external program.
 pub(super) fn unwrap(bytes: &[u8]) -> Result<Vec<u8>, ReadError> {
     let mut inside = bytes.to_vec();
-    // There are files that hold themselves.
+    // Bound the loop, because a file can decompress to itself.
     for _ in 0..LAYERS_MAX {
         inside = match wrapping(&inside) {
             None => return Ok(inside),
@@ -95,7 +94,7 @@ pub(super) fn unwrap(bytes: &[u8]) -> Result<Vec<u8>, ReadError> {
     Err(ReadErrorKind::Malformed(what).nowhere())
 }
 
-/// The error of compressed bytes that are not as they were written.
+/// Reports an I/O error from the decompressor as corrupt input.
 fn damaged(error: ReadError) -> ReadError {
     match error.kind {
         ReadErrorKind::Unreadable(why) => {

@@ -1,4 +1,4 @@
-//! Writing a history in any of the formats, as far as it can be expressed there.
+//! Writes a history in any format that can express it.
 
 use std::fmt::Write as _;
 use std::io::{self, Write};
@@ -6,38 +6,38 @@ use std::io::{self, Write};
 use super::{Format, binary, jsonl};
 use crate::{Event, EventType, FailedCas, History, Outcome, Position, Process, Value};
 
-/// How deep values may be nested in formats made of EDN.
+/// The maximum nesting depth of values in EDN-based formats.
 const EDN_DEPTH_MAX: usize = crate::edn::DEPTH_MAX - 4;
 
-/// Why a history cannot be written in a format.
+/// An error from writing a history.
 #[derive(Debug, thiserror::Error)]
 pub enum WriteError {
-    /// The format has no words for something.
+    /// The format cannot express an event.
     #[error(transparent)]
     CannotExpress(#[from] CannotExpress),
-    /// The output fails.
+    /// Writing to the output failed.
     #[error("cannot be written: {0}")]
     Io(#[from] io::Error),
 }
 
-/// What a format has no words for.
+/// The error for an event that a format cannot express.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("cannot be expressed in {format}: event {index}: {what}")]
 pub struct CannotExpress {
     /// The format.
     pub format: Format,
-    /// The index of the first event that it is about.
+    /// The index of the first affected event.
     pub index: u64,
-    /// What it is.
+    /// A description of the problem.
     pub what: String,
 }
 
-/// Writes a history in a format. What it has no place for and no verdict depends on is left out:
-/// [`left_out`] says what that is.
+/// Writes a history in `format`. Data that the format cannot hold is omitted if no verdict depends
+/// on it. [`left_out`] lists that data.
 ///
 /// # Errors
 ///
-/// When an operation cannot be expressed, and those of `out`.
+/// Fails if an operation cannot be expressed or writing to `out` fails.
 pub fn write(history: &History, format: Format, mut out: impl Write) -> Result<(), WriteError> {
     match format {
         Format::Jsonl => return Ok(super::write_jsonl(history, out)?),
@@ -69,7 +69,7 @@ pub fn write(history: &History, format: Format, mut out: impl Write) -> Result<(
     Ok(out.flush()?)
 }
 
-/// What a format has no place for and is therefore left out; empty when that is nothing.
+/// Lists the data that writing `history` in `format` would omit.
 pub fn left_out(history: &History, format: Format) -> Vec<&'static str> {
     let events = &history.events;
     let clients = || (0..events.len()).filter(|at| events.process(*at) != Process::Nemesis);
@@ -109,12 +109,11 @@ pub fn left_out(history: &History, format: Format) -> Vec<&'static str> {
     left.map(|(_, what)| what).collect()
 }
 
-/// Compares a history with what is read of it after it was written in a format: all that the
-/// format has a place for must be the same.
+/// Verifies a round trip: `again` must match `history` in every field that `format` can hold.
 ///
 /// # Errors
 ///
-/// The first event that is another.
+/// Fails at the first event that differs.
 pub fn compare(history: &History, again: &History, format: Format) -> Result<(), CannotExpress> {
     let kv = format == Format::PorcupineKv;
     let strange = is_strange(format);
@@ -160,12 +159,12 @@ pub fn compare(history: &History, again: &History, format: Format) -> Result<(),
     }
 }
 
-/// Whether a format has fields of its own only, and no place for others of ours.
+/// Returns true if the format has a fixed set of fields and cannot hold Whitewater's extra ones.
 fn is_strange(format: Format) -> bool {
     matches!(format, Format::JepsenLog | Format::PorcupineKv)
 }
 
-/// What a format keeps of an event.
+/// Clears the fields that `format` does not store.
 fn kept(event: Event, format: Format) -> Event {
     if !is_strange(format) {
         return event;
@@ -181,7 +180,7 @@ fn kept(event: Event, format: Format) -> Event {
     }
 }
 
-/// How a failed cas is meant is no matter of an event: formats have one meaning each.
+/// Rejects a failed `cas` whose meaning would change. The format, not the event, defines it.
 fn check_failed_cas(history: &History, format: Format) -> Result<(), CannotExpress> {
     let meant = match format {
         Format::JepsenLog => FailedCas::Observed,
@@ -245,7 +244,7 @@ fn write_event(
     Ok(())
 }
 
-/// An event as Jepsen's `history.edn` has it, with the fields that only we have besides.
+/// Formats an event for Jepsen's `history.edn`, with Whitewater's extra fields.
 fn edn_map(event: &Event, position: Position) -> Result<String, String> {
     let mut line = format!(
         "{{:index {}, :time {}, :process {}, :type :{}, :f {}",
@@ -280,7 +279,7 @@ fn edn_map(event: &Event, position: Position) -> Result<String, String> {
     Ok(line)
 }
 
-/// An event as Porcupine's tests have it: exactly these fields in this order.
+/// Formats an event for Porcupine's tests, which use exactly these fields in this order.
 fn kv_line(event: &Event) -> Result<String, String> {
     let f = match &*event.f {
         f @ ("get" | "put" | "append") => f,
@@ -309,7 +308,7 @@ fn kv_line(event: &Event) -> Result<String, String> {
     ))
 }
 
-/// An event as a line of Jepsen's `history.txt`.
+/// Formats an event as a line of Jepsen's `history.txt`.
 fn log_line(event: &Event) -> Result<String, String> {
     if event.key.is_some() {
         return Err("a key".to_owned());
@@ -339,7 +338,7 @@ fn edn_process(process: Process) -> String {
     }
 }
 
-/// A name as a keyword, where it can be one.
+/// Formats a name as a keyword if possible, and as a string otherwise.
 fn edn_name(name: &str) -> String {
     let word = |byte: u8| byte.is_ascii_alphanumeric() || b"-_".contains(&byte);
     if !name.is_empty() && name.bytes().all(word) {
@@ -349,7 +348,6 @@ fn edn_name(name: &str) -> String {
     }
 }
 
-/// A value in EDN.
 fn edn(value: &Value) -> Result<String, String> {
     let mut text = String::new();
     write_edn(value, 0, &mut text)?;
@@ -391,7 +389,7 @@ fn write_edn(value: &Value, depth: usize, out: &mut String) -> Result<(), String
     Ok(())
 }
 
-/// A text in quotes, on one line.
+/// Quotes and escapes a string, so that it stays on one line.
 fn edn_text(text: &str) -> String {
     let mut quoted = String::with_capacity(text.len() + 2);
     quoted.push('"');

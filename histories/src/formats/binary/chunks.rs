@@ -1,8 +1,8 @@
-//! The chunks of a history, read one after the other and decoded side by side.
+//! Reads chunks sequentially and decodes them on up to two threads.
 //!
-//! One thread reads, checks the checksums and decodes the stamps; the other decodes the contents of
-//! the same chunks ([`super::decode`]), each into columns of its own. What is reported is the first
-//! thing that is wrong, whichever thread came upon it sooner.
+//! One thread reads, verifies checksums and decodes the stamps. The other decodes the contents of
+//! the same chunks ([`super::decode`]) into separate columns. The earliest error in the file is
+//! reported, regardless of thread timing.
 
 use std::io::{Read, Take};
 use std::sync::Arc;
@@ -17,27 +17,27 @@ use crate::events::EVENTS_MAX;
 use crate::formats::HISTORY_BYTES_MAX;
 use crate::formats::error::{ReadError, ReadErrorKind};
 
-/// How many chunks wait for the second thread, at most.
+/// The maximum number of chunks queued for the second thread.
 const WAITING_CHUNKS_MAX: usize = 4;
 
-/// The bytes of a chunk, and where its events come in the history.
+/// An undecoded chunk and its place in the history.
 #[derive(Debug, Default)]
 pub(super) struct Raw {
     /// Its number, from 0.
     pub number: usize,
     /// The position of its first event.
     pub first: u32,
-    /// How many events it has.
+    /// The number of events.
     pub events: usize,
-    /// Whether it has columns of positions in the system's log.
+    /// Whether it has log position columns.
     pub has_positions: bool,
-    /// Of the first chunk: about how many events all of them have.
+    /// The estimated number of events in the file. Set only on the first chunk.
     pub room: Option<usize>,
     pub payload: Vec<u8>,
 }
 
 impl Raw {
-    /// That something else was expected so many bytes before the end.
+    /// Builds a decoding error located `rest_bytes` before the end of the payload.
     pub fn bad(&self, rest_bytes: usize, expected: &'static str) -> Bad {
         Bad {
             chunk: self.number,
@@ -49,7 +49,7 @@ impl Raw {
     }
 }
 
-/// What is wrong with a chunk. What is the least is wrong first.
+/// A decoding error. Errors are ordered by their position in the file.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct Bad {
     chunk: usize,
@@ -60,7 +60,7 @@ pub(super) struct Bad {
 }
 
 impl Bad {
-    /// The same as an error, the chunk's first event coming after so many others.
+    /// Converts to a read error, adding `before` to the event positions.
     pub fn error(self, before: usize) -> ReadError {
         let first = before + self.first;
         malformed(&format!(
@@ -72,7 +72,7 @@ impl Bad {
     }
 }
 
-/// The chunks of a source, of which all before the first chunk is read.
+/// A chunk reader. The source must be positioned at the first chunk.
 pub(super) struct Chunks<R> {
     source: Take<R>,
     length: u64,
@@ -82,7 +82,7 @@ pub(super) struct Chunks<R> {
 }
 
 impl<R: Read> Chunks<R> {
-    /// The chunks of a history of about `length` bytes.
+    /// Creates a reader for a history of about `length` bytes.
     pub fn new(source: Take<R>, length: u64) -> Self {
         Chunks {
             source,
@@ -93,7 +93,7 @@ impl<R: Read> Chunks<R> {
         }
     }
 
-    /// Reads and decodes all; whether the last one is torn.
+    /// Reads and decodes all chunks. Returns true if the last one is torn.
     pub fn read(&mut self, events: &mut Events) -> Result<bool, ReadError> {
         let (mut stamps, mut contents) = events.halves();
         let mut raw = Raw::default();
@@ -103,7 +103,7 @@ impl<R: Read> Chunks<R> {
         Ok(self.torn)
     }
 
-    /// The same, with a second thread.
+    /// Like `read`, but decodes the contents on a second thread.
     pub fn read_on_two_threads(&mut self, events: &mut Events) -> Result<bool, ReadError> {
         let (mut stamps, mut contents) = events.halves();
         let (mine, others) = thread::scope(|scope| {
@@ -120,7 +120,7 @@ impl<R: Read> Chunks<R> {
                     Some(Err(error)) => break Err(Wrong::Unread(error)),
                     Some(Ok(false)) | None => break Ok(()),
                 }
-                // When the other found something wrong it wants no more.
+                // The other thread drops its receiver after a decoding error.
                 if to_other.send(raw.clone()).is_err() {
                     break Ok(());
                 }
@@ -140,13 +140,13 @@ impl<R: Read> Chunks<R> {
             (Ok(()), Ok(())) => Ok(self.torn),
             (Err(Wrong::Undecoded(mine)), Err(others)) => Err(mine.min(others).error(0)),
             (Err(Wrong::Undecoded(bad)), Ok(())) => Err(bad.error(0)),
-            // What is read is decoded before more is read.
+            // A decoding error is earlier in the file than any read error.
             (_, Err(bad)) => Err(bad.error(0)),
             (Err(Wrong::Unread(error)), Ok(())) => Err(error),
         }
     }
 
-    /// Puts the next chunk into `raw` instead of what is in it; whether there was one.
+    /// Overwrites `raw` with the next chunk. Returns false if no complete chunk is left.
     fn next_into(&mut self, raw: &mut Raw) -> Result<bool, ReadError> {
         let (number, first) = (self.number, self.events);
         if self.source.limit() == 0 || first > EVENTS_MAX - CHUNK_EVENTS_MAX {
@@ -175,25 +175,25 @@ impl<R: Read> Chunks<R> {
     }
 }
 
-/// Why this thread went no further.
+/// An error on the reading thread.
 enum Wrong {
-    /// The next chunk cannot be had.
+    /// The next chunk cannot be read.
     Unread(ReadError),
     /// It cannot be decoded.
     Undecoded(Bad),
 }
 
-/// A chunk's room that nobody uses any more.
+/// Reuses a buffer that the other thread has released, or allocates one.
 fn take_unused(spare: &mut Vec<Arc<Raw>>) -> Arc<Raw> {
     let unused = spare.iter_mut().position(|raw| Arc::get_mut(raw).is_some());
     unused.map_or_else(Arc::default, |at| spare.swap_remove(at))
 }
 
-/// How many events there are, if the chunks are all like this one.
+/// Estimates the number of events in the file by extrapolating from one chunk.
 fn room(frame: &Frame, length: u64) -> usize {
     let bytes = u64::from(frame.length) + FRAME_BYTES as u64;
     let chunks = length.min(HISTORY_BYTES_MAX) / bytes + 1;
-    // A chunk has a byte for each event at least, whatever it claims.
+    // Do not trust the count: each event takes at least one byte.
     let per_chunk = (frame.events as u64).min(u64::from(frame.length));
     per_chunk.saturating_mul(chunks) as usize
 }

@@ -1,19 +1,18 @@
-//! From the payload of a chunk to events. Whatever the bytes say, nothing is taken on trust: every
-//! number is checked against what it refers to, and no memory is asked for that the bytes do not
-//! account for.
+//! Decodes a chunk's payload into events. The input is untrusted: every reference is
+//! bounds-checked, and allocations are bounded by the size of the input.
 //!
-//! The stamps and the contents of a chunk are decoded apart, by two threads or one after the other;
-//! each passes over what is the other's.
+//! Stamps and contents are decoded separately, in sequence or on two threads. Each decoder skips
+//! the other's columns.
 
 use super::chunks::{Bad, Raw};
 use super::encode::{JSON, TEXT, unzigzag};
 use crate::events::{Contents, NEMESIS, Packed, Stamps, Symbol};
 use crate::{EventType, Position, Value, json};
 
-/// What was expected where something else is.
+/// A description of the expected input, for error messages.
 type Expected = &'static str;
 
-/// Adds the events of a chunk, or says what was expected; some may be added then.
+/// Appends a chunk's events. On error, the columns may be partly filled.
 pub(super) fn both(
     to_stamps: &mut Stamps<'_>,
     to_contents: &mut Contents<'_>,
@@ -26,7 +25,7 @@ pub(super) fn both(
     }
 }
 
-/// Adds the stamps of a chunk's events, or says what was expected; some may be added then.
+/// Appends a chunk's stamps. On error, the columns may be partly filled.
 pub(super) fn stamps(stamps: &mut Stamps<'_>, raw: &Raw) -> Result<(), Bad> {
     if let Some(events) = raw.room {
         stamps.reserve(events);
@@ -35,7 +34,7 @@ pub(super) fn stamps(stamps: &mut Stamps<'_>, raw: &Raw) -> Result<(), Bad> {
     try_stamps(stamps, raw, &mut bytes).map_err(|expected| raw.bad(bytes.0.len(), expected))
 }
 
-/// Adds the contents of a chunk's events, or says what was expected; some may be added then.
+/// Appends a chunk's contents. On error, the columns may be partly filled.
 pub(super) fn contents(contents: &mut Contents<'_>, raw: &Raw) -> Result<(), Bad> {
     if let Some(events) = raw.room {
         contents.reserve(events);
@@ -131,10 +130,10 @@ fn try_contents(
     }
 }
 
-/// Where a number stands for nothing in the chunk.
+/// The error for a reference outside the chunk's tables.
 const NUMBER: Expected = "a number of what the chunk holds";
 
-/// What a number stands for; `good` becomes false when it stands for nothing.
+/// Returns `things[number]`. If that is out of bounds, clears `good` and returns the default.
 #[inline]
 fn find<T: Copy + Default>(things: &[T], number: u64, good: &mut bool) -> T {
     match things.get(number as usize) {
@@ -146,7 +145,7 @@ fn find<T: Copy + Default>(things: &[T], number: u64, good: &mut bool) -> T {
     }
 }
 
-/// The packed value that these bits mean.
+/// Decodes a packed value. Clears `good` if the bits are invalid.
 #[inline]
 fn packed(table: &[Packed], bits: u64, good: &mut bool) -> Packed {
     let bits = unzigzag(bits);
@@ -162,7 +161,7 @@ fn packed(table: &[Packed], bits: u64, good: &mut bool) -> Packed {
     }
 }
 
-/// The symbols of the chunk's names.
+/// Reads and interns the chunk's names.
 fn names(contents: &mut Contents<'_>, bytes: &mut Bytes<'_>) -> Result<Vec<Symbol>, Expected> {
     let mut names = Vec::new();
     for _ in 0..bytes.varint()? {
@@ -171,7 +170,7 @@ fn names(contents: &mut Contents<'_>, bytes: &mut Bytes<'_>) -> Result<Vec<Symbo
     Ok(names)
 }
 
-/// The packed forms of the chunk's values.
+/// Reads and packs the chunk's value table.
 fn table(contents: &mut Contents<'_>, bytes: &mut Bytes<'_>) -> Result<Vec<Packed>, Expected> {
     let mut table = Vec::new();
     for _ in 0..bytes.varint()? {
@@ -232,7 +231,7 @@ fn nodes(
     good.then_some(()).ok_or("the number of a node")
 }
 
-/// Errors and paths.
+/// Decodes the sparse columns: errors and paths.
 fn rare(
     contents: &mut Contents<'_>,
     bytes: &mut Bytes<'_>,
@@ -264,7 +263,7 @@ fn rare(
     Ok(())
 }
 
-/// Where answers stand in the system's log.
+/// Decodes the positions in the system's log.
 fn log_positions(
     contents: &mut Contents<'_>,
     bytes: &mut Bytes<'_>,
@@ -299,7 +298,7 @@ fn log_positions(
     Ok(())
 }
 
-/// The position of an event in the chunk, not before `next`.
+/// Reads an event position within the chunk, which must be at least `next`.
 fn position(bytes: &mut Bytes<'_>, next: &mut u64, count: usize) -> Result<u32, Expected> {
     let position = bytes.varint()?;
     if position < *next || position >= count as u64 {
@@ -309,7 +308,7 @@ fn position(bytes: &mut Bytes<'_>, next: &mut u64, count: usize) -> Result<u32, 
     Ok(position as u32)
 }
 
-/// Bytes that are still to be read.
+/// The unread part of a payload.
 struct Bytes<'a>(&'a [u8]);
 
 impl<'a> Bytes<'a> {
@@ -352,7 +351,7 @@ impl<'a> Bytes<'a> {
         self.take(length)
     }
 
-    /// Passes over the chunk's names.
+    /// Skips the chunk's names.
     fn pass_names(&mut self) -> Result<(), Expected> {
         for _ in 0..self.varint()? {
             self.text_bytes()?;
@@ -360,7 +359,7 @@ impl<'a> Bytes<'a> {
         Ok(())
     }
 
-    /// Passes over the chunk's values.
+    /// Skips the chunk's value table.
     fn pass_table(&mut self) -> Result<(), Expected> {
         for _ in 0..self.varint()? {
             self.take(1)?;
@@ -369,7 +368,7 @@ impl<'a> Bytes<'a> {
         Ok(())
     }
 
-    /// Passes over the chunk's client processes.
+    /// Skips the chunk's client processes.
     fn pass_clients(&mut self) -> Result<(), Expected> {
         for _ in 0..self.varint()? {
             self.varint()?;
@@ -391,7 +390,7 @@ impl<'a> Bytes<'a> {
     }
 }
 
-/// Numbers of one width.
+/// A column of fixed-width integers.
 struct Column<'a> {
     width: usize,
     count: usize,
@@ -399,7 +398,7 @@ struct Column<'a> {
 }
 
 impl Column<'_> {
-    /// Whether the values of these bits are all nil, as the keys of a history without keys are.
+    /// Returns true if every entry encodes nil, as in the key column of a history without keys.
     fn is_nil(&self) -> bool {
         let nil = Packed::NIL.to_bits();
         self.width == 1 && self.bytes.iter().all(|byte| u64::from(*byte) == nil)
@@ -411,7 +410,7 @@ impl Column<'_> {
         self.extend(&mut done, each);
     }
 
-    /// Adds to `out` what `of` makes of each number.
+    /// Maps each number through `of` and appends the results to `out`.
     #[inline]
     fn extend<T>(&self, out: &mut Vec<T>, mut of: impl FnMut(u64) -> T) {
         match self.width {

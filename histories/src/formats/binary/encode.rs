@@ -1,14 +1,14 @@
-//! From events to the payload of a chunk.
+//! Encodes events as a chunk payload, in this order:
 //!
-//! Names, values that do not stand for themselves, and client processes come first, each list with
-//! its length; columns refer to them by number. Then one byte of type for each event, and the
-//! columns: gaps of the index, differences of time, process (0 for the nemesis, else one more than
-//! its number), operation, key, value, node (0 for none, else one more than its name's number).
-//! Errors and paths follow, by position.
-//!
-//! Where events have positions in the system's log, the frame has the flag [`POSITIONS`], and at the
-//! end stand: how many have one, and columns of which events these are (differences), of the parts
-//! that each has, of changes and of `as_of`, both less their smallest, which comes before them.
+//! 1. Length-prefixed lists of names, non-inline values and client processes. Columns refer to
+//!    their entries by number.
+//! 2. One type byte per event.
+//! 3. The columns: index gap, time delta, process (its number plus one, or 0 for the nemesis),
+//!    operation, key, value and node (its name's number plus one, or 0 for none).
+//! 4. Errors and paths, by event position.
+//! 5. Log positions, if the frame has the [`POSITIONS`] flag: their count, then columns of event
+//!    gaps, field flags, `change` and `as_of`. The last two are each stored as a minimum followed
+//!    by offsets from it.
 
 use std::io;
 
@@ -16,38 +16,37 @@ use super::{CHUNK_EVENTS_MAX, CHUNK_FRAME, CHUNK_TEXT_BYTES_MAX, POSITIONS, writ
 use crate::events::{NEMESIS, Packed};
 use crate::{Event, Events, Position, Value, json};
 
-/// A text, as it is.
+/// The tag for a string, stored verbatim.
 pub(super) const TEXT: u8 = 0;
-/// Any other value, as JSON.
+/// The tag for any other value, stored as JSON.
 pub(super) const JSON: u8 = 1;
 
-/// A chunk that is being put together.
+/// A chunk under construction.
 #[derive(Debug, Default)]
 pub(crate) struct Chunk {
     events: Events,
-    /// About how long its texts are.
+    /// The approximate total size of its strings.
     text_bytes: usize,
 }
 
 impl Chunk {
-    /// Adds an event.
     pub fn push(&mut self, event: &Event, position: Position) {
         self.text_bytes += event.key.as_ref().map_or(0, text_bytes) + text_bytes(&event.value);
         self.text_bytes += event.error.as_ref().map_or(0, |error| error.len());
         self.events.push_with_line(event, position, 0);
     }
 
-    /// How many events it has.
+    /// Returns the number of events.
     pub fn len(&self) -> usize {
         self.events.len()
     }
 
-    /// Whether it is to be written now.
+    /// Returns true if the chunk has reached its event or size limit.
     pub fn is_full(&self) -> bool {
         self.len() >= CHUNK_EVENTS_MAX || self.text_bytes >= CHUNK_TEXT_BYTES_MAX
     }
 
-    /// Writes the chunk, if there is anything in it, and begins the next.
+    /// Writes and resets the chunk. Does nothing if it is empty.
     pub fn write(&mut self, out: &mut Vec<u8>) -> io::Result<()> {
         if !self.events.is_empty() {
             let mut payload = Vec::new();
@@ -63,7 +62,7 @@ impl Chunk {
     }
 }
 
-/// About how long the texts of a value are.
+/// Estimates the total size of the strings in a value.
 fn text_bytes(value: &Value) -> usize {
     match value {
         Value::Text(text) => text.len(),
@@ -109,11 +108,10 @@ fn encode(events: &Events, out: &mut Vec<u8>) {
     }
 }
 
-/// The values that events have, with numbers of their own: those that are only elements of others need
-/// none.
+/// The chunk's value table. It omits values that occur only inside other values.
 struct Table {
     values: Vec<Packed>,
-    /// For each number in the history's table the one here.
+    /// Maps indexes in the history's table to indexes in this one.
     numbers: Vec<u32>,
 }
 
@@ -134,7 +132,7 @@ impl Table {
         table
     }
 
-    /// The packed form of a value in the chunk.
+    /// Renumbers a packed value for this table.
     fn packed(&self, value: Packed) -> Packed {
         let number = value.table_number();
         number.map_or(value, |number| Packed::in_table(self.numbers[number]))
@@ -144,7 +142,7 @@ impl Table {
 fn put_columns(events: &Events, table: &Table, out: &mut Vec<u8>) {
     let len = events.len();
     out.extend(events.kinds.iter().map(|kind| *kind as u8));
-    // The first event has 0 for the event before it, and wraps: its index is found by adding one.
+    // The first event's predecessor counts as -1 (wrapping), so its gap equals its index.
     let gap = |at: usize| {
         let before = at.checked_sub(1).map_or(u64::MAX, |at| events.index(at));
         events.index(at).wrapping_sub(before).wrapping_sub(1)
@@ -206,16 +204,16 @@ fn put_positions(events: &Events, out: &mut Vec<u8>) {
     }
 }
 
-/// The bits of a packed value, with whole numbers near zero made small, also negative ones.
+/// Returns a packed value's bits, zigzag-encoding integers so that small negative ones stay small.
 pub(super) fn zigzag(packed: Packed) -> u64 {
     match packed.as_int() {
-        // 63 bits, so that a bit is left for the sign.
+        // The number fits 63 bits, so the result still has room for the tag bit.
         Some(number) => ((number << 1) ^ (number >> 63)).cast_unsigned() << 1,
         None => packed.to_bits(),
     }
 }
 
-/// The bits of the packed value that [`zigzag`] made this of.
+/// Inverts [`zigzag`], returning the packed value's bits.
 #[inline]
 pub(super) fn unzigzag(bits: u64) -> u64 {
     if bits & 1 == 1 {
@@ -226,7 +224,7 @@ pub(super) fn unzigzag(bits: u64) -> u64 {
     number << 1
 }
 
-/// Writes numbers in as many bytes each as the largest needs.
+/// Writes a column with the smallest width that fits its largest number.
 fn put_column(numbers: impl Iterator<Item = u64> + Clone, out: &mut Vec<u8>) {
     let largest = numbers.clone().fold(0, |all, number| all | number);
     let width: u8 = match largest {
@@ -249,7 +247,7 @@ fn put_bytes(bytes: &[u8], out: &mut Vec<u8>) {
     out.extend_from_slice(bytes);
 }
 
-/// Seven bits a byte, the lowest first; the highest bit says that more follow.
+/// Writes an unsigned LEB128 varint: seven bits per byte, lowest first, plus a continuation bit.
 fn put_varint(mut number: u64, out: &mut Vec<u8>) {
     while number >= 0x80 {
         out.push(number as u8 | 0x80);

@@ -1,9 +1,9 @@
-//! Reading on two threads and on one: the same history, the same words.
+//! Checks that reading on one thread and on two gives the same history or error.
 
 use super::*;
 use crate::{Event, EventType, Position, Process, Value};
 
-/// Numbers by chance (splitmix64).
+/// A splitmix64 random number generator.
 struct Chance(u64);
 
 impl Chance {
@@ -36,7 +36,7 @@ impl Chance {
     }
 }
 
-/// A history of so many events, of which those from `keyed` on have keys.
+/// Generates `events` random events. Operations invoked from position `keyed` on have keys.
 fn history(events: usize, keyed: usize, chance: &mut Chance) -> History {
     let mut open: Vec<Option<(String, Option<Value>)>> = vec![None; 5];
     let (mut index, mut time_ns) = (chance.below(3), 0);
@@ -88,7 +88,7 @@ fn history(events: usize, keyed: usize, chance: &mut Chance) -> History {
     }
 }
 
-/// The history in chunks that end after these numbers of events, and one with the rest.
+/// Encodes the history with a chunk boundary at each position in `ends`.
 fn in_chunks(history: &History, ends: &[usize]) -> Vec<u8> {
     let mut bytes = Vec::new();
     write_beginning(&history.header, history.failed_cas, &mut bytes).unwrap();
@@ -103,7 +103,7 @@ fn in_chunks(history: &History, ends: &[usize]) -> Vec<u8> {
     bytes
 }
 
-/// Both ways of reading; what they agree on, or the words of the error.
+/// Reads on one thread and on two, asserts that the results agree, and returns one of them.
 #[track_caller]
 fn read_both_ways(bytes: &[u8]) -> Result<History, String> {
     let [one, two] = [false, true]
@@ -114,7 +114,7 @@ fn read_both_ways(bytes: &[u8]) -> Result<History, String> {
     two
 }
 
-/// Goal: wherever chunks end, the same events are read, on one thread and on two.
+/// Chunk boundaries do not affect the events read, on one thread or two.
 #[test]
 fn chunks_may_end_anywhere() {
     for seed in 0..60 {
@@ -130,7 +130,7 @@ fn chunks_may_end_anywhere() {
     }
 }
 
-/// Goal: cut at every byte, what is read are the events of the whole chunks before, without a word.
+/// A file truncated at any byte yields the events of its complete chunks, without an error.
 #[test]
 fn torn_at_every_byte() {
     let history = history(30, 9, &mut Chance(7));
@@ -156,8 +156,8 @@ fn torn_at_every_byte() {
     }
 }
 
-/// Goal: a byte that was changed is an error with the same place both ways, and one that the
-/// checksums were made to fit is read alike or refused alike. Method: every byte, several changes.
+/// Corrupts every byte in several ways. Both readers must report the same error. With the checksums
+/// recomputed, they must still agree.
 #[test]
 fn damaged_at_every_byte() {
     let history = history(24, 5, &mut Chance(3));
@@ -178,8 +178,8 @@ fn damaged_at_every_byte() {
     assert!(refused > 100 && read > 100, "{refused} {read}");
 }
 
-/// Goal: of two chunks that are wrong the first is named, whichever thread comes upon it: one has a
-/// type of event that there is none of, the other a name. Method: in both orders.
+/// The first of two bad chunks is reported, whichever thread finds it. One chunk has an invalid
+/// event type and the other an invalid name. Both orders are tested.
 #[test]
 fn the_first_wrong_chunk_is_named() {
     let payload = |kind: u8, name: u8| {

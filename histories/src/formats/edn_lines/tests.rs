@@ -1,9 +1,9 @@
-//! The reader of lines and the one for any shape: the same history, or the same error.
+//! Checks that the line reader and the general reader give the same history or error.
 
 use super::*;
 use crate::chance::Chance;
 
-/// The members of a line by name, plain ones and odd ones.
+/// Ordinary and unusual values for each field.
 const MEMBERS: [(&str, &[&str]); 8] = [
     (
         "index",
@@ -69,7 +69,7 @@ fn line(chance: &mut Chance) -> String {
         if odd && chance.one_in(8) {
             continue;
         }
-        // The first ones are plain, and go together.
+        // The first values of each field are ordinary and compatible with each other.
         let count = if odd && chance.one_in(3) {
             values.len()
         } else {
@@ -91,7 +91,7 @@ fn both_ways_read_the_same() {
     }
 }
 
-/// What Jepsen saves is read by lines, also over several blocks.
+/// The line reader accepts Jepsen's output, even when it spans several blocks.
 #[test]
 fn lines_are_read_as_such() {
     let mut text = String::new();

@@ -1,13 +1,13 @@
-//! The first line of our format: what the file is, and how its history was made.
+//! The header line, which identifies the format and describes the run.
 
 use super::{VERSION, write_member, write_names};
 use crate::formats::error::ReadErrorKind;
 use crate::{FailedCas, Header, RunInfo, Value, json};
 
-/// What the header of a history calls its format.
+/// The value of the header's `format` field.
 const FORMAT: &str = "whitewater-history";
 
-/// The header's word for [`FailedCas::Observed`].
+/// The `failed_cas` value for [`FailedCas::Observed`].
 const OBSERVED: &str = "observed";
 
 /// Reads a first line that has a `format`.
@@ -45,7 +45,7 @@ pub(crate) fn read_header(header: &Value) -> Result<(Header, FailedCas), ReadErr
     Ok((Header { run }, failed_cas))
 }
 
-/// What the header says of the run; what it leaves out is empty.
+/// Parses the `run` object. Missing fields default to empty or zero.
 fn read_run(run: &Value) -> Result<RunInfo, (&'static str, &'static str)> {
     let text = |name: &'static str| match run.get(name) {
         None => Ok(String::new()),

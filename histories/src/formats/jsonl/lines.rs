@@ -1,4 +1,4 @@
-//! Lines, one after the other: plain ones where that is wanted, others exactly.
+//! Parses JSON lines sequentially, with an optional fast path for plain lines.
 
 use std::io::Read;
 use std::str;
@@ -12,7 +12,7 @@ use crate::formats::threads;
 use crate::scanner::SyntaxError;
 use crate::{FailedCas, Fault, Header, History, Process, json};
 
-/// Reads all lines exactly.
+/// Reads all lines without the fast path.
 pub(super) fn read(source: impl Read) -> Result<Lines, ReadError> {
     let mut blocks = Blocks::new(source, HISTORY_BYTES_MAX);
     let mut lines = Lines::new(true);
@@ -23,20 +23,19 @@ pub(super) fn read(source: impl Read) -> Result<Lines, ReadError> {
     Ok(lines)
 }
 
-/// What was read of lines so far.
+/// The line reader's state.
 pub(crate) struct Lines {
     pub assembly: Assembly,
     pub header: Option<(Header, FailedCas)>,
     /// Whether the last line was torn.
     pub torn: bool,
-    /// How many lines there were.
+    /// The number of lines read.
     pub count: usize,
-    /// Whether the first line is the first of the file, which may be a header.
+    /// Whether reading starts at the file's first line, which may be a header.
     is_beginning: bool,
 }
 
 impl Lines {
-    /// No lines; the first to come may be the first of the file.
     pub fn new(is_beginning: bool) -> Self {
         Lines {
             assembly: Assembly::new(Style::Json),
@@ -47,11 +46,11 @@ impl Lines {
         }
     }
 
-    /// Reads a block of lines.
+    /// Reads a block of lines. `plainly` enables the fast path.
     ///
     /// # Errors
     ///
-    /// With the line, counted from the first that was read here.
+    /// Fails at the first malformed line. Line numbers continue from `count`.
     pub fn read(&mut self, block: &[u8], plainly: bool) -> Result<(), ReadError> {
         let mut rest = block;
         while !rest.is_empty() && !self.torn {
@@ -76,7 +75,7 @@ impl Lines {
         Ok(())
     }
 
-    /// The history of all lines, once it is proved consistent.
+    /// Validates and returns the history.
     pub fn prove(self) -> Result<History, ReadError> {
         if self.header.is_none() {
             let torn = self.torn;
@@ -88,7 +87,7 @@ impl Lines {
         Ok(history)
     }
 
-    /// The history of all lines, not yet validated.
+    /// Returns the history without validating it.
     pub fn finish(self) -> History {
         let (header, failed_cas) = self.header.unwrap_or_default();
         let (events, passed_over) = self.assembly.into_events();
@@ -101,7 +100,7 @@ impl Lines {
         }
     }
 
-    /// Reads one line exactly.
+    /// Reads one line with the full JSON parser.
     fn read_line(&mut self, line: &[u8]) -> Result<(), ReadError> {
         let number = self.count;
         let whole = line.ends_with(b"\n");
@@ -126,8 +125,8 @@ impl Lines {
         Ok(())
     }
 
-    /// Adds an event. Under our header every event has its index and time, and whatever looks like
-    /// a fault event is one: nothing of what a run did may be passed over.
+    /// Adds an event. After a header, every event needs an index and a time. An event that looks
+    /// like a fault must parse as one, so that no fault goes unnoticed.
     pub fn push(&mut self, fields: Fields) -> Result<(), ReadError> {
         let line = fields.line as usize;
         let event = self.assembly.push(fields)?;
@@ -172,17 +171,17 @@ impl threads::Lines for Lines {
     }
 }
 
-/// What a line says.
+/// A parsed line.
 enum Line {
     Header(Header, FailedCas),
     Event(Box<Fields>),
 }
 
-/// Why a line says nothing.
+/// An error from parsing a line.
 enum Complaint {
-    /// It is no JSON object; perhaps because it is torn.
+    /// The line is not a JSON object. It may be torn.
     Syntax(SyntaxError),
-    /// It is one, and says something else than it should.
+    /// The object has invalid contents.
     Other(ReadErrorKind),
 }
 
@@ -205,7 +204,7 @@ fn read_text(text: &str, number: usize, is_beginning: bool) -> Result<Line, Comp
     Ok(Line::Event(fields))
 }
 
-/// The error of a line that is no JSON.
+/// Converts a syntax error to a read error with a line and column.
 fn malformed(text: &str, line: usize, error: &SyntaxError) -> ReadError {
     let kind = ReadErrorKind::Malformed(error.to_string());
     ReadError {

@@ -1,11 +1,11 @@
-//! The plain reader and the exact one: the same history, or the same error.
+//! Checks that the fast reader and the exact reader give the same history or error.
 
 use std::io::Cursor;
 
 use super::*;
 use crate::chance::Chance;
 
-/// Reads text in both ways and compares all there is.
+/// Asserts that both readers agree on `text`, including line numbers and errors.
 #[track_caller]
 fn same(text: &[u8]) {
     let both = read(Cursor::new(text), text.len() as u64);
@@ -22,7 +22,7 @@ fn same(text: &[u8]) {
                 );
             }
         }
-        // What is no line of its own may be JSON that is laid out otherwise.
+        // Input that is invalid as JSON lines may be valid JSON in another layout.
         (Ok(both), Err(_)) => {
             let spread = elle_json::read(Window::new(text)).expect("read so");
             assert_eq!(both, spread, "{shown}");
@@ -31,7 +31,7 @@ fn same(text: &[u8]) {
         (Err(both), Err(exact)) => assert_eq!(both.to_string(), exact.to_string(), "{shown}"),
         (both, exact) => panic!("{both:?}\n{exact:?}\n{shown}"),
     }
-    // What the plain reader makes of it alone is right, or it says nothing.
+    // The fast reader alone must either be correct or give up.
     let plain: Option<Lines> = threads::read(text, text.len() as u64).expect("memory is readable");
     if let Some(plain) = plain {
         let exact = lines::read(text).expect("the plain reader read it");
@@ -41,7 +41,7 @@ fn same(text: &[u8]) {
 
 const HEADER: &str = "{\"format\":\"whitewater-history\",\"version\":1}\n";
 
-/// Members of a line by field, plain ones and odd ones.
+/// Ordinary and unusual values for each field.
 const MEMBERS: [(&str, &[&str]); 13] = [
     (
         "index",
@@ -227,7 +227,7 @@ const MEMBERS: [(&str, &[&str]); 13] = [
     ),
 ];
 
-/// A line; in `oddity` members about one is odd, missing, in another place or written with spaces.
+/// Generates a line. About one member in `oddity` is unusual, missing, moved or padded with spaces.
 fn line(chance: &mut Chance, position: usize, oddity: usize) -> String {
     let mut members = Vec::new();
     for (name, values) in MEMBERS {
@@ -277,8 +277,8 @@ fn line(chance: &mut Chance, position: usize, oddity: usize) -> String {
     format!("{{{}}}{end}", members.join(","))
 }
 
-/// Goal: whatever the line, the fast way says what the exact way says. Method: lines of every
-/// degree of oddity, with and without header, cut off anywhere, joined, damaged.
+/// The readers agree on random lines, from ordinary to very unusual, with and without a header, and
+/// truncated, joined or corrupted.
 #[test]
 fn both_ways_read_the_same() {
     let mut chance = Chance(11);
@@ -309,7 +309,7 @@ fn both_ways_read_the_same() {
     }
 }
 
-/// The same without index, without time, and without both, in all lines or in some.
+/// The readers agree when some or all lines lack an index, a time or both.
 #[test]
 fn both_ways_stamp_the_same() {
     let mut chance = Chance(5);
@@ -334,8 +334,8 @@ fn both_ways_stamp_the_same() {
     }
 }
 
-/// Histories of several blocks: lines, indexes and tables go on over their borders, whatever is
-/// wrong is said of its line, and the end may be torn.
+/// Line numbers, indexes and tables continue across blocks. Errors name the right line, and the
+/// last line may be torn.
 #[test]
 fn both_ways_read_the_same_over_blocks() {
     let mut text = HEADER.to_owned();

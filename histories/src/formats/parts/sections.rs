@@ -7,7 +7,7 @@ use crate::History;
 use crate::formats::error::{ReadError, ReadErrorKind};
 use crate::formats::{Encoding, binary, jsonl};
 
-/// A longer line is no event of ours.
+/// The line length limit. Whitewater's events are shorter.
 const LINE_BYTES_MAX: u64 = 64 << 20;
 
 /// The start of a section, with the counts that error messages need.

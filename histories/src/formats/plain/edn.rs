@@ -1,4 +1,4 @@
-//! Plain lines of EDN: a map of keywords, whole numbers, and lists of these.
+//! The fast path for EDN lines: maps of keywords, integers and lists of them.
 
 use super::line::{Line, Text, low, word_of};
 use super::{
@@ -39,7 +39,7 @@ pub(super) fn event(
             TYPE => event.kind = kind(line)?,
             F => event.f = known.symbol(keyword(line)?, events)?,
             ERROR => event.error = Some(known.symbol(keyword(line)?, events)?),
-            // A keyword instead of a value may be an error.
+            // A keyword in place of the value may be the operation's error, such as `:timed-out`.
             _ if line.peek()? == b':' => return None,
             KEY => event.key = value(line, events, known, 0)?,
             _ => event.value = value(line, events, known, 0)?,
@@ -51,7 +51,7 @@ pub(super) fn event(
     Some(event)
 }
 
-/// Passes over the name of the type of a record, as `#jepsen.history.Op`.
+/// Skips a record tag such as `#jepsen.history.Op`.
 #[inline]
 fn tag(line: &mut Line<'_>) -> Option<()> {
     if line.take(b'#') {
@@ -63,7 +63,7 @@ fn tag(line: &mut Line<'_>) -> Option<()> {
     Some(())
 }
 
-/// The name of a field.
+/// Parses a field name and returns its flag.
 #[inline(always)]
 fn name(line: &mut Line<'_>) -> Option<u16> {
     let word = line.word()?;
@@ -100,7 +100,7 @@ fn kind(line: &mut Line<'_>) -> Option<EventType> {
     Some(kind)
 }
 
-/// The name of a keyword of plain letters.
+/// Parses a keyword of plain characters and returns its name.
 #[inline]
 fn keyword<'a>(line: &mut Line<'a>) -> Option<Text<'a>> {
     line.expect(b':')?;
@@ -160,7 +160,7 @@ fn list(
     }
 }
 
-/// Whether a value or a name ends here: else there is more of it.
+/// Checks that the next byte is a delimiter, so that the preceding token is complete.
 #[inline(always)]
 fn ends_here(line: &Line<'_>) -> Option<()> {
     let next = line.peek()?;

@@ -1,4 +1,4 @@
-//! Plain lines of JSON.
+//! The fast path for JSON lines.
 
 use super::line::{Line, low, word_of};
 use super::{
@@ -52,7 +52,7 @@ pub(super) fn event(
     Some(event)
 }
 
-/// The name of a field with its quotes and its colon.
+/// Parses a quoted field name and its colon, and returns the field's flag.
 #[inline(always)]
 fn name(line: &mut Line<'_>) -> Option<u16> {
     let word = line.word()?;
@@ -143,7 +143,7 @@ fn truth(line: &mut Line<'_>) -> Option<bool> {
     truth.or_else(|| line.constant(b"false").map(|()| false))
 }
 
-/// A list that has no maps.
+/// Parses a list that contains no maps.
 #[inline]
 fn list(
     line: &mut Line<'_>,
@@ -164,7 +164,7 @@ fn list(
         line.spaces();
         if line.take(b',') {
             line.spaces();
-            // Not before the end.
+            // Reject a trailing comma.
             if line.peek()? == b']' {
                 return None;
             }
@@ -175,7 +175,7 @@ fn list(
     Some(events.table.end_list(begin))
 }
 
-/// A list or map, as the exact reader reads it.
+/// Parses a list or map with the exact parser.
 fn nested(line: &mut Line<'_>, events: &mut Events) -> Option<Packed> {
     let rest = line.text.get(line.at..)?;
     let end = rest.iter().position(|byte| *byte == b'\n');

@@ -1,6 +1,6 @@
-//! Walking through a line eight bytes at a time.
+//! Scans a line eight bytes at a time.
 
-/// The bytes of a text of up to eight bytes as a number.
+/// Packs a string of up to eight bytes into a little-endian word.
 pub(super) const fn word_of(text: &str) -> u64 {
     let bytes = text.as_bytes();
     let mut word = 0;
@@ -12,40 +12,39 @@ pub(super) const fn word_of(text: &str) -> u64 {
     word
 }
 
-/// The lowest `count` bytes of a word; `count` is 1 to 8.
+/// Returns the lowest `count` bytes of a word. `count` must be 1 to 8.
 #[inline]
 pub(super) const fn low(word: u64, count: usize) -> u64 {
     word & (u64::MAX >> (64 - 8 * count))
 }
 
-/// A text between quotes.
+/// The contents of a string or keyword.
 pub(super) enum Text<'a> {
-    /// Of one to seven bytes, as a number.
+    /// One to seven bytes, also packed into a word.
     Short(u64, &'a [u8]),
     Long(&'a [u8]),
 }
 
 impl Text<'_> {
-    /// The text, unless it is empty.
     pub fn not_empty(self) -> Option<Self> {
         (!matches!(self, Text::Long([]))).then_some(self)
     }
 }
 
-/// The same byte eight times.
+/// Repeats `byte` in all eight bytes of a word.
 const fn each(byte: u8) -> u64 {
     byte as u64 * 0x0101_0101_0101_0101
 }
 
-/// Where in a line the reader stands. What reads a few bytes is always made part of its caller: a
-/// line takes some thirty such calls, and they took a sixth of the time.
+/// A cursor in a line. The small methods are always inlined: a line needs about thirty such calls,
+/// and they took a sixth of the time.
 pub(super) struct Line<'a> {
     pub text: &'a [u8],
     pub at: usize,
 }
 
 impl<'a> Line<'a> {
-    /// The end of the line, or of the text.
+    /// Consumes a line ending, or accepts the end of the text.
     #[inline]
     pub fn end(&mut self) -> Option<()> {
         match self.text.get(self.at..)? {
@@ -62,8 +61,8 @@ impl<'a> Line<'a> {
         }
     }
 
-    /// A number of up to sixteen digits that is not negative. What follows is for the caller to
-    /// look at: a number with a fraction is followed by `.` or `e`.
+    /// Parses a non-negative integer of up to sixteen digits. The caller must check the next byte,
+    /// because `.` or `e` would continue the number.
     #[inline(always)]
     pub fn natural(&mut self) -> Option<u64> {
         let first = self.peek()?;
@@ -79,10 +78,10 @@ impl<'a> Line<'a> {
         (digits == 1 || digits > 1 && first != b'0').then_some(number)
     }
 
-    /// Up to eight digits, as many as there are: their number, and how many.
+    /// Parses up to eight digits. Returns their value and their count.
     ///
-    /// Eight bytes at once: a digit is 0 to 9 once `0` is taken from it, and neighbours are put
-    /// together in three multiplications, ones and tens first.
+    /// All eight bytes are handled at once. XOR with `'0'` maps digits to the values 0 to 9. Three
+    /// multiplications then combine them into groups of two, four and eight.
     #[inline(always)]
     fn digits(&mut self) -> Option<(u64, usize)> {
         let word = self.word()? ^ each(b'0');
@@ -105,13 +104,13 @@ impl<'a> Line<'a> {
         Some(if negative { -number } else { number })
     }
 
-    /// Takes a word if it is next.
+    /// Consumes `word` if it is next.
     pub fn constant(&mut self, word: &[u8]) -> Option<()> {
         let rest = self.text.get(self.at..)?;
         rest.starts_with(word).then(|| self.at += word.len())
     }
 
-    /// A text of ASCII without escapes and control characters.
+    /// Parses a quoted ASCII string without escapes or control characters.
     #[inline(always)]
     pub fn text(&mut self) -> Option<Text<'a>> {
         self.expect(b'"')?;
@@ -133,7 +132,7 @@ impl<'a> Line<'a> {
         })
     }
 
-    /// The same of eight bytes or more.
+    /// Continues `text` for a string of eight bytes or more.
     fn long_text(&mut self, begin: usize) -> Option<Text<'a>> {
         self.at += 8;
         loop {
@@ -151,7 +150,7 @@ impl<'a> Line<'a> {
         }
     }
 
-    /// The next eight bytes; `None` where there are less, as at the end of a block.
+    /// Returns the next eight bytes, or `None` if fewer remain, as at the end of a block.
     #[inline(always)]
     pub fn word(&self) -> Option<u64> {
         let chunk = self.text.get(self.at..)?.first_chunk::<8>()?;
@@ -203,8 +202,8 @@ const TENS: [u64; 9] = [
     100_000_000,
 ];
 
-/// The highest bit of the first byte that ends a plain text: a quote, a backslash, a control
-/// character, or one that is not ASCII. Bits above that may be wrong.
+/// Returns a mask with the high bit set in the first byte that ends a plain string: a quote, a
+/// backslash, a control character or a non-ASCII byte. Higher bits may be wrong.
 #[inline]
 fn ends(word: u64) -> u64 {
     let zero_in = |word: u64| word.wrapping_sub(each(1)) & !word;

@@ -4,7 +4,7 @@ use super::*;
 use crate::Format;
 use crate::formats::read_source;
 
-/// What is read of a text until it ends or somebody has had enough.
+/// A reader that counts the bytes read from it.
 struct Counted<'a> {
     text: &'a [u8],
     read: &'a mut usize,
@@ -12,7 +12,7 @@ struct Counted<'a> {
 
 impl Read for Counted<'_> {
     fn read(&mut self, out: &mut [u8]) -> io::Result<usize> {
-        // Never more than a little at once, as from a pipe.
+        // Return short reads, like a pipe.
         let most = out.len().min(4_096);
         let count = self.text.read(&mut out[..most])?;
         *self.read += count;
@@ -20,7 +20,7 @@ impl Read for Counted<'_> {
     }
 }
 
-/// So many operations, between what is before the first, between two, and after the last.
+/// Generates `operations` events with the given prefix, separator and suffix.
 fn history(format: Format, operations: usize, [before, between, after]: [&str; 3]) -> String {
     let row = |number: usize| {
         let (process, kind) = (number % 5, if number % 10 < 5 { "invoke" } else { "ok" });
@@ -39,7 +39,7 @@ fn history(format: Format, operations: usize, [before, between, after]: [&str; 3
     format!("{before}{}{after}", rows.join(between))
 }
 
-/// The shapes that histories come in.
+/// The layouts to test, as prefix, separator and suffix.
 const SHAPES: [(Format, [&str; 3]); 7] = [
     (Format::Edn, ["", "\n", "\n"]),
     (Format::Edn, ["[", ", ", "]\n"]),
