@@ -1,4 +1,4 @@
-//! Maelstrom's workloads: which operations are drawn, and how a node is asked for each.
+//! Maelstrom's workloads: their operation generators and request formats.
 
 mod kafka;
 mod keyless;
@@ -19,32 +19,33 @@ use crate::{CallError, Client, Topology};
 
 /// How long a node may take to answer `topology`, in milliseconds.
 const TOPOLOGY_LIMIT_MS: u64 = 10_000;
-/// Final reads of keys, at most.
+/// The maximum number of keys read at the end of a run.
 const FINAL_READS_MAX: usize = 200;
 
-/// A workload of Maelstrom, with its requests.
+/// A Maelstrom workload and the requests that implement it.
 #[derive(Debug)]
 pub struct Challenge {
     name: &'static str,
     checks: &'static [&'static str],
     operations: &'static [&'static str],
     draws: Draws,
-    /// Whether nodes only have to agree in the end: then they are left alone for a while before the last reads.
+    /// Whether the workload is eventually consistent, and needs a pause before the final reads.
     pub settles: bool,
     pub(crate) ask: fn(&mut Session, &Invocation) -> Result<Value, CallError>,
 }
 
-/// Where its operations come from.
+/// The kind of generator that a workload uses.
 #[derive(Debug)]
 enum Draws {
-    /// Reads, if it has any, and one update, whose argument is made of chance or a fresh number.
+    /// One kind of update, plus optional reads. The function builds the update's argument from a
+    /// random stream or a unique number.
     Keyless(fn(&mut Stream, i64) -> Value),
     Registers,
     Transactions(&'static dyn Workload),
     Logs,
 }
 
-/// Every workload of Maelstrom.
+/// All Maelstrom workloads.
 pub static CHALLENGES: [Challenge; 10] = [
     Challenge {
         name: "echo",
@@ -129,15 +130,15 @@ pub static CHALLENGES: [Challenge; 10] = [
 ];
 
 impl Challenge {
-    /// The workload of this name.
+    /// Returns the workload with this name.
     pub fn by_name(name: &str) -> Option<&'static Challenge> {
         CHALLENGES.iter().find(|challenge| challenge.name == name)
     }
 
-    /// Tells the nodes what they must know before the first operation: in `broadcast`, their neighbours.
+    /// Sends setup messages before the first operation. Only `broadcast` has one: the topology.
     ///
     /// # Errors
-    /// In words: which node did not answer.
+    /// Returns a message naming the node that did not acknowledge it.
     pub fn introduce(
         &self,
         nodes: &[Name],
@@ -247,7 +248,7 @@ impl Workload for Challenge {
     }
 }
 
-/// An operation without a key.
+/// Builds an invocation without a key.
 fn operation(f: &str, value: Value) -> Invocation {
     Invocation {
         f: f.into(),
@@ -256,7 +257,7 @@ fn operation(f: &str, value: Value) -> Invocation {
     }
 }
 
-/// A number that no client draws twice, and no other client draws. `drawn` counts this client's.
+/// Returns a number that is unique across all clients. `drawn` counts this client's calls.
 fn fresh(context: &Context, drawn: &mut i64) -> i64 {
     *drawn += 1;
     (*drawn - 1) * i64::from(context.clients) + i64::from(context.client)

@@ -1,4 +1,4 @@
-//! A client of the network: sends a request, waits for its answer.
+//! A blocking request-reply client for the simulated network.
 
 use std::sync::mpsc::{Receiver, RecvTimeoutError};
 use std::time::{Duration, Instant};
@@ -12,32 +12,32 @@ use crate::message::{Body, Message};
 use crate::net::Net;
 use crate::stats::Remark;
 
-/// One client, with a name that no other has or had.
+/// A client. Its name is never reused within a network.
 pub struct Client {
     net: Net,
     name: Name,
     inbox: Receiver<Message>,
     last_msg_id: u64,
-    /// What was wrong with a message that looked like the answer to the last request.
+    /// Describes a message received during the last call that matched no request.
     unmatched: Option<String>,
 }
 
-/// Why a request has no answer to go by.
+/// The error for a request without a successful reply.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum CallError {
-    /// None came in time.
+    /// No reply arrived in time.
     #[error("no answer within {0} ms")]
     Timeout(u64),
     /// The node answered with an error.
     #[error("error {0}")]
     Error(ErrorReply),
-    /// The answer is not what it should be: the node is wrong, whatever it did.
+    /// The reply violates the protocol. This is a node bug, whatever the operation's effect.
     #[error("{0}")]
     Wrong(String),
 }
 
 impl Client {
-    /// A fresh client.
+    /// Registers a new client with the network.
     pub fn new(net: &Net) -> Self {
         let (name, inbox) = net.new_client();
         Client {
@@ -49,11 +49,11 @@ impl Client {
         }
     }
 
-    /// Sends a request of this type with these fields to a node, and waits for its answer: a body
-    /// of the type `TYPE_ok`. What answers an earlier request is passed over.
+    /// Sends a request of type `kind` and waits for a reply of type `{kind}_ok`. Ignores replies to
+    /// earlier requests.
     ///
     /// # Errors
-    /// No answer, an error, or an answer of another type.
+    /// Fails on a timeout, an error reply or a reply of another type.
     pub fn call(
         &mut self,
         node: &Name,
@@ -106,7 +106,7 @@ impl Client {
         }
     }
 
-    /// Why a message answers none of this client's requests; `None` if it answers an earlier one.
+    /// Explains why `message` matches no request. Returns `None` if it answers an earlier one.
     fn mismatch(&self, message: &Message) -> Option<String> {
         let is_earlier = message
             .in_reply_to()
@@ -114,7 +114,7 @@ impl Client {
         (!is_earlier).then(|| unmatched(message, self.last_msg_id.cast_signed()))
     }
 
-    /// The error of the last call in words, with its cause where that is known.
+    /// Describes the last call's error, with its cause if known.
     pub(crate) fn explain(&self, error: &CallError) -> String {
         match (error, &self.unmatched) {
             (CallError::Timeout(_), Some(why)) => why.clone(),
@@ -127,10 +127,10 @@ impl Client {
         self.net.remark(sort, text);
     }
 
-    /// A field of an answer.
+    /// Extracts a field from a reply.
     ///
     /// # Errors
-    /// When it is not there or not what is expected: the node is wrong.
+    /// Reports a protocol violation if the field is missing or `read` rejects it.
     pub fn field<T>(
         node: &Name,
         answer: &Body,
@@ -146,13 +146,13 @@ impl Client {
         })
     }
 
-    /// Its name.
+    /// Returns the client's name.
     pub fn name(&self) -> &Name {
         &self.name
     }
 }
 
-/// Why a message is no answer to the request with this `msg_id`.
+/// Explains why `message` is not a reply to request `msg_id`.
 pub(crate) fn unmatched(message: &Message, msg_id: i64) -> String {
     let has = match message.body.get("in_reply_to") {
         None => "without `in_reply_to`".to_owned(),

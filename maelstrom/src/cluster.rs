@@ -1,4 +1,4 @@
-//! The nodes and the network between them, together.
+//! A cluster of node processes and their simulated network.
 
 use std::io;
 use std::path::PathBuf;
@@ -9,53 +9,53 @@ use crate::link::Weather;
 use crate::nodes::{Nodes, NodesSpec, StartError};
 use crate::{Latency, Net, Shown};
 
-/// What a cluster is made of.
+/// The configuration of a cluster.
 #[derive(Debug, Clone)]
 pub struct ClusterSpec {
     /// The nodes.
     pub nodes: NodesSpec,
-    /// What the fates of messages are drawn from.
+    /// The seed for the network's random decisions.
     pub seed: u64,
     /// How long messages between nodes and services take.
     pub latency: Latency,
-    /// How many of a million messages between nodes and services are lost.
+    /// The loss rate between nodes and services, in parts per million.
     pub loss_ppm: u32,
-    /// Where every message is logged.
+    /// The path of the message log.
     pub messages: PathBuf,
-    /// Who is also given messages.
+    /// Callbacks that print messages.
     pub shown: Shown,
 }
 
-/// The nodes and the network between them. Dropping it ends them.
+/// The nodes and their network. Dropping the cluster stops both.
 pub struct Cluster {
     pub(crate) nodes: Nodes,
     pub(crate) net: Net,
 }
 
-/// Why there is no cluster.
+/// An error from creating a cluster.
 #[derive(Debug, thiserror::Error)]
 pub enum OpenError {
-    /// The log of messages cannot be written.
+    /// The message log cannot be created.
     #[error("failed to create {}: {error}", path.display())]
     Journal {
-        /// Where.
+        /// The log's path.
         path: PathBuf,
-        /// Why not.
+        /// The cause.
         error: io::Error,
     },
-    /// There is no thread for it.
+    /// The router thread cannot be spawned.
     #[error("failed to start a thread: {0}")]
     Thread(io::Error),
-    /// It could not be started.
+    /// The nodes cannot be set up.
     #[error(transparent)]
     Start(#[from] StartError),
 }
 
 impl Cluster {
-    /// A network with nodes that are not started yet. Its times count from `start`.
+    /// Creates the network without starting the nodes. Times are measured from `start`.
     ///
     /// # Errors
-    /// When a file or a thread is not to be had.
+    /// Fails if the message log or a thread cannot be created.
     pub fn open(spec: ClusterSpec, start: Instant) -> Result<Self, OpenError> {
         let journal = Journal::create(&spec.messages, spec.shown).map_err(|error| {
             let path = spec.messages.clone();
@@ -71,20 +71,20 @@ impl Cluster {
         Ok(Cluster { nodes, net })
     }
 
-    /// The nodes.
+    /// Returns the nodes.
     pub fn nodes(&self) -> &Nodes {
         &self.nodes
     }
 
-    /// The network.
+    /// Returns the network.
     pub fn net(&self) -> &Net {
         &self.net
     }
 
-    /// Ends every node and the network.
+    /// Kills all nodes and closes the network.
     ///
     /// # Errors
-    /// When a process is left.
+    /// Fails if a process survives.
     pub fn stop(&self) -> Result<(), cluster::ClusterError> {
         let stopped = self.nodes.stop();
         self.net.close();
@@ -94,7 +94,7 @@ impl Cluster {
 
 impl Drop for Cluster {
     fn drop(&mut self) {
-        // What cannot be ended here is ended by its init when this process ends.
+        // A surviving process is killed by its init when this process exits.
         let _ = self.stop();
     }
 }

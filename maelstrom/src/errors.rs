@@ -4,16 +4,16 @@ use std::fmt;
 
 use crate::message::Body;
 
-/// An answer of type `error`.
+/// A reply of type `error`.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ErrorReply {
     /// The code.
     pub code: i64,
-    /// What the sender says of it.
+    /// The sender's error message.
     pub text: Option<String>,
 }
 
-/// Codes that mean something to Whitewater, with their names.
+/// The known error codes and their names.
 const CODES: [(i64, &str); 11] = [
     (0, "timeout"),
     (1, "node-not-found"),
@@ -28,17 +28,17 @@ const CODES: [(i64, &str); 11] = [
     (30, "txn-conflict"),
 ];
 
-/// The request's type is none that is known.
+/// The request type is unknown.
 pub const NOT_SUPPORTED: i64 = 10;
 /// A field is missing or of the wrong kind.
 pub const MALFORMED_REQUEST: i64 = 12;
-/// There is nothing under this key.
+/// The key does not exist.
 pub const KEY_DOES_NOT_EXIST: i64 = 20;
-/// Another value was found than expected.
+/// The current value differs from the expected one.
 pub const PRECONDITION_FAILED: i64 = 22;
 
 impl ErrorReply {
-    /// The error of an answer's body; `None` where it is no error or has no code.
+    /// Parses a reply body. Returns `None` if it is not an error or has no code.
     pub fn of(body: &Body) -> Option<Self> {
         if body.get("type")?.as_str()? != "error" {
             return None;
@@ -50,14 +50,14 @@ impl ErrorReply {
         })
     }
 
-    /// Whether the operation certainly did not and never will take effect. A timeout and a crash
-    /// promise nothing, nor do codes of a system's own, nor those that nobody has defined.
+    /// Returns true if the operation did not and never will take effect. Timeouts, crashes, custom
+    /// codes and undefined codes give no such guarantee.
     pub fn is_definite(&self) -> bool {
         !matches!(self.code, 0 | 13) && CODES.iter().any(|(code, _)| *code == self.code)
     }
 }
 
-/// `22 precondition-failed: expected 4`.
+/// Formats the error as in `22 precondition-failed: expected 4`.
 impl fmt::Display for ErrorReply {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{}", self.code)?;

@@ -1,7 +1,8 @@
-//! JSON that is written out as it was read, to the last digit.
+//! JSON that round-trips numbers digit for digit.
 //!
-//! `serde_json` reads large integers and long fractions as the nearest `f64`. Its feature for exact numbers would
-//! change every crate in the build, so such a number is kept as text, in an object with one reserved key.
+//! `serde_json` rounds large integers and long fractions to `f64`. Its arbitrary-precision feature
+//! would affect every crate in the build. Such numbers are instead kept as text, in an object with
+//! one reserved key.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -11,7 +12,7 @@ use serde_json::value::RawValue;
 use serde_json::{Map, Value as Json};
 
 const VERBATIM: &str = "$whitewater::verbatim";
-/// What is nested deeper stays text.
+/// Values nested deeper than this are kept as text.
 const DEPTH_MAX: usize = 64;
 
 pub(crate) fn read(raw: &RawValue) -> Json {
@@ -40,17 +41,17 @@ fn read_within(text: &str, depth: usize) -> Json {
     read.unwrap_or_else(|| Json::Object(verbatim(text)))
 }
 
-/// An object that stands for this JSON text.
+/// Wraps raw JSON text in a placeholder object.
 pub(crate) fn verbatim(text: &str) -> Map<String, Json> {
     Map::from_iter([(VERBATIM.to_owned(), text.into())])
 }
 
-/// The text that an object stands for, if it is such an object.
+/// Returns the raw JSON text, if `fields` is a placeholder object.
 pub(crate) fn as_verbatim(fields: &Map<String, Json>) -> Option<&str> {
     fields.get(VERBATIM)?.as_str()
 }
 
-/// Writes a value as it was read.
+/// Serializes a value, replacing placeholders with their original text.
 pub(crate) struct Exact<'a, T>(pub &'a T);
 
 impl Serialize for Exact<'_, Json> {

@@ -1,4 +1,4 @@
-//! The log of messages: `messages.jsonl`, a line for each that was sent, received or dropped.
+//! The message log, `messages.jsonl`. It has one line per send, receive or drop.
 
 use std::fs::File;
 use std::io::{self, BufWriter, Write};
@@ -10,19 +10,19 @@ use crate::exact::Exact;
 use crate::message::Message;
 use crate::print::Print;
 
-/// What is logged beyond this many bytes is left out, and the last line says so.
+/// Logging stops at this size, with a final "log full" line.
 const BYTES_MAX: u64 = 512 << 20;
 
-/// Who is also given messages, a line each.
+/// Optional callbacks that print each message as a line.
 #[derive(Debug, Clone, Default)]
 pub struct Shown {
-    /// Is given those that are sent.
+    /// Called for each sent message.
     pub sent: Option<Print>,
-    /// Is given those that are received.
+    /// Called for each received message.
     pub received: Option<Print>,
 }
 
-/// The log of messages.
+/// The message log's writer.
 #[derive(Debug)]
 pub(crate) struct Journal {
     file: Option<BufWriter<File>>,
@@ -39,7 +39,7 @@ impl Journal {
         })
     }
 
-    /// No log at all.
+    /// Creates a journal that discards everything.
     #[cfg(test)]
     pub fn none() -> Self {
         Journal {
@@ -67,10 +67,10 @@ impl Journal {
         self.write(time_ns, "drop", Some(why), message);
     }
 
-    /// Hands what is logged so far to the system.
+    /// Flushes buffered lines to the operating system.
     pub fn flush(&mut self) {
         if let Some(file) = &mut self.file {
-            // The log is a help; a run does not depend on it.
+            // The log is only a debugging aid, so a failure must not stop the run.
             let _ = file.flush();
         }
     }

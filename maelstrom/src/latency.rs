@@ -1,33 +1,33 @@
-//! How long messages between servers take.
+//! Message latency between servers.
 
 use seeds::Stream;
 use serde::{Deserialize, Serialize};
 
-/// How long messages between servers take, each for itself: none waits for the one before it.
+/// The latency between servers. Each message is delayed independently of earlier ones.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, default)]
 pub struct Latency {
-    /// On average, in milliseconds.
+    /// The mean latency in milliseconds.
     pub mean_ms: u64,
-    /// How latencies are spread around the mean.
+    /// The distribution around the mean.
     pub dist: LatencyDist,
 }
 
-/// How latencies are spread around their mean.
+/// A latency distribution.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum LatencyDist {
-    /// Each is the mean.
+    /// Every latency equals the mean.
     #[default]
     Constant,
-    /// Evenly from 0 to twice the mean.
+    /// Uniform between 0 and twice the mean.
     Uniform,
-    /// Exponentially: most are short, a few long.
+    /// Exponential: most latencies are short, and a few are long.
     Exponential,
 }
 
 impl Latency {
-    /// The latency of the next message, in nanoseconds.
+    /// Samples a latency in nanoseconds.
     pub(crate) fn draw_ns(self, stream: &mut Stream) -> u64 {
         let mean_ns = self.mean_ms.saturating_mul(1_000_000);
         match self.dist {

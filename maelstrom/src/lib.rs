@@ -1,15 +1,14 @@
-//! Maelstrom's protocol: node programs that read and write JSON messages on their standard input
-//! and output, one a line, run unmodified.
+//! Runs unmodified Maelstrom node programs, which exchange one JSON message per line on standard
+//! input and output.
 //!
-//! - [`Cluster`]: the nodes, as processes, and the network between them; it is a
-//!   [`faults::Target`], so kills, pauses, partitions, losses, delays, duplicates and reorderings
-//!   work as everywhere.
-//! - [`Net`]: takes every message and delivers it when its time has come. What becomes of a message
-//!   is drawn from the run's seed, its link and its number there.
-//! - [`Client`]: sends a request to a node and waits for its answer.
-//! - [`Challenge`]: a workload, with its requests; [`NodeClient`] does its operations in a run.
+//! - [`Cluster`] holds the node processes and their network. It is a [`faults::Target`], so kills,
+//!   pauses, partitions, loss, delay, duplication and reordering work as on other clusters.
+//! - [`Net`] delivers each message at its deadline. Random decisions about a message depend on the
+//!   run's seed, its link and its sequence number on that link.
+//! - [`Client`] sends a request to a node and waits for the reply.
+//! - [`Challenge`] defines a workload and its requests. [`NodeClient`] performs them in a run.
 //!
-//! The services `lin-kv`, `seq-kv`, `lww-kv` and `lin-tso` answer nodes as part of the network.
+//! The network also hosts the services `lin-kv`, `seq-kv`, `lww-kv` and `lin-tso`.
 
 mod challenges;
 mod client;

@@ -1,7 +1,7 @@
-//! One directed link between two ports: what becomes of each message that is sent over it.
+//! A directed link between two ports. It decides whether and when each message is delivered.
 //!
-//! What is drawn for a message depends on the seed, the link and how many messages went over it
-//! before, and on nothing else. The faults' rules are those of the packet switch.
+//! Random decisions depend only on the seed, the link and the number of earlier messages on it.
+//! Faults use the same rules as the packet switch.
 
 use cluster::switch::{Decision, LinkRule};
 use faults::RuleCounts;
@@ -9,35 +9,34 @@ use seeds::{Purpose, Stream};
 
 use crate::Latency;
 
-/// A message is delivered at most so often, however many rules duplicate it.
+/// The maximum number of copies of a message, however many rules duplicate it.
 const COPIES_MAX: usize = 8;
 
-/// What every message of a link is subject to, faults apart.
+/// A link's baseline latency and loss, without faults.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub(crate) struct Weather {
-    /// How long messages take.
     pub latency: Latency,
-    /// How many of a million are lost.
+    /// The loss rate in parts per million.
     pub loss_ppm: u32,
 }
 
 /// Why a message is not delivered.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Dropped {
-    /// By a partition.
+    /// A partition cut the link.
     Cut,
-    /// By chance.
+    /// The message was lost at random.
     Lost,
     /// The node was down.
     NodeDown,
-    /// The node does not read, and too much is waiting for it.
+    /// The node is not reading, and its inbox is full.
     InboxFull,
     /// The client has given up.
     ClientGone,
 }
 
 impl Dropped {
-    /// In words.
+    /// Returns the name used in the message log and statistics.
     pub fn name(self) -> &'static str {
         match self {
             Dropped::Cut => "partitioned",
@@ -52,9 +51,9 @@ impl Dropped {
 /// A copy of a message that will be delivered.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Departure {
-    /// When.
+    /// The delivery time.
     pub due_ns: u64,
-    /// How much of that each delaying fault asked for: given back when the fault is healed.
+    /// The delays added by faults, as `(fault, nanoseconds)`. Healing a fault removes its delay.
     pub held: Vec<(u64, u64)>,
     /// The fault that holds it so that others may overtake it.
     pub overtakable: Option<u64>,
@@ -65,18 +64,18 @@ pub(crate) struct Departure {
 pub(crate) struct Link {
     weather: Weather,
     stream: Stream,
-    /// In the order in which they are obeyed.
+    /// The fault rules, in the order they apply.
     rules: Vec<LinkRule>,
-    /// How many messages came so far.
+    /// The number of messages sent so far.
     messages: u64,
-    /// The number of the latest message that was delivered.
+    /// The highest sequence number delivered so far.
     delivered_max: u64,
-    /// When the last of the messages is delivered that are kept in order.
+    /// The delivery time of the last message under an order-preserving delay.
     last_due_ns: u64,
 }
 
 impl Link {
-    /// The link between these ports, by their numbers.
+    /// Creates the link from port `from` to port `to`.
     pub fn new(seed: u64, from: u8, to: u8, weather: Weather) -> Self {
         let number = u32::from(from) << 8 | u32::from(to);
         Link {
@@ -89,7 +88,7 @@ impl Link {
         }
     }
 
-    /// Replaces its rules. One that stays goes on where it was. Returns what the others did.
+    /// Replaces the rules. Unchanged rules keep their state. Returns the counters of removed rules.
     pub fn replace(&mut self, mut fresh: Vec<LinkRule>) -> Vec<(u64, RuleCounts)> {
         let mut retired = Vec::new();
         for old in std::mem::take(&mut self.rules) {
@@ -104,7 +103,7 @@ impl Link {
         retired
     }
 
-    /// What the rules of a fault did on this link.
+    /// Returns the counters of this fault's rules.
     pub fn rule_counts(&self, fault: u64) -> impl Iterator<Item = &RuleCounts> {
         let of_fault = self
             .rules
@@ -121,11 +120,11 @@ impl Link {
         }
     }
 
-    /// What becomes of the next message, and its number: when it is delivered, and how often, or
-    /// why not.
+    /// Returns the next message's sequence number, and either its scheduled copies or the reason
+    /// for dropping it.
     pub fn judge(&mut self, now_ns: u64) -> (u64, Result<Vec<Departure>, Dropped>) {
         self.messages += 1;
-        // Drawn for every message, so that a fault changes nothing about the fate of later ones.
+        // Always draw, so that a fault does not shift the random stream for later messages.
         let is_lost = self.stream.below(1_000_000) < u64::from(self.weather.loss_ppm);
         let latency_ns = self.weather.latency.draw_ns(&mut self.stream);
         let fate = self.obey(now_ns, now_ns.saturating_add(latency_ns), is_lost);
@@ -140,7 +139,7 @@ impl Link {
         }];
         let (mut keep_order, mut dropped) = (false, is_lost.then_some(Dropped::Lost));
         for rule in &mut self.rules {
-            // Every cut counts what it drops, also what another drops too; nothing else does.
+            // Only cuts count a message that is already dropped.
             let is_over = dropped.is_some() && !rule.is_cut();
             if is_over || !rule.is_in_force(now_ns) {
                 continue;
@@ -172,7 +171,7 @@ impl Link {
                     copies[0].hold(rule.rule.fault, hold_us);
                     rule.counts.held_us += hold_us;
                 }
-                // What only packets have.
+                // Refusal, corruption and rate limits apply only to packets.
                 Decision::Pass
                 | Decision::Refuse
                 | Decision::Corrupt { .. }
@@ -189,7 +188,7 @@ impl Link {
         Ok(copies)
     }
 
-    /// Whether a message that had been sent later was delivered before this one.
+    /// Records a delivery. Returns true if a later message overtook this one.
     pub fn delivered(&mut self, number: u64) -> bool {
         let was_overtaken = number < self.delivered_max;
         self.delivered_max = self.delivered_max.max(number);
@@ -197,7 +196,7 @@ impl Link {
     }
 }
 
-/// Whether a decision does something to a message by itself. Of a delay the time says it.
+/// Returns true if the decision always affects the message. A delay counts only if it is non-zero.
 fn does_something(decision: Decision) -> bool {
     matches!(
         decision,
@@ -238,7 +237,7 @@ mod tests {
         LinkRule::new(Arc::new(rule), 42, 1, 2, 0)
     }
 
-    /// The fates of the first messages: `.` delivered, `2` twice, `x` cut, `l` lost.
+    /// Sends `count` messages and shows the results: `.` delivered, `2` twice, `x` cut, `l` lost.
     fn fates(link: &mut Link, count: usize) -> String {
         let fate = |_| match link.judge(0).1 {
             Ok(copies) if copies.len() > 1 => '2',
@@ -255,7 +254,7 @@ mod tests {
         let mut second = link(10, LatencyDist::Exponential, 300_000);
         let fates = |link: &mut Link| -> Vec<_> { (0..50).map(|_| link.judge(7)).collect() };
         assert_eq!(fates(&mut first), fates(&mut second));
-        // A fault changes what happens while it is there, and nothing of what is drawn after it.
+        // A fault does not change the random draws after it is healed.
         first.replace(vec![rule(1, Treatment::Cut { flap_period_ms: 0 })]);
         assert_eq!(self::fates(&mut first, 5), "xxxxx");
         self::fates(&mut second, 5);

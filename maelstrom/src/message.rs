@@ -1,4 +1,4 @@
-//! Messages: one JSON object a line.
+//! Protocol messages, encoded as one JSON object per line.
 
 use std::collections::BTreeMap;
 
@@ -11,40 +11,40 @@ use crate::exact::{self, Exact};
 /// The fields of a message's body.
 pub type Body = Map<String, Json>;
 
-/// A message on its way.
+/// A protocol message.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Message {
-    /// Its number in the run, given by the router; every copy of a message has the same.
+    /// An ID assigned by the router, unique in the run. Duplicates of a message share it.
     pub id: u64,
-    /// Who wrote it. That is its `src`, unless a node passes on what another sent, as a follower does
-    /// that hands a client's request to its leader.
+    /// The actual sender. It differs from `src` when a node forwards a message, as when a follower
+    /// passes a client's request to its leader.
     pub sender: Name,
-    /// Whom it says it is from, and whom an answer goes to.
+    /// The stated origin, which receives any reply.
     pub src: Name,
-    /// Who is to get it.
+    /// The recipient.
     pub dest: Name,
-    /// What it says.
+    /// The payload.
     pub body: Body,
 }
 
-/// Why a line is no message.
+/// The error for a line that is not a valid message.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum Malformed {
     /// It is not JSON.
     #[error("is not JSON: {0} (hint: logs belong on standard error)")]
     NotJson(String),
-    /// A part is missing or of the wrong kind.
+    /// A field is missing or has the wrong type.
     #[error("has no `{field}` that is {expected}")]
     Field {
-        /// Which part.
+        /// The field's name.
         field: &'static str,
-        /// What it should be.
+        /// The expected type.
         expected: &'static str,
     },
 }
 
 impl Message {
-    /// A message of its own sender.
+    /// Creates a message whose sender is `src`.
     pub fn new(src: Name, dest: Name, body: Body) -> Self {
         Message {
             id: 0,
@@ -55,10 +55,10 @@ impl Message {
         }
     }
 
-    /// Reads a line that a node wrote. Its body may be anything.
+    /// Parses a line of node output. The body may be any JSON value.
     ///
     /// # Errors
-    /// What is wrong with it.
+    /// Fails unless the line is a JSON object with a string `src`, a string `dest` and a `body`.
     pub fn parse(line: &str) -> Result<Self, Malformed> {
         let parts: BTreeMap<String, &RawValue> = serde_json::from_str(line).map_err(|error| {
             Malformed::NotJson(if error.is_data() {
@@ -81,7 +81,7 @@ impl Message {
         Ok(Message::new(src, dest, body))
     }
 
-    /// The line that a node reads, with its end.
+    /// Serializes the message as a line, including the newline.
     pub fn to_line(&self) -> String {
         let json = serde_json::json!({
             "id": self.id,
@@ -92,27 +92,27 @@ impl Message {
         format!("{}\n", Exact(&json))
     }
 
-    /// The body's type.
+    /// Returns the body's `type`, or an empty string if it has none.
     pub fn kind(&self) -> &str {
         self.body.get("type").and_then(Json::as_str).unwrap_or("")
     }
 
-    /// The sender's number for it, if it gave one.
+    /// Returns the body's `msg_id`, if it is an integer.
     pub fn msg_id(&self) -> Option<i64> {
         self.body.get("msg_id").and_then(Json::as_i64)
     }
 
-    /// The number of the message that it answers, if it answers one.
+    /// Returns the body's `in_reply_to`, if it is an integer.
     pub fn in_reply_to(&self) -> Option<i64> {
         self.body.get("in_reply_to").and_then(Json::as_i64)
     }
 
-    /// Whether it answers a message, whatever that one's id is.
+    /// Returns true if the body has a non-null `in_reply_to` of any type.
     pub(crate) fn is_reply(&self) -> bool {
         self.body.get("in_reply_to").is_some_and(|id| !id.is_null())
     }
 
-    /// Whether it goes to a client or was written by one.
+    /// Returns true if the sender or recipient is a client.
     pub fn is_of_client(&self) -> bool {
         is_client(&self.sender) || is_client(&self.dest)
     }
@@ -123,7 +123,7 @@ pub fn is_client(name: &str) -> bool {
     name.starts_with('c')
 }
 
-/// A body from its fields.
+/// Converts a JSON object to a body. Wraps any other value in a `value` field.
 pub fn body(json: Json) -> Body {
     match json {
         Json::Object(fields) => fields,

@@ -1,8 +1,7 @@
-//! The network: takes every message that is sent, decides what becomes of it, and delivers it when
-//! its time has come.
+//! The simulated network, which routes, delays and drops messages.
 //!
-//! Each message has a deadline of its own, so that none keeps another waiting. What is due at once
-//! is delivered by whoever sends it; a thread delivers the rest.
+//! Each message has its own deadline, so none blocks another. The sending thread delivers messages
+//! that are already due. A background thread delivers the rest.
 
 mod inbox;
 
@@ -23,19 +22,19 @@ use crate::services::{self, SERVICES, Service};
 use crate::stats::{Remark, Stats};
 use inbox::Inbox;
 
-/// How often the log of messages is handed to the system.
+/// The interval between flushes of the message log.
 const FLUSH: Duration = Duration::from_millis(200);
-/// Under way at once, at most; a run that has more cannot go on.
+/// The run fails if more messages than this are in flight.
 const FLIGHTS_MAX: usize = 2_000_000;
 /// The port of all clients.
 const CLIENTS_PORT: u8 = 200;
 /// The port of the first service.
 const SERVICES_PORT: u8 = 201;
 
-/// How many nodes a network can have: each has a port, beside those of clients and services.
+/// The maximum number of nodes. Each needs a port that clients and services do not use.
 pub const NODES_MAX: u64 = 250;
 
-/// The ports that a link goes from and to.
+/// A link's source and destination ports.
 type Ports = (u8, u8);
 
 /// The network of a run.
@@ -45,7 +44,7 @@ pub struct Net(Arc<Shared>);
 struct Shared {
     start: Instant,
     state: Mutex<State>,
-    /// Told when the next deadline may have changed.
+    /// Notified when the next deadline may have changed.
     changed: Condvar,
     failure: OnceLock<String>,
 }
@@ -57,9 +56,9 @@ struct State {
     seed: u64,
     weather: Weather,
     links: BTreeMap<Ports, Link>,
-    /// Each with its links.
+    /// The active fault rules, each with the links it applies to.
     rules: Vec<(Arc<Rule>, BTreeSet<Ports>)>,
-    /// What rules did that are no more, by fault.
+    /// The counters of removed rules, by fault.
     retired: BTreeMap<u64, RuleCounts>,
     flights: BinaryHeap<Flight>,
     /// Orders flights that are due at the same time.
@@ -67,19 +66,19 @@ struct State {
     next_id: u64,
     next_client: u64,
     clients: BTreeMap<Name, Sender<Message>>,
-    /// The client that starts nodes: no fault reaches what it sends and gets.
+    /// The client that sends `init`. Its traffic bypasses all faults.
     init_client: Option<Name>,
-    /// For each request that timed out: when, and after how many milliseconds.
+    /// For each timed-out request: the time it expired (ns) and its timeout (ms).
     given_up: BTreeMap<(Name, i64), (u64, u64)>,
     inboxes: BTreeMap<Name, Inbox>,
     services: BTreeMap<Name, Box<dyn Service>>,
     stats: Stats,
-    /// The moment from which the log counts, since the network's beginning.
+    /// The message log's time origin, relative to the network's start.
     zero_ns: i64,
     journal: Journal,
 }
 
-/// A copy of a message under way.
+/// One copy of a message in flight.
 struct Flight {
     departure: Departure,
     order: u64,
@@ -90,18 +89,18 @@ struct Flight {
     message: Message,
 }
 
-/// A message names somebody who does not exist.
+/// The error for a message with an unknown source or destination.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("has the `{field}` {name:?}, and there is no node, client or service of that name")]
 pub(crate) struct Stranger {
-    /// Where it names them.
+    /// Either `src` or `dest`.
     pub field: &'static str,
-    /// Whom.
+    /// The unknown name.
     pub name: Name,
 }
 
 impl Net {
-    /// A network between these nodes, the services and clients, whose time began at `start`.
+    /// Creates a network for `nodes`, the services and clients. Times are measured from `start`.
     pub(crate) fn new(
         nodes: Vec<Name>,
         seed: u64,
@@ -144,10 +143,10 @@ impl Net {
         }))
     }
 
-    /// Starts the thread that delivers what is not due at once. It ends with [`Net::close`].
+    /// Starts the thread that delivers delayed messages. It exits after [`Net::close`].
     ///
     /// # Errors
-    /// When there is no thread to be had.
+    /// Fails if the thread cannot be spawned.
     pub(crate) fn deliver_in_background(&self) -> std::io::Result<()> {
         let net = self.clone();
         let thread = thread::Builder::new().name("router".to_owned());
@@ -174,7 +173,7 @@ impl Net {
         state.journal.flush();
     }
 
-    /// Nothing is delivered any more.
+    /// Stops the delivery thread and flushes the message log.
     pub(crate) fn close(&self) {
         let mut state = self.state();
         state.is_over = true;
@@ -182,7 +181,7 @@ impl Net {
         self.0.changed.notify_all();
     }
 
-    /// From now on the log of messages counts time from this moment; what was before has less.
+    /// Makes `zero` the time origin of later log entries, and resets the node-to-node count.
     pub fn begin(&self, zero: Instant) {
         let zero_ns = zero.saturating_duration_since(self.0.start).as_nanos();
         let mut state = self.state();
@@ -190,17 +189,17 @@ impl Net {
         state.zero_ns = i64::try_from(zero_ns).unwrap_or(i64::MAX);
     }
 
-    /// Why the run cannot go on, if so.
+    /// Returns the reason the run must stop, if there is one.
     pub fn failure(&self) -> Option<&str> {
         self.0.failure.get().map(String::as_str)
     }
 
-    /// The run cannot go on. The first reason stands.
+    /// Marks the run as failed. Only the first reason is kept.
     pub fn fail(&self, why: String) {
         let _ = self.0.failure.set(why);
     }
 
-    /// A fresh client, and the messages that it gets.
+    /// Registers a client and returns its name and inbox.
     pub(crate) fn new_client(&self) -> (Name, Receiver<Message>) {
         let (sender, inbox) = channel();
         let mut state = self.state();
@@ -210,12 +209,12 @@ impl Net {
         (name, inbox)
     }
 
-    /// The client has gone: what still comes for it is dropped.
+    /// Unregisters a client. Later messages to it are dropped.
     pub(crate) fn remove_client(&self, name: &str) {
         self.state().clients.remove(name);
     }
 
-    /// A client has waited so long for the answer to this request, and waits no more.
+    /// Records that a request timed out, so that a late reply can be reported.
     pub(crate) fn give_up(&self, client: &Name, msg_id: i64, timeout_ms: u64) {
         self.state()
             .given_up
@@ -226,13 +225,12 @@ impl Net {
         self.state().stats.remark(sort, text);
     }
 
-    /// No fault reaches what this client sends and gets.
+    /// Sets the client that sends `init`. Its traffic bypasses all faults.
     pub(crate) fn set_init_client(&self, name: Name) {
         self.state().init_client = Some(name);
     }
 
-    /// A node was started: from now on it gets what comes for it into this inbox, and before that
-    /// the message that starts it.
+    /// Connects a newly started node's inbox, and sends `init` as its first message.
     pub(crate) fn open_inbox(&self, node: &Name, inbox: SyncSender<String>, src: Name, init: Body) {
         let mut state = self.state();
         state.inboxes.entry(node.clone()).or_default().pipe = Some(inbox);
@@ -240,7 +238,7 @@ impl Net {
         state.send(now_ns, Message::new(src, node.clone(), init));
     }
 
-    /// The node is down.
+    /// Marks the node as down and drops its held messages.
     pub(crate) fn close_inbox(&self, node: &Name) {
         let mut state = self.state();
         for message in state.inboxes.remove(node).unwrap_or_default().held {
@@ -248,10 +246,10 @@ impl Net {
         }
     }
 
-    /// Sends a message, on the link from who wrote it to whom it is for.
+    /// Sends a message on the link from its `sender` to its `dest`.
     ///
     /// # Errors
-    /// When it names somebody who does not exist.
+    /// Fails if `src` or `dest` is unknown.
     pub(crate) fn send(&self, message: Message) -> Result<(), Stranger> {
         let mut state = self.state();
         let now_ns = self.now_ns();
@@ -272,8 +270,7 @@ impl Net {
         Ok(())
     }
 
-    /// From now on messages are treated by these rules and by no others. What a delay or a
-    /// reordering that is no more still holds goes on at once.
+    /// Replaces all fault rules. Messages held by a removed delay or reorder rule are released.
     pub(crate) fn set_rules(&self, rules: &[Rule]) {
         let mut state = self.state();
         let now_ns = self.now_ns();
@@ -283,7 +280,7 @@ impl Net {
         self.0.changed.notify_all();
     }
 
-    /// What the rules of this fault have done so far.
+    /// Returns the summed counters of this fault's rules, including removed ones.
     pub(crate) fn counts(&self, fault: u64) -> RuleCounts {
         let state = self.state();
         let mut total = state.retired.get(&fault).copied().unwrap_or_default();
@@ -294,7 +291,7 @@ impl Net {
         total
     }
 
-    /// How many messages there were, for so many operations.
+    /// Returns the message statistics for a run of `operations` operations.
     pub fn stats(&self, operations: u64) -> Value {
         self.state().stats.to_value(operations)
     }
@@ -304,7 +301,7 @@ impl Net {
     }
 
     fn state(&self) -> MutexGuard<'_, State> {
-        // Each step leaves it consistent; what a panic elsewhere interrupted is a message lost.
+        // Ignore poisoning. Each step leaves the state consistent, so a panic only loses a message.
         self.0.state.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
@@ -314,7 +311,7 @@ impl State {
         self.ports.contains_key(name) || self.is_client_name(name)
     }
 
-    /// Whether there is or was such a client: answers may come late.
+    /// Returns true for a current or former client, since replies may arrive late.
     fn is_client_name(&self, name: &str) -> bool {
         let number = name
             .strip_prefix('c')
@@ -377,7 +374,7 @@ impl State {
         }
     }
 
-    /// Gives a node what was held for it, if this is its answer to `init`.
+    /// Records that a node sent a message. On `init_ok`, delivers the messages held for it.
     fn note_sender(&mut self, now_ns: u64, message: &Message) {
         let Some(inbox) = self.inboxes.get_mut(&message.sender) else {
             return;
@@ -391,7 +388,7 @@ impl State {
         }
     }
 
-    /// Remarks on an answer whose client has given up.
+    /// Adds a remark if `answer` replies to a request that timed out.
     fn note_if_late(&mut self, now_ns: u64, answer: &Message) {
         let request = answer
             .in_reply_to()
@@ -437,7 +434,7 @@ impl State {
         self.hand_over(now_ns, flight.message);
     }
 
-    /// Gives a message to whom it is for.
+    /// Delivers a message to its destination.
     fn hand_over(&mut self, now_ns: u64, message: Message) {
         if let Some(service) = self.services.get_mut(&message.dest) {
             let mut answer = service.answer(&message.src, &message.body);
@@ -498,7 +495,7 @@ impl State {
                 add(self.retired.entry(fault).or_default(), &counts);
             }
         }
-        // What a fault that is no more asked for is given back.
+        // Remove the delays added by faults that are now healed.
         let mut flights = std::mem::take(&mut self.flights).into_vec();
         for flight in &mut flights {
             let departure = &mut flight.departure;
@@ -513,7 +510,7 @@ impl State {
         self.flights = flights.into();
     }
 
-    /// The rules of a link, as if they came into force now.
+    /// Instantiates the rules for a link, starting at `now_ns`.
     fn rules_of(&self, ports: Ports, now_ns: u64) -> Vec<LinkRule> {
         let rules = self
             .rules
@@ -533,7 +530,7 @@ fn add(total: &mut RuleCounts, counts: &RuleCounts) {
     total.held_us += counts.held_us;
 }
 
-/// Those due first are the greatest, so that a heap gives them first.
+/// The order is reversed, so that the max-heap yields the earliest deadline first.
 impl Ord for Flight {
     fn cmp(&self, other: &Self) -> std::cmp::Ordering {
         let key = |flight: &Self| (flight.departure.due_ns, flight.order);

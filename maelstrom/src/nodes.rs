@@ -21,18 +21,18 @@ use crate::message::{Message, body};
 use crate::net::Net;
 use crate::print::Print;
 
-/// Messages that wait for a node that does not read, at most.
+/// The maximum number of messages queued for a node that is not reading.
 const INBOX_MESSAGES_MAX: usize = 100_000;
-/// A longer line is none of a node that is well.
+/// The line length limit. A longer line indicates a broken node.
 const LINE_BYTES_MAX: u64 = 16 << 20;
-/// How much of a line is quoted.
+/// Error messages quote at most this many characters of a line.
 const QUOTED_CHARS_MAX: usize = 200;
-/// How many lines of a node's log are quoted when it ended by itself.
+/// The number of log lines quoted when a node exits unexpectedly.
 const LOG_LINES_QUOTED: usize = 20;
-/// How long a node may live on that has closed its standard output.
+/// How long to wait for a node to exit after it closes its standard output.
 const EXIT_LIMIT: Duration = Duration::from_secs(2);
 
-/// What runs as each node.
+/// The configuration of the node processes.
 #[derive(Debug, Clone)]
 pub struct NodesSpec {
     /// The nodes' names, in order.
@@ -41,11 +41,11 @@ pub struct NodesSpec {
     pub program: PathBuf,
     /// Its arguments.
     pub args: Vec<OsString>,
-    /// Where each node's `stderr.log` is written, in a folder of the node's name.
+    /// The log directory. Each node writes to `NAME/stderr.log` inside it.
     pub logs: PathBuf,
-    /// Is also given what nodes write on standard error, a line at a time.
+    /// An optional callback for each line of the nodes' standard error.
     pub show: Option<Print>,
-    /// Within how long a node must have answered `init`, in milliseconds.
+    /// The timeout for a node's reply to `init`, in milliseconds.
     pub init_limit_ms: u64,
 }
 
@@ -57,13 +57,13 @@ pub struct Nodes {
     inits: Arc<Inits>,
 }
 
-/// One process of a node, from its start to its end.
+/// One incarnation of a node's process.
 struct Life {
     program: Arc<Program>,
     is_end_expected: Arc<AtomicBool>,
 }
 
-/// Which nodes have answered `init`.
+/// Tracks the nodes' replies to `init`.
 struct Inits {
     client: Name,
     state: Mutex<InitState>,
@@ -72,36 +72,36 @@ struct Inits {
 
 #[derive(Default)]
 struct InitState {
-    /// The number of the last `init`.
+    /// The `msg_id` of the last `init`.
     last: i64,
-    /// Of each node that has not answered: the number of its `init`, and when it was sent.
+    /// The `msg_id` and send time of each unanswered `init`, by node.
     open: BTreeMap<Name, (i64, Instant)>,
 }
 
 /// Why a node could not be started.
 #[derive(Debug, thiserror::Error)]
 pub enum StartError {
-    /// No process could be made.
+    /// The process cannot be spawned.
     #[error(transparent)]
     Cluster(#[from] cluster::ClusterError),
     /// Its log cannot be written.
     #[error("failed to open the log {}: {error}", path.display())]
     Log {
-        /// Which.
+        /// The log's path.
         path: PathBuf,
-        /// Why not.
+        /// The cause.
         error: io::Error,
     },
-    /// There is no thread for it.
+    /// A thread cannot be spawned.
     #[error("failed to start a thread: {0}")]
     Thread(io::Error),
 }
 
 impl Nodes {
-    /// Nodes that are not started yet.
+    /// Creates the nodes without starting them.
     ///
     /// # Errors
-    /// When there is no thread to be had.
+    /// Fails if the thread that receives `init` replies cannot be spawned.
     pub(crate) fn new(spec: NodesSpec, net: Net) -> Result<Self, StartError> {
         let (client, answers) = net.new_client();
         net.set_init_client(client.clone());
@@ -127,7 +127,7 @@ impl Nodes {
     /// Starts every node and waits until each has answered `init`.
     ///
     /// # Errors
-    /// In words: which node did not, and what it wrote.
+    /// Returns a message that explains which node failed to start or reply.
     pub fn start_all(&self) -> Result<(), String> {
         for name in &self.spec.names {
             self.start(name).map_err(|error| error.to_string())?;
@@ -138,7 +138,7 @@ impl Nodes {
     /// Waits until every node that was started has answered `init`.
     ///
     /// # Errors
-    /// In words: which node did not in time, or why the run cannot go on.
+    /// Returns a message that names the node that timed out, or gives the reason the run failed.
     pub fn await_inits(&self) -> Result<(), String> {
         const LOOK: Duration = Duration::from_millis(20);
         let limit = Duration::from_millis(self.spec.init_limit_ms);
@@ -166,7 +166,7 @@ impl Nodes {
         }
     }
 
-    /// Starts a node that does not run; does not wait until it has answered `init`.
+    /// Starts a node unless it is running. Does not wait for its reply to `init`.
     pub(crate) fn start(&self, name: &str) -> Result<(), StartError> {
         let Some((name, life)) = self.lives.get_key_value(name) else {
             return Err(cluster::ClusterError::NoSuchNode(name.to_owned()).into());
@@ -231,7 +231,7 @@ impl Nodes {
             .map_err(|error| StartError::Log { path, error })
     }
 
-    /// The first that a node gets, whatever is on its way to it.
+    /// Sends `init` ahead of any other message for the node.
     fn send_init(&self, name: &Name, inbox: SyncSender<String>) {
         let mut state = self.inits.state();
         state.last += 1;
@@ -246,7 +246,8 @@ impl Nodes {
             .open_inbox(name, inbox, self.inits.client.clone(), init);
     }
 
-    /// Does something to the node's program, if it was ever started. Whatever it does is expected.
+    /// Calls `act` on the node's program, if it was ever started. If `ends` is set, first marks the
+    /// node as down and its exit as expected.
     pub(crate) fn with_program<T>(
         &self,
         name: &str,
@@ -264,7 +265,7 @@ impl Nodes {
         Some(act(&life.program))
     }
 
-    /// Ends every node.
+    /// Kills all nodes.
     pub(crate) fn stop(&self) -> Result<(), cluster::ClusterError> {
         let mut outcome = Ok(());
         for name in &self.spec.names {
@@ -274,7 +275,7 @@ impl Nodes {
         outcome
     }
 
-    /// The nodes' names, in order.
+    /// Returns the node names in order.
     pub fn names(&self) -> &[Name] {
         &self.spec.names
     }
@@ -285,7 +286,7 @@ impl Inits {
         locked(&self.state)
     }
 
-    /// Takes the answers to `init` until there is no network any more.
+    /// Handles replies to `init` until the channel closes.
     fn listen(&self, net: &Net, answers: &Receiver<Message>) {
         for answer in answers {
             if let Some(error) = ErrorReply::of(&answer.body) {
@@ -300,7 +301,7 @@ impl Inits {
                 Some(number) if answer.in_reply_to() == Some(number) => {
                     state.open.remove(&answer.src);
                 }
-                // The answer of a process that was killed meanwhile.
+                // Ignore a reply from an earlier process that has since been killed.
                 Some(number)
                     if answer
                         .in_reply_to()
@@ -313,7 +314,7 @@ impl Inits {
     }
 }
 
-/// Writes what comes for a node until it has ended or there is nothing to come.
+/// Writes queued messages to a node's standard input until the pipe or the inbox closes.
 fn feed(mut stdin: ChildStdin, inbox: &Receiver<String>) {
     for line in inbox {
         if stdin.write_all(line.as_bytes()).is_err() {
@@ -322,7 +323,7 @@ fn feed(mut stdin: ChildStdin, inbox: &Receiver<String>) {
     }
 }
 
-/// Keeps what a node writes on standard error.
+/// Copies a node's standard error to its log, and keeps the last lines in `tail`.
 fn keep_log(
     stderr: impl Read,
     mut log: File,
@@ -339,7 +340,7 @@ fn keep_log(
         if !matches!(read, Ok(read) if read > 0) {
             return;
         }
-        // A full disk takes the log, not the run.
+        // A full disk truncates the log but must not stop the run.
         let _ = log.write_all(&line);
         let text = String::from_utf8_lossy(&line).trim_end().to_owned();
         if let Some((name, show)) = show {
@@ -353,7 +354,7 @@ fn keep_log(
     }
 }
 
-/// What a node writes on standard output becomes messages.
+/// Parses a node's standard output into messages.
 struct Reader {
     name: Name,
     net: Net,
@@ -389,7 +390,7 @@ impl Reader {
                     "line {} that node {} wrote on standard output {why}: {text}",
                     self.lines, self.name
                 ));
-                // Whatever comes after is drained, so that the node is not blocked.
+                // Drain further output, so that the node does not block.
                 let _ = io::copy(&mut stdout, &mut io::sink());
                 return;
             }
@@ -403,7 +404,7 @@ impl Reader {
         }
     }
 
-    /// Sends the message that a line is.
+    /// Parses a line and sends it as a message.
     fn take(&self, line: &str) -> Result<(), String> {
         let message = Message::parse(line.trim_end()).map_err(|error| error.to_string())?;
         let message = Message {
@@ -453,7 +454,7 @@ impl Reader {
     }
 }
 
-/// A line as it is quoted: not too much of it.
+/// Truncates a line for an error message.
 fn quoted(line: &str) -> String {
     let line = line.trim_end();
     match line.char_indices().nth(QUOTED_CHARS_MAX) {

@@ -1,4 +1,4 @@
-//! What is particular to a run of Maelstrom's protocol, as data of its plan.
+//! The Maelstrom-specific part of a run's plan.
 
 use std::fmt;
 use std::str::FromStr;
@@ -8,37 +8,36 @@ use workloads::TransactionOptions;
 
 use crate::{Latency, Topology};
 
-/// What is particular to a run of Maelstrom's protocol.
+/// Options for a run that uses Maelstrom's protocol.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, default)]
 pub struct MaelstromOptions {
     /// The arguments of the nodes' program.
     pub args: Vec<String>,
-    /// How many of a million messages between nodes and services are lost.
+    /// The loss rate between nodes and services, in parts per million.
     pub loss_ppm: u32,
-    /// Which nodes `broadcast` is to make neighbours.
+    /// The topology that `broadcast` sends to the nodes.
     pub topology: Topology,
-    /// What transactions must be: names of consistency models.
+    /// The names of the consistency models that transactions must satisfy.
     pub consistency_models: Vec<String>,
-    /// How many operations must be acknowledged.
+    /// The fraction of operations that must be acknowledged.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub availability: Option<Availability>,
-    /// How many operations a transaction has at most.
+    /// The maximum number of operations in a transaction.
     pub max_txn_length: u64,
-    /// After how many writes a key of transactions is retired for a fresh one.
+    /// Transactional workloads retire a key after this many writes.
     pub max_writes_per_key: u64,
-    /// How long nodes are left alone after everything is healed, before the last reads, in
-    /// milliseconds: what is to become known to all has this long.
+    /// The time for nodes to converge between healing and the final reads, in milliseconds.
     pub settle_ms: u64,
-    /// Within how long a node must have answered `init`, in milliseconds.
+    /// The timeout for a node's reply to `init`, in milliseconds.
     pub init_limit_ms: u64,
-    /// Which directions drawn partitions cut.
+    /// The directions that generated partitions cut.
     pub partitions: Partitions,
-    /// Whether what nodes write on standard error is also shown.
+    /// Whether to print the nodes' standard error.
     pub log_stderr: bool,
-    /// Whether messages that are sent are also shown.
+    /// Whether to print sent messages.
     pub log_net_send: bool,
-    /// Whether messages that are received are also shown.
+    /// Whether to print received messages.
     pub log_net_recv: bool,
     /// How long messages between nodes and services take.
     pub latency: Latency,
@@ -66,7 +65,7 @@ impl Default for MaelstromOptions {
 }
 
 impl MaelstromOptions {
-    /// How transactions are drawn.
+    /// Returns the options for the transaction generator.
     pub fn transactions(&self) -> TransactionOptions {
         TransactionOptions {
             steps_max: self.max_txn_length.max(1),
@@ -75,28 +74,28 @@ impl MaelstromOptions {
     }
 }
 
-/// Which directions drawn partitions cut.
+/// The directions that generated partitions cut.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Partitions {
-    /// Both, all the time, between nodes only.
+    /// Cuts both directions continuously, between nodes only.
     #[default]
     BothWays,
-    /// One, in turn that to the nodes set apart and that from them.
+    /// Cuts one direction, alternating between traffic to and from the isolated nodes.
     OneWay,
-    /// Both and one in turn.
+    /// Alternates between two-way and one-way cuts.
     Mixed,
 }
 
-/// How many operations must be acknowledged, of a million. As text: `total`, or a fraction.
+/// The share of operations that must be acknowledged. Written as `total` or as a fraction.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(try_from = "String", into = "String")]
 pub struct Availability {
-    /// Of a million.
+    /// The share in parts per million.
     pub ppm: u32,
 }
 
-/// A text that is no availability.
+/// The error for an invalid availability string.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("{0:?} is no availability, expected `total` or a fraction such as 0.9")]
 pub struct NoAvailability(pub String);
@@ -136,7 +135,7 @@ impl fmt::Display for Availability {
     }
 }
 
-/// A fraction from 0 to 1, in parts of a million; `None` for anything else.
+/// Parses a fraction from 0 to 1 into parts per million. Returns `None` for any other input.
 pub fn fraction_ppm(text: &str) -> Option<u32> {
     let fraction: f64 = text.parse().ok()?;
     (0.0..=1.0)

@@ -1,14 +1,14 @@
-//! Who is shown what passes by: only a command prints.
+//! An output callback. The library leaves all printing to the command.
 
 use std::fmt;
 use std::sync::Arc;
 
-/// Is given lines to show.
+/// A callback that displays lines of text.
 #[derive(Clone)]
 pub struct Print(Arc<dyn Fn(&str) + Send + Sync>);
 
 impl Print {
-    /// Shows lines by this.
+    /// Wraps a function that displays one line.
     pub fn new(print: impl Fn(&str) + Send + Sync + 'static) -> Self {
         Print(Arc::new(print))
     }

@@ -1,8 +1,8 @@
-//! The services that nodes can ask, as other nodes of the network: a linearizable, a sequentially
-//! consistent and a last-write-wins key-value store, and a source of timestamps.
+//! Built-in services, which nodes address like other nodes: three key-value stores (linearizable,
+//! sequentially consistent and last-write-wins) and a timestamp oracle.
 //!
-//! They are always up and no partition reaches them; messages to and from them take as long, and are
-//! lost as often, as those between nodes.
+//! Services are always up and never partitioned. Their messages have the same latency and loss rate
+//! as messages between nodes.
 
 mod lin_kv;
 mod lin_tso;
@@ -20,13 +20,13 @@ use crate::message::{Body, body};
 /// The services' names.
 pub const SERVICES: [&str; 4] = ["lin-kv", "seq-kv", "lww-kv", "lin-tso"];
 
-/// A service: answers requests one by one.
+/// A service that handles one request at a time.
 pub(crate) trait Service: Send {
-    /// The answer to a request of this sender, without the number that it answers.
+    /// Returns the reply to a request from `src`. The caller adds `in_reply_to`.
     fn answer(&mut self, src: &str, request: &Body) -> Body;
 }
 
-/// The service of this name; its chances are drawn from the seed.
+/// Creates the service with this name. `seed` determines its random choices.
 pub(crate) fn by_name(name: &str, seed: u64) -> Option<Box<dyn Service>> {
     Some(match name {
         "lin-kv" => Box::new(lin_kv::LinKv::default()),
@@ -37,7 +37,7 @@ pub(crate) fn by_name(name: &str, seed: u64) -> Option<Box<dyn Service>> {
     })
 }
 
-/// What is asked of a key-value store.
+/// A request to a key-value store.
 #[derive(Debug, Clone, PartialEq)]
 enum Request {
     Read,
@@ -46,7 +46,7 @@ enum Request {
 }
 
 impl Request {
-    /// The key, in the one form that equal keys have, and what is asked of it.
+    /// Parses a request, and returns it with its key in canonical form.
     fn parse(request: &Body) -> Result<(String, Request), ErrorReply> {
         let field = |name: &str| {
             let missing = || refusal(MALFORMED_REQUEST, format!("`{name}` is missing"));
@@ -70,7 +70,7 @@ impl Request {
         Ok((field("key")?.to_string(), asked))
     }
 
-    /// What it does where the key has this value: the value afterwards, if it writes, and the answer.
+    /// Applies the request to a key's value. Returns the value to write, if any, and the reply.
     fn run(self, value: Option<&Json>) -> Result<(Option<Json>, Body), ErrorReply> {
         match self {
             Request::Read => match value {
@@ -104,7 +104,7 @@ fn unsupported(kind: Option<&str>) -> ErrorReply {
     refusal(NOT_SUPPORTED, text)
 }
 
-/// An answer of type `error`.
+/// Builds a reply of type `error`.
 fn error_body(error: ErrorReply) -> Body {
     body(json!({"type": "error", "code": error.code, "text": error.text}))
 }
@@ -113,7 +113,7 @@ fn error_body(error: ErrorReply) -> Body {
 mod tests {
     use super::*;
 
-    /// Requests and answers in short: `w 1 5`, `r 1` → `5`, `c 1 5 6` and `C` to create.
+    /// Sends a request in shorthand: `w 1 5`, `r 1`, `c 1 5 6`, or `C` for a `cas` that may create.
     fn ask(service: &mut dyn Service, src: &str, text: &str) -> String {
         let words: Vec<&str> = text.split(' ').collect();
         let json = |at: usize| serde_json::from_str::<Json>(words[at]).expect("JSON");
@@ -171,7 +171,7 @@ mod tests {
             assert_eq!(ask(&mut *service, "n0", &format!("w 1 {value}")), "ok");
             assert_eq!(ask(&mut *service, "n0", "r 1"), value.to_string());
             let read = ask(&mut *service, "n1", "r 1");
-            // Nothing was there at first.
+            // The key does not exist initially (error 20).
             let read: i64 = if read == "20" {
                 0
             } else {

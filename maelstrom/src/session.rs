@@ -1,4 +1,4 @@
-//! One client at its node: how answers become outcomes.
+//! Client sessions, which turn a node's replies into operation outcomes.
 
 use std::pin::Pin;
 
@@ -10,7 +10,7 @@ use workloads::{Completion, Invocation, Outcome, Workload};
 use crate::exact::as_verbatim;
 use crate::{Body, CallError, Challenge, Client, Net};
 
-/// One client at its node, until an operation's outcome is unknown.
+/// A client bound to one node. It is used until an operation has an unknown outcome.
 pub struct Session {
     pub(crate) client: Client,
     node: Name,
@@ -18,7 +18,7 @@ pub struct Session {
 }
 
 impl Session {
-    /// A fresh client of this node.
+    /// Opens a session with a new client.
     pub fn new(net: &Net, node: Name, timeout_ms: u64) -> Self {
         Session {
             client: Client::new(net),
@@ -27,15 +27,15 @@ impl Session {
         }
     }
 
-    /// The node it asks.
+    /// Returns the session's node.
     pub fn node(&self) -> &Name {
         &self.node
     }
 
-    /// Does one operation, and blocks until it has ended.
+    /// Performs one operation, blocking until it completes.
     ///
     /// # Errors
-    /// In words: the node's answer is not what the protocol says.
+    /// Returns a message if the reply violates the protocol.
     pub(crate) fn invoke(
         &mut self,
         challenge: &Challenge,
@@ -70,8 +70,8 @@ impl Session {
     }
 }
 
-/// A definite error promises that the operation did not happen, and so does any error of a read. Everything else
-/// that is no result leaves the outcome open.
+/// Classifies a call's result. A definite error, or any error reply to a read, is `Fail`. Other
+/// error replies and timeouts are `Info`.
 fn outcome(called: Result<Value, CallError>, changes: bool) -> Result<Outcome, String> {
     match called {
         Ok(value) => Ok(Outcome::Ok(value)),
@@ -81,7 +81,7 @@ fn outcome(called: Result<Value, CallError>, changes: bool) -> Result<Outcome, S
     }
 }
 
-/// A client that the driver of a run can use. It needs a `tokio` runtime.
+/// An asynchronous client for the run's driver. It needs a `tokio` runtime.
 pub struct NodeClient {
     net: Net,
     challenge: &'static Challenge,
@@ -91,7 +91,7 @@ pub struct NodeClient {
 }
 
 impl NodeClient {
-    /// A client that asks this node.
+    /// Creates a client that sends its requests to `node`.
     pub fn new(net: &Net, challenge: &'static Challenge, node: Name, timeout_ms: u64) -> Self {
         NodeClient {
             net: net.clone(),
@@ -145,7 +145,7 @@ impl workloads::Client for NodeClient {
     }
 }
 
-/// A list in an answer. Go writes an empty slice as `null`.
+/// Reads a list from a reply. Accepts `null`, which Go writes for a nil slice.
 pub(crate) fn list(json: &Json) -> Option<&[Json]> {
     match json {
         Json::Null => Some(&[]),
@@ -153,7 +153,7 @@ pub(crate) fn list(json: &Json) -> Option<&[Json]> {
     }
 }
 
-/// A JSON value as histories have it. Fractions and huge numbers are kept as they were written.
+/// Converts JSON to a history value. Fractions and huge numbers keep their original text.
 pub(crate) fn value_of(json: &Json) -> Value {
     match json {
         Json::Null => Value::Nil,
@@ -174,7 +174,7 @@ pub(crate) fn value_of(json: &Json) -> Value {
     }
 }
 
-/// A value of a history as JSON.
+/// Converts a history value to JSON.
 pub(crate) fn json_of(value: &Value) -> Json {
     match value {
         Value::Nil => Json::Null,

@@ -1,4 +1,4 @@
-//! How many messages there were.
+//! Message statistics.
 
 use std::collections::BTreeMap;
 
@@ -7,10 +7,10 @@ use histories::Value;
 use crate::link::Dropped;
 use crate::message::Message;
 
-/// Types of messages that are counted apart, at most.
+/// The maximum number of message types with their own counter.
 const TYPES_MAX: usize = 100;
 
-/// A departure from the protocol that does not end the run.
+/// A protocol deviation that does not stop the run.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Remark {
     Unmatched,
@@ -18,21 +18,21 @@ pub(crate) enum Remark {
     ZeroForNull,
 }
 
-/// How many messages there were.
+/// The message counters of a run.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Stats {
-    /// Those between nodes and services.
+    /// Messages between nodes and services.
     servers: Counts,
-    /// Those to and from clients.
+    /// Messages to and from clients.
     clients: Counts,
-    /// Those from one node to another, since the clients began.
+    /// Messages from one node to another since the clients started.
     pub between_nodes: u64,
-    /// The first remark of each sort, and how many there were.
+    /// The first remark of each kind, and the number of occurrences.
     remarks: BTreeMap<Remark, (String, u64)>,
     dropped: BTreeMap<Dropped, u64>,
     duplicated: u64,
     overtaken: u64,
-    /// Of those between nodes and services, how many were sent of each type.
+    /// Messages sent between nodes and services, by type.
     types: BTreeMap<String, u64>,
 }
 
@@ -87,9 +87,8 @@ impl Stats {
         }
     }
 
-    /// As a history records it, for so many operations: what was sent and received in all, by
-    /// clients, and by servers, and how many messages that is for an operation, as text of two
-    /// places.
+    /// Returns the statistics as a history value. It has sent and received counts for clients,
+    /// servers and both, and messages per operation as text with two decimals.
     pub fn to_value(&self, operations: u64) -> Value {
         let all = Counts {
             sent: self.servers.sent + self.clients.sent,
@@ -146,7 +145,7 @@ fn int(count: u64) -> Value {
     Value::Int(i64::try_from(count).unwrap_or(i64::MAX))
 }
 
-/// A quotient with two places.
+/// Formats `count / of`, truncated to two decimals.
 fn hundredths(count: u64, of: u64) -> String {
     let hundredths = u128::from(count) * 100 / u128::from(of.max(1));
     format!("{}.{:02}", hundredths / 100, hundredths % 100)

@@ -1,4 +1,4 @@
-//! The nodes and their network, as faults see them.
+//! Implements fault injection for a Maelstrom cluster.
 
 use std::time::Duration;
 

@@ -1,4 +1,4 @@
-//! Which nodes are to be neighbours, as the workload `broadcast` tells them.
+//! The topologies that the `broadcast` workload sends to the nodes.
 
 use std::fmt;
 use std::str::FromStr;
@@ -6,27 +6,27 @@ use std::str::FromStr;
 use faults::Name;
 use serde::{Deserialize, Serialize};
 
-/// Which nodes are to be neighbours.
+/// A graph of neighbouring nodes.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Topology {
-    /// One after the other.
+    /// A chain in node order.
     Line,
-    /// In rows of a square.
+    /// A square grid, filled row by row.
     #[default]
     Grid,
-    /// A tree in which each has at most two below it.
+    /// A tree with up to two children per node.
     #[serde(alias = "tree")]
     Tree2,
-    /// At most three.
+    /// A tree with up to three children per node.
     Tree3,
-    /// At most four.
+    /// A tree with up to four children per node.
     Tree4,
-    /// Everybody with everybody.
+    /// A complete graph.
     Total,
 }
 
-/// A name of no topology.
+/// The error for an unknown topology name.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("unknown topology {0:?} (known: line, grid, tree, tree2, tree3, tree4, total)")]
 pub struct UnknownTopology(pub String);
@@ -61,7 +61,7 @@ impl fmt::Display for Topology {
 }
 
 impl Topology {
-    /// The neighbours of each node, in the nodes' order.
+    /// Returns each node's neighbours, in node order.
     pub fn neighbours(self, nodes: &[Name]) -> Vec<(Name, Vec<Name>)> {
         let count = nodes.len();
         let of = |node: usize| -> Vec<Name> {
@@ -74,7 +74,7 @@ impl Topology {
             .collect()
     }
 
-    /// Whether two of so many nodes are neighbours, the first before the second.
+    /// Returns true if two of `count` nodes are neighbours. Requires `first < second`.
     fn joins(self, count: usize, first: usize, second: usize) -> bool {
         let below = |children: usize| (second - 1) / children == first;
         match self {

@@ -1,9 +1,9 @@
-//! `kafka`: logs under keys, to which messages are sent, and which are polled from an offset on.
+//! `kafka`: clients append messages to keyed logs and poll them from an offset.
 //!
 //! | operation | argument | result |
 //! |---|---|---|
 //! | `send` | the message; the key is the log's | `[offset message]` |
-//! | `poll` | map from log to the offset wanted first | map from log to a list of `[offset message]` |
+//! | `poll` | map from log to starting offset | map from log to a list of `[offset message]` |
 //! | `commit` | map from log to offset | nil |
 //! | `list` | list of logs | map from log to offset |
 
@@ -18,11 +18,11 @@ use super::{fresh, operation};
 use crate::CallError;
 use crate::session::{Session, json_of, list};
 
-/// Logs that are polled at once, at most.
+/// The maximum number of logs in one poll or commit.
 const POLLED_MAX: usize = 5;
-/// Logs that are polled in the end, at most.
+/// The maximum number of logs read at the end of a run.
 const FINAL_LOGS_MAX: usize = 200;
-/// Polls of one client in the end, at most.
+/// The maximum number of final polls per client.
 const FINAL_POLLS_MAX: usize = 2_000;
 
 pub(super) fn ask(session: &mut Session, operation: &Invocation) -> Result<Value, CallError> {
@@ -58,7 +58,7 @@ pub(super) fn ask(session: &mut Session, operation: &Invocation) -> Result<Value
     }
 }
 
-/// A log's name: a text, as keys of JSON objects are.
+/// Converts a log's key to a string, as JSON object keys require.
 fn name(log: &Value) -> Value {
     log.to_string().into()
 }
@@ -93,11 +93,11 @@ fn entries(
     entries.map(Value::Map)
 }
 
-/// Sends to the logs in use, and polls each from where it has read it to.
+/// A generator that sends to the active logs and polls each from its last read offset.
 pub(super) struct Consumer {
     stream: Stream,
     sent: i64,
-    /// Of each log, which offset comes next.
+    /// The next offset to read in each log.
     positions: BTreeMap<String, i64>,
     /// Logs that may have more to poll.
     open: BTreeSet<String>,
@@ -165,7 +165,7 @@ impl Generator for Consumer {
         }
     }
 
-    /// Every log that was used, from its beginning until a poll gets nothing more.
+    /// Polls each used log from the start until a poll returns nothing.
     fn next_final(&mut self, context: &Context) -> Option<Invocation> {
         if self.final_polls == 0 {
             self.positions.clear();
@@ -196,7 +196,7 @@ impl Generator for Consumer {
             return;
         }
         if let Value::Map(wanted) = &operation.value {
-            // Open are those of which there may be more.
+            // A log stays open for as long as polls return messages.
             let has_more = |log: &Value| {
                 let found = logs.iter().find(|(name, _)| name == log);
                 found.is_some_and(|(_, pairs)| pairs.as_list().is_some_and(|it| !it.is_empty()))

@@ -9,7 +9,7 @@ use super::{Challenge, fresh, operation};
 use crate::CallError;
 use crate::session::{Session, json_of, value_of};
 
-/// Updates and reads, equally often. A workload with reads ends with one.
+/// Generates updates and reads with equal probability. A workload with reads ends with one.
 pub(super) struct Keyless {
     update: &'static str,
     argument: fn(&mut Stream, i64) -> Value,
@@ -67,7 +67,7 @@ pub(super) fn generate(session: &mut Session, _: &Invocation) -> Result<Value, C
     })
 }
 
-/// An update has its element in the field `one`, and a read's answer has them all in `all`.
+/// Performs a set operation. `one` names the update's element field; `all` the read reply's list.
 pub(super) fn set(
     session: &mut Session,
     operation: &Invocation,

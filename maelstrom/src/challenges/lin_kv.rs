@@ -1,7 +1,7 @@
-//! `lin-kv`: registers of whole numbers under keys of whole numbers, which must be linearizable.
+//! `lin-kv`: linearizable integer registers with integer keys.
 //!
-//! A key that does not exist and a compare-and-set that found another value are observations, and
-//! are judged as such: a node that forgets a key, or refuses every compare-and-set, is found out.
+//! Missing-key and precondition errors are recorded as observations. The checker can therefore
+//! catch a node that forgets a key or rejects every compare-and-set.
 
 use histories::Value;
 use serde_json::{Value as Json, json};
@@ -39,7 +39,7 @@ pub(super) fn ask(session: &mut Session, operation: &Invocation) -> Result<Value
     }
 }
 
-/// An answer with one of these codes is an observation with this result.
+/// Converts an error reply with one of `codes` into the observation `result`.
 fn observed(
     called: Result<Value, CallError>,
     codes: &[i64],
@@ -51,8 +51,8 @@ fn observed(
     }
 }
 
-/// The operations of `register`. The protocol has no way to expect a missing key, so such a compare-and-set expects
-/// a value that is never written.
+/// Wraps the `register` generator. The protocol cannot express a compare-and-set that expects a
+/// missing key, so such an operation expects -1, which is never written.
 pub(super) struct Registers(pub Box<dyn Generator>);
 
 impl Generator for Registers {

@@ -18,7 +18,8 @@ pub(super) fn ask(session: &mut Session, operation: &Invocation) -> Result<Value
     session.field(&answer, "txn", expected, |txn| completed(asked, txn))
 }
 
-/// A map in Go gives 0 for a missing key. No client writes 0, so a read of it is a read of nothing.
+/// Runs a register transaction and treats a read of 0 as a missing key. Go maps return 0 for
+/// missing keys, and no client writes 0.
 pub(super) fn ask_registers(
     session: &mut Session,
     operation: &Invocation,
@@ -40,7 +41,7 @@ pub(super) fn ask_registers(
     Ok(done)
 }
 
-/// The transaction with what its reads found; `None` where it is not the one asked for.
+/// Returns the transaction with its read results, or `None` if it does not match the request.
 fn completed(asked: &[Value], answer: &Json) -> Option<Value> {
     let steps = answer.as_array()?;
     if steps.len() != asked.len() {

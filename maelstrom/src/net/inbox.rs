@@ -1,28 +1,28 @@
-//! What is on its way into one node.
+//! A node's queue of incoming messages.
 
 use std::sync::mpsc::{SyncSender, TrySendError};
 
 use crate::link::Dropped;
 use crate::message::Message;
 
-/// Messages that wait for a node's answer to `init`, at most.
+/// The maximum number of messages held until a node answers `init`.
 const HELD_MAX: usize = 100_000;
 
 /// The inbox of a node that is up, or is about to start for the first time.
 #[derive(Default)]
 pub(super) struct Inbox {
-    /// None until the node's process is there.
+    /// `None` until the node's process has started.
     pub pipe: Option<SyncSender<String>>,
     /// Whether it has answered `init`.
     pub is_ready: bool,
     /// Whether it has sent a message.
     pub has_sent: bool,
-    /// What came before it was ready.
+    /// Messages that arrived before it was ready.
     pub held: Vec<Message>,
 }
 
 impl Inbox {
-    /// Hands a message to the node, or holds it; tells whether the node got it.
+    /// Delivers or holds a message. Returns true if it was delivered.
     pub fn put(&mut self, message: &Message, is_init: bool) -> Result<bool, Dropped> {
         // A node may ask a service while it handles `init`, and wait for the answer.
         let is_awaited = self.has_sent && message.is_reply();

@@ -7,7 +7,7 @@ use super::*;
 use crate::message::body;
 use crate::{Latency, LatencyDist};
 
-/// A network of two nodes that nobody delivers for: time is what the test says it is.
+/// Creates a two-node network without a delivery thread, so that the test controls time.
 fn state(mean_ms: u64) -> (State, Receiver<String>) {
     let latency = Latency {
         mean_ms,
@@ -142,7 +142,7 @@ fn a_held_message_keeps_none_waiting_and_goes_on_when_the_fault_is_healed() {
     };
     state.set_rules(2_000_000, &[rule(2, "n0", "n1", reorder)]);
     send(&mut state, 2, 2);
-    // A rule of another fault stays, and so does what it holds.
+    // Adding another fault keeps the existing rule and its held message.
     let cut = Treatment::Cut { flap_period_ms: 0 };
     let stays = rule(2, "n0", "n1", reorder);
     state.set_rules(3_000_000, &[stays, rule(3, "n1", "n0", cut)]);
@@ -180,7 +180,7 @@ fn services_answer_over_the_network() {
     state.send(0, Message::new("n0".into(), "lin-kv".into(), write));
     state.run_due(19_999_999);
     state.run_due(20_000_000);
-    // Due at 10 ms, answered at once, and due again 10 ms after that was noticed.
+    // The request is due at 10 ms. The reply is due 10 ms after the request's actual delivery.
     state.run_due(40_000_000);
     let line = answers.try_recv().expect("an answer");
     let answer = Message::parse(line.trim_end()).expect("a message");

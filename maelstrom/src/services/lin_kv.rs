@@ -1,4 +1,4 @@
-//! `lin-kv`: a linearizable key-value store, one map.
+//! `lin-kv`: a linearizable key-value store backed by a single map.
 
 use std::collections::BTreeMap;
 

@@ -1,4 +1,4 @@
-//! `lin-tso`: timestamps, each greater than all before.
+//! `lin-tso`: a source of strictly increasing timestamps.
 
 use serde_json::{Value as Json, json};
 

@@ -1,7 +1,7 @@
 //! `lww-kv`: an eventually consistent key-value store in which the last write wins.
 //!
-//! Before each request one replica, drawn by chance, learns what another knows; then one answers.
-//! Which write is the last is said by a Lamport clock, and among equals by the replica's number.
+//! Before each request, a random replica may merge in another's state. A random replica then serves
+//! the request. Writes are ordered by Lamport clock, with ties broken by replica number.
 
 use std::collections::BTreeMap;
 
@@ -11,7 +11,6 @@ use serde_json::Value as Json;
 use super::{Request, Service, error_body};
 use crate::message::Body;
 
-/// How many replicas there are.
 const REPLICAS: u64 = 2;
 
 #[derive(Debug)]
@@ -23,7 +22,7 @@ pub(super) struct LwwKv {
 #[derive(Debug, Clone, Default)]
 struct Replica {
     clock: u64,
-    /// Of each key, when it was written, by which replica, and what.
+    /// Each key's Lamport timestamp, writing replica and value.
     values: BTreeMap<String, (u64, u64, Json)>,
 }
 

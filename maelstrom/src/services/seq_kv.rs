@@ -1,8 +1,8 @@
 //! `seq-kv`: a sequentially consistent key-value store.
 //!
-//! It remembers its last states. A request is answered by one of them, drawn by chance, but never by
-//! one older than the sender has seen; if it would change anything, by the newest, which all of a
-//! sender's later requests see then.
+//! The store keeps its recent states. It serves a request from a random one that is no older than
+//! the last state the sender saw. A request that would change that state runs against the newest
+//! one instead, and the sender's later requests see the result.
 
 use std::collections::BTreeMap;
 
@@ -12,7 +12,7 @@ use serde_json::Value as Json;
 use super::{Request, Service, error_body};
 use crate::message::Body;
 
-/// How many states are remembered.
+/// The number of recent states kept.
 const STATES_MAX: u64 = 32;
 
 #[derive(Debug)]
@@ -20,8 +20,8 @@ pub(super) struct SeqKv {
     stream: Stream,
     /// The number of the newest state; it rises by one with each change.
     newest: u64,
-    /// Of each key, since which state it has which value, oldest first. Values that no remembered
-    /// state has any more are forgotten.
+    /// Each key's versions as `(first state, value)`, oldest first. A write prunes the key's
+    /// versions that no retained state uses.
     values: BTreeMap<String, Vec<(u64, Json)>>,
     /// The newest state that each sender has seen.
     seen: BTreeMap<String, u64>,
