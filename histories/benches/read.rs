@@ -1,9 +1,9 @@
-//! What reading a history costs: nanoseconds an event, and the most memory the process took.
+//! Measures the time per event and the peak memory of reading a history.
 //!
-//! `cargo bench -p histories --bench read`, or with `-- EVENTS` for another length. The history is
-//! made by a seeded generator: 50 clients on 20 keys, half of them reads, unique values, one
-//! operation in a hundred of unknown outcome. Every measurement is a process of its own, so that
-//! its peak is its own; the files are in the page cache.
+//! Run `cargo bench -p histories --bench read`, adding `-- EVENTS` for another length. The seeded
+//! history has 50 clients, 20 keys, 50% reads, unique values and 1% unknown outcomes. Each
+//! measurement runs in a separate process to isolate its peak memory. The files are in the page
+//! cache.
 
 use std::error::Error;
 use std::fs::{self, File};
@@ -31,7 +31,7 @@ fn main() -> Result<(), Box<dyn Error>> {
         .find_map(|arg| arg.parse().ok())
         .unwrap_or(EVENTS);
     let temporary = tempfile::tempdir()?;
-    // `--into FOLDER` keeps the files, for a look with other tools.
+    // `--into FOLDER` keeps the files for inspection.
     let kept = args.iter().position(|arg| arg == "--into");
     let kept = kept.and_then(|at| args.get(at + 1)).map(Path::new);
     let folder = kept.unwrap_or(temporary.path());
@@ -53,7 +53,7 @@ fn main() -> Result<(), Box<dyn Error>> {
     Ok(())
 }
 
-/// Reads the file in a process of its own, several times.
+/// Measures the file in several child processes and prints the results.
 fn report(name: &str, path: &Path, events: usize) -> Result<(), Box<dyn Error>> {
     let mut rounds = Vec::new();
     for _ in 0..ROUNDS {
@@ -94,7 +94,7 @@ fn report(name: &str, path: &Path, events: usize) -> Result<(), Box<dyn Error>> 
     Ok(())
 }
 
-/// Reads the file once and prints: nanoseconds to read, to pair, KiB at most, bytes of columns.
+/// Reads the file once. Prints read time (ns), pairing time (ns), peak KiB and column bytes.
 fn measure(path: &Path) -> Result<(), Box<dyn Error>> {
     let start = Instant::now();
     let history = read_file(path, None)?;
@@ -115,7 +115,7 @@ fn measure(path: &Path) -> Result<(), Box<dyn Error>> {
     Ok(())
 }
 
-/// The most memory this process ever had.
+/// Returns this process's peak resident memory.
 fn peak_kib() -> Result<u64, Box<dyn Error>> {
     let status = fs::read_to_string("/proc/self/status")?;
     let line = status.lines().find_map(|line| line.strip_prefix("VmHWM:"));
@@ -123,7 +123,7 @@ fn peak_kib() -> Result<u64, Box<dyn Error>> {
     Ok(number.ok_or("no VmHWM")?.parse()?)
 }
 
-/// A history of so many events.
+/// Generates a history of `count` events.
 fn generate(count: usize) -> History {
     let mut chance = Chance(7);
     let mut events = Events::new();
@@ -201,7 +201,7 @@ fn generate(count: usize) -> History {
     }
 }
 
-/// Numbers by chance (splitmix64), the same in every run.
+/// A deterministic splitmix64 generator.
 struct Chance(u64);
 
 impl Chance {

@@ -1,9 +1,9 @@
-//! What recording costs the client's loop: nanoseconds an event on the caller's side, with one
-//! caller and with ten at once, the writer's thread running beside them and writing to a file.
+//! Measures the caller's cost per recorded event, with one caller and with ten, while the writer
+//! thread writes to a file.
 //!
-//! `cargo bench -p histories --bench recorder`. First the cost with callers that pause between
-//! operations, as a client does that waits for a server; then what the writer can bear: events a
-//! second when the callers never pause and wait for room in the queue.
+//! Run `cargo bench -p histories --bench recorder`. The first figure is the cost when callers pause
+//! between operations, like clients waiting for a server. The second is the writer's throughput in
+//! events per second, when callers never pause and block on the full queue.
 
 use std::error::Error;
 use std::path::Path;
@@ -57,7 +57,7 @@ fn main() -> Result<(), Box<dyn Error>> {
     Ok(())
 }
 
-/// A recorder that writes to a file, with the clock of a run.
+/// Starts a recorder that writes to a file and uses the monotonic clock, as a run does.
 fn start(path: &Path) -> Result<Recorder, Box<dyn Error>> {
     let started = Instant::now();
     let clock = move || started.elapsed().as_nanos() as u64;
@@ -69,7 +69,7 @@ fn start(path: &Path) -> Result<Recorder, Box<dyn Error>> {
     )?)
 }
 
-/// The median, and between what it lies.
+/// Formats the median and range.
 fn show(mut rounds: Vec<f64>) -> String {
     rounds.sort_by(f64::total_cmp);
     let (least, median, most) = (
@@ -80,7 +80,7 @@ fn show(mut rounds: Vec<f64>) -> String {
     format!("{median:.0} ({least:.0} to {most:.0})")
 }
 
-/// The time a caller spends in the recorder for one event, in nanoseconds.
+/// Returns the mean time that a caller spends in the recorder per event, in nanoseconds.
 fn ns_per_event(
     recorder: &Recorder,
     callers: usize,

@@ -1,15 +1,15 @@
-//! The binary format: what a file looks like, what is read of a damaged one.
+//! Tests the binary format's layout and its handling of damaged files.
 
 use histories::{
     CHUNK_EVENTS_MAX, Event, EventType, Format, Header, History, Process, RunInfo, Value,
     write_binary,
 };
 
-/// How long the magic number and the version are, and what stands before a frame's payload.
+/// The size of the magic number and version. `FRAME` is the size of a frame header.
 const BEGINNING: usize = 12;
 const FRAME: usize = 20;
 
-/// Reads and writes of two clients, with all there can be in an event.
+/// Generates reads by two clients, using every event field.
 fn history(events: usize) -> History {
     let event = |position: usize| Event {
         index: position as u64,
@@ -44,7 +44,7 @@ fn written(history: &History) -> Vec<u8> {
     bytes
 }
 
-/// Where the frames begin.
+/// Returns the offset of each frame.
 fn frames(bytes: &[u8]) -> Vec<usize> {
     let mut frames = vec![BEGINNING];
     loop {
@@ -77,7 +77,7 @@ fn several_chunks() {
     assert_eq!(again.events.line(0), None);
 }
 
-/// Torn anywhere, the chunks before are read; torn between chunks, nothing shows it.
+/// A truncated file yields its complete chunks. A cut between chunks cannot be detected.
 #[test]
 fn torn() {
     let history = history(CHUNK_EVENTS_MAX + 10);
@@ -124,7 +124,7 @@ fn damaged() {
         &damage(bytes.len() - 1),
         "h: chunk 1, events 65536 to 65545, is damaged: its checksum is wrong",
     );
-    // The length of a frame is not trusted: a wrong one would make the rest look torn.
+    // A frame's length is checksummed, because a wrong one would make the rest look torn.
     refused(
         &damage(frames[2] + 10),
         "h: chunk 1, events 65536 to ?, is damaged: its checksum is wrong",
@@ -145,7 +145,7 @@ fn damaged() {
     );
 }
 
-/// A frame with right checksums and these contents, after a good header.
+/// Builds a file with a valid header and one arbitrary chunk frame with correct checksums.
 fn forged(events: u32, flags: u8, payload: &[u8]) -> Vec<u8> {
     let mut bytes = written(&History::default());
     let begin = bytes.len();
@@ -159,7 +159,7 @@ fn forged(events: u32, flags: u8, payload: &[u8]) -> Vec<u8> {
     bytes
 }
 
-/// Right checksums prove nothing: what a chunk claims is checked before memory is asked for.
+/// A chunk's counts are validated before allocating, even if its checksums are correct.
 #[test]
 fn forged_chunks() {
     refused(
@@ -187,7 +187,7 @@ fn forged_chunks() {
             format!("h: chunk 0, events 0 to {events}: expected {expected}, found something else");
         refused(&forged(events, 0, payload), &message);
     }
-    // One event whose operation is a name that the chunk does not have.
+    // One event that refers to an operation name missing from the chunk.
     let mut payload = vec![0, 0, 0, 0];
     payload.extend_from_slice(&[0; 8]);
     payload.push(0);

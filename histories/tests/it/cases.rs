@@ -1,12 +1,12 @@
-//! Histories that others recorded, where they lie beside the repository: they are read whole, in
-//! the format that is expected, and counted. The counts were taken from the files by other means.
+//! Reads third-party histories stored next to the repository, and checks their formats and event
+//! counts. The expected counts were obtained independently.
 
 use std::fs;
 use std::path::{Path, PathBuf};
 
 use histories::{FailedCas, Format, History, Outcome, Process, compare, read_file, write_jsonl};
 
-/// File; invocations, ok, fail, info of clients; events of the nemesis.
+/// For each file: the counts of client `invoke`, `ok`, `fail` and `info`, and of nemesis events.
 const COUNTS: [(&str, [usize; 5]); 16] = [
     ("knossos/cas-register/bad-bad-analysis.edn", [9, 7, 0, 0, 0]),
     (
@@ -56,7 +56,7 @@ const COUNTS: [(&str, [usize; 5]); 16] = [
     ("elle/paper-example.edn", [4, 4, 0, 0, 0]),
 ];
 
-/// All logs of etcd together.
+/// The number of etcd logs. `ETCD_COUNTS` sums their events.
 const ETCD_LOGS: usize = 50;
 const ETCD_COUNTS: [usize; 5] = [4177, 2655, 884, 638, 0];
 
@@ -83,7 +83,7 @@ fn every_case_is_read_and_counted() {
     assert_eq!((logs, sum), (ETCD_LOGS, ETCD_COUNTS));
 }
 
-/// Reads a file in two ways, writes it in our format, reads that, and counts.
+/// Checks a file's format detection and round trips, and returns its event counts.
 fn counts(path: &Path, format: Format) -> [usize; 5] {
     let bytes = fs::read(path).expect("a readable case");
     assert_eq!(
@@ -140,7 +140,7 @@ fn counts(path: &Path, format: Format) -> [usize; 5] {
     ]
 }
 
-/// Writes a history in a format that can express it, and reads that again.
+/// Round-trips a history through `format`, if the format can express it.
 fn there_and_back(history: &History, format: Format) {
     let mut bytes = Vec::new();
     if histories::write(history, format, &mut bytes).is_err() {
@@ -155,7 +155,7 @@ fn there_and_back(history: &History, format: Format) {
     }
 }
 
-/// The folder of cases; it may be absent, but not where everything must be tested.
+/// Returns the directory of cases. It may be absent, except in CI.
 fn cases() -> Option<PathBuf> {
     let cases = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../shared/cases");
     if cases.is_dir() {

@@ -1,10 +1,10 @@
-//! Histories that contradict themselves, and some that only look as if they did.
+//! Tests validation on inconsistent histories, and on unusual but consistent ones.
 
 use histories::{History, Outcome};
 
 use crate::{read, refused};
 
-/// Lines of `process type f [key]`; `@time` where it is not the position.
+/// Builds JSON lines from `process type f [key]` entries. `@time` overrides the default time.
 fn jsonl(script: &str) -> String {
     let mut text = String::new();
     for (index, line) in script.split(", ").enumerate() {
@@ -75,7 +75,7 @@ fn contradictions() {
     }
 }
 
-/// What we recorded ourselves is in order: where it is not, the file is damaged.
+/// Whitewater records times in order, so a backward step means that the file is damaged.
 #[test]
 fn our_own_time_never_steps_back() {
     let header = "{\"format\":\"whitewater-history\",\"version\":1}\n";
@@ -95,7 +95,7 @@ fn the_index_must_grow() {
     }
 }
 
-/// A process that goes on after `info`: the old operation stays open for ever.
+/// A process may continue after `info`. The old operation's outcome remains unknown.
 #[test]
 fn a_process_that_goes_on() {
     let text = jsonl("0 invoke write, 0 info write, 0 invoke read, 0 ok read, 1 invoke read");
@@ -119,7 +119,7 @@ fn the_nemesis_may_do_as_it_likes() {
     assert_eq!(read(&text, None).expect("consistent").operations().len(), 1);
 }
 
-/// A history that was not read from a file names indexes.
+/// Errors use indexes if the history has no source lines.
 #[test]
 fn in_memory() {
     let history = read(&jsonl("0 invoke read, 0 ok read"), None).expect("consistent");

@@ -123,7 +123,7 @@ fn what_is_no_value() {
     }
 }
 
-/// However deep the nesting, and whatever it is made of: an error, and no overflow of the stack.
+/// Deep nesting of any kind gives an error, not a stack overflow.
 #[test]
 fn deep_nesting_is_an_error() {
     let nested = |depth: usize| "[".repeat(depth) + &"]".repeat(depth);
@@ -153,7 +153,7 @@ const OPS: [&str; 3] = [
     "#knossos.op.Op ^:m {:type :info :process 0 :f :cas :value :timed-out :index 9 :time 20}",
 ];
 
-/// Every shape of the same history reads the same.
+/// All layouts of a history give the same events.
 #[test]
 fn shapes() {
     let expected = read(&OPS.join("\n"), None).expect("a stream");
@@ -272,7 +272,7 @@ fn what_is_refused() {
     }
 }
 
-/// Without `:f` all are transactions; one alone without it is an error.
+/// Unnamed client operations are transactions, but a nemesis event still needs `:f`.
 #[test]
 fn transactions_without_a_name() {
     let text = "{:process 3 :type :invoke :value [[:r 1]]}\n\
@@ -322,7 +322,7 @@ fn porcupine_kv() {
     );
 }
 
-/// Cut anywhere, a list is an error, and a stream is its whole operations or an error.
+/// A truncated list is an error. A truncated stream yields its complete operations or an error.
 #[test]
 fn truncation_at_every_byte() {
     let list = format!("[{}]", OPS.join("\n"));

@@ -1,10 +1,10 @@
-//! What other recorders and other people do to histories: each is read as it is meant, and said.
+//! Tests that quirks in foreign and hand-edited histories are repaired and noted.
 
 use histories::{Format, History, Outcome, Process, Value};
 
 use crate::{read, refused};
 
-/// The same two operations in EDN, and in JSON one a line.
+/// The same two operations in EDN and in JSON lines.
 const EDN: [&str; 4] = [
     "{:process 0, :type :invoke, :f :write, :value 1}",
     "{:process 0, :type :ok, :f :write, :value 1}",
@@ -18,7 +18,7 @@ const JSON: [&str; 4] = [
     r#"{"process":1,"type":"ok","f":"read","value":1}"#,
 ];
 
-/// The operations with these times, and an index where one is given.
+/// Adds times to the events, and indexes if `indexed` is set.
 fn stamped(operations: [&str; 4], times: [u64; 4], indexed: bool) -> String {
     let is_json = operations[0].contains('"');
     let rows = operations.into_iter().zip(times).enumerate();
@@ -37,7 +37,7 @@ fn times(history: &History) -> &[u64] {
     history.events.times_ns()
 }
 
-/// Threads stamp an event, log it and then send it: the order of the log is the true one.
+/// Threads stamp an event, log it and then send it, so the log order is authoritative.
 #[test]
 fn time_that_steps_back() {
     for operations in [EDN, JSON] {
@@ -47,7 +47,7 @@ fn time_that_steps_back() {
         let note = "time steps back once, by up to 100 ns: the order of the file counts";
         assert_eq!(history.notes(), [note]);
     }
-    // What is equal stays so; what was moved makes room.
+    // Ties are preserved. An adjusted time pushes later ones forward.
     let rows = [
         ([5, 9, 9, 9], [5, 9, 9, 9], 0),
         ([9, 7, 8, 9], [9, 10, 11, 12], 1),
@@ -65,8 +65,8 @@ fn time_that_steps_back() {
     }
 }
 
-/// No race takes a second: a file with such answers is in another order than its events, unless they
-/// have an index.
+/// No race explains a response that steps back by over a second. Such a file is rejected as out of
+/// order, unless its events have indexes.
 #[test]
 fn time_that_steps_back_too_far() {
     let times = [9_000_000_000, 9_000_000_001, 5_000_000_000, 5_000_000_001];
@@ -77,7 +77,7 @@ fn time_that_steps_back_too_far() {
          in another order (hint: sort them by time; or leave the times out, or give every event its \
          index, where the order of the file is the true one)",
     );
-    // Jepsen's invocations may have the time for which they were planned.
+    // Jepsen's invocations may carry their scheduled time.
     let planned = [9_000_000_000, 9_000_000_001, 5_000_000_000, 9_000_000_002];
     let history = read(&stamped(EDN, planned, false), None).expect("planned earlier");
     assert!(
@@ -93,7 +93,7 @@ fn time_that_steps_back_too_far() {
     );
 }
 
-/// Where every event has the same time, nobody would know which came first.
+/// If all times are equal they give no order, so the indexes replace them.
 #[test]
 fn times_that_say_nothing() {
     let history = read(&stamped(EDN, [7; 4], false), None).expect("without times");
@@ -101,8 +101,7 @@ fn times_that_say_nothing() {
     assert_eq!(history.notes().len(), 1);
 }
 
-/// Goal: JSON is the same however it is laid out, in the format it is recognised to be and in both that
-/// can be named.
+/// JSON layout does not affect the result, with detection or with either explicit JSON format.
 #[test]
 fn json_as_tools_print_it() {
     let header = r#"{"format":"whitewater-history","version":1,"run":{"seed":7}}"#;
@@ -137,7 +136,7 @@ fn json_as_tools_print_it() {
     }
 }
 
-/// Who got further says what is wrong.
+/// The error comes from the reader that got further.
 #[test]
 fn errors_of_json_that_is_laid_out_otherwise() {
     refused(
@@ -152,7 +151,7 @@ fn errors_of_json_that_is_laid_out_otherwise() {
     );
 }
 
-/// As after one of an array's pieces was cut out, or as a configuration file allows.
+/// Extra commas and comments are accepted, as found in array excerpts and configuration files.
 #[test]
 fn commas_too_many_and_comments() {
     let rows = [
@@ -174,7 +173,7 @@ fn commas_too_many_and_comments() {
     }
 }
 
-/// A log from which only the answers were kept.
+/// A log of only completions gets synthetic invocations.
 #[test]
 fn completions_without_invocations() {
     for text in [
@@ -211,7 +210,7 @@ fn completions_without_invocations() {
     assert_eq!(history.operations().get(1).input, Value::Int(2));
 }
 
-/// Jepsen's clients log the dequeues of a drain as ends of the drain.
+/// Jepsen's clients log each dequeue of a drain as a completion of `drain`.
 #[test]
 fn dequeues_within_a_drain() {
     let op = |kind: &str, f: &str, value: &str| {
@@ -231,7 +230,7 @@ fn dequeues_within_a_drain() {
     assert_eq!(operations[0].output, Value::Int(5));
 }
 
-/// Systems answer in another form than they are asked in.
+/// A system may return a number in a different form from the one written.
 #[test]
 fn numbers_in_two_forms() {
     let text = "{:process 0, :type :invoke, :f :write, :value 5}\n\
@@ -254,8 +253,8 @@ fn numbers_in_two_forms() {
     }
 }
 
-/// Goal: a history that was sorted by something else is read in the order of its indexes; where they
-/// count something else, such as the events of one process, in the order of the file.
+/// A history sorted by another field is read in index order. If indexes repeat, for example because
+/// they are per process, it is read in file order.
 #[test]
 fn indexes_in_another_order() {
     let op = |index: u32, operation: &str| operation.replace('}', &format!(", :index {index}}}\n"));
@@ -273,7 +272,7 @@ fn indexes_in_another_order() {
     assert!(history.notes()[0].starts_with("indexes come up again"));
 }
 
-/// In Elle's examples one process does everything; whether it did is for the reader to know.
+/// A history without processes is read as one process, as in Elle's examples. A note says so.
 #[test]
 fn one_process_that_is_not_named() {
     let text = EDN
@@ -285,7 +284,7 @@ fn one_process_that_is_not_named() {
     assert_eq!(history.events.get(3).process, Process::Client(0));
 }
 
-/// Operations that overlap are told apart by name and value.
+/// Overlapping operations are paired by name and value.
 #[test]
 fn overlapping_operations_without_processes() {
     let text = "{:type :invoke :f :read :value nil}\n\
@@ -303,7 +302,7 @@ fn overlapping_operations_without_processes() {
     assert_eq!(ends, [4, 5, 3]);
 }
 
-/// Programs that count in floating-point numbers write times so.
+/// Times may be rounded floating-point numbers, but indexes may not.
 #[test]
 fn times_that_were_rounded() {
     let event = |field: &str| {
@@ -315,7 +314,7 @@ fn times_that_were_rounded() {
     assert!(read(&event("index"), None).is_err(), "an index is exact");
 }
 
-/// Types are words: their case and the space around them say nothing.
+/// Event types ignore case and surrounding whitespace.
 #[test]
 fn types_in_capitals() {
     let text = JSON.join("\n").replace("\"ok\"", "\" OK \"");

@@ -1,4 +1,4 @@
-//! From one format into another, Elle's JSON, and keys in tuples.
+//! Tests format conversion, Elle's JSON and `[key value]` tuples.
 
 use histories::{Event, FailedCas, Format, History, Process, Tuples, Value, compare, left_out};
 
@@ -10,7 +10,7 @@ fn written(history: &History, format: Format) -> Result<Vec<u8>, String> {
     Ok(bytes)
 }
 
-/// Writes, reads in the named format and in the one it is recognised to be, and compares.
+/// Round-trips a history, both with an explicit format and with detection.
 #[track_caller]
 fn there_and_back(history: &History, format: Format) {
     let bytes = written(history, format).expect("expressible");
@@ -23,7 +23,7 @@ fn there_and_back(history: &History, format: Format) {
     }
 }
 
-/// All that a history of ours can hold.
+/// A native history with a header, all event fields and edge-case values.
 const OURS: &str = concat!(
     r#"{"format":"whitewater-history","version":1,"run":{"model":"kv","nodes":["n1"],"seed":3}}"#,
     "\n",
@@ -79,7 +79,7 @@ fn all_of_ours_survives() {
     }
 }
 
-/// What every format can say, and what each of the poorer ones cannot.
+/// The limited formats round-trip the histories they can express, and reject the rest.
 #[test]
 fn the_poorer_formats() {
     let kv = "{:process 0, :type :invoke, :f :put, :key \"a b\", :value \"x\\\"\\n\"}\n\
@@ -126,7 +126,7 @@ fn the_poorer_formats() {
     );
 }
 
-/// What is left out of the poorer formats is said.
+/// `left_out` lists the data that a format omits.
 #[test]
 fn left_out_is_told() {
     let text = OURS
@@ -154,7 +154,7 @@ fn left_out_is_told() {
     );
 }
 
-/// What is read back as something else is found by reading it.
+/// `compare` detects changed, missing and extra events.
 #[test]
 fn what_differs_is_found() {
     let history = read(OURS, None).expect("ours");
@@ -242,7 +242,7 @@ fn elle_json() {
     refused("7", named, "h:1:1: expected a JSON object, `{`, found `7`");
 }
 
-/// Cut anywhere, an array is an error.
+/// A truncated array is always an error.
 #[test]
 fn elle_json_truncated_at_every_byte() {
     let text = "[{\"process\":0,\"type\":\"invoke\",\"f\":\"r\"},{\"process\":0,\"type\":\"ok\",\"f\":\"r\"}]";
@@ -253,7 +253,7 @@ fn elle_json_truncated_at_every_byte() {
     }
 }
 
-/// An EDN history of operations `process type f value`.
+/// Builds an EDN history from `process type f value` entries.
 fn edn(ops: &[&str]) -> History {
     let map = |op: &&str| {
         let mut words = op.splitn(4, ' ');
@@ -302,7 +302,7 @@ fn tuples_are_recognised_only_where_nothing_else_is_meant() {
             ],
             Tuples::No,
         ),
-        // Of every workload, not only of registers.
+        // Detection also works for workloads other than registers.
         (
             &["0 invoke add [7 1]", "1 invoke read [7 nil]"],
             Tuples::Surely,
@@ -319,7 +319,7 @@ fn tuples_are_recognised_only_where_nothing_else_is_meant() {
             Tuples::Surely,
         ),
         (&["0 invoke read [[:r 1 nil] [:r 2 nil]]"], Tuples::No),
-        // A set of lists of two.
+        // A set whose elements are pairs.
         (&["0 invoke add [7 1]", "1 invoke read nil"], Tuples::No),
         (&["0 invoke add [7 1]"], Tuples::Perhaps),
     ];
@@ -328,7 +328,7 @@ fn tuples_are_recognised_only_where_nothing_else_is_meant() {
     }
 }
 
-/// Some clients of sets answer with the elements alone.
+/// Some set clients return the elements without the key.
 #[test]
 fn answers_without_their_key() {
     let mut history = edn(&[
@@ -339,7 +339,7 @@ fn answers_without_their_key() {
         "0 invoke read [0 nil]",
         "0 ok read [0 1 2]",
     ]);
-    // It may also be a set of lists that lost all of them.
+    // This could also be a set of pairs that lost all its elements.
     assert_eq!(history.tuples(), Tuples::Perhaps);
     history.split_tuples().expect("tuples");
     let operations = history.operations().to_vec();

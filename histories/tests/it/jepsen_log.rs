@@ -4,7 +4,7 @@ use histories::{EventType, FailedCas, Format, Outcome, Process, Value};
 
 use crate::{lines, read, refused};
 
-/// Log lines as several versions of Jepsen print them, other lines between.
+/// Operations as several Jepsen versions log them, mixed with unrelated lines.
 const LOG: &str = "\
 INFO  jepsen.core - Running test: etcd\n\
 2015-01-01 12:00:00,123{GMT}\tINFO\t[jepsen worker 3] jepsen.util: 3\t:invoke\t:read\tnil\n\
@@ -48,7 +48,7 @@ fn operations_between_chatter() {
     assert_eq!(operations.get(2).outcome, Outcome::Info);
 }
 
-/// In this format a failed compare-and-set has looked; the caller may decide otherwise.
+/// In this format a failed compare-and-set is an observation. The caller can override that.
 #[test]
 fn a_failed_cas_is_an_observation() {
     let text = "0\t:invoke\t:cas\t[1 2]\n0\t:fail\t:cas\t[1 2]\n\
@@ -70,7 +70,7 @@ fn a_failed_cas_is_an_observation() {
     assert_eq!(outcomes(&history), [no.clone(), yes, no]);
 }
 
-/// A damaged line is never taken for one about something else.
+/// A damaged operation is never skipped as an unrelated line.
 #[test]
 fn damaged_lines() {
     let rows = [
@@ -121,7 +121,7 @@ fn damaged_lines() {
     }
 }
 
-/// Without its newline a last value may be half of it.
+/// Without a final newline, the last value may be truncated.
 #[test]
 fn a_last_line_without_newline() {
     let cut = "h:1: is cut off: the last line has no newline at its end, so that its value may be \
@@ -135,7 +135,7 @@ fn a_last_line_without_newline() {
     for line in [
         "0\t:invoke\t:read\tnil",
         "0\t:invoke\t:cas\t[1 2]",
-        // Nothing in the file goes on from 1.
+        // No other value in the file starts with 1.
         "0\t:invoke\t:write\t1",
     ] {
         let history = read(line, None).expect(line);
@@ -143,8 +143,8 @@ fn a_last_line_without_newline() {
     }
 }
 
-/// Goal: what was copied from an issue or a terminal is read: spaces for tabs, a reason at the end,
-/// no last newline.
+/// Text pasted from an issue or terminal is accepted: spaces instead of tabs, trailing reasons and
+/// no final newline.
 #[test]
 fn pasted_text() {
     let text = "  3 :invoke :write 87\n  3 :info   :write 87 :timeout\n\
@@ -154,7 +154,7 @@ fn pasted_text() {
     assert_eq!(operations[0].error.as_deref(), Some("timeout"));
     assert_eq!(operations[1].outcome, Outcome::Fail);
     assert_eq!(operations[2].output, Value::Int(8));
-    // An answer has no reason: the value may be two.
+    // An `ok` has no reason field, so the extra token could be a second value.
     refused(
         &format!("{text} 7\n"),
         None,
@@ -170,7 +170,7 @@ fn a_log_of_nothing() {
     refused("INFO hello\n", Some(Format::JepsenLog), message);
 }
 
-/// Cut anywhere, a log is never read as if other things had happened.
+/// A truncated log yields a prefix of its events or an error.
 #[test]
 fn truncation_at_every_byte() {
     let whole = read(LOG, None).expect("a log").events;
@@ -179,7 +179,7 @@ fn truncation_at_every_byte() {
             Ok(mut history) => {
                 let count = history.events.len();
                 let beginning: Vec<_> = whole.iter().take(count).collect();
-                // Which reason a failure or an unknown outcome has changes nothing.
+                // The reason for a `fail` or `info` may differ, because it does not affect the outcome.
                 let mut events: Vec<_> = history.events.iter().collect();
                 if let (Some(last), Some(cut)) = (beginning.last(), events.last_mut())
                     && (last.kind == EventType::Info || cut.error.is_some())

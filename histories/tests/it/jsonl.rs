@@ -1,11 +1,11 @@
-//! Our own format: what a file looks like, what is read of a damaged one.
+//! Tests the JSON lines format's layout and its handling of damaged files.
 
 use histories::write_jsonl;
 use histories::{Event, EventType, FailedCas, Format, Header, History, Process, RunInfo, Value};
 
 use crate::{lines, read, refused};
 
-/// What [`history`] looks like in a file.
+/// The expected serialization of [`history`].
 const GOLDEN: &str = concat!(
     r#"{"format":"whitewater-history","version":1,"run":{"system":"raft-kv","#,
     r#""workload":"register","model":"cas-register","nodes":["n1","n2"],"clients":10,"#,
@@ -80,7 +80,7 @@ fn golden() {
     assert_eq!(lines(&again), [2, 3, 4]);
 }
 
-/// Cut at every byte: the whole lines before the cut, or a clear error.
+/// A file truncated at any byte yields its complete lines or a clear error.
 #[test]
 fn truncation_at_every_byte() {
     for format in [None, Some(Format::Jsonl)] {
@@ -109,7 +109,7 @@ fn truncation_at_every_byte() {
     }
 }
 
-/// A last line torn within a character of several bytes is torn like any other.
+/// A last line cut inside a multi-byte character counts as torn.
 #[test]
 fn torn_within_a_character() {
     let text = "{\"process\":0,\"type\":\"invoke\",\"f\":\"w\",\"value\":\"é";
@@ -147,7 +147,7 @@ fn a_torn_middle_is_an_error() {
         None,
         "h:1:14: expected a name in quotes, found `,`",
     );
-    // What no tearing leaves behind is an error also at the end.
+    // Damage that truncation cannot cause is an error, even on the last line.
     let garbage = format!("{}\n{}\n}}", lines[0], lines[1]);
     refused(
         &garbage,
@@ -171,7 +171,7 @@ fn without_header() {
     );
 }
 
-/// How a failed cas is meant survives being written in our format.
+/// The meaning of a failed `cas` survives a round trip.
 #[test]
 fn failed_cas_is_kept() {
     let history = History {

@@ -1,4 +1,4 @@
-//! The histories crate from outside: what it reads, writes, records and refuses.
+//! Integration tests for reading, writing and recording histories.
 
 mod binary;
 mod cases;
@@ -17,12 +17,12 @@ mod wrapping;
 
 use histories::{Format, History, ReadError};
 
-/// Reads `text` under the name `h`, in the given format or in the one it is recognised to be.
+/// Reads `text` under the name `h`. Detects the format if `format` is `None`.
 fn read(text: &str, format: Option<Format>) -> Result<History, ReadError> {
     histories::read("h", text.as_bytes(), format)
 }
 
-/// The lines that the events of a history were read from.
+/// Returns the source line of each event.
 fn lines(history: &History) -> Vec<u32> {
     let positions = 0..history.events.len();
     positions

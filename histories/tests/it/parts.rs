@@ -1,4 +1,4 @@
-//! A history read in parts is the history read whole.
+//! Checks that reading a history in parts matches reading it whole.
 
 use std::collections::BTreeSet;
 

@@ -1,5 +1,5 @@
-//! Positions in the system's log: recorded, written, read, and passed over where a field of that
-//! name means something else.
+//! Tests that log positions are recorded, written and read, and that unrelated fields with the same
+//! names are ignored.
 
 use std::fs;
 use std::path::Path;
@@ -12,7 +12,7 @@ use histories::{
 
 use crate::read;
 
-/// A file of the fuzzer's corpus.
+/// Loads a file from the fuzz corpus.
 fn stored(name: &str) -> (Vec<u8>, History) {
     let corpus = Path::new(env!("CARGO_MANIFEST_DIR")).join("../fuzz/corpus");
     let bytes = fs::read(corpus.join(name)).unwrap_or_else(|error| panic!("{name}: {error}"));
@@ -28,8 +28,8 @@ fn position(change: Option<u64>, as_of: Option<u64>, stale: bool) -> Position {
     }
 }
 
-/// Goal: files of version 1, with positions and without, say what they said when they were stored,
-/// and are written as they were. Method: one history in both of our formats.
+/// Stored version 1 files, with and without positions, still read the same and are rewritten byte
+/// for byte. Both native formats are checked.
 #[test]
 fn stored_files_stay_readable() {
     let expected = [
@@ -50,7 +50,7 @@ fn stored_files_stay_readable() {
     }
 }
 
-/// The flag of a chunk with positions, which older readers refuse.
+/// Older readers reject the positions flag, so only chunks that need it may set it.
 #[test]
 fn only_a_chunk_with_positions_has_the_flag() {
     for (name, flags) in [("run", 0), ("positions", 2)] {
@@ -131,7 +131,7 @@ fn a_format_without_a_place_for_them_says_so() {
     assert_eq!(compare(&history, &other, Format::JepsenLog), Ok(()));
 }
 
-/// Where a recorder writes to.
+/// An in-memory output for a recorder.
 #[derive(Clone, Default)]
 struct Memory(Arc<Mutex<Vec<u8>>>);
 
@@ -188,7 +188,7 @@ fn what_is_recorded_at_a_position_is_read_at_it() {
     }
 }
 
-/// Events by themselves have no positions: columns of the same events compare equal to them.
+/// An `Event` has no log position, so comparing columns with plain events ignores positions.
 #[test]
 fn events_are_the_same_with_and_without_positions() {
     let (_, history) = stored("jsonl/positions.jsonl");

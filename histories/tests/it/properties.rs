@@ -1,4 +1,4 @@
-//! Properties: what is written is read back, and nothing that is read makes the reader panic.
+//! Property tests: histories round-trip, and no input makes a reader panic.
 
 use std::sync::Arc;
 
@@ -37,7 +37,7 @@ proptest! {
         }
     }
 
-    /// Columns hold what was put into them, and equal values have equal packed forms.
+    /// Columns preserve their events, and equal values have equal packed forms.
     #[test]
     fn columns_hold_events(events in vec(event(), 0..20)) {
         let columns = Events::from(events.clone());
@@ -58,7 +58,7 @@ proptest! {
         }
     }
 
-    /// What is made of operations is those operations.
+    /// Operations round-trip through `History::from_operations`.
     #[test]
     fn operations_there_and_back(history in history()) {
         let operations = history.operations().to_vec();
@@ -85,7 +85,7 @@ proptest! {
         prop_assert_eq!(&again.events, &expected);
     }
 
-    /// The same of a binary one: the chunks before the cut.
+    /// A truncated binary file yields the chunks before the cut.
     #[test]
     fn binary_cut_anywhere(history in history(), cut in any::<prop::sample::Index>()) {
         let mut bytes = Vec::new();
@@ -104,7 +104,7 @@ proptest! {
         }
     }
 
-    /// A byte that is another than was written is never read over.
+    /// Any flipped bit is detected.
     #[test]
     fn binary_damaged_anywhere(history in history(), at in any::<prop::sample::Index>(), bit in 0..8) {
         let mut bytes = Vec::new();
@@ -115,7 +115,7 @@ proptest! {
         prop_assert!(damaged.is_err(), "{:?}", damaged);
     }
 
-    /// What `serde_json` makes of a value's JSON, this crate makes of it too.
+    /// This crate and `serde_json` agree on a value's JSON.
     #[test]
     fn json_as_others_read_it(value in value()) {
         let text = serde_json::to_string(&value).expect("a value is JSON");
@@ -131,13 +131,13 @@ proptest! {
         prop_assert_eq!(event.get("value").unwrap_or(&serde_json::Value::Null), &theirs);
     }
 
-    /// Whatever `serde_json` refuses, this crate refuses, and the other way round.
+    /// This crate and `serde_json` reject the same inputs.
     #[test]
     fn json_as_others_refuse_it(text in "[\\[\\]{}:,\"\\\\ntrue0-9.eE+-]{0,12}") {
         let theirs = serde_json::from_str::<serde_json::Value>(&text);
         let line = with_value(&text);
         let ours = histories::read("h", line.as_bytes(), Some(Format::Jsonl));
-        // Numbers too big for a float are errors to them, and text to us.
+        // `serde_json` rejects numbers beyond the range of `f64`. This crate keeps them as text.
         let too_big = theirs.as_ref().is_err_and(|e| e.to_string().contains("out of range"));
         // The text may close the object and begin another member.
         if !text.contains(['}', ',']) && !too_big {
@@ -155,7 +155,7 @@ proptest! {
         never_panics(words.concat().as_bytes())?;
     }
 
-    /// A good file with a few bytes changed is read, or refused with the line.
+    /// A slightly corrupted file is either read or rejected with a line number.
     #[test]
     fn garbled(
         seed in prop::sample::select(SEEDS.to_vec()),
@@ -174,19 +174,18 @@ proptest! {
     }
 }
 
-/// An event whose value is this JSON.
+/// Builds an event line with `json` as its value.
 fn with_value(json: &str) -> String {
     format!("{{\"process\":0,\"type\":\"invoke\",\"f\":\"f\",\"value\":{json}}}\n")
 }
 
-/// The reader's error as one of the property.
 fn failed(error: ReadError) -> TestCaseError {
     TestCaseError::fail(error.to_string())
 }
 
-/// Reads bytes in every format; whatever is wrong with them is said of a line of theirs.
+/// Reads `bytes` in every format, and checks that errors name a line within the input.
 fn never_panics(bytes: &[u8]) -> Result<(), TestCaseError> {
-    // Without newlines, lines end as on old Macs.
+    // Without newlines, carriage returns end the lines.
     let end = if bytes.contains(&b'\n') { b'\n' } else { b'\r' };
     let lines = 1 + bytes.iter().filter(|byte| **byte == end).count() as u32;
     for format in [None].into_iter().chain(Format::ALL.map(Some)) {
@@ -208,7 +207,7 @@ fn never_panics(bytes: &[u8]) -> Result<(), TestCaseError> {
                     error
                 );
                 prop_assert!(error.to_string().starts_with("h:"), "{}", error);
-                // Only an unknown format, and a log without operations, are of no line.
+                // In text, only errors about the whole file lack a line, such as an unknown format.
                 let nowhere = ["h: is ", "h: expected lines of operations"];
                 let starts = |start: &&str| error.to_string().starts_with(*start);
                 prop_assert!(
@@ -303,7 +302,7 @@ fn history() -> impl Strategy<Value = History> {
             time_ns += pause;
             event.index = index * 2;
             event.time_ns = time_ns;
-            // Made consistent: a completion is of the operation its process has open.
+            // Keep the history consistent: complete the process's open operation, if any.
             let at = open.iter().position(|open| open.process == event.process);
             match (at, event.process, event.kind) {
                 (_, Process::Nemesis, _) => {}

@@ -1,4 +1,4 @@
-//! The recorder: order, counts, and what it leaves behind when things go wrong.
+//! Tests the recorder's ordering, counts and failure handling.
 
 use std::io::{self, Write};
 use std::path::Path;
@@ -13,7 +13,7 @@ use histories::{
     RECORDED_CHUNK_EVENTS_MAX, RecordError, Recorded, Recorder, RunInfo, Value,
 };
 
-/// Where a recorder writes to: memory, with room for so many bytes.
+/// An in-memory output that is full after `room` bytes.
 #[derive(Clone)]
 struct Disk {
     bytes: Arc<Mutex<Vec<u8>>>,
@@ -52,7 +52,7 @@ impl Write for Disk {
     }
 }
 
-/// A clock that goes one nanosecond further each time it is read.
+/// Returns a clock that advances one nanosecond per call.
 fn clock() -> impl Fn() -> u64 + Send + Sync {
     let time = AtomicU64::new(0);
     move || time.fetch_add(1, Ordering::Relaxed)
@@ -81,8 +81,8 @@ fn completion(process: u64, outcome: Outcome) -> Completion {
     }
 }
 
-/// Ten callers at once: what they were told is what the file says, in one order, and every
-/// operation's interval in the file lies around the time in which it was really under way.
+/// With ten concurrent callers, the file and the observer see one order, and each recorded interval
+/// contains the time when its operation really ran.
 #[test]
 fn one_order() {
     let disk = Disk::new(usize::MAX);
@@ -137,7 +137,7 @@ fn one_order() {
     assert!(history.events.times_ns().is_sorted());
 }
 
-/// A clock that goes back does not make time go back.
+/// Recorded times stay monotonic when the clock goes back.
 #[test]
 fn a_clock_that_goes_back() {
     let disk = Disk::new(usize::MAX);
@@ -203,7 +203,7 @@ fn faults_and_the_end() {
     );
 }
 
-/// What is recorded in chunks is what would be recorded in lines, however it comes.
+/// Binary recording keeps all events, in both full and partial chunks.
 #[test]
 fn chunks() {
     let disk = Disk::new(usize::MAX);
@@ -226,7 +226,7 @@ fn chunks() {
         let history = histories::read("memory", &disk.contents(), None).expect("whole chunks");
         history.events.len() as u64
     };
-    // The last chunk is not full, and is written all the same while the recorder goes on.
+    // The partial last chunk is written while the recorder is still running.
     while written(&disk) < count && waits_left > 0 {
         waits_left -= 1;
         thread::sleep(Duration::from_millis(1));
@@ -243,7 +243,7 @@ fn chunks() {
     assert_eq!(history.operations().get(0).outcome, Outcome::Ok);
 }
 
-/// A recorder that nobody finishes still writes what it was given.
+/// Dropping an unfinished recorder writes its events.
 #[test]
 fn dropped() {
     let disk = Disk::new(usize::MAX);
@@ -255,8 +255,8 @@ fn dropped() {
     assert_eq!(history.events.len(), 1);
 }
 
-/// A disk with room for any number of bytes: the failure is told, and told again, and what was
-/// written before is a readable beginning of the history.
+/// Wherever the disk fills up, every later call reports the error, and the file holds a readable
+/// prefix of the history.
 #[test]
 fn a_full_disk() {
     let whole = {
@@ -289,7 +289,7 @@ fn a_full_disk() {
     }
 }
 
-/// Records ten operations; the error is what `finish` and every later call say.
+/// Records ten operations. On failure, checks that later calls return the same error as `finish`.
 fn record_some(disk: &Disk) -> Result<Recorded, RecordError> {
     let recorder = Recorder::start(disk.clone(), &Header::default(), clock(), None)?;
     let record = || {
@@ -312,7 +312,7 @@ fn record_some(disk: &Disk) -> Result<Recorded, RecordError> {
     early.and(finished)
 }
 
-/// An observer that panics ends the recording, and everybody is told.
+/// A panicking observer stops the recording, and `finish` reports it.
 #[test]
 fn a_broken_observer() {
     let disk = Disk::new(usize::MAX);
@@ -334,11 +334,11 @@ fn a_broken_observer() {
     );
 }
 
-/// Names the file that a process of its own records to, for [`killed`].
+/// The environment variable that gives the child process of [`killed`] its output path.
 const RECORD_TO: &str = "HISTORIES_TEST_RECORD_TO";
 
-/// A process that records is killed in the middle of it, several times at another moment: at most
-/// the last line or chunk is torn, and what is left is a beginning of the history.
+/// Kills a recording process at various points. The file must hold a prefix of the history, with at
+/// most its last line or chunk torn.
 #[test]
 fn killed() {
     if let Some(path) = std::env::var_os(RECORD_TO) {
@@ -377,10 +377,10 @@ fn killed() {
     }
 }
 
-/// How many events a process of its own records when nobody ends it.
+/// The child process exits after this many events if it is not killed.
 const EVENTS_MAX: usize = 500_000;
 
-/// Records operations to a file until somebody ends this process.
+/// Records operations to a file until this process is killed.
 fn record_until_killed(path: &Path) -> ! {
     let file = std::fs::File::create(path).expect("a file");
     let encoding = match path.extension().and_then(|ending| ending.to_str()) {
@@ -390,7 +390,7 @@ fn record_until_killed(path: &Path) -> ! {
     let recorder = Recorder::start_as(encoding, file, &Header::default(), clock(), None);
     let recorder = recorder.expect("started");
     for index in 0..EVENTS_MAX {
-        // Names of all lengths, so that lines end at all places.
+        // Vary the name lengths, so that lines end at many different offsets.
         let f = format!("write{}", "e".repeat(index % 50)).into();
         let invocation = Invocation {
             f,

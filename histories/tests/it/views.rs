@@ -1,4 +1,4 @@
-//! A history as operations and as faults.
+//! Tests the operation and fault views of a history.
 
 use histories::{
     Event, EventType, Fault, FaultPhase, History, Operation, Outcome, Point, Process, Value,
@@ -6,7 +6,7 @@ use histories::{
 
 use crate::read;
 
-/// The input is what was asked for, the output what came back, whatever else is logged.
+/// The input comes from the invocation, and the output only from an `ok` completion.
 #[test]
 fn inputs_and_outputs() {
     let text = "{:process 1 :type :invoke :f :read :value 4 :key \"a\" :node \"n1\"}\n\
@@ -41,8 +41,8 @@ fn inputs_and_outputs() {
     assert_eq!(write.error.as_deref(), Some("[\"refused\" \"n1\"]"));
 }
 
-/// Operations that no history has can still be put into one: a process with two of them open, ends
-/// before beginnings, and invocations before completions where both have one index.
+/// `from_operations` accepts impossible input: overlapping operations of one process, and an end
+/// before its start. An invocation precedes a completion with the same index.
 #[test]
 fn operations_as_they_are_given() {
     let at = |index| Point { index, time_ns: 3 };
@@ -81,13 +81,13 @@ fn operations_as_they_are_given() {
     assert_eq!(operations.symbol_name(packed.f), "a");
     assert_eq!(operations.value_of(packed.output), Value::Int(i64::MIN));
 
-    // An outcome without an end is given one after everything else.
+    // An operation with an outcome but no end completes after all other events.
     let endless = operation(1, "e", 1, None, Outcome::Ok);
     let history = History::from_operations(&[endless, given[0].clone()]);
     assert_eq!(history.operations().get(0).ended, Some(at(7)));
 }
 
-/// Ours records the answer of a cas; foreign formats repeat its argument.
+/// Whitewater records the result of a `cas`. Foreign formats repeat its argument.
 #[test]
 fn a_cas_that_says_nothing_swapped() {
     for (value, output) in [
@@ -199,7 +199,7 @@ fn spans() {
     assert_eq!(spans[1].effective, Some(false));
 }
 
-/// What a foreign nemesis does is in the history, but is no fault of ours.
+/// Foreign nemesis events stay in the history, but are not listed as faults.
 #[test]
 fn foreign_nemesis() {
     let text = "{:process :nemesis :type :info :f :start :value \"Cut off n1\"}";

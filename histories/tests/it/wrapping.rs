@@ -1,4 +1,4 @@
-//! Histories in other encodings, and compressed.
+//! Tests compressed histories and other text encodings.
 
 use std::io::Write;
 
@@ -21,7 +21,7 @@ fn gzip(bytes: &[u8]) -> Vec<u8> {
     encoder.finish().expect("memory takes it")
 }
 
-/// Goal: whatever a text was wrapped in, it says the same, from a file and from memory.
+/// Every wrapping gives the same history, from a file and from memory.
 #[test]
 fn what_is_around_a_history_is_taken_off() {
     let expected = read(EDN, None).expect("EDN");
@@ -34,7 +34,7 @@ fn what_is_around_a_history_is_taken_off() {
         utf16(EDN, u16::to_be_bytes),
         gzip(EDN.as_bytes()),
         gzip(&utf16(&marked, u16::to_le_bytes)),
-        // Files that were compressed one by one and put together.
+        // Concatenated gzip members.
         [gzip(&EDN.as_bytes()[..60]), gzip(&EDN.as_bytes()[60..])].concat(),
     ];
     let folder = tempfile::tempdir().expect("a folder");
