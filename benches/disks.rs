@@ -1,10 +1,11 @@
-//! What a disk that can fail costs a node, against the machine's own file system.
+//! Measures the overhead of the fault-injecting disk against the host file system.
 //!
-//! `cargo bench --bench disks`. A program alone: small appends each with fdatasync, small appends,
-//! large writes, files replaced by rename with all fsyncs. Then raft-kv: operations per second of a
-//! whole cluster. Rounds alternate, so that both see the same machine; medians.
+//! Run `cargo bench --bench disks`. It first times a single program: small appends with and without
+//! fdatasync, large writes, and file replacement by rename with all fsyncs. It then measures a
+//! raft-kv cluster's operations per second. Rounds alternate between the disks, so that both see
+//! the same machine load. Results are medians.
 //!
-//! An fsync on our disk makes nothing durable on the machine's own, so it may well cost less.
+//! An fsync on the fault-injecting disk does not sync the host's disk, so it may be cheaper.
 
 #![allow(clippy::unwrap_used)]
 
@@ -47,8 +48,8 @@ fn main() -> ExitCode {
     ExitCode::SUCCESS
 }
 
-/// What a node does: works, and writes beside its data folder how many microseconds each kind of
-/// work took.
+/// Runs as the node. Times each kind of I/O, and writes the results in microseconds next to its
+/// data directory.
 fn program() {
     let mut log = OpenOptions::new()
         .append(true)

@@ -1,5 +1,5 @@
-//! How long each kind of fault takes to inject and to heal, and what came of it: a run of
-//! `whitewater run` for each kind, with a schedule of that fault alone, read from its history.
+//! Measures the injection time, healing time and effect of each kind of fault. Each kind gets its
+//! own `whitewater run`, and the figures come from that run's history.
 //!
 //! `cargo bench --bench faults`, or `cargo bench --bench faults -- KIND ...`
 
@@ -10,11 +10,11 @@ use std::process::{Command, ExitCode, Stdio};
 use faults::Kind;
 use histories::{FaultSpan, History};
 
-/// Faults in a run.
+/// The number of faults per run.
 const FAULTS: u64 = 8;
-/// From the beginning of one to that of the next, in milliseconds.
+/// The interval between the starts of faults, in milliseconds.
 const INTERVAL_MS: u64 = 1_500;
-/// How long each lasts, in milliseconds.
+/// The duration of each fault, in milliseconds.
 const LENGTH_MS: u64 = 600;
 
 fn main() -> ExitCode {
@@ -45,7 +45,7 @@ fn main() -> ExitCode {
     ExitCode::SUCCESS
 }
 
-/// One run with this kind alone; a row of figures, or why there are none.
+/// Runs a cluster with only this kind of fault. Returns a table row or an error message.
 fn measure(kind: Kind, folder: &Path) -> Result<String, String> {
     let schedule = folder.join(format!("{kind}.toml"));
     std::fs::write(&schedule, entries(kind)).map_err(|error| error.to_string())?;
@@ -65,7 +65,7 @@ fn measure(kind: Kind, folder: &Path) -> Result<String, String> {
     })?;
     let run = verdict["run"]["folder"].as_str().ok_or("no run folder")?;
     let history = histories::read_file(&Path::new(run).join("history.jsonl"), None)
-        // Where nothing was recorded, the verdict says why.
+        // If no history was recorded, the verdict has the reason.
         .map_err(|error| {
             verdict["reason"]
                 .as_str()
@@ -74,7 +74,7 @@ fn measure(kind: Kind, folder: &Path) -> Result<String, String> {
     Ok(row(&history, &verdict))
 }
 
-/// The schedule: the same fault again and again, with its default parameters.
+/// Builds a schedule that repeats one fault with its default parameters.
 fn entries(kind: Kind) -> String {
     let mut text = String::new();
     for number in 0..FAULTS {
@@ -104,12 +104,12 @@ fn row(history: &History, verdict: &serde_json::Value) -> String {
     )
 }
 
-/// From when its undo was noted to when it was in force.
+/// Returns the time from recording the undo until the fault was active.
 fn inject_us(span: &FaultSpan) -> Option<u64> {
     Some((span.inject?.time_ns - span.begin?.time_ns) / 1_000)
 }
 
-/// From when it was to end to when it was taken back.
+/// Returns the time from the fault's scheduled end until it was healed.
 fn heal_us(span: &FaultSpan) -> Option<u64> {
     let number = span.id - 1;
     let due_ms = INTERVAL_MS / 2 + number * INTERVAL_MS + LENGTH_MS;

@@ -1,7 +1,7 @@
 //! Checks the history of a whole night, and measures the time and memory of `whitewater check`.
 //!
-//! `cargo bench --bench night -- [MILLIONS]`: 350 million operations by default, in a temporary file.
-//! The last read is stale, so the check must get through everything to find it.
+//! Run `cargo bench --bench night -- [MILLIONS]`. The default is 350 million operations, in a
+//! temporary file. The last read is stale, so the check must process everything to find it.
 
 use std::error::Error;
 use std::fs::File;

@@ -18,8 +18,8 @@ const CLIENTS: u32 = 10;
 /// The default of the workload.
 const STEPS_MAX: u32 = 4;
 
-/// Options of a run, and how pgbench chooses a key in the same way. Its clients share no counter, so keys are never
-/// replaced; hot keys are therefore registers, which do not grow.
+/// Run options, each with the equivalent pgbench key expression. pgbench clients share no counter,
+/// so keys are never retired. The hot-key load therefore uses registers, which do not grow.
 const LOADS: [(&str, &str); 2] = [
     (
         "--workload list-append --keys 1000 --txn-keys uniform",
@@ -31,7 +31,7 @@ const LOADS: [(&str, &str); 2] = [
     ),
 ];
 
-/// Starts a server like that of the definition, and runs pgbench against it over loopback.
+/// Starts a server with the system definition's settings, and runs pgbench over loopback.
 const BASELINE: &str = r#"
 set -e
 PATH=$(ls -d /usr/lib/postgresql/*/bin | tail -n 1):$PATH
@@ -44,7 +44,7 @@ psql -Xqc "$1"
 pgbench -n -M prepared -c "$2" -T "$3" -D turn=0 -f script
 "#;
 
-/// Transactions per second: committed, and tried.
+/// Committed and attempted transactions per second.
 type Rates = [f64; 2];
 
 fn main() -> Result<()> {
@@ -81,9 +81,9 @@ fn compare((options, slot): (&str, &str)) -> Result<()> {
     Ok(())
 }
 
-/// The rates of a run, and the SQL that its history names.
+/// Runs Whitewater, and returns its rates and the SQL recorded in its history.
 fn whitewater(folder: &Path, options: &str) -> Result<(Rates, Value)> {
-    // Variables of pgbench are numbers.
+    // Use numeric IDs, because pgbench variables are numbers.
     let options = format!(
         "run --system postgresql {options} --ops-per-key 1000000 --nodes 1 --faults none --json \
          --client-option shape.ids=number --clients {CLIENTS} --time {SECONDS}s"
@@ -94,7 +94,7 @@ fn whitewater(folder: &Path, options: &str) -> Result<(Rates, Value)> {
     let run = verdict["run"]["folder"].as_str().ok_or("no run folder")?;
     let history = histories::read_file(&folder.join(run).join("history.jsonl"), None)?;
     let operations = history.operations().to_vec();
-    // Without the final reads.
+    // Exclude the final reads.
     let end_ns = operations[0].invoked.time_ns + u64::from(SECONDS) * 1_000_000_000;
     let tried = operations.iter().filter(|it| it.invoked.time_ns < end_ns);
     let committed = tried.clone().filter(|it| it.outcome == Outcome::Ok);
@@ -154,7 +154,7 @@ fn pgbench(folder: &Path, slot: &str, sql: &Value) -> Result<Rates> {
     ])
 }
 
-/// The workload for pgbench.
+/// Builds the pgbench script for the workload.
 fn script(slot: &str, begin: &str, read: &str, write: &str) -> String {
     let steps = (1..=STEPS_MAX).map(|step| {
         format!(

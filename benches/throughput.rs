@@ -1,7 +1,7 @@
-//! Operations per second that `whitewater run` records against raft-kv with no faults: through the
-//! packet switch of the sandbox, through it with a rule about every packet, through the kernel's
-//! bridge, and in plain mode on the loopback interface. Where there is a file system in memory the
-//! nodes' data are there, so that the disk does not decide.
+//! Measures the operations per second that `whitewater run` records against a healthy raft-kv. It
+//! compares the sandbox's packet switch, the switch with a rule on every packet, the kernel bridge,
+//! and plain mode on loopback. Node data goes to an in-memory file system if there is one, so that
+//! the disk is not the bottleneck.
 //!
 //! `cargo bench --bench throughput`
 
@@ -10,12 +10,12 @@ use std::process::{Command, ExitCode, Stdio};
 
 use serde_json::Value;
 
-/// Runs of each kind, taken in turns.
+/// The number of runs per configuration. Configurations are interleaved.
 const ROUNDS: usize = 3;
 /// How long each run drives the cluster, in seconds.
 const SECONDS: u64 = 10;
 
-/// A fault of every packet from beginning to end that leaves operations alone.
+/// A rule that inspects every packet for the whole run, without disturbing operations.
 const RULE: &str = "\
 [[schedule]]
 at_ms = 0
@@ -27,7 +27,7 @@ target = \"all\"
 peers = \"all\"
 ";
 
-/// How the nodes are connected, and the options that make it so.
+/// The network configurations and their options.
 const ROWS: [(&str, &[&str]); 4] = [
     ("switch", &["--faults", "none"]),
     ("switch with a rule", &["--schedule", "RULE"]),
@@ -76,7 +76,7 @@ fn main() -> ExitCode {
     ExitCode::SUCCESS
 }
 
-/// One run, in operations per second.
+/// Performs one run and returns its operations per second.
 fn measure(workload: &str, options: &[&str], seed: usize, store: &Path) -> Result<u64, String> {
     let output = Command::new(env!("CARGO_BIN_EXE_whitewater"))
         .args(["run", "--json", "--workload", workload])
@@ -84,7 +84,7 @@ fn measure(workload: &str, options: &[&str], seed: usize, store: &Path) -> Resul
         .args(["--seed", &seed.to_string()])
         .args(options)
         .args(["--store", "."])
-        // The schedule is there.
+        // The schedule file is in this directory.
         .current_dir(store)
         .stdin(Stdio::null())
         .output()
@@ -102,7 +102,7 @@ fn measure(workload: &str, options: &[&str], seed: usize, store: &Path) -> Resul
     Ok(operations / SECONDS)
 }
 
-/// The middle one, of an odd number; sorts them.
+/// Sorts `rates` and returns the middle element.
 fn median(rates: &mut [u64]) -> Option<u64> {
     rates.sort_unstable();
     rates.get(rates.len() / 2).copied()

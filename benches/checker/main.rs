@@ -1,10 +1,9 @@
-//! How long a verdict takes, what an explanation adds to it, and how much memory: one command,
-//! `cargo bench --bench checker`.
+//! Measures the time and memory of verdicts and counterexamples: `cargo bench --bench checker`.
 //!
-//! Every row is a history by seed, made and judged in a process of its own. Engines and whole
-//! checks are on one thread, medians of some runs; the whole command uses all processors, as it
-//! does for a user, and is compared with `grep -c foo` on the same file. `cargo bench --bench
-//! checker -- WORD` makes only the rows whose name has that word.
+//! Each row generates and checks a seeded history in its own process. Engines and full checks run
+//! on one thread, and report the median of several runs. The end-to-end command uses all CPUs, as
+//! it does for a user, and is compared with `grep -c foo` on the same file. Add `-- WORD` to run
+//! only the rows whose name contains that word.
 
 mod rows;
 mod simulate;
@@ -14,7 +13,7 @@ use std::process::{Command, ExitCode};
 
 use hugepages::HugePages;
 
-/// As in the command.
+/// The same allocator as the `whitewater` command.
 #[global_allocator]
 static ALLOCATOR: HugePages = HugePages;
 
@@ -51,7 +50,7 @@ fn main() -> ExitCode {
     ExitCode::SUCCESS
 }
 
-/// So that the memory a row takes is its own.
+/// Runs a row in a child process to isolate its memory use. Returns true on success.
 fn in_own_process(number: usize) -> bool {
     let Ok(program) = std::env::current_exe() else {
         return false;

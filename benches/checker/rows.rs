@@ -1,4 +1,4 @@
-//! The rows: histories of one key unless said, half reads, clients that never rest.
+//! The benchmark cases. Unless stated, a history has one key, 50% reads and no client pauses.
 
 use std::time::{Duration, Instant};
 
@@ -12,17 +12,17 @@ const RUNS: usize = 5;
 /// Rows that take longer than this are run once.
 const SLOW: Duration = Duration::from_secs(5);
 
-/// A history, and what is wanted of it.
+/// A benchmark case and its time targets.
 pub struct Row {
     pub name: &'static str,
     model: ModelKind,
     load: Load,
-    /// At most so long: zones, set and whole check.
+    /// The time targets for the zones engine, the set engine and the full check.
     targets_ms: [Option<u64>; 3],
 }
 
 impl Row {
-    /// Whether only the engines together decide it in time.
+    /// Returns true if only the combined engines can decide the history in time.
     fn is_hard(&self) -> bool {
         let Load {
             object,
@@ -64,7 +64,7 @@ const fn stale(load: Load, percent: u64) -> Load {
     }
 }
 
-/// Half reads, a quarter writes, a quarter cas, of which 2 % are of unknown outcome.
+/// 50% reads, 25% writes and 25% `cas`. 2% of the `cas` operations have an unknown outcome.
 const CAS: Load = Load {
     object: Object::Register {
         values: 5,
@@ -234,7 +234,7 @@ pub const ROWS: &[Row] = &[
     ),
 ];
 
-/// Makes a row's history, judges it, and says what that took.
+/// Generates and checks a row's history, and returns its line of measurements.
 pub fn measure(row: &Row) -> String {
     let history = simulate(&row.load);
     let options = ModelOptions::new(row.model);
@@ -293,7 +293,7 @@ pub fn measure(row: &Row) -> String {
     )
 }
 
-/// Whether what was wanted was reached.
+/// Formats the targets and whether all were met.
 fn target(
     any: Option<u64>,
     zones: Option<Duration>,
@@ -338,7 +338,7 @@ fn shown(time: Option<Duration>) -> String {
     )
 }
 
-/// A line of `/proc/self/status`, in KiB.
+/// Reads a field of `/proc/self/status`, in KiB.
 fn status_kib(name: &str) -> u64 {
     let status = std::fs::read_to_string("/proc/self/status").unwrap_or_default();
     let line = status.lines().find_map(|line| line.strip_prefix(name));

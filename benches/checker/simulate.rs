@@ -1,4 +1,5 @@
-//! Histories by seed: clients that never rest, on objects that are right unless told otherwise.
+//! Generates seeded histories. Clients never pause, and objects are correct unless a stale read is
+//! requested.
 
 use std::cmp::Reverse;
 use std::collections::{BTreeSet, BinaryHeap, VecDeque};
@@ -7,48 +8,48 @@ use histories::{Event, EventType, Events, History, Process, Value};
 use seeds::{Purpose, Stream};
 
 const LATENCY_MEAN_NS: u64 = 1_000_000;
-/// An operation of unknown outcome that takes effect late does so after this on average.
+/// The mean delay before an operation with an unknown outcome takes effect late.
 const LATE_MEAN_NS: u64 = 20 * LATENCY_MEAN_NS;
 /// The number of the operation that writes the value which the stale read sees.
 const MARKED_OPERATION: usize = 50;
 /// The value that only the stale read sees, long after it was overwritten.
 const MARK: i64 = 1_000_000_000_007;
 
-/// What the clients operate on.
+/// The simulated data type.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Object {
-    /// One register: half reads, the rest writes, of which some are cas instead.
+    /// One register: half reads, and the rest writes or `cas`.
     Register {
         /// How many distinct values are written; 0 for a new one each time.
         values: u64,
-        /// Of 100 operations so many are cas.
+        /// The percentage of operations that are `cas`.
         cas_percent: u64,
     },
-    /// Keys of strings: half gets, a quarter puts, a quarter appends, each string a new one.
+    /// A string store: half gets, a quarter puts and a quarter appends, all with unique strings.
     Kv {
-        /// How many keys.
+        /// The number of keys.
         keys: u64,
     },
     /// A queue: half enqueues of new values, half dequeues.
     Queue,
-    /// A set: adds of new elements, and questions after and removals of elements added lately.
+    /// A set: adds of new elements, and lookups and removals of recent ones.
     Set,
 }
 
-/// A history to make.
+/// The parameters of a generated history.
 #[derive(Debug, Clone, Copy)]
 pub struct Load {
     pub object: Object,
     pub operations: usize,
     pub clients: usize,
-    /// Of 10,000 updates so many are of unknown outcome, half of which take effect, late. With cas,
-    /// only those are.
+    /// The updates per 10,000 with an unknown outcome. Half of them take effect, late. If the load
+    /// has `cas` operations, only those are affected.
     pub unknown_per_10_000: u64,
-    /// After so many percent of the operations a read sees a value overwritten long ago.
+    /// Injects one read of a long-overwritten value after this percentage of the operations.
     pub stale_percent: Option<u64>,
 }
 
-/// What happens next.
+/// A scheduled stage of an operation.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Step {
     Begin,
@@ -72,7 +73,7 @@ struct State {
     set: BTreeSet<i64>,
 }
 
-/// Makes the history of a load; the same every time.
+/// Generates the history for `load`, deterministically.
 pub fn simulate(load: &Load) -> History {
     let mut simulation = Simulation {
         load,
@@ -97,13 +98,13 @@ pub fn simulate(load: &Load) -> History {
 struct Simulation<'a> {
     load: &'a Load,
     chance: Stream,
-    /// The process each client goes by now.
+    /// Each client's current process ID.
     processes: Vec<u64>,
     operations: Vec<Operation>,
     events: Events,
     state: State,
     stale_is_due: bool,
-    /// What each client read last.
+    /// The last value that each client read.
     seen: Vec<Value>,
 }
 

@@ -1,4 +1,4 @@
-//! The whole command, as a user types it, on a million operations.
+//! Measures `whitewater check` end to end on a million operations.
 
 use std::fs::File;
 use std::io;
@@ -71,7 +71,7 @@ fn check(file: &Path) -> io::Result<Duration> {
     }
 }
 
-/// It finds nothing, and says so with exit code 1.
+/// Times `grep`. Its exit code is ignored, because finding no match gives 1.
 fn grep(file: &Path) -> io::Result<Duration> {
     let began = Instant::now();
     Command::new("grep")

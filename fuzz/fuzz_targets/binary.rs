@@ -1,4 +1,4 @@
-//! Any bytes as a history in the format `binary`.
+//! Fuzzes the `binary` history reader.
 
 #![no_main]
 

@@ -1,4 +1,4 @@
-//! Any bytes as a history in the format `edn`.
+//! Fuzzes the `edn` history reader.
 
 #![no_main]
 

@@ -1,4 +1,4 @@
-//! Any bytes as a history in the format `elle-json`.
+//! Fuzzes the `elle-json` history reader.
 
 #![no_main]
 

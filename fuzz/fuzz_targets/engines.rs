@@ -1,4 +1,4 @@
-//! Any bytes as a small history of a register, which every engine decides alike.
+//! Turns arbitrary bytes into a small register history, and checks that all engines agree on it.
 
 #![no_main]
 

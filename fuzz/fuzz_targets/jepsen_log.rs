@@ -1,4 +1,4 @@
-//! Any bytes as a history in the format `jepsen-log`.
+//! Fuzzes the `jepsen-log` history reader.
 
 #![no_main]
 

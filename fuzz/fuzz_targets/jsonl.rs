@@ -1,4 +1,4 @@
-//! Any bytes as a history in the format `jsonl`.
+//! Fuzzes the `jsonl` history reader.
 
 #![no_main]
 

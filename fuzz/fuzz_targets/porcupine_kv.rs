@@ -1,4 +1,4 @@
-//! Any bytes as a history in the format `porcupine-kv`.
+//! Fuzzes the `porcupine-kv` history reader.
 
 #![no_main]
 
