@@ -1,8 +1,8 @@
 //! Reads a history that is larger than memory, in parts of whole keys.
 //!
 //! A first pass validates the file, numbers the keys in order of appearance, and notes the range of
-//! key numbers in each section. A part is a range of key numbers, and is read from the sections that
-//! overlap it. Runs retire their keys, so most sections belong to one part.
+//! key numbers in each section. A part is a range of key numbers, and is read from the sections
+//! that overlap it. Runs retire their keys, so most sections belong to one part.
 
 mod sections;
 

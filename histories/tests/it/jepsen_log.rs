@@ -179,7 +179,7 @@ fn truncation_at_every_byte() {
             Ok(mut history) => {
                 let count = history.events.len();
                 let beginning: Vec<_> = whole.iter().take(count).collect();
-                // The reason for a `fail` or `info` may differ, because it does not affect the outcome.
+                // The reason for a `fail` or `info` may differ: it does not affect the outcome.
                 let mut events: Vec<_> = history.events.iter().collect();
                 if let (Some(last), Some(cut)) = (beginning.last(), events.last_mut())
                     && (last.kind == EventType::Info || cut.error.is_some())
