@@ -1,4 +1,4 @@
-//! Nodes and network together.
+//! A cluster: the nodes and their network.
 
 mod disks;
 
@@ -29,59 +29,63 @@ use crate::node::{
 pub(crate) use disks::no_disks;
 use disks::{await_crashes, disks_here, open_disk};
 
-/// Between two looks at a node that is not ready yet.
+/// The interval between readiness checks.
 const READINESS_POLL: Duration = Duration::from_millis(5);
 
 /// How long one attempt to connect to a node may take.
 const CONNECT_LIMIT: Duration = Duration::from_millis(250);
 
-/// What a cluster is made of.
+/// The configuration of a cluster.
 pub struct ClusterSpec {
     /// Where the nodes run and under which addresses.
     pub addresses: Addresses,
-    /// What runs as each node; one for each name that has an address.
+    /// The nodes, one for each name in `addresses`.
     pub nodes: Vec<NodeSpec>,
-    /// What the network between them is like, in a sandbox.
+    /// The network configuration, used in a sandbox.
     pub network: NetworkSpec,
-    /// Whether every node gets a disk of ours below its data folder, which faults of disks need.
-    /// Where this machine cannot have one, the nodes run without, and
-    /// [`disks`](faults::Target::disks) says why.
+    /// Whether to mount a FUSE disk on each node's data folder, as disk faults require. If the
+    /// machine does not allow it, the nodes run without one and [`disks`](faults::Target::disks)
+    /// reports why.
     pub disk_faults: bool,
     /// Whether each node must be ready before the next is prepared and started.
     pub one_by_one: bool,
-    /// Within how long every node must be ready after the start.
+    /// How long the nodes may take to become ready.
     pub ready_limit_ms: u64,
-    /// Told of every unexpected end of a node, during the start too.
+    /// Called on every unexpected exit of a node, including during startup.
     pub on_exit: ExitCallback,
 }
 
 /// The commands that each node runs after its last stop.
 pub type Teardown = BTreeMap<Name, Vec<NodeCommand>>;
 
-/// A running cluster. Dropping it ends every process of every node.
+/// A running cluster. Dropping it kills every process of every node.
 ///
-/// The evidence that it gives as a [`Target`]: of a kill, the pids that are no more, `{"gone" [412
-/// 413]}`; of a request to end, how it ended besides; of a pause or resume, each process with the state that the kernel reports, `[{"pid" 412
-/// "state" "T"}]`; of a start, the pid of the node's init, `{"init" 411}`. All pids are as the
-/// controller sees them, and only the last is an init's.
+/// As a [`Target`] it returns this evidence:
+///
+/// * kill: the killed pids, `{"gone" [412 413]}`.
+/// * terminate: the same, plus how the node exited.
+/// * pause, resume: each process with its kernel state, `[{"pid" 412 "state" "T"}]`.
+/// * start: the pid of the node's init, `{"init" 411}`.
+///
+/// All pids are in the controller's namespace. Only start reports an init's pid.
 pub struct Cluster {
     addresses: Addresses,
     nodes: Arc<[Node]>,
     network: Option<Network>,
-    /// Whether nodes have a disk of ours, or why not.
+    /// Whether nodes have FUSE disks, or why not.
     disks: Result<(), Unavailable>,
     clock_keeper: Keeper,
-    /// Whether clocks can be changed here, once it was tried.
+    /// The cached result of the trial for clock faults.
     clocks_tried: OnceLock<Result<(), Unavailable>>,
-    /// Whether nodes can have clocks of elapsed time of their own here, once it was tried.
+    /// The cached result of the trial for time namespaces.
     boots_tried: OnceLock<Result<(), Unavailable>>,
     membership: Option<Box<dyn Membership + Send + Sync>>,
     commands: Option<Box<dyn Commands + Send + Sync>>,
-    /// The versions of the nodes' programs; none where there is one.
+    /// The version names of the nodes' programs. Empty if there is only one version.
     pub(crate) version_names: Vec<String>,
     /// Emptied when it has run.
     teardown: Mutex<Teardown>,
-    /// Removes our cgroups when we cannot; in a sandbox whoever made that has one.
+    /// Removes our cgroups if we die. In a sandbox, the outer process has the janitor.
     _janitor: Option<Janitor>,
 }
 
@@ -175,18 +179,17 @@ impl Cluster {
         Ok(cluster)
     }
 
-    /// From now on members can be changed, by the interface of the system that the nodes run.
+    /// Enables membership changes through the interface of the system under test.
     pub fn set_membership(&mut self, membership: Box<dyn Membership + Send + Sync>) {
         self.membership = Some(membership);
     }
 
-    /// From now on the system can be told to do what these commands do.
+    /// Enables sending these commands to the system under test.
     pub fn set_commands(&mut self, commands: Box<dyn Commands + Send + Sync>) {
         self.commands = Some(commands);
     }
 
-    /// From now on these nodes are started with these commands instead of those that they were started with
-    /// first. To be called once.
+    /// Sets the commands that these nodes use for all later starts. Call it only once.
     ///
     /// # Errors
     /// There is no such node.
@@ -200,34 +203,34 @@ impl Cluster {
         Ok(())
     }
 
-    /// From now on the fsync of any file on a node's disk makes durable also what happened to names before,
-    /// as on ext4. Nothing changes for nodes without disks of their own.
+    /// Makes an fsync of any file also persist all earlier directory changes on that disk, as on
+    /// ext4. Has no effect on nodes without a FUSE disk.
     pub fn order_disks(&self) {
         let disks = self.nodes.iter().filter_map(|node| node.disk());
         disks.for_each(|disk| disk.order());
     }
 
-    /// Who has which address.
+    /// Returns the address assignments.
     pub fn addresses(&self) -> &Addresses {
         &self.addresses
     }
 
-    /// The way to the host on which clients are to run.
+    /// Returns the entrance to the clients' host.
     pub fn clients_entrance(&self) -> Entrance {
         entrance(self.network.as_ref(), CLIENTS)
     }
 
-    /// The way to the host from which the controller can always reach every node, whatever is cut.
+    /// Returns the entrance to the control host, which reaches every node despite partitions.
     pub fn control_entrance(&self) -> Entrance {
         entrance(self.network.as_ref(), CONTROL)
     }
 
-    /// The network, where there is one: for counters and entrances.
+    /// Returns the network, if any, for access to counters and entrances.
     pub fn packet_network(&self) -> Option<&Network> {
         self.network.as_ref()
     }
 
-    /// The pids of a node's processes as this process sees them, without the node's init.
+    /// Returns the pids of a node's processes in our namespace, excluding its init.
     pub fn node_pids(&self, node: &str) -> Result<Vec<i32>, ClusterError> {
         let processes = self.node(node)?.processes()?;
         Ok(processes
@@ -236,14 +239,14 @@ impl Cluster {
             .collect())
     }
 
-    /// Waits until a node is ready; fails at once if its process ends.
+    /// Waits until a node is ready. Fails at once if it exits.
     pub fn await_ready(&self, node: &str, limit_ms: u64) -> Result<(), ClusterError> {
         let deadline = Instant::now() + Duration::from_millis(limit_ms);
         self.await_node(self.node(node)?, deadline, limit_ms)
     }
 
-    /// Distorts a clock of a node's processes; [`faults::Clocks`] says how. Without asking first
-    /// whether this machine allows it.
+    /// Distorts a node's clock as described in [`faults::Clocks`]. Does not check first whether
+    /// this machine allows it.
     fn distort(
         &self,
         node: &str,
@@ -260,14 +263,14 @@ impl Cluster {
         Ok(evidence)
     }
 
-    /// Ends every process of every node and takes the network down.
+    /// Kills every process of every node and takes the network down.
     ///
     /// Every node is tried; the first failure is returned.
     pub fn stop(self) -> Result<(), ClusterError> {
         self.kill_all()
     }
 
-    /// Ends every process of every node, and leaves their logs to be read.
+    /// Kills every process of every node. Their logs remain readable.
     pub(crate) fn end(&self) -> Result<(), ClusterError> {
         self.kill_all()
     }
@@ -479,12 +482,12 @@ impl faults::Limits for Cluster {
 
 impl Drop for Cluster {
     fn drop(&mut self) {
-        // What cannot be ended now ends with the controller.
+        // Any process that survives this dies with the controller.
         let _ = self.kill_all();
     }
 }
 
-/// Why members cannot be changed.
+/// Returns the reason why membership changes are unavailable.
 pub(crate) fn no_membership() -> Unavailable {
     Unavailable {
         cause: "it is not known how the members of this system are changed".into(),
@@ -492,7 +495,7 @@ pub(crate) fn no_membership() -> Unavailable {
     }
 }
 
-/// The pids of processes that were ended.
+/// Returns the evidence entry that lists killed pids.
 fn gone(processes: &[Process]) -> (Value, Value) {
     let pids = processes.iter();
     let pids = pids.map(|process| i64::from(process.pid.as_raw()).into());
@@ -505,7 +508,7 @@ fn entrance(network: Option<&Network>, name: &str) -> Entrance {
         .unwrap_or_else(Entrance::plain)
 }
 
-/// Why a node is not ready, if it is not.
+/// Checks once whether a node is ready. The error says why not.
 fn try_ready(readiness: &Readiness, address: Ipv4Addr) -> Result<(), String> {
     match readiness {
         Readiness::Started => Ok(()),
@@ -525,7 +528,7 @@ fn try_port(address: Ipv4Addr, port: u16) -> Result<(), String> {
     }
 }
 
-/// Nobody else listens where a node is to serve. Else it would pass for the node.
+/// Checks that the nodes' ports are free. Another listener would be mistaken for the node.
 fn check_ports(addresses: &Addresses, nodes: &[NodeSpec]) -> Result<(), ClusterError> {
     for node in nodes {
         let port = match &node.readiness {
@@ -536,7 +539,7 @@ fn check_ports(addresses: &Addresses, nodes: &[NodeSpec]) -> Result<(), ClusterE
             continue;
         };
         let address = SocketAddr::from((ip, *port));
-        // Whatever else is wrong with the address, the node will say.
+        // The node itself reports any other problem with the address.
         if TcpListener::bind(address).is_err_and(|error| error.kind() == ErrorKind::AddrInUse) {
             let node = node.name.to_string();
             return Err(ClusterError::AddressInUse { node, address });
@@ -545,7 +548,7 @@ fn check_ports(addresses: &Addresses, nodes: &[NodeSpec]) -> Result<(), ClusterE
     Ok(())
 }
 
-/// Every address has a node and every node an address.
+/// Checks that addresses and nodes correspond one to one.
 fn check_names(addresses: &Addresses, nodes: &[NodeSpec]) -> Result<(), ClusterError> {
     let planned: BTreeSet<&Name> = addresses.nodes().map(|(name, _)| name).collect();
     let given: BTreeSet<&Name> = nodes.iter().map(|node| &node.name).collect();

@@ -1,4 +1,4 @@
-//! What can go wrong with a cluster, in words for people.
+//! Cluster errors and their user-facing messages.
 
 use std::fmt;
 use std::io;
@@ -9,10 +9,10 @@ use nix::errno::Errno;
 
 use crate::node::NodeExit;
 
-/// Why a cluster could not be started or asked.
+/// Why starting or operating a cluster failed.
 #[derive(Debug, thiserror::Error)]
 pub enum ClusterError {
-    /// The nodes' names do not do.
+    /// The node names are invalid.
     #[error("cannot name the nodes: {0}")]
     Names(String),
     /// No node of this name.
@@ -21,23 +21,23 @@ pub enum ClusterError {
     /// A folder cannot be used.
     #[error("cannot use {path}: {error}")]
     File {
-        /// Which.
+        /// The folder's path.
         path: String,
-        /// Why.
+        /// The underlying error.
         error: io::Error,
     },
     /// The network could not be built.
     #[error("cannot build the network: {0}")]
     Network(SystemCall),
-    /// The network could not be built, and netlink says why.
+    /// A netlink request failed while building the network.
     #[error("cannot build the network: {action}: {error}")]
     Netlink {
-        /// What was asked for.
+        /// The failed request.
         action: String,
-        /// Why not.
+        /// The underlying error.
         error: rtnetlink::Error,
     },
-    /// Something that was asked for cannot be had here.
+    /// A requested feature is unavailable on this machine.
     #[error("{0}")]
     Unavailable(faults::Unavailable),
     /// In plain mode, another program has a node's address already.
@@ -46,62 +46,62 @@ pub enum ClusterError {
          the nodes listen on another port)"
     )]
     AddressInUse {
-        /// Which node.
+        /// The node's name.
         node: String,
-        /// Where it should serve.
+        /// The address it should listen on.
         address: SocketAddr,
     },
-    /// A node's process could not be started, or its processes not be seen or signalled.
+    /// A node's processes could not be started, listed or signalled.
     #[error("cannot {action} node {node}: {error}")]
     Node {
-        /// What was tried: `start`, `pause`…
+        /// The failed action, such as `start` or `pause`.
         action: &'static str,
-        /// Which node.
+        /// The node's name.
         node: String,
-        /// Why not.
+        /// The underlying error.
         error: io::Error,
     },
-    /// What is to be run before a node's first start failed.
+    /// A setup command failed before a node's first start.
     #[error("cannot prepare node {node}: {command}: {how}{tail}")]
     NotPrepared {
-        /// Which node.
+        /// The node's name.
         node: String,
-        /// What was run.
+        /// The failed command.
         command: String,
-        /// How it ended, or that it did not.
+        /// Its exit status, or a note that it did not exit.
         how: String,
         /// The last lines it wrote, each on a line of its own.
         tail: String,
     },
-    /// A node ended before it was ready.
+    /// A node exited before it was ready.
     #[error("before it was ready, {0}")]
     ExitedEarly(NodeExit),
     /// A node did not become ready in time.
     #[error("node {node} was not ready within {limit_ms} ms: {why}{tail}")]
     NotReady {
-        /// Which node.
+        /// The node's name.
         node: String,
         /// The limit.
         limit_ms: u64,
-        /// Why it was not when it was last asked.
+        /// The error from the last readiness check.
         why: String,
         /// The last lines of its log, each on a line of its own; empty when it wrote none.
         tail: String,
     },
 }
 
-/// A call of the kernel that failed: what it was for, and the kernel's answer.
+/// A failed system call.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("{action}: {error}")]
 pub struct SystemCall {
-    /// What the call was for.
+    /// The purpose of the call.
     pub action: String,
-    /// The kernel's answer.
+    /// The error number.
     pub error: Errno,
 }
 
 impl SystemCall {
-    /// The call for `action` failed with `error`.
+    /// Creates the error from an errno.
     pub(crate) fn new(action: impl fmt::Display, error: Errno) -> Self {
         Self {
             action: action.to_string(),
@@ -109,16 +109,16 @@ impl SystemCall {
         }
     }
 
-    /// The call for `action` failed with what the standard library says.
+    /// Creates the error from an I/O error.
     pub(crate) fn from_io(action: impl fmt::Display, error: &io::Error) -> Self {
         let errno = error.raw_os_error().unwrap_or_default();
         Self::new(action, Errno::from_raw(errno))
     }
 }
 
-/// Names what a system call was for.
+/// Adds the purpose of a system call to its error.
 pub(crate) trait For<T> {
-    /// The call was for `action`.
+    /// Labels an error with `action`.
     fn call(self, action: impl fmt::Display) -> Result<T, SystemCall>;
 }
 

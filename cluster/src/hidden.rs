@@ -1,4 +1,4 @@
-//! The hidden subcommands by which a program that uses this crate serves itself.
+//! Hidden subcommands that run this crate's helper processes.
 //!
 //! The sandbox, the inits of nodes and the doctor's trials all need a fresh process that runs our
 //! code. No file is installed for that: the program's own executable is started again with
@@ -15,17 +15,17 @@ use crate::{doctor, node, remote, sandbox};
 /// The first argument of every hidden subcommand.
 pub const SUBCOMMAND: &str = "__cluster";
 
-/// The program's own executable, whatever became of its file since it was started.
+/// The program's own executable, even if its file has been replaced or deleted.
 pub(crate) const OWN_EXECUTABLE: &str = "/proc/self/exe";
 
-/// Whether this program serves its own stages: whether it has called [`run`].
+/// Whether this program has called [`run`], and so handles the hidden stages.
 static IS_SERVING: AtomicBool = AtomicBool::new(false);
 
-/// If these are the arguments of a hidden subcommand (program name first), does its work and
-/// returns the exit code for `main` to return; `None` for every other command line.
+/// Runs a hidden subcommand and returns the exit code for `main`. Returns `None` for any other
+/// command line. `args` starts with the program name.
 ///
-/// To be called first thing in `main`, before any thread exists. What goes wrong is printed on
-/// standard error: nobody else is there to do it in that process.
+/// Call this first in `main`, before any thread exists. It prints errors to standard error itself,
+/// since no other code runs in that process.
 pub fn run(args: impl IntoIterator<Item = OsString>) -> Option<ExitCode> {
     IS_SERVING.store(true, Ordering::Release);
     let mut args = args.into_iter();
@@ -55,7 +55,7 @@ pub fn run(args: impl IntoIterator<Item = OsString>) -> Option<ExitCode> {
     })
 }
 
-/// Why a hidden stage ended without running what it was for.
+/// Why a hidden stage failed before doing its work.
 #[derive(Debug, thiserror::Error)]
 #[error("{message}")]
 pub(crate) struct StageError {
@@ -64,7 +64,7 @@ pub(crate) struct StageError {
 }
 
 impl StageError {
-    /// The arguments lack something; only a person who typed the hidden subcommand sees this.
+    /// Reports a missing argument. This happens only when the hidden subcommand is typed by hand.
     pub fn usage(lacks: &str) -> Self {
         Self {
             message: format!("{SUBCOMMAND} is for internal use: it needs {lacks}"),
@@ -73,10 +73,10 @@ impl StageError {
     }
 }
 
-/// The command that starts this executable again for a hidden stage.
+/// Returns a command that re-executes this program for a hidden stage.
 ///
-/// Refused to a program that has not called [`run`]: started again, it would not serve the stage but
-/// do whatever it does, perhaps start itself again, and so without end.
+/// Fails if the program has not called [`run`]. The child would run its normal `main` instead of
+/// the stage, and might re-execute itself forever.
 pub(crate) fn stage_command(stage: &str) -> io::Result<Command> {
     if !IS_SERVING.load(Ordering::Acquire) {
         return Err(io::Error::other(
@@ -88,7 +88,7 @@ pub(crate) fn stage_command(stage: &str) -> io::Result<Command> {
     Ok(command)
 }
 
-/// The command that starts this executable again under a name for process listings.
+/// Returns a command that re-executes this program, shown as `name` in process listings.
 pub(crate) fn own_command(name: &OsStr) -> Command {
     use std::os::unix::process::CommandExt;
     let mut command = Command::new(OWN_EXECUTABLE);
@@ -96,7 +96,7 @@ pub(crate) fn own_command(name: &OsStr) -> Command {
     command
 }
 
-/// What this process was called as.
+/// Returns this process's `argv[0]`.
 pub(crate) fn own_name() -> OsString {
     std::env::args_os().next().unwrap_or_default()
 }

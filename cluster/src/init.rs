@@ -1,5 +1,5 @@
-//! The first process of a PID namespace, or of a process tree: starts one program, reaps whatever
-//! is orphaned below it, and ends as the program ends.
+//! The init of a PID namespace or process tree. It starts programs, reaps orphans, and exits with
+//! the programs.
 
 use std::io;
 use std::os::unix::process::CommandExt;
@@ -11,7 +11,7 @@ use nix::unistd::Pid;
 
 use crate::clock;
 
-/// What a signal to the init itself asks for.
+/// A request sent to the init by a signal.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Request {
     /// SIGTERM: meant for the program.
@@ -29,10 +29,11 @@ pub(crate) enum Begin {
     Stopped,
 }
 
-/// Runs these programs as the only own children until the first of them ends, or, once they are asked
-/// to, until all have. Returns the exit code of the first that ended, 128 + the signal's number if a
-/// signal ended it. `on_request` says what to do, with those that run, when a signal asks something of
-/// the init.
+/// Runs these programs as the only direct children. Returns when the first exits or, after SIGTERM,
+/// when all have exited.
+///
+/// The result is the first program's exit code in order of exit, or 128 + the number of the signal
+/// that killed it. `on_request` handles signals to the init and gets the running pids.
 pub(crate) fn run(
     programs: &mut [Command],
     begin: Begin,
@@ -82,7 +83,7 @@ pub(crate) fn run(
     }
 }
 
-/// Passes a request for the end on to the programs.
+/// Forwards SIGTERM to the programs.
 pub(crate) fn forward_terminate(request: Request, running: &[Pid]) {
     if request == Request::Terminate {
         for program in running {
@@ -92,7 +93,7 @@ pub(crate) fn forward_terminate(request: Request, running: &[Pid]) {
     }
 }
 
-/// The exit code that stands for a wait status, as shells have it.
+/// Converts a wait status to an exit code, as shells do.
 pub(crate) fn exit_code(status: WaitStatus) -> Option<u8> {
     match status {
         WaitStatus::Exited(_, code) => Some((code & 0xff) as u8),
@@ -101,8 +102,7 @@ pub(crate) fn exit_code(status: WaitStatus) -> Option<u8> {
     }
 }
 
-/// Takes every process that has ended off the kernel's hands; the exit code of the first program that
-/// was among them.
+/// Reaps all exited children. Returns the exit code of the first one that is in `running`.
 fn reap(running: &mut Vec<Pid>) -> nix::Result<Option<u8>> {
     let mut first_code = None;
     loop {

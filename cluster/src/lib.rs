@@ -1,20 +1,19 @@
-//! Where it happens: real node processes on a real network, in a sandbox that cannot leak.
+//! Runs real node processes on a real network, in a sandbox that cannot leak.
 //!
-//! * [`sandbox`]: the calling program runs itself again inside namespaces of its own; when any
-//!   link of that chain dies, however it dies, the kernel ends everything inside.
-//! * [`network`]: a network namespace, an address and a cable per node, one more for the clients,
-//!   and one for the controller's own questions.
-//! * [`switch`]: the packet switch between those cables; the packets of every directed link can be cut,
-//!   lost, held, repeated, reordered, corrupted, slowed down.
-//! * [`node`]: node processes: started, killed, paused, watched, with logs and data folders kept.
-//! * [`remote`]: nodes on hosts beyond this machine, by SSH.
-//! * [`Cluster`]: all of them together, as [`faults::Target`].
-//! * [`Program`]: a program spoken to through its standard input and output, ended with all it starts.
-//! * [`doctor`]: what this machine allows, tried for real, and [`Mode::detect`] that follows.
+//! * [`sandbox`]: re-executes the calling program inside new namespaces. If any process in that
+//!   chain dies, for any reason, the kernel kills everything inside.
+//! * [`network`]: a network namespace, an address and a virtual cable for each node, for the
+//!   clients, and for the controller's own queries.
+//! * [`switch`]: the packet switch between those cables. On each directed link it can cut, drop,
+//!   delay, duplicate, reorder, corrupt or throttle traffic.
+//! * [`node`]: starts, kills, pauses and watches node processes, and keeps their logs and data.
+//! * [`remote`]: nodes on other hosts, over SSH.
+//! * [`Cluster`]: combines them into a [`faults::Target`].
+//! * [`Program`]: a child driven through standard input and output, killed with its descendants.
+//! * [`doctor`]: tests which features this machine allows. [`Mode::detect`] builds on it.
 //!
-//! A program that uses this crate must call [`hidden::run`] first thing in `main`: the crate
-//! starts the program's own executable again for the stages of the sandbox, the inits of nodes
-//! and the trials of the doctor.
+//! A program that uses this crate must call [`hidden::run`] first in `main`. The crate re-executes
+//! the program for the sandbox stages, the node inits and the doctor's trials.
 
 pub mod doctor;
 pub mod hidden;

@@ -1,13 +1,12 @@
 //! A child that cannot outlive its parent.
 //!
-//! The kernel can be asked to kill a process when its parent dies (PR_SET_PDEATHSIG), but three
-//! things go wrong with that alone, and each is met here:
+//! PR_SET_PDEATHSIG makes the kernel kill a process when its parent dies. It has three gaps:
 //!
-//! * a parent that dies *before* the child has asked goes unnoticed. So the parent keeps the write
-//!   end of a pipe whose read end the child inherits, and the child looks at the pipe after asking;
-//! * "parent" means the *thread* that forked. So whoever starts such a child does it on a thread
-//!   that lives as long as the child;
-//! * a change of credentials may clear the request. So it is made again after each.
+//! * It misses a parent that dies *before* the child sets it. The parent therefore holds the write
+//!   end of a pipe, and the child checks the inherited read end after setting it.
+//! * "Parent" means the *thread* that forked. The caller must therefore spawn the child on a thread
+//!   that lives as long as the child.
+//! * A change of credentials may clear it. It is therefore set again after each change.
 
 use std::io;
 use std::os::fd::{AsFd, AsRawFd, FromRawFd, OwnedFd, RawFd};
@@ -22,7 +21,7 @@ use nix::unistd::pipe2;
 
 use crate::error::{For, SystemCall};
 
-/// The parent's end. The child takes its closing for the parent's death.
+/// The parent's end of the pipe. When it is closed, the child considers the parent dead.
 #[derive(Debug)]
 pub(crate) struct Lifeline {
     /// Never written to; closed by the kernel when the parent dies.
@@ -39,7 +38,7 @@ impl Lifeline {
         })
     }
 
-    /// The number under which the child finds its end.
+    /// Returns the descriptor number of the child's end.
     pub(crate) fn child_fd(&self) -> RawFd {
         self.read_end.as_raw_fd()
     }
@@ -50,7 +49,7 @@ impl Lifeline {
     }
 }
 
-/// Lets the child of this command end with the thread that starts it: for what is asked and soon over.
+/// Makes the command's child die with the thread that spawns it. Meant for short-lived commands.
 pub fn end_with_parent(command: &mut Command) {
     let tie = || prctl::set_pdeathsig(Signal::SIGKILL).map_err(io::Error::from);
     // SAFETY: between fork and exec the closure makes one system call (prctl), which is
@@ -76,11 +75,11 @@ pub(crate) fn inherit(command: &mut Command, fd: &OwnedFd) {
 
 /// Takes a descriptor that the parent left open under this number, and closes it at the next exec.
 pub(crate) fn inherited(fd: RawFd) -> Result<OwnedFd, SystemCall> {
-    // SAFETY: a hidden stage gets the number from its parent, which left it open for this one
-    // purpose; the check below refuses a number that is not open. Nobody else owns it.
+    // SAFETY: a hidden stage gets the number from its parent, which left it open for this purpose
+    // only, so it has no other owner. The check below rejects a number that is not open.
     let end = unsafe { OwnedFd::from_raw_fd(fd) };
     if let Err(error) = fcntl(&end, FcntlArg::F_SETFD(FdFlag::FD_CLOEXEC)) {
-        // Not ours after all: dropping it would close what we do not own.
+        // We do not own this descriptor, so we must not close it.
         std::mem::forget(end);
         return Err(SystemCall::new("find what the parent left open", error));
     }

@@ -15,7 +15,7 @@ pub enum Mode {
 }
 
 impl Mode {
-    /// What this machine allows, found out by trying: a sandbox, or else the plain mode and why.
+    /// Tries to create a sandbox. If that fails, returns the plain mode and the reason.
     pub fn detect() -> (Mode, Option<Unavailable>) {
         match doctor::try_sandbox() {
             Ok(()) => (Mode::Sandbox, None),

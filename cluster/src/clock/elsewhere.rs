@@ -1,4 +1,4 @@
-//! Where there is no payload for the machine's processors, no clock can be changed.
+//! Stubs for architectures without a clock payload, where clocks cannot be changed.
 
 use faults::Clock;
 use nix::unistd::Pid;
@@ -9,7 +9,7 @@ use super::standing::Standing;
 
 const PROBLEM: &str = "that is only done on x86-64";
 
-/// Every clock is as it was.
+/// Returns `true` if no distortion is active, and an error otherwise.
 pub(super) fn is_current(pid: Pid, standing: &Standing) -> Result<bool, ClockError> {
     match standing.is_true() {
         true => Ok(true),
@@ -17,7 +17,7 @@ pub(super) fn is_current(pid: Pid, standing: &Standing) -> Result<bool, ClockErr
     }
 }
 
-/// Fails.
+/// Always fails.
 pub(super) fn change(
     members: &[Pid],
     _standing: &mut Standing,

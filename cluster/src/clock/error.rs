@@ -7,7 +7,7 @@ use crate::error::SystemCall;
 /// Why a process's clock could not be changed or read.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum ClockError {
-    /// It has ended, or runs another program by now.
+    /// The process has exited or executed another program.
     #[error("process {0} has ended or runs another program")]
     Ended(Pid),
     /// Only one process at a time can trace another.
@@ -15,23 +15,23 @@ pub(crate) enum ClockError {
         "process {pid} is traced by process {tracer} already (hint: end that debugger or strace)"
     )]
     Traced { pid: Pid, tracer: i32 },
-    /// The kernel does not let us.
+    /// The kernel denied ptrace access.
     #[error(
         "the kernel refuses ptrace of process {pid}: {error} (hint: `whitewater doctor` says what \
          forbids it)"
     )]
     Refused { pid: Pid, error: nix::errno::Errno },
-    /// It does not stop, or not where it could be changed.
+    /// The process did not stop in time, or not at a point where it can be patched.
     #[error("process {pid} {what} within {limit_ms} ms (hint: is it in a frozen cgroup?)")]
     Stuck {
         pid: Pid,
         what: &'static str,
         limit_ms: u128,
     },
-    /// There is nothing to redirect, or nothing that we know how to.
+    /// The vDSO is missing or cannot be patched.
     #[error("the time functions of process {pid} cannot be redirected: {problem}")]
     Vdso { pid: Pid, problem: String },
-    /// A call of the kernel failed, by us or by the process on our behalf.
+    /// A system call failed, either our own or one injected into the process.
     #[error("{call} (process {pid})")]
     Call { pid: Pid, call: SystemCall },
 }
@@ -60,7 +60,7 @@ impl ClockError {
     }
 
     pub fn io(pid: Pid, action: &str, error: &std::io::Error) -> Self {
-        // There was nothing to be read: its memory is gone.
+        // The read hit end of file, so the address space is gone.
         let Some(errno) = error.raw_os_error() else {
             return ClockError::Ended(pid);
         };
@@ -76,8 +76,8 @@ impl ClockError {
     }
 }
 
-/// Whether a process still has any memory: one that is about to end has none, and then its files in
-/// /proc belong to nobody whom we may be.
+/// Returns whether a process still has an address space. An exiting process has none, and its files
+/// in /proc then belong to another user.
 fn has_memory(pid: Pid) -> bool {
     let statm = std::fs::read_to_string(format!("/proc/{pid}/statm"));
     statm.is_ok_and(|pages| !pages.starts_with("0 "))

@@ -1,5 +1,5 @@
-//! Stopping a program before its first instruction, so that its clocks can be changed before it
-//! ever reads one.
+//! Stops a program before its first instruction, so that its clocks can be changed before it reads
+//! them.
 
 #![allow(
     clippy::unnecessary_cast,
@@ -14,8 +14,8 @@ use nix::errno::Errno;
 use nix::sys::wait::{WaitStatus, waitpid};
 use nix::unistd::Pid;
 
-/// Has the program of this command stop at its very beginning. Whoever spawned it must call
-/// [`leave_stopped`] then, on the same thread.
+/// Makes the command stop right after exec. After spawning it, the caller must call
+/// [`leave_stopped`] on the same thread.
 pub(crate) fn stop_at_exec(command: &mut Command) {
     let ask = || request(libc::PTRACE_TRACEME as u32, 0, 0).map_err(io::Error::from);
     // SAFETY: between fork and exec the closure makes one system call (ptrace), which allocates
@@ -23,7 +23,7 @@ pub(crate) fn stop_at_exec(command: &mut Command) {
     unsafe { command.pre_exec(ask) };
 }
 
-/// Leaves the program as SIGSTOP would have stopped it, traced by nobody. SIGCONT lets it begin.
+/// Detaches from the program and leaves it stopped, as if by SIGSTOP. SIGCONT starts it.
 pub(crate) fn leave_stopped(program: Pid) -> nix::Result<()> {
     loop {
         match waitpid(program, None) {
@@ -39,6 +39,6 @@ pub(crate) fn leave_stopped(program: Pid) -> nix::Result<()> {
 
 fn request(request: u32, pid: libc::pid_t, data: usize) -> nix::Result<()> {
     let nothing = std::ptr::null_mut::<libc::c_void>();
-    // SAFETY: neither of the two requests takes an address; the data of the one is a number.
+    // SAFETY: neither TRACEME nor DETACH takes an address. The data of DETACH is a signal number.
     Errno::result(unsafe { libc::ptrace(request as _, pid, nothing, data) }).map(drop)
 }

@@ -1,4 +1,4 @@
-//! Looking after processes that nodes start while their clocks are distorted.
+//! Patches processes that a node starts while its clocks are distorted.
 
 use std::sync::mpsc::{RecvTimeoutError, Sender, channel};
 use std::sync::{Arc, Mutex, PoisonError};
@@ -7,23 +7,23 @@ use std::time::Duration;
 
 use crate::node::Node;
 
-/// Between two looks for new processes, and new programs in old ones.
+/// The interval between scans for new processes and execs.
 const POLL: Duration = Duration::from_millis(20);
 
-/// A thread that does to new processes what was done to the others. Made when it is first needed;
-/// ends with this value.
+/// A thread that applies the active distortions to new processes. It starts on first use and stops
+/// on drop.
 #[derive(Debug, Default)]
 pub(crate) struct Keeper(Mutex<Option<Running>>);
 
 #[derive(Debug)]
 struct Running {
-    /// Never sent to: its end ends the thread.
+    /// Carries no messages. Dropping it stops the thread.
     stop: Option<Sender<()>>,
     thread: Option<JoinHandle<()>>,
 }
 
 impl Keeper {
-    /// Looks after these nodes from now on.
+    /// Starts watching these nodes, unless the thread is already running.
     pub fn look_after(&self, nodes: &Arc<[Node]>) -> std::io::Result<()> {
         let mut running = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         if running.is_some() {
@@ -34,7 +34,7 @@ impl Keeper {
         let keep = move || {
             while stopped.recv_timeout(POLL) == Err(RecvTimeoutError::Timeout) {
                 for node in nodes.iter().filter(|node| node.has_distortions()) {
-                    // Processes that could not be listed now are listed the next time.
+                    // If listing the processes fails, the next scan retries.
                     let _ = node.keep_distortions();
                 }
             }
@@ -52,7 +52,7 @@ impl Drop for Running {
     fn drop(&mut self) {
         self.stop = None;
         if let Some(thread) = self.thread.take() {
-            // A panic there was printed there.
+            // The thread has already printed any panic.
             let _ = thread.join();
         }
     }

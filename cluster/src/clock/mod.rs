@@ -1,13 +1,13 @@
-//! The clocks of a node's processes, changed while they run, without their help and without
-//! touching the host's clock.
+//! Changes the clocks of a node's running processes, without their cooperation and without touching
+//! the host's clock.
 //!
-//! Programs read the time by functions of the vDSO, a piece of code that the kernel maps into each
-//! process. We stop a process for a moment (ptrace(2)), put a small payload into it, and let
-//! those functions jump there. The payload shows the true time bent as its page of parameters says.
-//! When all is healed the bytes of the functions are put back.
+//! Programs read the time through the vDSO, code that the kernel maps into each process. We briefly
+//! stop a process with ptrace(2), inject a small payload, and patch the vDSO's time functions to
+//! jump to it. The payload distorts the true time according to its parameter page. The original
+//! bytes are restored once all clock faults are healed.
 //!
-//! Not reached are programs that make the system call themselves, read the time stamp counter, or
-//! are built for 32 bits; and timers: whatever waits in the kernel waits for true time to pass.
+//! This does not affect programs that make the system call directly, read the time stamp counter,
+//! or are built for 32 bits. Nor does it affect timers: waits in the kernel use true time.
 
 #![cfg_attr(
     not(target_arch = "x86_64"),
@@ -51,7 +51,6 @@ pub(crate) use keeper::Keeper;
 pub(crate) use node::NodeClocks;
 pub(crate) use trial::attempt;
 
-/// How long a session may take, to stop the process or to do anything with it.
-/// Much for a machine at rest; on one with far more to do than it can, a thread may wait long for
-/// its turn.
+/// The time limit for a session to stop a process and work on it. It is generous because a thread
+/// may wait long for a CPU on an overloaded machine.
 const LIMIT: Duration = Duration::from_secs(10);

@@ -1,4 +1,4 @@
-//! The clocks of all processes of a node: brought to what they are to be, and kept there.
+//! Applies and maintains clock distortions across all processes of a node.
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -14,7 +14,7 @@ use super::reading::{Mappings, Reading};
 use super::standing::Standing;
 use crate::node::uptime::Uptime;
 
-/// So many times we look for processes that were started while we changed others.
+/// The maximum number of scans for processes that started while we patched others.
 const PASSES_MAX: u32 = 20;
 
 /// How many failures and changes of later processes are kept for the evidence.
@@ -25,50 +25,49 @@ const KEPT_MAX: usize = 100;
 pub(crate) struct NodeClocks {
     standing: Standing,
     mappings: Mappings,
-    /// The processes whose clocks are as they are to be, or cannot be changed, each with what tells
-    /// whether it still runs the same program.
+    /// The processes that are up to date or cannot be patched. The value is used to detect an exec.
     current: BTreeMap<Pid, Program>,
-    /// The processes changed since the evidence was last asked for.
+    /// The processes patched since evidence was last collected.
     since: Vec<Reading>,
-    /// Why others were not.
+    /// The error for each process that could not be patched in that time.
     missed: BTreeMap<Pid, String>,
 }
 
-/// What tells a run of a program from every other under the same pid: when the process started, and
-/// where its stack begins, which is random and drawn anew by execve(2).
+/// Identifies one execution of a program under a pid: the process's start time and its stack
+/// address, which every execve(2) randomizes.
 type Program = (String, String);
 
-/// What became of a change.
+/// The outcome of a clock change.
 pub(crate) struct Changed {
-    /// What shows it.
+    /// The evidence of the change.
     pub evidence: Value,
     /// Why it failed on some of the processes.
     pub problems: Vec<String>,
 }
 
 impl NodeClocks {
-    /// Whether there is nothing to keep.
+    /// Returns whether no distortion is active.
     pub fn is_true(&self) -> bool {
         self.standing.is_true()
     }
 
-    /// What the node's processes are shown of elapsed time, where that is true.
+    /// Returns the node's uptime clocks, without distortions.
     pub fn uptime(&self) -> Uptime {
         self.standing.uptime()
     }
 
-    /// It changes at the node's next start.
+    /// Sets the uptime for the node's next start.
     pub fn set_uptime(&mut self, uptime: Uptime) {
         self.standing.set_uptime(uptime);
     }
 
-    /// The node starts anew: no process of before is left.
+    /// Forgets all processes. Called when the node restarts.
     pub fn forget_processes(&mut self) {
         self.mappings.clear();
         self.current.clear();
     }
 
-    /// From now on a clock is distorted in these ways, in every process that `processes` lists.
+    /// Sets the distortions of a clock in every process that `processes` lists.
     pub fn set(
         &mut self,
         clock: Clock,
@@ -80,7 +79,7 @@ impl NodeClocks {
         let since = std::mem::take(&mut self.since);
         let missed = std::mem::take(&mut self.missed);
         let (readings, problems) = self.bring(clock, processes)?;
-        // Without any process it comes into force all the same: it is there for the next one.
+        // The distortions take effect even without a process, so the next process gets them.
         self.standing.begin();
         let list = |readings: &[Reading]| Value::List(readings.iter().map(evidence).collect());
         let mut evidence = vec![("processes".into(), list(&readings))];
@@ -97,7 +96,7 @@ impl NodeClocks {
         })
     }
 
-    /// Does the same to the processes that were started since, or run another program since.
+    /// Applies the active distortions to processes that have started or called exec since.
     pub fn keep(&mut self, processes: impl Fn() -> io::Result<Vec<Pid>>) -> io::Result<()> {
         let (readings, problems) = self.bring(Clock::Realtime, processes)?;
         self.since.extend(readings);
@@ -108,12 +107,12 @@ impl NodeClocks {
         Ok(())
     }
 
-    /// Why processes started since were not changed.
+    /// Returns the errors for new processes that could not be patched.
     pub fn missed(&self) -> Vec<String> {
         self.missed.values().cloned().collect()
     }
 
-    /// Changes every process whose clocks are not as they are to be, until there is none.
+    /// Patches outdated processes until none is left, in at most `PASSES_MAX` passes.
     fn bring(
         &mut self,
         read: Clock,
@@ -131,8 +130,8 @@ impl NodeClocks {
                 if self.current.get(&pid) == Some(&program) {
                     continue;
                 }
-                // It is done, or is found not to be. One that fails is not tried again, and held
-                // again, until the next change.
+                // A process that fails is also marked current, so that it is not stopped and
+                // retried until the next change.
                 match is_current(pid, &self.standing) {
                     Ok(false) => pending.push((pid, program)),
                     Ok(true) => drop(self.current.insert(pid, program)),
@@ -176,7 +175,7 @@ fn evidence(reading: &Reading) -> Value {
     ])
 }
 
-/// What a process runs; `None` when it has ended.
+/// Identifies the program that a process runs. Returns `None` if it has exited.
 fn program_of(pid: Pid) -> Option<Program> {
     let stat = fs::read_to_string(format!("/proc/{pid}/stat")).ok()?;
     // proc_pid_stat(5): the name in parentheses is the second field, the state the third.
@@ -189,8 +188,8 @@ fn program_of(pid: Pid) -> Option<Program> {
     Some((field(22)?, field(28)?))
 }
 
-/// The processes in groups of those that share their memory (vfork(2), clone(2) with CLONE_VM).
-/// They must be stopped together.
+/// Groups the processes by address space (vfork(2), clone(2) with CLONE_VM). The members of a group
+/// must be stopped together.
 fn sharing_memory(pids: &[Pid]) -> Vec<Vec<Pid>> {
     let mut groups: Vec<Vec<Pid>> = Vec::new();
     for pid in pids {
@@ -207,7 +206,7 @@ fn share_memory(one: Pid, other: Pid) -> bool {
     let (one, other) = (one.as_raw(), other.as_raw());
     // SAFETY: kcmp(2) takes numbers only and changes nothing.
     let order = unsafe { libc::syscall(libc::SYS_kcmp, one, other, KCMP_VM, 0, 0) };
-    // Where it cannot tell (a kernel without it, a process that ended) they are taken apart.
+    // If kcmp fails (no kernel support, or a process exited), assume separate address spaces.
     order == 0
 }
 

@@ -1,16 +1,16 @@
-//! What a process runs in the place of its vDSO's time functions, and the page it reads.
+//! The code that replaces a process's vDSO time functions, and its parameter page.
 //!
 //! The payload is position-independent machine code, assembled with this crate and never run by
 //! it: its bytes are copied into a mapping of three pages in the target.
 //!
-//! | page | what | access |
+//! | page | contents | access |
 //! |---|---|---|
 //! | 0 | the code | read, execute |
-//! | 1 | [`Page`]: which payload this is, what it replaced, how each clock runs | read, write |
-//! | 2 | the stack on which we have the target read its own clock | read, write |
+//! | 1 | [`Page`]: magic, original function bytes, clock parameters | read, write |
+//! | 2 | the stack for injected calls that read the target's clock | read, write |
 //!
-//! It asks the kernel for the true time by the system call, which cannot be redirected, and bends
-//! the answer for the clock's class:
+//! The payload gets the true time from the system call, which cannot be redirected. It then
+//! distorts the result with the parameters for the clock's class:
 //!
 //! ```text
 //! shown = fake_base + (now − real_base) · rate / 2³²   (+ amplitude in a strobe's even halves)
@@ -20,8 +20,8 @@
 //! `CLOCK_BOOTTIME` and `CLOCK_MONOTONIC_RAW` have other bases than `CLOCK_MONOTONIC`. Their lead is
 //! subtracted first and added again last.
 //!
-//! We write the page only while every thread of the target is stopped; a thread may have been
-//! stopped while it computed, so it begins again if the page's sequence number has changed.
+//! We write the page only while every thread of the target is stopped. A thread may have stopped
+//! mid-computation, so the payload retries if the page's sequence number has changed.
 
 use std::mem::{offset_of, size_of};
 
@@ -33,7 +33,7 @@ pub(super) const PAGE_BYTES: u64 = 4096;
 /// The length to which the code is padded. The assembler refuses longer code.
 const CODE_BYTES: usize = 512;
 
-/// The whole mapping.
+/// The size of the whole mapping.
 pub(super) const MAPPING_BYTES: u64 = 3 * PAGE_BYTES;
 
 /// How many bytes of each time function are replaced.
@@ -43,34 +43,33 @@ pub(super) const PATCH_BYTES: usize = 12;
 pub(super) const FUNCTIONS: [&str; 3] =
     ["__vdso_clock_gettime", "__vdso_gettimeofday", "__vdso_time"];
 
-/// Between the entries of two functions, at the beginning of the code.
+/// The spacing of the entry points at the start of the code.
 const ENTRY_BYTES: u64 = 16;
 
-/// Where a function called by us returns to.
+/// The index of the entry point that injected calls return to.
 const BACK_ENTRY: u64 = 3;
 
-/// The system call by which the code at [`back`] says that it got there.
+/// The system call that the code at [`back`] makes to signal the return.
 pub(super) const BACK_CALL: u64 = 39; // getpid, which anyone may do
 
-/// What marks a page as ours.
+/// Marks a page as ours.
 pub(super) const MAGIC: [u8; 16] = *b"whitewaterclock1";
 
 /// The second page of the mapping.
 #[repr(C)]
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) struct Page {
-    /// Changed by every change of what follows.
+    /// Incremented on every update of the page.
     pub sequence: u64,
-    /// Which change of the node's clocks this process has seen last.
+    /// The generation of the node's clock settings that this process has.
     pub generation: u64,
     /// [`MAGIC`].
     pub magic: [u8; 16],
-    /// What stood at the beginning of each function; a few bytes more than are replaced, to be
-    /// written in words.
+    /// The original first bytes of each function, rounded up to whole words for writing.
     pub originals: [[u8; 16]; 3],
     /// How far the clocks with ids 4 to 9 are ahead of `CLOCK_MONOTONIC`.
     pub leads_ns: [i64; 6],
-    /// How the clocks of class real time, and those of class monotonic, run.
+    /// The parameters for the real-time clocks and for the monotonic clocks.
     pub courses: [Course; 2],
 }
 
@@ -78,7 +77,7 @@ pub(super) struct Page {
 const COURSES_AT: usize = offset_of!(Page, courses);
 
 impl Page {
-    /// A page of ours for functions that began so.
+    /// Creates a page that records the functions' original bytes.
     pub fn new(originals: [[u8; 16]; 3]) -> Self {
         Page {
             sequence: 0,
@@ -96,7 +95,7 @@ impl Page {
         unsafe { std::mem::transmute(self) }
     }
 
-    /// The page in these bytes, if it is one of ours.
+    /// Decodes a page. Returns `None` if the magic does not match.
     pub fn from_bytes(bytes: [u8; size_of::<Page>()]) -> Option<Self> {
         // SAFETY: every pattern of bytes is a value of each of the struct's integers, and it has no
         // padding (asserted below).
@@ -118,19 +117,19 @@ pub(super) fn code() -> &'static [u8] {
     unsafe { &CODE }
 }
 
-/// Where the function of this number begins, in a mapping that begins here.
+/// Returns the entry point of a function in the payload at `mapping`.
 pub(super) fn entry(mapping: u64, function: usize) -> u64 {
     mapping + ENTRY_BYTES * function as u64
 }
 
-/// The address to which a function called by us is to return. The code there makes the system call
-/// [`BACK_CALL`] with what the function returned as its argument.
+/// Returns the return address for injected calls. The code there makes the system call
+/// [`BACK_CALL`] with the function's result as its argument.
 pub(super) fn back(mapping: u64) -> u64 {
     mapping + ENTRY_BYTES * BACK_ENTRY
 }
 
-/// `movabs rax, target; jmp rax`, which goes anywhere and changes only a register that a called
-/// function may change.
+/// Encodes `movabs rax, target; jmp rax`, which reaches any address and clobbers only a
+/// caller-saved register.
 pub(super) fn jump_to(target: u64) -> [u8; PATCH_BYTES] {
     let mut patch = [0; PATCH_BYTES];
     patch[..2].copy_from_slice(&[0x48, 0xb8]);
@@ -139,7 +138,7 @@ pub(super) fn jump_to(target: u64) -> [u8; PATCH_BYTES] {
     patch
 }
 
-/// Where such a jump goes, if these bytes are one.
+/// Returns the target if these bytes are a jump from `jump_to`.
 pub(super) fn target_of(patch: &[u8]) -> Option<u64> {
     let target = patch.strip_prefix(&[0x48, 0xb8])?;
     let (target, rest) = target.split_first_chunk()?;
@@ -147,8 +146,8 @@ pub(super) fn target_of(patch: &[u8]) -> Option<u64> {
         .then_some(u64::from_le_bytes(*target))
 }
 
-// Register use, besides arguments and results as the psABI (AMD64, section 3.2) has them:
-//   r8 the page    r9 the true time    r10 the page's sequence number    r11 what will be shown
+// Register use, besides the psABI's arguments and results (AMD64, section 3.2):
+//   r8 the page    r9 the true time    r10 the page's sequence number    r11 the distorted time
 //   rcx the course of the clock's class    rbx half the strobe's period    rdi the clock's lead
 core::arch::global_asm!(
     r#"

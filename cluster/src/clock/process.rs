@@ -14,7 +14,7 @@ use super::session::{Session, memory, on_own_thread};
 use super::standing::Standing;
 use super::vdso::Vdso;
 
-/// Whether a process's clocks are as they are to be.
+/// Returns whether a process's clocks match `standing`.
 pub(crate) fn is_current(pid: Pid, standing: &Standing) -> Result<bool, ClockError> {
     let look = Look::at(pid, &memory(pid)?)?;
     Ok(match look.payload {
@@ -23,17 +23,17 @@ pub(crate) fn is_current(pid: Pid, standing: &Standing) -> Result<bool, ClockErr
     })
 }
 
-/// Brings the clocks of processes that share their memory to what they are to be, and has the first
-/// of them read one before and afterwards, by the function that its program calls.
+/// Applies `standing` to processes that share an address space. The first of them reads the clock
+/// `read` before and after, through the same function that its program calls.
 ///
-/// `None` when there was nothing to do.
+/// Returns `None` if there was nothing to do.
 pub(crate) fn change(
     members: &[Pid],
     standing: &mut Standing,
     read: Clock,
     mappings: &mut Mappings,
 ) -> Result<Option<Reading>, ClockError> {
-    // ptrace(2) is a matter between threads, and the end of ours frees theirs in any case.
+    // The tracer is a thread (ptrace(2)), and its exit always releases the tracees.
     on_own_thread(|| {
         let mut session = Session::begin(members)?;
         let pid = session.pid();
@@ -82,12 +82,12 @@ pub(crate) fn change(
     })
 }
 
-/// What there is in a process.
+/// The state of a process's vDSO and payload.
 struct Look {
     vdso: Vdso,
-    /// How the functions begin.
+    /// The current first bytes of each time function.
     begins: [[u8; 16]; 3],
-    /// The payload's mapping and page, where the functions are redirected to it.
+    /// The payload's mapping and page, if the functions are redirected to it.
     payload: Option<(u64, Page)>,
 }
 
@@ -126,7 +126,7 @@ fn page_of(memory: &File, mapping: u64) -> Option<Page> {
     Page::from_bytes(bytes)
 }
 
-/// Puts the payload into a process, or finds it where it was put before. Nothing leads to it yet.
+/// Injects the payload, or reuses an earlier copy. Does not redirect the functions yet.
 fn put_payload(
     remote: &Remote<'_>,
     memory: &File,
@@ -151,7 +151,7 @@ fn put_payload(
     Ok((mapping, page))
 }
 
-/// Lets the functions lead to the payload, or puts back what they were.
+/// Redirects the functions to the payload, or restores them if `mapping` is `None`.
 fn redirect(remote: &Remote<'_>, look: &Look, mapping: Option<u64>) -> Result<(), ClockError> {
     let originals = look.payload.map_or(look.begins, |(_, page)| page.originals);
     for (function, original) in originals.into_iter().enumerate() {
@@ -175,11 +175,11 @@ struct Clocks<'a> {
 }
 
 impl Clocks<'_> {
-    /// Writes how the clocks are to run.
+    /// Writes the clock parameters to the page.
     fn set(&self, mut page: Page, standing: &mut Standing) -> Result<(), ClockError> {
         standing.begin();
-        // No thread may see the monotonic clock go back, which others that we have not stopped yet
-        // may have read since the distortion began.
+        // No thread may see the monotonic clock go back. Threads that were not stopped yet may have
+        // read it since the distortion began.
         let floor_ns = if standing.is_true_of(Clock::Monotonic) {
             i64::MIN
         } else {
@@ -207,7 +207,7 @@ impl Clocks<'_> {
         })
     }
 
-    /// What the process is shown by a clock.
+    /// Reads a clock as the process sees it.
     fn shown_ns(&self, clock: Clock) -> Result<i64, ClockError> {
         let id = match clock {
             Clock::Realtime => libc::CLOCK_REALTIME,

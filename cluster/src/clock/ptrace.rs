@@ -1,7 +1,7 @@
-//! The few requests of ptrace(2) that are needed, on one thread of a target each.
+//! Wrappers for the ptrace(2) requests that we need. Each acts on one thread of a target.
 //!
-//! A target's threads belong to the *thread* of ours that seized them; when that thread ends,
-//! the kernel lets them all go on.
+//! The tracer is the *thread* that seized the target's threads. When it exits, the kernel resumes
+//! them all.
 
 #![allow(
     clippy::unnecessary_cast,
@@ -18,7 +18,7 @@ use nix::unistd::Pid;
 /// The registers of a thread.
 pub(super) type Registers = libc::user_regs_struct;
 
-/// ptrace(2): a stop that we asked for, or of a process that SIGSTOP stopped.
+/// The event for a requested stop or a group-stop by SIGSTOP (ptrace(2)).
 const PTRACE_EVENT_STOP: i32 = 128;
 
 /// linux/ptrace.h; not in every C library.
@@ -28,7 +28,7 @@ const PTRACE_GETSIGMASK: u32 = 0x420a;
 const PTRACE_SETSIGMASK: u32 = 0x420b;
 const PTRACE_GET_RSEQ_CONFIGURATION: u32 = 0x420f;
 
-/// What a thread has come to.
+/// The state of a traced thread.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum State {
     /// It runs, or is in the kernel.
@@ -39,11 +39,11 @@ pub(super) enum State {
     AtSystemCall,
     /// It stopped because this signal is about to be delivered to it.
     AtSignal(i32),
-    /// It has ended.
+    /// It has exited.
     Ended,
 }
 
-/// Becomes the thread's tracer; it goes on.
+/// Attaches to the thread without stopping it.
 pub(super) fn seize(thread: Pid) -> nix::Result<()> {
     request(
         PTRACE_SEIZE,
@@ -58,12 +58,12 @@ pub(super) fn interrupt(thread: Pid) -> nix::Result<()> {
     request(PTRACE_INTERRUPT, thread, 0, 0)
 }
 
-/// Lets the thread go on, with this signal delivered (0 for none).
+/// Resumes the thread and delivers this signal (0 for none).
 pub(super) fn proceed(thread: Pid, signal: i32) -> nix::Result<()> {
     request(libc::PTRACE_CONT as u32, thread, 0, signal as usize)
 }
 
-/// Lets the thread go on to the next beginning or end of a system call.
+/// Resumes the thread until the next system call entry or exit.
 pub(super) fn proceed_to_system_call(thread: Pid, signal: i32) -> nix::Result<()> {
     request(libc::PTRACE_SYSCALL as u32, thread, 0, signal as usize)
 }
@@ -79,7 +79,7 @@ pub(super) fn send(process: Pid, signal: i32) -> nix::Result<()> {
     Errno::result(unsafe { libc::kill(process.as_raw(), signal) }).map(drop)
 }
 
-/// Lets the thread go, untraced, with this signal delivered (0 for none).
+/// Detaches from the thread and delivers this signal (0 for none).
 pub(super) fn detach(thread: Pid, signal: i32) -> nix::Result<()> {
     request(libc::PTRACE_DETACH as u32, thread, 0, signal as usize)
 }
@@ -103,7 +103,7 @@ pub(super) fn set_registers(thread: Pid, registers: &Registers) -> nix::Result<(
     request(libc::PTRACE_SETREGS as u32, thread, 0, from)
 }
 
-/// Which signals the thread blocks.
+/// Returns the signals that the thread blocks.
 pub(super) fn signal_mask(thread: Pid) -> nix::Result<u64> {
     let mut mask = 0_u64;
     let into = &raw mut mask as usize;
@@ -116,8 +116,8 @@ pub(super) fn set_signal_mask(thread: Pid, mask: u64) -> nix::Result<()> {
     request(PTRACE_SETSIGMASK, thread, size_of::<u64>(), from)
 }
 
-/// The address of the thread's area for restartable sequences (rseq(2)), 0 if it has none. Kernels
-/// before 5.13 cannot say.
+/// Returns the address of the thread's rseq(2) area, or 0 if it has none. Fails on kernels before
+/// 5.13.
 pub(super) fn rseq_area(thread: Pid) -> nix::Result<u64> {
     // struct ptrace_rseq_configuration: a pointer, two numbers, flags and padding.
     let mut configuration = [0_u64; 3];
@@ -131,10 +131,10 @@ pub(super) fn rseq_area(thread: Pid) -> nix::Result<u64> {
     Ok(configuration[0])
 }
 
-/// What has become of a thread that this thread traces, without waiting.
+/// Polls the state of a thread that the calling thread traces.
 pub(super) fn state(thread: Pid) -> nix::Result<State> {
     let mut status = 0;
-    // By number and only of our own tracees: other threads wait for their own children.
+    // Wait by id and only for our own tracees: other threads wait for their own children.
     let flags = libc::__WALL | libc::__WNOTHREAD | libc::WNOHANG;
     // SAFETY: the kernel writes one int, which lives as long as the call. The wrapper of `nix` does
     // not know real-time signals and would lose a stop for one.
@@ -142,7 +142,7 @@ pub(super) fn state(thread: Pid) -> nix::Result<State> {
     match Errno::result(waited) {
         Ok(0) => Ok(State::Going),
         Ok(_) => Ok(decode(status)),
-        // It took another number by execve(2), or was reaped with its process.
+        // execve(2) changed its thread id, or it was reaped with its process.
         Err(Errno::ECHILD) => Ok(State::Ended),
         Err(Errno::EINTR) => Ok(State::Going),
         Err(error) => Err(error),

@@ -1,19 +1,19 @@
-//! What is known of processes whose clocks were changed.
+//! Records of processes whose clocks were changed.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
 
 use nix::unistd::Pid;
 
-/// What a change did to a process's clock, as the process itself saw it.
+/// The effect of a change on a clock, measured inside the process.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct Reading {
     pub pid: Pid,
-    /// How far its clock was from the true time before.
+    /// The offset from the true time before the change.
     pub before: Offset,
-    /// And afterwards.
+    /// The offset after the change.
     pub after: Offset,
-    /// For how long it was held.
+    /// How long the process was stopped.
     pub held: Duration,
 }
 
@@ -21,11 +21,11 @@ pub(crate) struct Reading {
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct Offset {
     pub offset_ns: i64,
-    /// The reading took a moment: the offset is known only this exactly.
+    /// The uncertainty of the offset, caused by the duration of the reading.
     pub within_ns: i64,
 }
 
-/// Where the payload was put last in each process of a node: it stays there, to be used again.
+/// The last address of the payload in each process of a node, for reuse.
 ///
-/// It is never taken out: a signal handler that interrupted it could still return into it.
+/// The payload is never unmapped: a signal handler that interrupted it could still return into it.
 pub(crate) type Mappings = BTreeMap<Pid, u64>;

@@ -1,13 +1,12 @@
-//! Having a stopped thread of another process do something for us: make a system call, or call a
-//! function; afterwards it goes on as if nothing had been.
+//! Injects system calls and function calls into a stopped thread of another process. The thread
+//! then resumes unchanged.
 //!
-//! Its registers are kept and put back. If it was stopped in the middle of a system call, that is
-//! begun again by the kernel as after every stop, since the last stop before it goes on is again
-//! one of those that we asked for (in the others the kernel does not begin calls again). All
-//! signals are blocked meanwhile: those that arrive are delivered afterwards.
+//! Its registers are saved and restored. The kernel restarts an interrupted system call as usual,
+//! because the thread's last stop is again a PTRACE_INTERRUPT stop (the other stops do not restart
+//! calls). All signals are blocked during injection and delivered afterwards.
 //!
-//! There are no breakpoints in it: the kernel forces their SIGTRAP upon a program that blocks or
-//! ignores it, by changing what the program has set.
+//! We use no breakpoints. If a program blocks or ignores SIGTRAP, the kernel changes its signal
+//! settings to force delivery.
 
 use std::os::unix::fs::FileExt;
 use std::time::Instant;
@@ -21,10 +20,10 @@ use super::payload;
 use super::ptrace::{self, Registers, State};
 use super::session::Session;
 
-/// No function that we call makes nearly as many system calls.
+/// A generous limit on the system calls that one injected function call makes.
 const CALLS_MAX: u32 = 64;
 
-/// A thread of a stopped process that works for us.
+/// A stopped thread that runs injected calls.
 pub(super) struct Remote<'a> {
     session: &'a Session,
     thread: Pid,
@@ -34,7 +33,7 @@ pub(super) struct Remote<'a> {
 }
 
 impl<'a> Remote<'a> {
-    /// Has this stopped thread of the process do what `act` says, and puts it back in any case.
+    /// Runs `act` with this stopped thread, then restores the thread even if `act` failed.
     pub fn with<T>(
         session: &'a Session,
         thread: Pid,
@@ -53,11 +52,11 @@ impl<'a> Remote<'a> {
         };
         let outcome = act(&remote);
         let restored = remote.restore(mask);
-        // A thread that is not as it was is worse than whatever else went wrong.
+        // A failure to restore the thread takes precedence over any other error.
         restored.and(outcome)
     }
 
-    /// Makes a system call. What the kernel refuses is an error that names `action`.
+    /// Makes a system call. If it fails, the error names `action`.
     pub fn system_call(
         &self,
         action: &str,
@@ -79,7 +78,7 @@ impl<'a> Remote<'a> {
         self.to_system_call()?;
         self.to_system_call()?;
         let result = self.registers()?.rax.cast_signed();
-        // The kernel returns errors so, and nothing else.
+        // The kernel reserves this range for errors.
         if (-4095..0).contains(&result) {
             let error = Errno::from_raw(-result as i32);
             return Err(ClockError::call(self.session.pid(), action, error));
@@ -127,7 +126,7 @@ impl<'a> Remote<'a> {
         self.session.pid()
     }
 
-    /// Writes where the process itself may write.
+    /// Writes to the process's writable memory.
     pub fn write(&self, address: u64, bytes: &[u8]) -> Result<(), ClockError> {
         self.session
             .memory()
@@ -135,7 +134,7 @@ impl<'a> Remote<'a> {
             .map_err(|error| ClockError::io(self.session.pid(), "write to the memory", &error))
     }
 
-    /// Writes where the process itself may not: its code. The length is a multiple of 8.
+    /// Writes to the process's read-only code. The length must be a multiple of 8.
     pub fn write_code(&self, address: u64, code: &[u8]) -> Result<(), ClockError> {
         for (at, word) in (address..).step_by(8).zip(code.as_chunks().0) {
             ptrace::poke(self.thread, at, *word)
@@ -148,7 +147,7 @@ impl<'a> Remote<'a> {
         let failed = |error| ClockError::call(self.session.pid(), "put a thread back", error);
         let deadline = Instant::now() + LIMIT;
         if ptrace::set_registers(self.thread, &self.saved) == Err(Errno::ESRCH) {
-            // It is still at work, beyond the session's limit, or it has ended.
+            // The thread is still running past the session's deadline, or it has exited.
             ptrace::interrupt(self.thread).map_err(failed)?;
             self.go_until(State::Stopped, ptrace::proceed, deadline)?;
             ptrace::set_registers(self.thread, &self.saved).map_err(failed)?;
@@ -170,7 +169,7 @@ impl<'a> Remote<'a> {
         )
     }
 
-    /// Waits for a stop of this kind, and lets the thread go on after every other.
+    /// Waits for the `wanted` stop, resuming the thread after any other.
     fn go_until(
         &self,
         wanted: State,
@@ -186,7 +185,7 @@ impl<'a> Remote<'a> {
                     let problem = format!("one raised signal {signal} when it was tried");
                     return Err(ClockError::vdso(pid, problem));
                 }
-                // SIGSTOP cannot be blocked. It stops the process, which works for us all the same.
+                // SIGSTOP cannot be blocked. It stops the process, but injected calls still run.
                 State::AtSignal(signal) => signal,
                 State::Stopped | State::AtSystemCall => 0,
             };
@@ -202,7 +201,7 @@ impl<'a> Remote<'a> {
 
     fn set_registers(&self, registers: &Registers) -> Result<(), ClockError> {
         let registers = Registers {
-            // No system call to be begun again.
+            // Prevent the kernel from restarting a system call.
             orig_rax: u64::MAX,
             ..*registers
         };
@@ -211,7 +210,7 @@ impl<'a> Remote<'a> {
     }
 }
 
-/// Whether this signal says that an instruction went wrong.
+/// Returns whether this signal reports a faulting instruction.
 fn is_fault(signal: i32) -> bool {
     let faults = [
         libc::SIGSEGV,

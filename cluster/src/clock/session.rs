@@ -1,7 +1,7 @@
-//! A process held still: every thread of it stopped, or unable to run its program.
+//! Holds a process still: every thread is stopped or cannot run user code.
 //!
-//! A session belongs to one thread of ours, its tracer. It ends with that thread at the latest: the
-//! kernel then lets every thread of the target go on.
+//! A session belongs to one of our threads, the tracer. If the tracer exits, the kernel resumes
+//! every thread of the target.
 
 use std::fs::{self, File, OpenOptions};
 use std::os::unix::fs::FileExt;
@@ -16,31 +16,31 @@ use super::error::ClockError;
 use super::ptrace::{self, State};
 use super::{LIMIT, rseq};
 
-/// After how long without an answer a thread is looked at: it may hang in the kernel.
+/// How long to wait for a stop before checking whether the thread is blocked in the kernel.
 const LOOK_AFTER: Duration = Duration::from_millis(1);
 
-/// So many times we ask at once before we sleep between asking.
+/// The number of busy polls before we start sleeping between polls.
 const ASK_AT_ONCE_MAX: u32 = 50;
 
-/// Between two askings.
+/// The sleep between polls.
 const POLL: Duration = Duration::from_micros(50);
 
-/// For how long a thread that is at a bad place is let go on, the first time and at most.
+/// The initial and maximum time to let a thread run so that it leaves the code to be patched.
 const RELEASE_MIN: Duration = Duration::from_micros(20);
 const RELEASE_MAX: Duration = Duration::from_millis(20);
 
-/// No time function is nearly as long, loops included.
+/// A generous limit on the instructions that a time function executes, loops included.
 const STEPS_MAX: u32 = 10_000;
 
 /// SIGTRAP in a mask of signals.
 const SIGTRAP_BIT: u64 = 1 << (libc::SIGTRAP - 1);
 
-/// How much of a thread's stack is searched for places to which signal handlers return.
+/// How much of a thread's stack is searched for return addresses of signal handlers.
 const STACK_BYTES_MAX: usize = 32 << 10;
 
-/// The processes that share one memory, and their threads.
+/// The processes that share one address space, and their threads.
 pub(super) struct Session {
-    /// Those who share it; mostly one.
+    /// Usually a single process.
     members: Vec<Pid>,
     threads: Vec<Thread>,
     memory: File,
@@ -55,19 +55,19 @@ struct Thread {
     hold: Hold,
 }
 
-/// Why a thread runs nothing of its program.
+/// Why a thread cannot run user code.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Hold {
     /// It is stopped and can be used.
     Stopped,
-    /// It waits in the kernel, in a way that nothing interrupts (a disk, vfork(2)), and will stop
-    /// when it comes back. Then it would go on at this place, with this stack.
+    /// It is in uninterruptible sleep (disk I/O, vfork(2)) and will stop on leaving the kernel. The
+    /// fields are its user-space instruction and stack pointers.
     InKernel { place: u64, stack: u64 },
 }
 
 impl Thread {
-    /// Whether a single step leaves no trace: its SIGTRAP is forced upon a program that blocks or
-    /// ignores it, by changing what the program has set.
+    /// Returns whether single-stepping is free of side effects. If a program blocks or ignores
+    /// SIGTRAP, the kernel changes its signal settings to force delivery.
     fn may_be_stepped(self) -> bool {
         let path = format!("/proc/{}/task/{}/status", self.process, self.id);
         let status = fs::read_to_string(path).unwrap_or_default();
@@ -79,7 +79,7 @@ impl Thread {
     }
 }
 
-/// Runs something on a thread of its own, which may trace.
+/// Runs `act` on a new thread, which can act as a tracer.
 pub(super) fn on_own_thread<T: Send>(act: impl FnOnce() -> T + Send) -> T {
     thread::scope(|scope| match scope.spawn(act).join() {
         Ok(outcome) => outcome,
@@ -87,7 +87,7 @@ pub(super) fn on_own_thread<T: Send>(act: impl FnOnce() -> T + Send) -> T {
     })
 }
 
-/// The memory of a process.
+/// Opens the memory of a process.
 pub(super) fn memory(pid: Pid) -> Result<File, ClockError> {
     let mut open = OpenOptions::new();
     open.read(true).write(true);
@@ -111,7 +111,7 @@ impl Session {
             began,
         };
         session.stop_all()?;
-        // Again, for the program that the process is now known to stay in.
+        // Reopen it, since the process may have called exec before it stopped.
         session.memory = memory(first)?;
         Ok(session)
     }
@@ -128,9 +128,8 @@ impl Session {
         self.deadline
     }
 
-    /// Waits until there is a thread that may be used to run something else meanwhile. There need
-    /// not be one at once: all of them may wait in the kernel, as for a disk, until which nothing
-    /// else can be done with them.
+    /// Waits for a thread that can run injected calls. There may be none at first, for example
+    /// while all threads are blocked in the kernel on disk I/O.
     pub fn await_worker(&mut self) -> Result<Pid, ClockError> {
         let mut asked = 0;
         loop {
@@ -157,8 +156,9 @@ impl Session {
         }
     }
 
-    /// A thread that waited in the kernel may have come back, and stopped; one in a restartable
-    /// sequence is out of it a step later, as the kernel breaks such off for whoever is stopped.
+    /// Updates a thread's state. A thread that was blocked in the kernel may have stopped by now. A
+    /// thread in a restartable sequence leaves it after one step, because the kernel aborts the
+    /// sequence of a stopped thread.
     fn look_again(&mut self, at: usize) -> Result<(), ClockError> {
         let thread = self.threads[at];
         if thread.hold == Hold::Stopped {
@@ -179,10 +179,10 @@ impl Session {
         Ok(())
     }
 
-    /// A thread that may be used to run something else meanwhile.
+    /// Returns a thread that can run injected calls.
     ///
-    /// One inside of a restartable sequence (rseq(2)) may not: the kernel would take it for gone
-    /// from there.
+    /// A thread inside a restartable sequence (rseq(2)) cannot: the kernel would conclude that it
+    /// had left the sequence.
     fn worker(&self) -> Option<Pid> {
         let stopped = self
             .threads
@@ -204,8 +204,8 @@ impl Session {
         last_resort
     }
 
-    /// Lets threads go on until none of them will run on inside of code that is about to be
-    /// overwritten: neither now, nor when a signal handler returns.
+    /// Runs threads until none would resume inside the code to be overwritten, either directly or
+    /// on return from a signal handler.
     pub fn clear(&mut self, is_inside: &dyn Fn(u64) -> bool) -> Result<(), ClockError> {
         let mut release = RELEASE_MIN;
         while let Some((at, is_running_there)) = self.find_in(is_inside) {
@@ -221,28 +221,28 @@ impl Session {
                 continue;
             }
             if thread.hold == Hold::Stopped && self.proceed(thread.id, 0)? {
-                // Long enough at last for it to be given a processor.
+                // The sleep grows until the thread gets scheduled.
                 thread::sleep(release);
                 release = (release * 2).min(RELEASE_MAX);
                 self.interrupt(thread.id)?;
             }
             let hold = self.await_hold(thread)?;
             self.keep(at, hold);
-            // It may have started others.
+            // It may have started new threads.
             self.stop_all()?;
         }
         Ok(())
     }
 
-    /// Has a stopped thread run one instruction after the other until it is outside. Signals that
-    /// arrive meanwhile stay pending.
+    /// Single-steps a stopped thread until `is_inside` is false. Signals that arrive meanwhile stay
+    /// pending.
     fn step_out(&self, thread: Pid, is_inside: &dyn Fn(u64) -> bool) -> Result<(), ClockError> {
         let failed = |error| ClockError::call(self.pid(), "step a thread", error);
         let mask = ptrace::signal_mask(thread).map_err(failed)?;
         ptrace::set_signal_mask(thread, !SIGTRAP_BIT).map_err(failed)?;
         let outcome = self.step_while(thread, is_inside);
         if ptrace::set_signal_mask(thread, mask) == Err(Errno::ESRCH) {
-            // It is still at its step, beyond the session's limit, or it has ended.
+            // The step is still running past the session's deadline, or the thread has exited.
             ptrace::interrupt(thread).map_err(failed)?;
             self.await_state(thread, Instant::now() + LIMIT)?;
             ptrace::set_signal_mask(thread, mask).map_err(failed)?;
@@ -267,7 +267,7 @@ impl Session {
         Ok(())
     }
 
-    /// Waits until a thread has come to a stop, and says to which.
+    /// Waits until a thread stops or exits, and returns its state.
     pub fn await_state(&self, thread: Pid, deadline: Instant) -> Result<State, ClockError> {
         let mut asked = 0;
         loop {
@@ -283,14 +283,14 @@ impl Session {
         }
     }
 
-    /// Lets everything go on. Returns for how long the process was held.
+    /// Resumes all threads. Returns how long the process was stopped.
     pub fn end(self) -> Duration {
         let began = self.began;
         drop(self);
         began.elapsed()
     }
 
-    /// Seizes and stops threads until there are none that are not.
+    /// Seizes and stops threads until no new ones appear.
     fn stop_all(&mut self) -> Result<(), ClockError> {
         loop {
             let mut fresh = Vec::new();
@@ -323,7 +323,7 @@ impl Session {
         Ok(())
     }
 
-    /// Seizes a thread and asks it to stop; false if it has ended.
+    /// Seizes a thread and asks it to stop. Returns `false` if it has exited.
     fn seize(&self, process: Pid, thread: Pid) -> Result<bool, ClockError> {
         let mut seized = ptrace::seize(thread);
         if seized == Err(Errno::EPERM) && !has_ended(process, thread) {
@@ -357,8 +357,8 @@ impl Session {
         }
     }
 
-    /// Waits until a thread that was asked to stop has done so, or hangs in the kernel; `None` when
-    /// it has ended. Signals that arrive are delivered.
+    /// Waits until an interrupted thread has stopped or is blocked in the kernel. Returns `None` if
+    /// it has exited. Signals that arrive are delivered.
     fn await_hold(&self, thread: Thread) -> Result<Option<Hold>, ClockError> {
         let (mut asked, began) = (0, Instant::now());
         loop {
@@ -391,7 +391,8 @@ impl Session {
         }
     }
 
-    /// A thread that will run on inside, and whether it would do so at once.
+    /// Finds a thread that would resume where `is_inside` holds. Returns its index and whether it
+    /// is stopped there now.
     fn find_in(&self, is_inside: &dyn Fn(u64) -> bool) -> Option<(usize, bool)> {
         self.threads.iter().enumerate().find_map(|(at, thread)| {
             let (place, stack) = match thread.hold {
@@ -409,11 +410,11 @@ impl Session {
         })
     }
 
-    /// Whether such a place is on a stack, from here upwards.
+    /// Returns whether the stack holds a matching address, searching upwards from `stack`.
     fn is_on_stack(&self, stack: u64, is_it: &dyn Fn(u64) -> bool) -> bool {
         let mut bytes = vec![0; STACK_BYTES_MAX];
         let stack = stack.next_multiple_of(8);
-        // It may end sooner.
+        // The stack may be shorter than the buffer.
         let length = self.memory.read_at(&mut bytes, stack).unwrap_or(0);
         bytes.truncate(length);
         let (words, _) = bytes.as_chunks();
@@ -423,7 +424,7 @@ impl Session {
             .any(|word| is_it(u64::from_le_bytes(word)))
     }
 
-    /// Whether a thread that goes on at this place is inside of a restartable sequence (rseq(2)).
+    /// Returns whether `place` is inside the thread's restartable sequence (rseq(2)).
     fn is_in_sequence(&self, thread: Pid, place: u64) -> bool {
         match ptrace::rseq_area(thread) {
             Ok(area) => rseq::covers(&self.memory, area, place),
@@ -436,7 +437,7 @@ impl Session {
 impl Drop for Session {
     fn drop(&mut self) {
         for thread in &self.threads {
-            // One that is not stopped goes on when the tracing thread ends.
+            // Detaching fails if the thread is not stopped. The tracer's exit releases it then.
             let _ = ptrace::detach(thread.id, 0);
         }
     }
@@ -444,7 +445,7 @@ impl Drop for Session {
 
 fn pause(asked: &mut u32) {
     *asked += 1;
-    // Not by yielding: on a busy machine that is to wait for everybody else's turn.
+    // Do not yield: on a busy machine that would wait for all other runnable threads.
     if *asked > ASK_AT_ONCE_MAX {
         thread::sleep(POLL);
     }
@@ -464,18 +465,18 @@ fn threads_of(process: Pid) -> Result<Vec<Pid>, ClockError> {
     Ok(threads)
 }
 
-/// Where a thread will go on that waits in the kernel and cannot be interrupted, if it does.
+/// Returns where a thread will resume, if it is in uninterruptible sleep.
 fn in_kernel(thread: Thread) -> Option<Hold> {
     let folder = format!("/proc/{}/task/{}", thread.process, thread.id);
     if state_letter(&folder)? != 'D' {
         return None;
     }
-    // proc_pid_syscall(5): "running", or numbers of which the last two are stack and place.
+    // proc_pid_syscall(5): "running", or numbers ending with the stack and instruction pointers.
     let line = fs::read_to_string(format!("{folder}/syscall")).ok()?;
     let mut numbers = line.split_ascii_whitespace().rev();
     let mut number = || u64::from_str_radix(numbers.next()?.strip_prefix("0x")?, 16).ok();
     let (place, stack) = (number()?, number()?);
-    // Between the two looks it may have come back to its program.
+    // It may have returned to user space since the first check.
     (state_letter(&folder)? == 'D').then_some(Hold::InKernel { place, stack })
 }
 
@@ -490,8 +491,8 @@ fn state_letter(folder: &str) -> Option<char> {
     fields.trim_start().chars().next()
 }
 
-/// Fails if somebody else traces this thread. A tracing thread of ours that has just ended may yet
-/// have to let it go.
+/// Fails if another process traces this thread. Waits if the tracer is one of our own threads,
+/// which may have just exited and not released it yet.
 fn refuse_traced(process: Pid, thread: Pid) -> Result<(), ClockError> {
     let deadline = Instant::now() + LIMIT;
     loop {

@@ -1,4 +1,4 @@
-//! How the clocks of one node are to run: the distortions in force, and the course they add up to.
+//! The active clock distortions of a node, and the payload parameters that they add up to.
 
 use faults::{Clock, Distortion};
 use nix::time::ClockId;
@@ -9,27 +9,27 @@ const NS_PER_MS: i64 = 1_000_000;
 const NS_PER_US: i64 = 1_000;
 const PARTS_PER_MILLION: i64 = 1_000_000;
 
-/// A rate of 1, as the payload has it: 32 bits behind the point.
+/// A rate of 1 in the payload's 32.32 fixed-point format.
 const RATE_ONE: i64 = 1 << 32;
 
-/// How one class of clocks runs, as the payload reads it. Times are in nanoseconds, as the kernel
-/// counts them.
+/// The payload's parameters for one class of clocks. Times are in nanoseconds on the kernel's
+/// clock.
 #[repr(C)]
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) struct Course {
-    /// When the rate began to count.
+    /// The true time from which the rate applies.
     pub real_base_ns: i64,
-    /// What was shown then.
+    /// The distorted time at `real_base_ns`.
     pub fake_base_ns: i64,
-    /// Nanoseconds shown for each true one, 32 bits behind the point. Not negative.
+    /// Distorted nanoseconds per true nanosecond, in 32.32 fixed point. Never negative.
     pub rate: i64,
     /// When the strobe began.
     pub strobe_base_ns: i64,
     /// Half the period of the strobe; 0 for none.
     pub strobe_half_ns: i64,
-    /// What is added in the strobe's even halves, the first of them included.
+    /// The offset added in the strobe's even half-periods, starting with the first.
     pub strobe_amplitude_ns: i64,
-    /// Less than this is never shown.
+    /// The lowest time that the clock may show.
     pub floor_ns: i64,
     /// Zero. Pads the course to 64 bytes, and serves the payload as "no lead".
     pub reserved: i64,
@@ -49,10 +49,10 @@ impl Course {
     };
 }
 
-/// Both clocks of a node, and which change of them this is.
+/// The distortions of both clocks of a node, with a generation counter.
 #[derive(Debug, Default)]
 pub(crate) struct Standing {
-    /// What is true for the node: the clocks of elapsed time of the machine it seems to run on.
+    /// The uptime clocks of the node's simulated machine. They are the node's true time.
     uptime: Uptime,
     /// Counts the changes. 0 before the first.
     pub generation: u64,
@@ -67,12 +67,12 @@ pub(crate) struct Standing {
 struct Entry {
     id: u64,
     distortion: Distortion,
-    /// When it came into force, by the clock's true time; `None` until then.
+    /// The true time at which it took effect, or `None` until then.
     since_ns: Option<i64>,
 }
 
 impl Standing {
-    /// The true time by a clock of the node.
+    /// Returns the undistorted time of one of the node's clocks.
     pub(super) fn true_time_ns(&self, clock: Clock) -> i64 {
         let (id, ahead_ns) = match clock {
             Clock::Realtime => (ClockId::CLOCK_REALTIME, 0),
@@ -88,12 +88,12 @@ impl Standing {
         [self.raw_lead_ns, 0, 0, boot_ns, 0, boot_ns]
     }
 
-    /// What the node sees of elapsed time, where that is true.
+    /// Returns the node's uptime clocks, without distortions.
     pub fn uptime(&self) -> Uptime {
         self.uptime
     }
 
-    /// The machine that the node seems to run on is another from now on. What is in force goes on.
+    /// Changes the uptime of the node's simulated machine. Active distortions continue.
     pub fn set_uptime(&mut self, uptime: Uptime) {
         let moved_ns = uptime.monotonic_ns.saturating_sub(self.uptime.monotonic_ns);
         for entry in &mut self.clocks[Clock::Monotonic as usize] {
@@ -104,8 +104,7 @@ impl Standing {
         self.uptime = uptime;
     }
 
-    /// From now on these distortions of this clock are in force and no others. Those that were in
-    /// force already go on.
+    /// Replaces the distortions of a clock. Those already active keep their start time.
     pub fn set(&mut self, clock: Clock, distortions: &[(u64, Distortion)]) {
         if self.is_true_of(Clock::Monotonic) {
             self.raw_lead_ns = lead_ns(ClockId::CLOCK_MONOTONIC_RAW);
@@ -124,17 +123,17 @@ impl Standing {
         self.generation += 1;
     }
 
-    /// Whether both clocks are to show the true time.
+    /// Returns whether both clocks are undistorted.
     pub fn is_true(&self) -> bool {
         self.clocks.iter().all(Vec::is_empty)
     }
 
-    /// Whether a clock is to show the true time.
+    /// Returns whether this clock is undistorted.
     pub fn is_true_of(&self, clock: Clock) -> bool {
         self.clocks[clock as usize].is_empty()
     }
 
-    /// What is not in force yet comes into force now.
+    /// Starts all pending distortions now.
     pub fn begin(&mut self) {
         for clock in [Clock::Realtime, Clock::Monotonic] {
             let now_ns = self.true_time_ns(clock);
@@ -144,12 +143,11 @@ impl Standing {
         }
     }
 
-    /// The course of a clock, for a process that may never see it below a floor.
+    /// Computes the parameters of a clock that must never show less than `floor_ns`.
     ///
-    /// What is shown is the true time and what each distortion adds to it: an offset; what a drift
-    /// has gained since it came into force; what the newest strobe adds at this moment. While
-    /// anything freezes the clock it shows what it would have shown when the first of those came
-    /// into force.
+    /// The clock shows the true time plus all offsets, each drift's gain since it started, and the
+    /// newest strobe's current offset. A frozen clock shows the value it would have had when the
+    /// earliest active freeze started.
     pub(super) fn course(&self, clock: Clock, now_ns: i64, floor_ns: i64) -> Course {
         let entries = &self.clocks[clock as usize];
         let is_freeze = |entry: &&Entry| entry.distortion == Distortion::Freeze;
@@ -223,7 +221,7 @@ mod tests {
     const NS_PER_S: i64 = 1_000_000_000;
     const START_NS: i64 = 1_000 * NS_PER_S;
 
-    /// What the payload shows, in its own words.
+    /// Computes the time with the payload's formula.
     fn shown_ns(course: &Course, now_ns: i64) -> i64 {
         let elapsed = i128::from(now_ns - course.real_base_ns) * i128::from(course.rate);
         let mut shown_ns = course.fake_base_ns + (elapsed >> 32) as i64;
@@ -235,8 +233,8 @@ mod tests {
         shown_ns.max(course.floor_ns)
     }
 
-    /// How far the clock is ahead, in milliseconds, so long after it was last changed, which was a
-    /// second after these distortions came into force.
+    /// Returns how many milliseconds the clock is ahead, `after_ms` after its last change. The
+    /// distortions started one second before that change.
     fn ahead_ms(distortions: &[Distortion], after_ms: i64) -> i64 {
         let entries = (0..).zip(distortions).map(|(id, distortion)| Entry {
             id,

@@ -1,4 +1,4 @@
-//! Trying the whole of it on one process.
+//! An end-to-end trial of clock faults on one process.
 
 use faults::{Clock, Distortion};
 use nix::unistd::Pid;
@@ -7,11 +7,11 @@ use super::process::{change, is_current};
 use super::reading::Mappings;
 use super::standing::Standing;
 
-/// An hour: no clock that was left alone is so wrong.
+/// One hour, far more than the error of any unpatched clock.
 const OFFSET_MS: i64 = 3_600_000;
 
-/// Moves the clock of a process an hour ahead, has it read, and puts it back. The error says what
-/// does not work.
+/// Moves a process's clock an hour ahead, reads it, and restores it. The error describes the failed
+/// step.
 pub(crate) fn attempt(pid: Pid) -> Result<(), String> {
     let (mut standing, mut mappings) = (Standing::default(), Mappings::new());
     let mut set = |distortions: &[(u64, Distortion)]| {

@@ -1,8 +1,8 @@
-//! The vDSO of a process (vdso(7)): where its time functions are.
+//! Locates the time functions in a process's vDSO (vdso(7)).
 //!
-//! The kernel maps it into every process. C libraries, Go, Rust and Java all read the time by it,
-//! statically linked programs too; each process has a private copy, so that what is written there
-//! concerns nobody else.
+//! The kernel maps the vDSO into every process. C libraries, Go, Rust and Java all read the time
+//! through it, even when statically linked. The mapping is private, so a patch affects no other
+//! process.
 
 use std::fs::{self, File};
 use std::ops::Range;
@@ -17,22 +17,22 @@ use super::payload::{FUNCTIONS, PATCH_BYTES};
 /// The machine code of the instruction `syscall`.
 const SYSCALL: [u8; 2] = [0x0f, 0x05];
 
-/// No vDSO is nearly as large.
+/// A generous limit on the size of a vDSO.
 const VDSO_BYTES_MAX: u64 = 1 << 20;
 
-/// Where things are in one process.
+/// Addresses in the vDSO of one process.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct Vdso {
     /// The time functions.
     pub functions: [u64; 3],
     /// An instruction `syscall` that is never overwritten.
     pub syscall: u64,
-    /// Its code, without the functions that are no time functions.
+    /// The code ranges, excluding functions other than the time functions.
     code: Vec<Range<u64>>,
 }
 
 impl Vdso {
-    /// Finds it in a process whose memory this is.
+    /// Finds and parses the vDSO in a process's memory.
     pub fn find(pid: Pid, memory: &File) -> Result<Self, ClockError> {
         let maps = fs::read_to_string(format!("/proc/{pid}/maps"))
             .map_err(|error| ClockError::io(pid, "read the mappings", &error))?;
@@ -58,22 +58,21 @@ impl Vdso {
         })
     }
 
-    /// Whether a thread at this place goes on inside of what is overwritten.
+    /// Returns whether a thread at `place` would resume in the middle of the patched bytes.
     pub fn is_overwritten(&self, place: u64) -> bool {
         let within = |begin: &u64| place > *begin && place < begin + PATCH_BYTES as u64;
         self.functions.iter().any(within)
     }
 
-    /// Whether a thread at this place is inside of a time function, and not merely about to begin
-    /// one. It goes on there whatever the function's beginning becomes, and may yet see the true
-    /// time.
+    /// Returns whether `place` is inside a time function, past its entry point. A thread there
+    /// bypasses the patch and may still see the true time.
     pub fn is_inside(&self, place: u64) -> bool {
         let begins = self.functions.contains(&place);
         !begins && self.code.iter().any(|part| part.contains(&place))
     }
 }
 
-/// The same, from the beginning of the image.
+/// The addresses of `Vdso` as offsets into the image.
 #[derive(Debug)]
 struct Offsets {
     functions: [u64; 3],
@@ -98,7 +97,7 @@ impl Offsets {
             }
             *function = symbol.address() - base;
         }
-        // What has no name is called by the functions that have one.
+        // Code without a symbol is included, since the exported functions call it.
         let is_time = |at: u64| functions.contains(&(at - base));
         let others = file
             .dynamic_symbols()
@@ -127,7 +126,7 @@ impl Offsets {
     }
 }
 
-/// What is left of these parts without those.
+/// Subtracts the ranges `others` from `parts`.
 fn without(parts: Vec<Range<u64>>, others: impl Iterator<Item = Range<u64>>) -> Vec<Range<u64>> {
     others.fold(parts, |parts, other| {
         let left = |part: Range<u64>| {
@@ -139,7 +138,7 @@ fn without(parts: Vec<Range<u64>>, others: impl Iterator<Item = Range<u64>>) -> 
     })
 }
 
-/// Where a process's mappings say that the vDSO is.
+/// Returns the vDSO's address range from the text of `/proc/PID/maps`.
 fn range_of(maps: &str) -> Option<(u64, u64)> {
     let line = maps.lines().find(|line| line.ends_with("[vdso]"))?;
     let (begin, end) = line.split(' ').next()?.split_once('-')?;

@@ -47,7 +47,7 @@ impl faults::Disks for Cluster {
     }
 }
 
-/// Whether nodes can have disks of ours, or why not.
+/// Checks that FUSE disks are requested and available.
 pub(super) fn disks_here(are_wanted: bool, mode: Mode) -> Result<(), Unavailable> {
     if !are_wanted {
         return Err(no_disks());
@@ -64,7 +64,7 @@ pub(super) fn disks_here(are_wanted: bool, mode: Mode) -> Result<(), Unavailable
     disk::available()
 }
 
-/// The disk of a node, and where it says that the node is to crash.
+/// Opens a node's disk and adds the receiver of its crash requests to `crashes`.
 pub(super) fn open_disk(
     node: &NodeSpec,
     crashes: &mut Vec<Receiver<()>>,
@@ -78,7 +78,8 @@ pub(super) fn open_disk(
     })
 }
 
-/// For each of these nodes, kills it when its disk says so. Ends with the node.
+/// Starts a thread per node that kills the node when its disk requests a crash. The thread exits
+/// when the node is dropped.
 pub(super) fn await_crashes(
     nodes: &Arc<[Node]>,
     crashes: Vec<Receiver<()>>,
@@ -88,7 +89,7 @@ pub(super) fn await_crashes(
         let all = Arc::downgrade(nodes);
         let watch = move || {
             for () in said {
-                // What goes wrong shows when the fault is healed: its crash is not complete then.
+                // A failure leaves the crash incomplete, which healing the fault reports.
                 let _ = all.upgrade().map(|all| all[at].kill());
             }
         };
@@ -102,7 +103,7 @@ pub(super) fn await_crashes(
     Ok(())
 }
 
-/// Why there are no disk faults when none were asked for.
+/// Returns the reason why disk faults are unavailable when they were not requested.
 pub(crate) fn no_disks() -> Unavailable {
     Unavailable {
         cause: "the nodes' data folders are on this machine's own file system".into(),

@@ -1,4 +1,4 @@
-//! What the kernel asks, answered from a node's files by way of the faults in force.
+//! Serves FUSE requests from a node's files, applying the active faults.
 
 use std::collections::HashMap;
 use std::ffi::{OsStr, OsString};
@@ -25,12 +25,12 @@ use super::terms::{
 };
 use super::tree::{FileKind, ROOT};
 
-/// The disk of a node during one of its lives.
+/// A node's file system for one life of the node, from start to exit.
 #[derive(Debug)]
 pub(super) struct Adapter {
     shared: Arc<Shared>,
     life: u64,
-    /// What folders that are being read held when that began.
+    /// A snapshot of each open directory, taken when reading began.
     listings: Mutex<HashMap<u64, Vec<Listed>>>,
     listing_last: AtomicU64,
 }
@@ -58,7 +58,7 @@ impl Adapter {
         self.shared.enter(self.life)
     }
 
-    /// Does something that no fault is about.
+    /// Runs an operation that no fault rule applies to.
     fn plainly<T>(&self, act: impl FnOnce(&mut Files) -> Result<T, Errno>) -> Result<T, Errno> {
         act(&mut self.enter()?.files)
     }
@@ -69,7 +69,7 @@ impl Adapter {
         opened
     }
 
-    /// Does something that takes space.
+    /// Runs an operation that needs space. Fails if the disk is full.
     fn growing<T>(
         &self,
         dir: Ino,
@@ -85,7 +85,7 @@ impl Adapter {
         act(&mut state.files)
     }
 
-    /// Does something that faults are about, unless one prevents it or the node crashes.
+    /// Runs an operation under the fault rules, which may fail it or crash the node.
     fn faultily<T>(
         &self,
         operation: DiskOperation,
@@ -113,7 +113,7 @@ impl Adapter {
         }
     }
 
-    /// A change of a file's content or size.
+    /// Changes a file's content or size.
     fn write_to(
         &self,
         ino: Ino,
@@ -216,7 +216,7 @@ impl Filesystem for Adapter {
     }
 
     fn forget(&self, _: &Request, ino: INodeNo, lookups: u64) {
-        // Has no answer, so it need not wait for anything either.
+        // This request has no reply, so it need not wait at the gate.
         let mut state = self.shared.lock();
         if state.is_life(self.life) {
             state.files.forget(ino.0, lookups);
@@ -428,7 +428,7 @@ impl Filesystem for Adapter {
     }
 
     fn flush(&self, _: &Request, _: INodeNo, _: FileHandle, _: LockOwner, reply: ReplyEmpty) {
-        // Nothing is held back here that closing a file would have to bring forward.
+        // We buffer nothing that a close would have to flush.
         reply.ok();
     }
 
@@ -474,7 +474,7 @@ impl Filesystem for Adapter {
         mut reply: ReplyDirectory,
     ) {
         if offset == 0 {
-            // From the beginning, perhaps once more: what was added since is to be seen.
+            // This may be a rewind, which must show entries added since.
             match self.list(dir.0) {
                 Ok(listing) => drop(self.listings().insert(handle.0, listing)),
                 Err(error) => return reply.error(failure(error)),
@@ -536,7 +536,7 @@ impl Filesystem for Adapter {
         mode: i32,
         reply: ReplyEmpty,
     ) {
-        // Space is taken even where the size stays.
+        // Allocation takes space even if the size does not change.
         let grows = |_: &Files| Ok(mode & libc::FALLOC_FL_PUNCH_HOLE == 0);
         let done = self.write_to(ino.0, grows, |files| {
             files.allocate(ino.0, offset, length, mode)

@@ -12,8 +12,8 @@ use super::journal::Ino;
 use super::tree::FileKind;
 use super::unsynced::Unsynced;
 
-/// How much memory the old content of what is not durable may take. With more, all of it becomes
-/// durable, as it does by the kernel's own account when memory is short.
+/// The memory limit for the undo data of unsynced writes. Above it all writes become durable, like
+/// kernel writeback under memory pressure.
 const HELD_BYTES_MAX: u64 = 256 << 20;
 
 impl Files {
@@ -21,19 +21,19 @@ impl Files {
         self.with_file(ino, |file| read_at(file, offset, length))
     }
 
-    /// Writes all of it or fails.
+    /// Writes all of `bytes` or fails.
     pub fn write(&mut self, ino: Ino, offset: u64, bytes: &[u8]) -> Result<(), Errno> {
         let length = bytes.len() as u64;
         let (size, old) = self.before(ino, offset, length)?;
         let written = self.with_file(ino, |file| file.write_all_at(bytes, offset));
-        // Even a write that failed in its midst may have changed something.
+        // A failed write may still have changed part of the range.
         self.note(ino, size, |unsynced| {
             unsynced.wrote(size, offset, length, old);
         });
         written
     }
 
-    /// Cuts a file, or makes it longer by zeros.
+    /// Shrinks a file or extends it with zeros.
     pub fn truncate(&mut self, ino: Ino, new_size: u64) -> Result<(), Errno> {
         let size = self.size(ino)?;
         if size == new_size {
@@ -55,7 +55,7 @@ impl Files {
         Ok(())
     }
 
-    /// fallocate(2), as far as files without their own extents can have it.
+    /// Implements the modes of fallocate(2) that need no control over extents.
     pub fn allocate(&mut self, ino: Ino, offset: u64, length: u64, mode: i32) -> Result<(), Errno> {
         let flags = FallocateFlags::from_bits(mode).ok_or(Errno::EOPNOTSUPP)?;
         let keeps_size = flags.contains(FallocateFlags::FALLOC_FL_KEEP_SIZE);
@@ -96,7 +96,7 @@ impl Files {
         Ok(())
     }
 
-    /// Everything written to the file is durable; its name need not be, unless the disk is ordered.
+    /// Makes a file's writes durable. Its name need not become durable unless the disk is ordered.
     pub fn sync(&mut self, ino: Ino) -> Result<(), Errno> {
         if self.tree.kind(ino)? == FileKind::Directory {
             let durable = self.journal.commit(ino);
@@ -119,19 +119,19 @@ impl Files {
         Ok(())
     }
 
-    /// Whether a power failure would take anything.
+    /// Returns whether a power failure would lose anything.
     pub fn has_unsynced(&self) -> bool {
         !self.unsynced.is_empty() || self.journal.len() > 0
     }
 
-    /// An fsync of the file failed: what was written before it will not be durable by a later one.
+    /// Records a failed fsync. A later fsync will not make the earlier writes durable.
     pub fn fail_sync(&mut self, ino: Ino) {
         if let Some(unsynced) = self.unsynced.get_mut(&ino) {
             unsynced.abandon();
         }
     }
 
-    /// Changes bytes of a file, in what the node sees and on the disk alike.
+    /// Overwrites bytes of a file without recording an unsynced write.
     pub fn overwrite(&self, ino: Ino, offset: u64, bytes: &[u8]) -> Result<(), Errno> {
         self.with_file(ino, |file| file.write_all_at(bytes, offset))
     }
@@ -140,7 +140,7 @@ impl Files {
         Ok(self.attributes(ino)?.facts.len())
     }
 
-    /// The file's size, and what it holds in a range.
+    /// Returns the file's size and its current bytes in a range.
     fn before(&self, ino: Ino, offset: u64, length: u64) -> Result<(u64, Vec<u8>), Errno> {
         self.with_file(ino, |file| {
             let size = file.metadata()?.len();
@@ -160,7 +160,7 @@ impl Files {
             .or_insert_with(|| Unsynced::new(size));
         self.held_bytes += unsynced.noted(change);
         if self.held_bytes > HELD_BYTES_MAX {
-            // Fails only for files that cannot be read any more, of which nothing is lost then.
+            // This fails only for files that are no longer readable, so nothing is lost.
             let _ = self.write_back();
         }
     }

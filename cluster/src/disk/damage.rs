@@ -1,4 +1,4 @@
-//! Bits that flip and blocks that vanish, in files at rest.
+//! Flips bits and zeroes blocks in files at rest.
 
 use faults::{Damage, Spot};
 use histories::Value;
@@ -8,10 +8,10 @@ use super::files::Files;
 use super::journal::Ino;
 use super::pattern::matches;
 
-/// How many bytes of a file become zeros at most.
+/// The maximum length of a zeroed range.
 const ZEROS_MAX: u64 = 1 << 20;
 
-/// Damages the files that match, and returns what was done and to which.
+/// Damages matching files. Returns the evidence and the affected inodes.
 pub(super) fn inflict(
     files: &Files,
     pattern: &str,
@@ -59,7 +59,7 @@ pub(super) fn inflict(
     Ok((Value::List(done), touched))
 }
 
-/// So many millionths of a number, and less than it.
+/// Returns `ppm` millionths of `of`, capped at `of - 1`.
 fn share(of: u64, ppm: u64) -> u64 {
     let part = u128::from(of) * u128::from(ppm) / 1_000_000;
     u64::try_from(part)

@@ -1,8 +1,8 @@
-//! The data folder as the node sees it, on the real folder, with what is not durable beside it.
+//! The node's view of its data folder, backed by the real folder plus undo records.
 //!
-//! Every call does to the real folder what the node asked for, and notes what a power failure would
-//! take back. What the node removed stays under another name in a folder beside, until its removal
-//! is durable. No call waits for anything but the real folder.
+//! Every call applies the node's request to the real folder and records how a power failure would
+//! undo it. Removed files stay in a sibling folder, under another name, until their removal is
+//! durable. Calls block only on the real file system.
 
 use std::collections::HashMap;
 use std::ffi::{OsStr, OsString};
@@ -23,14 +23,14 @@ use super::journal::{Change, Ino, Journal};
 use super::tree::{FileKind, KEPT, Tree};
 use super::unsynced::Unsynced;
 
-/// How many changes of directories may be not durable. With more, all become durable, as they do by
-/// the kernel's own account after some seconds.
+/// The maximum number of unsynced directory changes. Above it all become durable, as the kernel
+/// would make them after a few seconds.
 const CHANGES_MAX: usize = 100_000;
 
-/// How many bytes of removed files are kept for a power failure, likewise.
+/// The same kind of limit for the bytes of removed files that a power failure would restore.
 const KEPT_BYTES_MAX: u64 = 1 << 30;
 
-/// What the node sees of a file besides its content.
+/// A file's metadata as the node sees it.
 #[derive(Debug)]
 pub(super) struct Attributes {
     pub ino: Ino,
@@ -38,7 +38,7 @@ pub(super) struct Attributes {
     pub links: u32,
 }
 
-/// For whom something is made, and with which mode.
+/// The owner and mode of a new file.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Owner {
     pub uid: u32,
@@ -59,9 +59,9 @@ pub(super) struct Files {
     open: HashMap<Ino, Opened>,
     kept_last: u64,
     kept_bytes: u64,
-    /// How often everything became durable without being asked for, for want of memory.
+    /// How often a memory limit forced a writeback.
     pub(super) written_back: u64,
-    /// Whether the fsync of any file makes durable what happened to names before it.
+    /// Whether an fsync of any file makes all earlier directory changes durable.
     pub(super) is_ordered: bool,
 }
 
@@ -72,10 +72,10 @@ struct Opened {
 }
 
 impl Files {
-    /// What the folder holds is durable. `kept` is a folder beside it, on the same file system.
+    /// Loads `data` and treats it as durable. `kept` is a sibling folder on the same file system.
     pub fn load(data: &Path, kept: &Path) -> io::Result<Self> {
         fs::create_dir_all(data)?;
-        // What an earlier life of this program kept is of no use to anybody.
+        // Discard files left by an earlier run.
         match fs::remove_dir_all(kept) {
             Err(error) if error.kind() != io::ErrorKind::NotFound => return Err(error),
             _ => fs::create_dir(kept)?,
@@ -95,11 +95,11 @@ impl Files {
         })
     }
 
-    /// Where a file is on the real disk.
+    /// Returns a file's path on the real disk.
     pub fn real_path(&self, ino: Ino) -> Result<PathBuf, Errno> {
         let (top, path) = self.tree.path(ino)?;
         let top = if top == KEPT { &self.kept } else { &self.data };
-        // Joined with nothing, a path would end in a slash.
+        // Joining an empty path would add a trailing slash.
         Ok(if path.as_os_str().is_empty() {
             top.clone()
         } else {
@@ -111,7 +111,7 @@ impl Files {
         Ok(self.real_path(dir)?.join(name))
     }
 
-    /// The path of a file as the node knows it, for patterns and evidence: `.` for the data folder.
+    /// Returns a file's path relative to the data folder (`.`), for patterns and evidence.
     pub fn seen_path(&self, ino: Ino) -> String {
         match self.tree.path(ino) {
             Ok((_, path)) if path.as_os_str().is_empty() => ".".into(),
@@ -120,7 +120,7 @@ impl Files {
         }
     }
 
-    /// Likewise of a name that may not exist yet.
+    /// Like `seen_path`, for a name that may not exist yet.
     pub fn seen_name(&self, dir: Ino, name: &OsStr) -> String {
         match (&*self.seen_path(dir), name.to_string_lossy()) {
             (".", name) => name.into_owned(),
@@ -147,7 +147,7 @@ impl Files {
         self.known(ino)
     }
 
-    /// The kernel is told of a file.
+    /// Returns a file's attributes for the kernel and increments its lookup count.
     fn known(&mut self, ino: Ino) -> Result<Attributes, Errno> {
         let attributes = self.attributes(ino)?;
         self.tree.looked_up(ino);
@@ -224,7 +224,7 @@ impl Files {
         self.known(ino)
     }
 
-    /// Gives a file one more name.
+    /// Creates a hard link.
     pub fn link(&mut self, ino: Ino, dir: Ino, name: &OsStr) -> Result<Attributes, Errno> {
         let to = self.real_name(dir, name)?;
         fs::hard_link(self.real_path(ino)?, to).map_err(errno)?;
@@ -234,7 +234,7 @@ impl Files {
         self.known(ino)
     }
 
-    /// Removes a name of a file that is no directory.
+    /// Removes a name of a non-directory.
     pub fn unlink(&mut self, dir: Ino, name: &OsStr) -> Result<(), Errno> {
         let ino = self.tree.child(dir, name)?;
         if self.tree.kind(ino)? == FileKind::Directory {
@@ -273,7 +273,7 @@ impl Files {
         Ok(())
     }
 
-    /// Gives a file another name, in the place of what had it before.
+    /// Renames a file. Replaces an existing target if `may_replace` is set.
     pub fn rename(
         &mut self,
         (dir, name): (Ino, &OsStr),
@@ -288,7 +288,7 @@ impl Files {
         let old = match self.tree.child(new_dir, new_name) {
             Ok(old) if old == ino => return Ok(()),
             Ok(_) if !may_replace => return Err(Errno::EEXIST),
-            // It holds at least what is to replace it.
+            // The target contains the source, so it is not empty.
             Ok(old) if self.tree.is_within(dir, old) => return Err(Errno::ENOTEMPTY),
             Ok(old) => Some(old),
             Err(Errno::ENOENT) => None,
@@ -321,7 +321,8 @@ impl Files {
         Ok(())
     }
 
-    /// Keeps what a rename will replace. A file never lacks its name meanwhile, should we be killed.
+    /// Saves the target that a rename will replace. A file is hard-linked, so that its name
+    /// survives if we are killed before the rename.
     fn set_aside(&mut self, old: Ino, path: &Path, by_folder: bool) -> Result<OsString, Errno> {
         let is_folder = self.tree.kind(old)? == FileKind::Directory;
         match (by_folder, is_folder) {
@@ -367,18 +368,18 @@ impl Files {
         }
     }
 
-    /// Everything that happened to names is durable.
+    /// Makes all directory changes durable.
     pub(super) fn sync_names(&mut self) {
         let all = self.journal.take();
         self.made_durable(all);
     }
 
-    /// These changes are durable: what was kept for their undoing is not needed any more.
+    /// Deletes the files that were kept to undo these changes, which are now durable.
     pub(super) fn made_durable(&mut self, changes: Vec<Change>) {
         for kept in changes.iter().filter_map(Change::kept) {
             self.kept_bytes = self.kept_bytes.saturating_sub(self.kept_size(kept));
             let path = self.kept.join(kept);
-            // What cannot be removed stays until the folder is used again.
+            // If this fails, the file stays until the folder is next loaded.
             let _ = match fs::symlink_metadata(&path) {
                 Ok(facts) if facts.is_dir() => fs::remove_dir(&path),
                 _ => fs::remove_file(&path),
@@ -389,7 +390,7 @@ impl Files {
         }
     }
 
-    /// Forgets a file that nobody can reach any more.
+    /// Forgets a file if it is unreachable.
     pub(super) fn tidy(&mut self, ino: Ino) {
         if !self.open.contains_key(&ino)
             && self.tree.drop_nameless(ino)
@@ -419,7 +420,7 @@ impl Files {
         }
     }
 
-    /// Nobody has anything open any more, and the kernel has forgotten everything.
+    /// Closes all open files and resets the kernel's lookup counts.
     pub fn abandoned(&mut self) {
         self.open.clear();
         for ino in self.tree.forget_all() {
@@ -427,7 +428,7 @@ impl Files {
         }
     }
 
-    /// Does something with the file, open already or not.
+    /// Calls `act` with the file, opening it if necessary.
     pub(super) fn with_file<T>(
         &self,
         ino: Ino,
@@ -449,7 +450,7 @@ impl Files {
         lchown(self.real_path(ino)?, uid, gid).map_err(errno)
     }
 
-    /// Sets when it was read and when it was written.
+    /// Sets the access and modification times.
     pub fn set_times(&self, ino: Ino, times: [Option<SystemTime>; 2]) -> Result<(), Errno> {
         let [read, written] = times.map(|time| match time {
             None => TimeSpec::UTIME_OMIT,
@@ -468,15 +469,14 @@ impl Files {
         fs::read_link(self.real_path(ino)?).map_err(errno)
     }
 
-    /// The folder beside goes when nothing is in it.
+    /// Makes all directory changes durable and removes the `kept` folder if it is empty.
     pub fn close(&mut self) {
         self.sync_names();
         let _ = fs::remove_dir(&self.kept);
     }
 }
 
-/// Opens a file of the node's for everything, whatever the node may do to it: the kernel has
-/// checked that.
+/// Opens a file for reading and writing. The kernel has already checked the node's permissions.
 fn open_real(path: &Path) -> io::Result<File> {
     OpenOptions::new()
         .read(true)
@@ -488,7 +488,7 @@ fn open_real(path: &Path) -> io::Result<File> {
 fn give_to(path: &Path, folder: &Path, kind: FileKind, owner: Owner) -> io::Result<()> {
     let facts = fs::symlink_metadata(path)?;
     let parent = fs::symlink_metadata(folder)?;
-    // A folder with this bit passes its group on, and the bit to folders (inode(7)).
+    // A setgid folder passes on its group, and passes the bit to subfolders (inode(7)).
     let inherits = parent.mode() & libc::S_ISGID != 0;
     let gid = if inherits { parent.gid() } else { owner.gid };
     if (facts.uid(), facts.gid()) != (owner.uid, gid) {

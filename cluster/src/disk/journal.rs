@@ -1,13 +1,14 @@
-//! Which changes of directories are not durable yet.
+//! Tracks directory changes that are not durable yet.
 //!
-//! A directory's changes become durable by fsync of that directory, all of them up to then and none
-//! of another's, except where a file would be lost from both places that no file system with a
-//! journal loses: a rename from one directory to another, the removal of one of several names, and
-//! the removal of a directory take everything with them that happened before.
+//! An fsync of a directory makes all earlier changes to that directory durable, and no others.
+//! There are three exceptions: a rename across directories, the removal of one of several hard
+//! links, and the removal of a directory. When one of these becomes durable, so do all changes
+//! before it. Otherwise a file could vanish from both places, which no journaling file system
+//! allows.
 
 use std::ffi::OsString;
 
-/// The number of a file or directory.
+/// An inode number.
 pub(super) type Ino = u64;
 
 /// A name in a directory.
@@ -20,27 +21,27 @@ pub(super) enum Change {
     Added {
         /// The name.
         at: Name,
-        /// What it names.
+        /// The inode that it refers to.
         ino: Ino,
     },
-    /// A name was removed; what it named is kept under another, out of the node's sight.
+    /// A name was removed. The file is kept under another name, hidden from the node.
     Removed {
         /// The name.
         at: Name,
-        /// What it named.
+        /// The inode that it referred to.
         ino: Ino,
-        /// Where it is kept.
+        /// The file's name in the `kept` folder.
         kept: OsString,
     },
-    /// A name was replaced by another.
+    /// A file was renamed.
     Renamed {
         /// The name before.
         from: Name,
         /// The name after.
         to: Name,
-        /// What it names.
+        /// The renamed inode.
         ino: Ino,
-        /// What had the new name before, and where it is kept.
+        /// The inode that the rename replaced, and its name in the `kept` folder.
         replaced: Option<(Ino, OsString)>,
     },
 }
@@ -54,7 +55,7 @@ impl Change {
         }
     }
 
-    /// Where something is kept for its undoing.
+    /// Returns the name of the file kept to undo this change, if any.
     pub fn kept(&self) -> Option<&OsString> {
         match self {
             Change::Added { .. } => None,
@@ -73,7 +74,7 @@ pub(super) struct Journal {
 #[derive(Debug)]
 struct Pending {
     change: Change,
-    /// It cannot be durable without all before it.
+    /// Whether making this change durable also makes all earlier changes durable.
     takes_all_before: bool,
 }
 
@@ -89,7 +90,7 @@ impl Journal {
         self.changes.len()
     }
 
-    /// An fsync of a directory succeeded. Returns what became durable, in order.
+    /// Records a successful directory fsync. Returns the changes that became durable, in order.
     pub fn commit(&mut self, dir: Ino) -> Vec<Change> {
         let whole = self
             .changes
@@ -104,7 +105,7 @@ impl Journal {
         durable.map(|pending| pending.change).collect()
     }
 
-    /// Everything, in order: it became durable, or is lost.
+    /// Removes and returns all changes, in order, to be committed or undone.
     pub fn take(&mut self) -> Vec<Change> {
         let all = std::mem::take(&mut self.changes);
         all.into_iter().map(|pending| pending.change).collect()

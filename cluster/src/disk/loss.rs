@@ -1,4 +1,4 @@
-//! Power failure: everything that is not durable is taken back.
+//! Simulates a power failure by undoing all unsynced changes.
 
 use std::fs;
 use std::os::unix::fs::FileExt;
@@ -14,21 +14,21 @@ use super::unsynced::{Content, Reversal, Torn};
 /// How many files and names evidence lists.
 const LISTED_MAX: usize = 16;
 
-/// How many zeros are written at once.
+/// The buffer for writing zeros.
 const ZEROS: [u8; 4096] = [0; 4096];
 
-/// What a power failure took.
+/// The changes lost in a power failure.
 #[derive(Debug, Default, PartialEq, Eq)]
 pub(crate) struct Loss {
-    /// Of each file whose content changed, written bytes that are gone.
+    /// The number of written bytes lost, for each affected file.
     pub files: Vec<(String, u64)>,
     /// How many truncations are undone.
     pub truncations: u64,
-    /// What was done to names and is undone, in the order in which it was done.
+    /// The undone directory changes, in their original order.
     pub names: Vec<String>,
-    /// How many bytes of a write that was torn are there.
+    /// How many bytes of a torn write survived.
     pub torn_bytes: u64,
-    /// How often, before, everything had become durable for want of memory.
+    /// How often a memory limit had forced a writeback before the failure.
     pub written_back: u64,
 }
 
@@ -37,7 +37,7 @@ impl Loss {
         self.files.iter().map(|(_, bytes)| bytes).sum()
     }
 
-    /// What `faults::Disks::lose_power` says of it.
+    /// Returns the evidence for `faults::Disks::lose_power`.
     pub fn evidence(&self) -> Vec<(Value, Value)> {
         let number = |number: u64| Value::Int(number.cast_signed());
         let files = self.files.iter().take(LISTED_MAX);
@@ -66,8 +66,8 @@ impl Loss {
 }
 
 impl Files {
-    /// Makes the folder what it is after a power failure. Of the file named in `torn`, some of what
-    /// was not durable is there all the same.
+    /// Reverts the folder to its state after a power failure. The file in `torn` keeps part of its
+    /// unsynced writes.
     pub fn lose_unsynced(&mut self, torn: Option<(Ino, Torn)>) -> Result<Loss, Errno> {
         let mut loss = Loss {
             written_back: self.written_back,
@@ -84,7 +84,7 @@ impl Files {
             if reversal.lost_bytes > 0 {
                 loss.files.push((self.seen_path(ino), reversal.lost_bytes));
             }
-            // One without a name is gone with the power.
+            // An unlinked file does not survive, so it needs no reverting.
             if self.tree.has_name(ino) {
                 self.reverse(ino, reversal)?;
             }

@@ -1,29 +1,30 @@
-//! Disks that can fail: a FUSE file system below each node's data folder, which knows what a power
-//! failure would take.
+//! Disks that can fail: a FUSE file system on each node's data folder that tracks unsynced changes.
 //!
-//! * [`unsynced`]: what a file would lose; pure.
-//! * [`journal`]: which changes of directories would be lost; pure.
-//! * [`tree`]: the files by number and name.
-//! * [`files`], [`content`], [`loss`]: the three on a real folder, without FUSE.
-//! * [`rules`]: the faults in force; [`damage`]: bits that flip.
-//! * [`served`]: a node's disk through its lives and crashes; [`adapter`]: FUSE's requests;
-//!   [`mount`]: mounting.
+//! * [`unsynced`]: the unsynced writes of a file (no I/O).
+//! * [`journal`]: the unsynced directory changes (no I/O).
+//! * [`tree`]: the files by inode number and name.
+//! * [`files`], [`content`], [`loss`]: apply those three to a real folder, without FUSE.
+//! * [`rules`]: the active faults.
+//! * [`damage`]: bit flips.
+//! * [`served`]: a node's disk across restarts and crashes.
+//! * [`adapter`]: the FUSE request handlers.
+//! * [`mount`]: mounting.
 //!
-//! What is promised is what POSIX does, and no more than that:
+//! The disk gives the guarantees of POSIX and no more:
 //!
 //! * fsync and fdatasync of a file make its content and size durable, not its name. O_SYNC and
-//!   O_DSYNC do the same after each write; O_DIRECT alone makes nothing durable.
-//! * fsync of a directory makes its names durable: files made, removed, renamed in it. (ext4 makes
-//!   names durable with any file's fsync, as its journal is written in order; a disk that is
-//!   ordered does the same. A program that depends on it loses data elsewhere, and on a strict one.)
-//! * A rename is there whole or not at all.
-//! * Modes, owners and times are durable at once. So is what was in the folder at the start.
-//! * What a process has mapped and written reaches the disk when the kernel writes it out: at
-//!   msync(2), munmap(2) or the end of the process.
-//! * A killed process loses nothing that it wrote.
+//!   O_DSYNC do the same after each write. O_DIRECT alone makes nothing durable.
+//! * fsync of a directory makes its entries durable: creations, removals and renames. ext4 does
+//!   this on any file's fsync, because it writes its journal in order, and so does our ordered
+//!   mode. A program that relies on that loses data on other file systems and on a strict disk.
+//! * A rename is atomic.
+//! * Modes, owners and times are durable at once. So is the initial content of the folder.
+//! * Writes to mapped pages reach the disk when the kernel writes them back: at msync(2), munmap(2)
+//!   or process exit.
+//! * A killed process loses none of its writes.
 //!
-//! The real folder holds at any time what the node sees, so that it can be looked at after the run;
-//! in memory is only what a power failure would put back.
+//! The real folder always matches the node's view, so it can be inspected after the run. Only the
+//! undo data for a power failure is held in memory.
 
 mod adapter;
 mod content;

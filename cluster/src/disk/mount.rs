@@ -1,8 +1,7 @@
-//! Mounting: a file system is made in the controller and put into the mount namespace of a node.
+//! Creates a file system in the controller and attaches it in a node's mount namespace.
 //!
-//! The mount belongs to that namespace alone. It ends once the node is dead, and a fresh one
-//! is made for the node's next life: so nothing that the kernel remembers of the files outlives a
-//! power failure.
+//! The mount belongs to that namespace alone and goes away once the node is dead. Each restart gets
+//! a fresh mount, so no kernel cache survives a power failure.
 
 use std::ffi::{CStr, CString};
 use std::fs::OpenOptions;
@@ -14,7 +13,7 @@ use nix::unistd::{getegid, geteuid};
 
 use crate::error::{For, SystemCall};
 
-/// The device through which the kernel asks us.
+/// The device that delivers FUSE requests.
 pub(crate) const DEVICE: &str = "/dev/fuse";
 
 // From linux/mount.h; libc has the numbers of the calls but not these.
@@ -27,17 +26,17 @@ const MOUNT_ATTR_NOSUID: libc::c_uint = 2;
 const MOUNT_ATTR_NODEV: libc::c_uint = 4;
 const MOVE_MOUNT_F_EMPTY_PATH: libc::c_uint = 4;
 
-/// Opens the device: what is read from it are the requests of one file system.
+/// Opens the device. Each descriptor carries the requests of one file system.
 pub(super) fn open_device() -> Result<OwnedFd, SystemCall> {
     let device = OpenOptions::new().read(true).write(true).open(DEVICE);
     Ok(device.call(format_args!("open {DEVICE}"))?.into())
 }
 
-/// A file system that is mounted nowhere yet, whose requests come through this device.
+/// Creates a detached mount whose requests arrive on this device.
 ///
 /// Any user may use it; the kernel checks permissions as on any disk.
 pub(super) fn make(device: &OwnedFd) -> Result<OwnedFd, SystemCall> {
-    // SAFETY: the name is a text that ends in zero and lives through the call, which keeps nothing.
+    // SAFETY: the name is NUL-terminated and outlives the call, which does not retain it.
     let context = unsafe { libc::syscall(libc::SYS_fsopen, c"fuse".as_ptr(), FSOPEN_CLOEXEC) };
     let context = owned(context).call("begin a FUSE file system")?;
     let numbers = [
@@ -56,12 +55,12 @@ pub(super) fn make(device: &OwnedFd) -> Result<OwnedFd, SystemCall> {
     configure(&context, FSCONFIG_CMD_CREATE, None, None)?;
     let attributes = MOUNT_ATTR_NOSUID | MOUNT_ATTR_NODEV;
     let fd = context.as_raw_fd();
-    // SAFETY: three numbers; the call returns a new descriptor.
+    // SAFETY: the call takes three integers and returns a new descriptor.
     let mount = unsafe { libc::syscall(libc::SYS_fsmount, fd, FSMOUNT_CLOEXEC, attributes) };
     owned(mount).call("mount a FUSE file system")
 }
 
-/// Puts a mount over a folder, in the mount namespace of this process.
+/// Attaches a mount at a folder, in the mount namespace of this process.
 pub(crate) fn attach(mount: OwnedFd, folder: &Path) -> Result<(), SystemCall> {
     use std::os::unix::ffi::OsStrExt;
     let path = CString::new(folder.as_os_str().as_bytes()).map_err(|_| {
@@ -72,7 +71,7 @@ pub(crate) fn attach(mount: OwnedFd, folder: &Path) -> Result<(), SystemCall> {
     })?;
     let (from, to) = (mount.as_raw_fd(), libc::AT_FDCWD);
     let flags = MOVE_MOUNT_F_EMPTY_PATH;
-    // SAFETY: both paths are texts that end in zero and live through the call, which keeps nothing.
+    // SAFETY: both paths are NUL-terminated and outlive the call, which does not retain them.
     let moved = unsafe {
         libc::syscall(
             libc::SYS_move_mount,
@@ -94,13 +93,13 @@ fn configure(
     key: Option<&CStr>,
     value: Option<&str>,
 ) -> Result<(), SystemCall> {
-    // Of ours, none has a zero in it.
+    // None of our values contains a NUL.
     let value = value.map(|value| CString::new(value).unwrap_or_default());
     let value = value.as_deref().map_or(std::ptr::null(), CStr::as_ptr);
     let name = key.map_or(std::ptr::null(), CStr::as_ptr);
     let fd = context.as_raw_fd();
-    // SAFETY: key and value are null or texts that end in zero; they live through the call, which
-    // keeps nothing.
+    // SAFETY: key and value are null or NUL-terminated. They outlive the call, which does not
+    // retain them.
     let done = unsafe { libc::syscall(libc::SYS_fsconfig, fd, command, name, value, 0) };
     let what = key.map_or("create".into(), CStr::to_string_lossy);
     Errno::result(done)
@@ -111,6 +110,6 @@ fn configure(
 fn owned(result: libc::c_long) -> nix::Result<OwnedFd> {
     let fd = Errno::result(result)?;
     let fd = RawFd::try_from(fd).map_err(|_| Errno::EBADF)?;
-    // SAFETY: the kernel has just made this descriptor for us, and nobody else has it.
+    // SAFETY: the kernel has just created this descriptor, so it has no other owner.
     Ok(unsafe { OwnedFd::from_raw_fd(fd) })
 }

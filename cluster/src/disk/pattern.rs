@@ -1,11 +1,11 @@
-//! Which paths a fault is about.
+//! Glob patterns that select the paths a fault applies to.
 
 /// Whether a path below the data folder matches a pattern, in which `*` stands for any characters,
 /// `/` included, and `?` for any one.
 pub(super) fn matches(pattern: &str, path: &str) -> bool {
     let (pattern, path): (Vec<char>, Vec<char>) =
         (pattern.chars().collect(), path.chars().collect());
-    // Where to go on when what follows the last star does not fit.
+    // `star` is the position to backtrack to after a mismatch.
     let (mut at, mut in_path) = (0, 0);
     let mut star: Option<(usize, usize)> = None;
     while in_path < path.len() {

@@ -1,14 +1,14 @@
-//! The faults in force on one node's disk, and what they do to an operation.
+//! The active faults of a node's disk, and their effect on operations.
 
 use faults::{Crash, DiskOperation, DiskRule};
 use histories::Value;
 
 use super::pattern::matches;
 
-/// The name under which evidence says why a fault had no occasion to do anything.
+/// The evidence key that explains why a fault never triggered.
 const IDLE: &str = "idle";
 
-/// The faults in force, in the order in which they were imposed.
+/// The active faults, in the order they were imposed.
 #[derive(Debug, Default)]
 pub(super) struct Rules(Vec<Imposed>);
 
@@ -16,36 +16,36 @@ pub(super) struct Rules(Vec<Imposed>);
 struct Imposed {
     fault: u64,
     rule: DiskRule,
-    /// How many operations were of its kind and on its paths.
+    /// How many operations matched the rule's kind and path.
     seen: u64,
     /// How many of those it changed.
     hits: u64,
     /// The path of the first of those.
     first: Option<String>,
-    /// What became of the crash that it began.
+    /// The evidence of the crash that it triggered.
     crash: Option<Value>,
 }
 
-/// What the faults in force do to one operation.
+/// The combined effect of the active faults on one operation.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub(super) struct Ruling {
     /// It fails with EIO.
     pub fails: bool,
-    /// It takes this much longer, and was made so by this fault.
+    /// The delay in milliseconds, and the fault that causes it.
     pub delay: Option<(u64, u64)>,
     /// It does nothing and succeeds.
     pub lies: bool,
-    /// The node crashes, by this fault; `true` for after the operation.
+    /// A crash of the node: the fault, whether it comes after the operation, and its kind.
     pub crash: Option<(u64, bool, Crash)>,
 }
 
 impl Rules {
-    /// Whether no fault is in force, so that nobody needs to be asked.
+    /// Returns whether no fault is active, so that rule matching can be skipped.
     pub fn is_empty(&self) -> bool {
         self.0.is_empty()
     }
 
-    /// Puts a fault in force, in the place of what it had in force before.
+    /// Activates a fault's rule, replacing its previous rule.
     pub fn impose(&mut self, fault: u64, rule: DiskRule) {
         self.lift(fault);
         self.0.push(Imposed {
@@ -58,7 +58,7 @@ impl Rules {
         });
     }
 
-    /// Ends a fault and says what it did.
+    /// Removes a fault and returns its evidence.
     pub fn lift(&mut self, fault: u64) -> Value {
         let at = self.0.iter().position(|imposed| imposed.fault == fault);
         let imposed = at.map(|at| self.0.remove(at));
@@ -79,14 +79,14 @@ impl Rules {
         Value::Map(evidence)
     }
 
-    /// What became of the crash that a fault began.
+    /// Records the evidence of the crash that a fault triggered.
     pub fn crashed(&mut self, fault: u64, what: Value) {
         if let Some(imposed) = self.0.iter_mut().find(|imposed| imposed.fault == fault) {
             imposed.crash = Some(what);
         }
     }
 
-    /// What is to be done with an operation on these paths.
+    /// Matches an operation on these paths against the rules and returns their effect.
     pub fn rule(&mut self, operation: DiskOperation, paths: &[&str]) -> Ruling {
         let mut ruling = Ruling::default();
         for imposed in &mut self.0 {
@@ -132,13 +132,13 @@ impl Rules {
         ruling
     }
 
-    /// Whether the disk is full, for an operation that would take space.
+    /// Returns whether the disk is full, and if so counts a hit on `path`.
     pub fn refuse_growth(&mut self, path: &str) -> bool {
         let full = self.0.iter_mut().find(|it| it.rule == DiskRule::Full);
         full.map(|imposed| imposed.hit(true, path)).is_some()
     }
 
-    /// Whether the disk is full, for who merely asks.
+    /// Returns whether the disk is full, without counting a hit.
     pub fn is_full(&self) -> bool {
         self.0.iter().any(|imposed| imposed.rule == DiskRule::Full)
     }
@@ -153,7 +153,7 @@ impl Imposed {
     }
 }
 
-/// Which operations on which paths a fault is about.
+/// Returns the operation and path pattern that a rule applies to.
 fn scope(rule: &DiskRule) -> Option<(DiskOperation, &str)> {
     match rule {
         DiskRule::Crash {

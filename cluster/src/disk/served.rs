@@ -1,8 +1,8 @@
-//! One node's disk: its files, the faults in force, and the lives of the node that use it.
+//! A node's disk: its files and active faults, across the node's lives (start to exit).
 //!
-//! A crash is in two steps. At its moment the gate closes: no request is answered any more, so that
-//! nothing the node does afterwards can follow from one. Then the node's processes are killed, the
-//! gate opens for them to end, and what is not durable is taken back.
+//! A crash has two steps. First the gate closes: requests get no reply, so the node cannot act on
+//! one after the crash point. Then the node's processes are killed, the gate opens so that they can
+//! exit, and unsynced changes are undone.
 
 use std::fs;
 use std::io;
@@ -30,13 +30,13 @@ use super::unsynced::Torn;
 use crate::error::{For, SystemCall};
 use crate::sandbox::namespaces::make_mounts_private;
 
-/// Within how long a crash that has begun must be complete.
+/// How long a crash may take to complete.
 const CRASH_LIMIT: Duration = Duration::from_secs(15);
 
 /// How long the kernel may take to write back the mapped pages of a dead node.
 const WRITEBACK_LIMIT: Duration = Duration::from_secs(10);
 
-/// One node's disk. Mounted anew for each life of the node.
+/// A node's disk. Each start of the node gets a fresh mount.
 #[derive(Debug)]
 pub(crate) struct NodeDisk {
     shared: Arc<Shared>,
@@ -45,12 +45,12 @@ pub(crate) struct NodeDisk {
     mount: Mutex<Option<OwnedFd>>,
 }
 
-/// What the threads that serve a disk share.
+/// The state shared by the threads that serve a disk.
 #[derive(Debug)]
 pub(super) struct Shared {
     state: Mutex<State>,
     changed: Condvar,
-    /// Told when the node is to be killed.
+    /// Requests that the node be killed.
     crashed: Sender<()>,
 }
 
@@ -62,11 +62,11 @@ pub(super) struct State {
     pub open_files: u64,
     /// The number of the node's life; requests of an earlier one are refused.
     life: u64,
-    /// What is happening to the node, from its moment until it is complete.
+    /// The crash in progress, if any.
     crash: Option<Crashing>,
-    /// Whether the power fails as soon as something is not durable.
+    /// Whether the power fails as soon as there is an unsynced change.
     is_armed: bool,
-    /// Whether requests are refused instead of held up during a crash.
+    /// Whether requests fail instead of blocking during a crash.
     is_dying: bool,
     held: Vec<Held>,
     notifier: Option<Notifier>,
@@ -76,11 +76,11 @@ pub(super) struct State {
 #[derive(Debug, Clone, Copy)]
 struct Crashing {
     what: Crash,
-    /// By which fault, and at which file.
+    /// The fault and the file that triggered the crash.
     by: Option<(u64, Ino)>,
 }
 
-/// An fsync that takes its time.
+/// A delayed fsync.
 #[derive(Debug)]
 struct Held {
     until: Instant,
@@ -90,7 +90,7 @@ struct Held {
     reply: ReplyEmpty,
 }
 
-/// Whether a disk can be served and mounted by this process.
+/// Checks that this process can serve and mount a disk.
 pub(crate) fn available() -> Result<(), Unavailable> {
     let made = mount::open_device().and_then(|device| mount::make(&device));
     made.map(drop).map_err(|error| Unavailable {
@@ -99,8 +99,8 @@ pub(crate) fn available() -> Result<(), Unavailable> {
     })
 }
 
-/// Tries it for real: a disk below a folder in `folder`, which loses what was not synced. This
-/// process must be allowed to mount.
+/// Creates a trial disk inside `folder` and checks that it loses unsynced changes. This process
+/// must be allowed to mount.
 pub(crate) fn try_in(
     folder: &Path,
     in_child: impl FnOnce(&OwnedFd, &Path) -> Result<(), SystemCall>,
@@ -117,10 +117,10 @@ pub(crate) fn try_in(
     Err(SystemCall::new("lose what was not synced", Errno::EIO))
 }
 
-/// Puts the disk over a folder, and uses it: what a node of the trial does. Never in the process
-/// that serves the disk: killed in the middle of a request to itself, it could never end.
+/// Attaches the trial disk and writes to it as a node would. Never call this in the process that
+/// serves the disk: if killed during a request to itself, it could never exit.
 pub(crate) fn use_in_trial(mount: OwnedFd, place: &Path) -> Result<(), SystemCall> {
-    // In a mount namespace of its own, as a node is: elsewhere the folder stays what it is.
+    // Use a private mount namespace, like a node, so other processes still see the real folder.
     unshare(CloneFlags::CLONE_NEWNS).call("create a mount namespace")?;
     make_mounts_private()?;
     mount::attach(mount, place)?;
@@ -133,8 +133,8 @@ pub(crate) fn use_in_trial(mount: OwnedFd, place: &Path) -> Result<(), SystemCal
 }
 
 impl NodeDisk {
-    /// The disk below a data folder; what the folder holds is durable. `kept` is a folder beside it
-    /// for what the node removes. `crashed` is told when a fault demands that the node be killed.
+    /// Opens the disk for a data folder, whose current content is durable. `kept` is a sibling
+    /// folder for removed files. `crashed` gets a message when a fault needs the node killed.
     pub fn open(data: &Path, kept: &Path, crashed: Sender<()>) -> io::Result<Self> {
         let state = State {
             files: Files::load(data, kept)?,
@@ -162,15 +162,15 @@ impl NodeDisk {
         })
     }
 
-    /// From now on the fsync of a file makes names durable too. What happened to them by now is.
+    /// Makes directory changes durable now, and on every later fsync of a file.
     pub fn order(&self) {
         let files = &mut self.shared.lock().files;
         files.is_ordered = true;
         files.sync_names();
     }
 
-    /// A mount of the disk for a new life of the node, to be put into its mount namespace, and
-    /// served until that ends.
+    /// Creates a mount for the node's next life, to attach in its mount namespace. A thread serves
+    /// it for as long as it exists.
     pub fn mount(&self) -> Result<OwnedFd, SystemCall> {
         let _previous = self.await_writeback();
         let mut state = self.shared.lock();
@@ -185,7 +185,7 @@ impl NodeDisk {
             .map_err(|error| SystemCall::from_io("begin to serve a FUSE file system", &error))?;
         self.shared.lock().notifier = Some(session.notifier());
         let named = thread::Builder::new().name("disk".into());
-        // It ends with the mount; what it could complain of then is nobody's business.
+        // The thread exits on unmount. Errors at that point do not matter.
         named
             .spawn(move || drop(session.run()))
             .map_err(|error| SystemCall::from_io("start a thread", &error))?;
@@ -213,15 +213,15 @@ impl NodeDisk {
         Some(mount)
     }
 
-    /// From the moment in which something is not durable, nothing is answered any more.
+    /// Closes the gate as soon as there is an unsynced change.
     pub fn arm_power_loss(&self) {
         let mut state = self.shared.lock();
         state.is_armed = true;
         state.fire_if_armed();
     }
 
-    /// From this moment nothing is answered, until the node is dead: its power fails. If that was
-    /// armed, waits for it to come by itself, but not longer than `limit`.
+    /// Cuts the power: requests get no reply until the node dies. If a power loss is armed, first
+    /// waits up to `limit` for it to trigger.
     pub fn cut_power(&self, limit: Duration) {
         let state = self.shared.lock();
         let (mut state, _) = self
@@ -239,8 +239,8 @@ impl NodeDisk {
         });
     }
 
-    /// Every process of the node is about to die, whatever it is told: requests that are held up
-    /// are refused now, else those processes could not end.
+    /// Fails all blocked requests so that the node's processes can exit. Call this only once they
+    /// are certain to die, whatever reply they get.
     pub fn let_die(&self) {
         let mut state = self.shared.lock();
         state.is_dying = true;
@@ -250,7 +250,7 @@ impl NodeDisk {
         self.shared.changed.notify_all();
     }
 
-    /// The node is dead. Returns what it lost, if its power failed.
+    /// Completes a crash after the node has died. Returns the lost changes if its power failed.
     pub fn settle(&self) -> Result<Option<Loss>, Errno> {
         let _mount = self.await_writeback();
         let mut state = self.shared.lock();
@@ -295,19 +295,19 @@ impl NodeDisk {
         loss
     }
 
-    /// From now on this is in force.
+    /// Activates a fault's rule.
     pub fn impose(&self, fault: u64, rule: DiskRule) {
         let reads = matches!(&rule, DiskRule::Fail { operation, .. }
             if *operation == faults::DiskOperation::Read);
         self.shared.lock().rules.impose(fault, rule);
         if reads {
-            // What the kernel remembers of files it would not ask for again.
+            // Cached reads would never reach us, so invalidate the page cache.
             let files = self.shared.lock().files.tree.files();
             self.forget_content(files.into_iter().map(|(_, ino)| ino));
         }
     }
 
-    /// Ends a fault, after a crash that is under way, and says what it did.
+    /// Waits for any crash in progress, then removes a fault and returns its evidence.
     pub fn lift(&self, fault: u64) -> Result<Value, Errno> {
         let state = self.shared.lock();
         let (mut state, limit) = self
@@ -326,15 +326,15 @@ impl NodeDisk {
         Ok(state.rules.lift(fault))
     }
 
-    /// Damages files that match, and says which and where.
+    /// Damages matching files and returns their paths and the offsets.
     pub fn damage(&self, path: &str, spots: &[Spot]) -> Result<Value, Errno> {
         let (done, files) = damage::inflict(&self.shared.lock().files, path, spots)?;
         self.forget_content(files.into_iter());
         Ok(done)
     }
 
-    /// Lets the kernel forget what is in these files. Not to be called with the state locked: the
-    /// kernel may have to ask for something first.
+    /// Invalidates the page cache for these files. The state must not be locked, because the kernel
+    /// may send requests first.
     fn forget_content(&self, files: impl Iterator<Item = Ino>) {
         let notifier = self.shared.lock().notifier.clone();
         if let Some(notifier) = notifier {
@@ -357,12 +357,12 @@ impl Drop for NodeDisk {
 
 impl Shared {
     pub(super) fn lock(&self) -> MutexGuard<'_, State> {
-        // A request that panicked may have left a change half noted; the next one can only go on
-        // with what there is.
+        // A request that panicked may have left a change half recorded. We can only continue with
+        // that state.
         self.state.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Waits at the gate, then gives what a request of this life acts on.
+    /// Waits at the gate, then returns the locked state for a request of this life.
     pub(super) fn enter(&self, life: u64) -> Result<MutexGuard<'_, State>, Errno> {
         let mut state = self.lock();
         if state.life == life && state.fire_if_armed() {
@@ -381,8 +381,8 @@ impl Shared {
         }
     }
 
-    /// The node crashes now, by this fault at this file: closes the gate, has the node killed, and
-    /// waits for the moment in which the request can be refused.
+    /// Crashes the node for a fault on this file. Closes the gate, requests the kill, and waits
+    /// until the request may fail.
     pub(super) fn crash(
         &self,
         mut state: MutexGuard<'_, State>,
@@ -395,7 +395,7 @@ impl Shared {
             by: Some((fault, ino)),
         });
         drop(state);
-        // When nobody listens any more, the cluster is being ended, and the node with it.
+        // If the receiver is gone, the cluster is shutting down and kills the node anyway.
         let _ = self.crashed.send(());
         self.enter(life).err().unwrap_or(Errno::EIO)
     }
@@ -412,12 +412,12 @@ impl Shared {
         }
     }
 
-    /// Answers fsyncs that take their time, when it is over. They take effect only then.
+    /// Replies to delayed fsyncs when they are due. They take effect only then.
     fn answer_held(&self) {
         let mut state = self.lock();
         while !state.is_closed {
             let now = Instant::now();
-            // During a crash nobody is told anything.
+            // Send no replies during a crash.
             if state.crash.is_none()
                 && let Some(at) = state.held.iter().position(|held| held.until <= now)
             {
@@ -460,12 +460,12 @@ impl Shared {
 }
 
 impl State {
-    /// Makes a file or folder durable, or only says so.
+    /// Makes a file or folder durable. With `lies`, only reports success.
     pub(super) fn sync(&mut self, ino: Ino, lies: bool) -> Result<(), Errno> {
         if lies { Ok(()) } else { self.files.sync(ino) }
     }
 
-    /// If the power is to fail as soon as something is not durable, and something is, it does.
+    /// Triggers an armed power loss if there are unsynced changes. Returns whether it did.
     fn fire_if_armed(&mut self) -> bool {
         let fires = self.is_armed && self.crash.is_none() && self.files.has_unsynced();
         if fires {
@@ -478,7 +478,7 @@ impl State {
         fires
     }
 
-    /// Whether it is still this life of the node.
+    /// Returns whether `life` is the node's current life.
     pub(super) fn is_life(&self, life: u64) -> bool {
         self.life == life
     }

@@ -1,4 +1,4 @@
-//! Between the kernel's terms and ours.
+//! Conversions between FUSE types and ours.
 
 use std::os::unix::fs::MetadataExt;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
@@ -9,10 +9,10 @@ use nix::errno::Errno;
 use super::files::{Attributes, Owner};
 use super::tree::FileKind;
 
-/// How long the kernel may go by what it was told: nobody else changes anything.
+/// How long the kernel may cache replies. It can be long because only the node changes the files.
 pub(super) const TTL: Duration = Duration::from_secs(3600);
 
-/// Numbers are never used twice, so every file is of the first generation.
+/// Inode numbers are never reused, so the generation is constant.
 pub(super) const GENERATION: Generation = Generation(0);
 
 pub(super) fn owner(request: &Request, mode: u32, umask: u32) -> Owner {

@@ -1,5 +1,5 @@
-//! Files on a real folder, against the machine's own file system, and against a model of what is
-//! durable in which every folder has versions.
+//! Compares `Files` with the host's file system, and with a durability model that versions each
+//! folder.
 
 use std::collections::BTreeMap;
 use std::ffi::OsStr;
@@ -16,7 +16,7 @@ use super::files::{Files, Owner};
 use super::journal::Ino;
 use super::tree::{FileKind, ROOT};
 
-/// What is done. Folders and files are chosen among those that there are, names among a few.
+/// An operation. Indexes select among the existing folders and files, and among `NAMES`.
 #[derive(Debug, Clone)]
 enum Step {
     Make(usize, usize),
@@ -55,7 +55,7 @@ fn steps() -> impl Strategy<Value = Vec<Step>> {
     vec(step, 1..60)
 }
 
-/// A folder's entries, and which version of it that is.
+/// One version of a folder's entries.
 #[derive(Debug, Clone, Default)]
 struct Folder {
     version: u64,
@@ -69,13 +69,13 @@ struct Image {
     files: BTreeMap<Ino, Vec<u8>>,
 }
 
-/// What is durable, by another account than the journal's: of each folder its last version that is.
-/// Where one must not be durable without others, those were noted when it was made.
+/// A durability model independent of the journal. It keeps the last durable version of each folder,
+/// and a snapshot for each change that depends on all earlier ones.
 #[derive(Debug, Default)]
 struct Model {
     live: Image,
     durable: Image,
-    /// The folders right after each such change, with those that it touched.
+    /// For each such change, the folders it touched and a snapshot taken right after it.
     moves: Vec<(Vec<Ino>, BTreeMap<Ino, Folder>)>,
     clock: u64,
 }
@@ -178,7 +178,7 @@ struct Trial {
 }
 
 impl Trial {
-    /// The folders and files that there are, in the order of their paths.
+    /// Returns all entries of this kind, sorted by path.
     fn all(&self, kind: FileKind) -> Vec<(PathBuf, Ino)> {
         let mut all = Vec::new();
         let mut dirs = vec![(PathBuf::new(), ROOT)];
@@ -375,11 +375,11 @@ impl Trial {
     }
 }
 
-/// Both succeed or fail alike.
+/// Asserts that both succeed or both fail with the same error.
 fn same<T>(ours: &Result<T, Errno>, theirs: &std::io::Result<()>) {
     let ours = ours.as_ref().err().map(|error| *error as i32);
     let theirs = theirs.as_ref().err().and_then(std::io::Error::raw_os_error);
-    // POSIX leaves open which of the two it is, and file systems differ.
+    // POSIX allows either error, and file systems differ.
     let code = |code: Option<i32>| match code {
         Some(libc::EEXIST) => Some(libc::ENOTEMPTY),
         code => code,
@@ -426,7 +426,7 @@ proptest! {
     }
 }
 
-/// What a folder holds at the start is durable, and hard links in it are one file.
+/// A folder's initial content is durable, and its hard links share one inode.
 #[test]
 fn what_was_there_before_stays() {
     let folder = tempfile::tempdir().unwrap();
@@ -449,7 +449,7 @@ fn what_was_there_before_stays() {
     }
 }
 
-/// Memory has a limit, beyond which things become durable by themselves, as a kernel does it.
+/// Exceeding the memory limit forces a writeback, as in a kernel.
 #[test]
 fn what_cannot_be_held_is_written_back() {
     let folder = tempfile::tempdir().unwrap();

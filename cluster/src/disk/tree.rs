@@ -11,14 +11,13 @@ use nix::errno::Errno;
 
 use super::journal::{Ino, Name};
 
-/// The data folder itself; FUSE has it so.
+/// The inode number of the data folder, fixed by FUSE.
 pub(super) const ROOT: Ino = 1;
 
-/// The folder, out of the node's sight, of what has no name any more but would have again after a
-/// power failure.
+/// The hidden folder for removed files that a power failure would restore.
 pub(super) const KEPT: Ino = 0;
 
-/// What a file is.
+/// The type of a file.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum FileKind {
     Regular,
@@ -45,14 +44,14 @@ impl FileKind {
 #[derive(Debug)]
 struct Node {
     kind: FileKind,
-    /// Of a directory.
+    /// The entries, if this is a directory.
     entries: BTreeMap<OsString, Ino>,
     names: BTreeSet<Name>,
-    /// How often the kernel was told of it and has not forgotten.
+    /// The kernel's FUSE lookup count.
     lookups: u64,
 }
 
-/// Names and numbers. Numbers are never used twice.
+/// Maps between names and inode numbers. Numbers are never reused.
 #[derive(Debug)]
 pub(super) struct Tree {
     nodes: HashMap<Ino, Node>,
@@ -60,7 +59,7 @@ pub(super) struct Tree {
 }
 
 impl Tree {
-    /// What a folder on disk holds. A file with two names in it is one file.
+    /// Loads a folder from disk. Hard links to one file share an inode number.
     pub fn load(folder: &Path) -> io::Result<Self> {
         let mut tree = Self {
             nodes: HashMap::new(),
@@ -88,7 +87,7 @@ impl Tree {
         Ok(tree)
     }
 
-    /// A new file without a name.
+    /// Adds a file without a name.
     pub fn insert(&mut self, kind: FileKind) -> Ino {
         self.last += 1;
         self.nodes.insert(self.last, Node::new(kind));
@@ -105,15 +104,15 @@ impl Tree {
         }
     }
 
-    /// Takes a name away and returns what it named.
+    /// Removes a name and returns its inode.
     pub fn remove(&mut self, name: &Name) -> Option<Ino> {
         let ino = self.nodes.get_mut(&name.0)?.entries.remove(&name.1)?;
         self.nodes.get_mut(&ino)?.names.remove(name);
         Some(ino)
     }
 
-    /// Forgets a directory that has lost its name, with all below it. Returns what has no name left
-    /// now.
+    /// Recursively removes the entries of a removed directory. Returns the inodes left without a
+    /// name.
     pub fn remove_below(&mut self, ino: Ino) -> Vec<Ino> {
         let mut nameless = Vec::new();
         let mut folders = vec![ino];
@@ -152,14 +151,14 @@ impl Tree {
         Ok(&self.node(dir)?.entries)
     }
 
-    /// The directory that a directory is in; the data folder is in itself.
+    /// Returns a directory's parent. The data folder is its own parent.
     pub fn parent(&self, dir: Ino) -> Ino {
         let names = self.nodes.get(&dir).map(|node| &node.names);
         let name = names.and_then(|names| names.first());
         name.map_or(ROOT, |(parent, _)| *parent)
     }
 
-    /// How many names the node sees it under.
+    /// Returns the number of a file's names that are visible to the node.
     pub fn seen_names(&self, ino: Ino) -> usize {
         let names = self.nodes.get(&ino).map(|node| &node.names);
         names.map_or(0, |names| {
@@ -175,8 +174,8 @@ impl Tree {
                 .is_some_and(|node| !node.names.is_empty())
     }
 
-    /// A path to it below the data folder, or `None` below the kept ones. The names that the node
-    /// sees come first.
+    /// Returns `ROOT` or `KEPT` and the file's path relative to it. Prefers names that are visible
+    /// to the node.
     pub fn path(&self, ino: Ino) -> Result<(Ino, PathBuf), Errno> {
         let mut parts: Vec<&OsStr> = Vec::new();
         let mut at = ino;
@@ -189,7 +188,7 @@ impl Tree {
         Ok((at, parts.iter().rev().collect()))
     }
 
-    /// Whether a directory is this one or below it.
+    /// Returns whether `dir` is `ancestor` or below it.
     pub fn is_within(&self, mut dir: Ino, ancestor: Ino) -> bool {
         while dir != ROOT && dir != KEPT && dir != ancestor {
             dir = self.parent(dir);
@@ -197,7 +196,7 @@ impl Tree {
         dir == ancestor
     }
 
-    /// Everything that the node sees, with its path, in the order of the paths.
+    /// Returns the regular files visible to the node, sorted by path.
     pub fn files(&self) -> Vec<(PathBuf, Ino)> {
         let regular = self
             .nodes
@@ -218,14 +217,14 @@ impl Tree {
         }
     }
 
-    /// The kernel forgets so many lookups.
+    /// Decreases a file's lookup count.
     pub fn forgotten(&mut self, ino: Ino, lookups: u64) {
         if let Some(node) = self.nodes.get_mut(&ino) {
             node.lookups = node.lookups.saturating_sub(lookups);
         }
     }
 
-    /// The kernel forgets everything. Returns what nobody can reach any more.
+    /// Resets all lookup counts. Returns the inodes that are now unreachable.
     pub fn forget_all(&mut self) -> Vec<Ino> {
         let mut unreachable = Vec::new();
         for (ino, node) in &mut self.nodes {
@@ -237,7 +236,7 @@ impl Tree {
         unreachable
     }
 
-    /// Drops a file that has no name and that the kernel does not know of. Whether it did.
+    /// Drops a file if it has no names and no lookups. Returns whether it did.
     pub fn drop_nameless(&mut self, ino: Ino) -> bool {
         let can = self
             .nodes

@@ -1,12 +1,10 @@
-//! What a file would lose at power failure: its writes since the last fsync, with what was there
-//! before.
+//! An undo log of a file's writes since its last fsync.
 //!
-//! The file itself always holds what the node sees. Beside it this keeps, for every change that is
-//! not durable yet, the bytes it replaced: an append costs nothing but its length, and a large file
-//! that was allocated beforehand is not held twice. A power failure puts the old bytes back, the
-//! newest change first.
+//! The real file always matches the node's view. The log keeps the bytes that each unsynced change
+//! replaced. An append therefore stores only its length, and a large preallocated file is not held
+//! twice. A power failure restores the old bytes, newest change first.
 
-/// What is not durable of one file.
+/// The unsynced changes of one file.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct Unsynced {
     /// The file's size after a power failure.
@@ -17,65 +15,65 @@ pub(super) struct Unsynced {
 /// One write or truncation.
 #[derive(Debug, Clone, PartialEq, Eq)]
 struct Change {
-    /// Where it acted.
+    /// The start of the affected range.
     offset: u64,
-    /// How far: for a truncation, to the end of all files.
+    /// The end of the range, or `u64::MAX` for a truncation.
     end: u64,
     /// The file's size before it.
     size_before: u64,
     /// The file's size after it.
     size_after: u64,
-    /// What was there before it, where that is still what is durable.
+    /// The replaced content, except ranges that a later durable change superseded.
     old: Vec<Old>,
-    /// An fsync failed on it: no later one will make it durable, as the kernel takes its pages for
-    /// clean (fsync(2), "EIO"; known as fsyncgate).
+    /// Whether an fsync of this change failed. No later fsync makes it durable, because the kernel
+    /// marks its pages clean (fsync(2), "EIO"; known as fsyncgate).
     is_abandoned: bool,
 }
 
-/// What was in a place before.
+/// The previous content of a range.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct Old {
-    /// Where.
+    /// The start of the range.
     pub offset: u64,
-    /// What.
+    /// The content to restore.
     pub content: Content,
 }
 
-/// Bytes, or that many zeros.
+/// Literal bytes or a run of zeros.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) enum Content {
     /// These bytes.
     Bytes(Vec<u8>),
-    /// So many zero bytes: there was nothing.
+    /// This many zero bytes, for a range that was past the end of the file.
     Zeros(u64),
 }
 
-/// How much of what is not durable reaches the disk all the same.
+/// How much unsynced data survives a torn write.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) struct Torn {
-    /// So many thousandths of a file's unsynced bytes, in the order in which they were written.
+    /// The surviving share of the file's unsynced bytes, in thousandths, in write order.
     pub keep_permille: u64,
-    /// Within the write that is torn, rounded down to a multiple of this offset in the file.
+    /// The file offset of the tear is rounded down to a multiple of this.
     pub boundary_bytes: u64,
 }
 
-/// What is to be done to the file for it to be as after a power failure.
+/// The steps that revert a file to its state after a power failure.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct Reversal {
-    /// What to write, in this order.
+    /// The writes to apply, in order.
     pub writes: Vec<Old>,
-    /// The size to give it at last.
+    /// The final size of the file.
     pub size: u64,
     /// How many written bytes are lost.
     pub lost_bytes: u64,
-    /// How many truncations are.
+    /// How many truncations are lost.
     pub lost_truncations: u64,
     /// How many bytes of the torn write were kept.
     pub kept_bytes: u64,
 }
 
 impl Unsynced {
-    /// Nothing, of a file of this size.
+    /// Creates an empty log for a file of this size.
     pub fn new(size: u64) -> Self {
         Self {
             durable_size: size,
@@ -87,7 +85,7 @@ impl Unsynced {
         self.changes.is_empty() && self.durable_size == size
     }
 
-    /// How many bytes of memory the old content takes, about.
+    /// Returns the approximate memory use of the old content.
     pub fn held_bytes(&self) -> u64 {
         self.changes.iter().map(Change::held_bytes).sum()
     }
@@ -99,8 +97,8 @@ impl Unsynced {
         self.changes[known..].iter().map(Change::held_bytes).sum()
     }
 
-    /// Bytes were written into a file of `size` bytes. `old` is what was at `offset` before, as far
-    /// as the file reached.
+    /// Records a write to a file of `size` bytes. `old` holds the replaced bytes, up to the
+    /// previous end of the file.
     pub fn wrote(&mut self, size: u64, offset: u64, length: u64, old: Vec<u8>) {
         let end = offset + length;
         let mut pieces = Vec::new();
@@ -126,7 +124,7 @@ impl Unsynced {
         });
     }
 
-    /// The file of `size` bytes was cut, or made longer, to `new_size`. `old` is what was cut off.
+    /// Records a resize from `size` to `new_size`. `old` holds the bytes that were cut off.
     pub fn truncated(&mut self, size: u64, new_size: u64, old: Vec<u8>) {
         let mut pieces = Vec::new();
         if !old.is_empty() {
@@ -145,8 +143,8 @@ impl Unsynced {
         });
     }
 
-    /// An fsync succeeded on the file, which has `size` bytes: all is durable but what an earlier
-    /// fsync failed on and nobody wrote again.
+    /// Records a successful fsync of the file, which has `size` bytes. Everything becomes durable
+    /// except ranges that an earlier fsync failed on and that were not rewritten.
     pub fn commit(&mut self, size: u64) {
         let mut left: Vec<Change> = Vec::new();
         for change in self.changes.drain(..) {
@@ -156,21 +154,21 @@ impl Unsynced {
                 supersede(&mut left, change.begin(), change.end);
             }
         }
-        // What a cut that failed would bring back beyond the new end is gone for good.
+        // An abandoned truncation can no longer restore bytes beyond the new size.
         supersede(&mut left, size, u64::MAX);
         left.retain(|change| !change.old.is_empty());
         self.changes = left;
         self.durable_size = size;
     }
 
-    /// An fsync failed on the file.
+    /// Records a failed fsync.
     pub fn abandon(&mut self) {
         for change in &mut self.changes {
             change.is_abandoned = true;
         }
     }
 
-    /// What a power failure does to the file.
+    /// Returns the effect of a power failure on the file.
     pub fn revert(mut self, torn: Option<Torn>) -> Reversal {
         let kept_bytes = torn.map_or(0, |torn| self.keep(torn));
         let mut reversal = Reversal {
@@ -197,8 +195,8 @@ impl Unsynced {
         reversal
     }
 
-    /// Makes the first part of what is not durable so, and returns how many bytes of a write that
-    /// was torn.
+    /// Makes a prefix of the unsynced changes durable. Returns how many bytes of the torn write
+    /// survive.
     fn keep(&mut self, torn: Torn) -> u64 {
         let written = |change: &Change| match change.is_truncation() || change.is_abandoned {
             true => 0,
@@ -242,7 +240,7 @@ impl Unsynced {
     }
 }
 
-/// What a change takes besides its old bytes, about.
+/// The approximate memory use of a change, excluding its old bytes.
 const CHANGE_BYTES: u64 = 96;
 
 impl Change {
@@ -254,7 +252,7 @@ impl Change {
         CHANGE_BYTES + self.old.iter().map(held).sum::<u64>()
     }
 
-    /// Where what it determined begins: a write beyond the end also filled the gap with zeros.
+    /// Returns the first affected offset. A write past the end also fills the gap with zeros.
     fn begin(&self) -> u64 {
         self.offset.min(self.size_before)
     }
@@ -272,7 +270,7 @@ impl Old {
         }
     }
 
-    /// The part from `from` to `to`, counted from its own beginning.
+    /// Returns the part `from..to`, relative to `self.offset`.
     fn part(&self, from: u64, to: u64) -> Old {
         let content = match &self.content {
             // Both are within the length of a vector.
@@ -285,7 +283,7 @@ impl Old {
         }
     }
 
-    /// What is left of it outside of a range.
+    /// Returns the parts outside `begin..end`.
     fn without(self, begin: u64, end: u64) -> Vec<Old> {
         let (first, last) = (self.offset, self.offset + self.length());
         if end <= first || last <= begin {
@@ -302,7 +300,7 @@ impl Old {
     }
 }
 
-/// What is durable in this range is newer than these changes.
+/// Drops the undo data of these changes in a range where newer data is durable.
 fn supersede(changes: &mut [Change], begin: u64, end: u64) {
     for change in changes {
         supersede_one(change, begin, end);

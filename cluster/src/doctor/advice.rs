@@ -1,11 +1,11 @@
-//! What to do about an ability that a machine lacks.
+//! Remedies for features that a machine lacks.
 
 use std::fs;
 use std::path::Path;
 
 use nix::unistd::geteuid;
 
-/// What an ability is about.
+/// The kernel feature that an ability depends on.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Topic {
     Namespaces,
@@ -17,10 +17,10 @@ pub(super) enum Topic {
     Nft,
 }
 
-/// What is known of a machine that may explain a refusal.
+/// Machine settings that may explain a failed trial.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(super) struct Facts {
-    /// Whether we are root, in name at least.
+    /// Whether the effective uid is 0, with or without privileges.
     pub is_root: bool,
     /// Whether we are in a container.
     pub is_contained: bool,
@@ -32,11 +32,11 @@ pub(super) struct Facts {
     pub exhausted: Vec<&'static str>,
     /// kernel.yama.ptrace_scope, where there is Yama.
     pub ptrace_scope: Option<i64>,
-    /// Whether the processor is one for which there is no clock payload.
+    /// Whether this architecture has no clock payload.
     pub lacks_payload: bool,
 }
 
-/// Which namespaces can be forbidden by a limit of 0.
+/// The sysctls that disable a kind of namespace when set to 0.
 const LIMITS: [&str; 6] = [
     "max_user_namespaces",
     "max_pid_namespaces",
@@ -72,7 +72,7 @@ impl Facts {
 }
 
 impl Topic {
-    /// The exact fix, as far as the facts tell which it is.
+    /// Returns the most specific remedy that the facts support.
     pub fn advice(self, facts: &Facts) -> String {
         match self {
             Topic::Namespaces => namespaces(facts),

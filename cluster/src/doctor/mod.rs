@@ -1,7 +1,7 @@
-//! What this machine allows, tried for real, and what to do about the rest.
+//! Tests which features this machine allows, and suggests remedies for the rest.
 //!
-//! Every ability is tried in a process of its own with a time limit, by the very code that needs
-//! it later. Nothing is changed on the machine and nothing is printed.
+//! Each trial runs in its own process with a time limit, and uses the same code as a real run.
+//! Trials change nothing on the machine and print nothing.
 
 use std::io::Read;
 use std::process::Stdio;
@@ -21,21 +21,21 @@ pub(crate) mod trials;
 /// How long one trial may take.
 const TRIAL_LIMIT: Duration = Duration::from_secs(10);
 
-/// How much a trial may say about its failure.
+/// The maximum length of a trial's error message.
 const CAUSE_BYTES_MAX: u64 = 4 << 10;
 
-/// Something the machine may or may not allow.
+/// A feature that the machine may or may not allow.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct Ability {
-    /// What it is.
+    /// The feature's name.
     pub name: &'static str,
-    /// What cannot be done without it.
+    /// The functionality that requires it.
     pub needed_for: &'static str,
-    /// Whether it was there when tried.
+    /// Whether its trial succeeded.
     pub available: bool,
-    /// What went wrong, if it was not.
+    /// The error, if the trial failed.
     pub cause: Option<String>,
-    /// What to do about it, if it was not.
+    /// The suggested fix, if the trial failed.
     pub remedy: Option<String>,
 }
 
@@ -123,7 +123,7 @@ const TRIALS: [Trial; 10] = [
     GROUP_TRIAL,
 ];
 
-/// Tries everything and says what is there, what is not, why, and what to do about it.
+/// Runs all trials and returns their results, with a cause and a remedy for each failure.
 pub fn examine() -> Vec<Ability> {
     let facts = Facts::of_this_machine();
     let mut abilities = vec![SANDBOX_TRIAL.ability(in_sandbox(&SANDBOX_TRIAL), &facts)];
@@ -150,7 +150,7 @@ pub(crate) fn try_clocks() -> Result<(), Unavailable> {
     })
 }
 
-/// Tries to give a process clocks of elapsed time of its own.
+/// Tries to give a process its own time namespace.
 pub(crate) fn try_boots() -> Result<(), Unavailable> {
     directly(&BOOT_TRIAL).map_err(|cause| Unavailable {
         remedy: format!(
@@ -169,7 +169,7 @@ pub(crate) fn try_groups() -> Result<(), Unavailable> {
     })
 }
 
-/// What to do about a device that cannot be opened.
+/// Returns the remedy for a device that cannot be opened.
 pub(crate) fn device_advice(path: &'static str) -> String {
     Topic::Device(path).advice(&Facts::of_this_machine())
 }
@@ -187,7 +187,7 @@ impl Trial {
     }
 }
 
-/// Runs a trial as the controller of a sandbox. The failure is what it says.
+/// Runs a trial as the controller of a sandbox. The error is the trial's message.
 fn in_sandbox(trial: &Trial) -> Result<(), String> {
     let args = [SUBCOMMAND, "trial", trial.id].map(Into::into);
     let child = Sandbox::new(args)
@@ -198,7 +198,7 @@ fn in_sandbox(trial: &Trial) -> Result<(), String> {
     child.outcome_within(TRIAL_LIMIT)
 }
 
-/// Runs a trial in a process of its own. The failure is what it says.
+/// Runs a trial in its own process. The error is the trial's message.
 fn directly(trial: &Trial) -> Result<(), String> {
     let mut command =
         stage_command("trial").map_err(|error| format!("cannot start the trial: {error}"))?;
@@ -213,14 +213,14 @@ fn directly(trial: &Trial) -> Result<(), String> {
     outcome_within(&process, stderr, TRIAL_LIMIT)
 }
 
-/// Awaits a trial's end. What it wrote on standard error is its failure.
+/// Waits for a trial to exit. If it failed, returns its standard error as the error.
 pub(crate) fn outcome_within(
     process: &Watched,
     stderr: Option<impl Read>,
     limit: Duration,
 ) -> Result<(), String> {
     let Some(status) = process.wait_within(limit) else {
-        // If it ended at this very moment, so much the better.
+        // The signal fails harmlessly if the trial has just exited.
         let _ = process.signal(nix::sys::signal::Signal::SIGKILL);
         return Err(format!("no answer within {limit:?}"));
     };
@@ -229,11 +229,11 @@ pub(crate) fn outcome_within(
     }
     let mut said = Vec::new();
     if let Some(stderr) = stderr {
-        // What cannot be read was not said.
+        // Treat a read error as the end of the message.
         let _ = stderr.take(CAUSE_BYTES_MAX).read_to_end(&mut said);
     }
     let said = String::from_utf8_lossy(&said);
-    // It begins with the name of the program, as the messages of any program do.
+    // Strip the program name that prefixes the message.
     let name = own_name().to_string_lossy().into_owned() + ": ";
     match said.trim().trim_start_matches(&name) {
         "" => Err(format!("the trial ended with {status}")),

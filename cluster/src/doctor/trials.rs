@@ -38,21 +38,21 @@ pub(super) const RESET: &str = "reset";
 pub(super) const BRIDGE: &str = "bridge";
 pub(super) const CGROUP: &str = "cgroup";
 
-/// Halves of trials that need two processes.
+/// The child halves of trials that need two processes.
 const PROC_INSIDE: &str = "proc-inside";
 const CLOCK_TARGET: &str = "clock-target";
 const FUSE_INSIDE: &str = "fuse-inside";
 
-/// How long a trial may wait for its turn on a busy machine.
+/// The scheduling delay that a trial tolerates on a busy machine.
 const TRIAL_SLACK: Duration = Duration::from_secs(60);
 
-/// How long a packet may be under way.
+/// How long a packet may take to arrive.
 const PACKET_LIMIT: Duration = Duration::from_secs(2);
 
-/// Between two looks at the counter of dropped packets.
+/// The polling interval for the counter of dropped packets.
 const COUNTER_POLL: Duration = Duration::from_millis(1);
 
-/// Runs the trial of this name. A failure is the cause, in words.
+/// Runs the named trial. The error describes why it failed.
 pub(crate) fn run(args: &[OsString]) -> Result<u8, StageError> {
     let id = args.first().and_then(|id| id.to_str()).unwrap_or_default();
     let outcome = match id {
@@ -112,14 +112,14 @@ fn try_network() -> Result<(), ClusterError> {
     links::bring_loopback_up()
 }
 
-/// A connection of our own, ended by the kernel.
+/// Checks that the kernel can reset one of our own connections.
 fn try_reset() -> Result<(), ClusterError> {
     unshare_as_root(CloneFlags::CLONE_NEWNET, "create a network namespace")?;
     links::bring_loopback_up()?;
     Ok(connections::try_reset()?)
 }
 
-/// Two hosts, a packet from one to the other, a cut that stops the next, and a heal.
+/// Checks that a packet passes between two hosts, that a cut drops the next, and that it heals.
 fn try_network_with(backend: Backend) -> Result<(), ClusterError> {
     // Inside a sandbox we are root already.
     if unshare(CloneFlags::CLONE_NEWNET).is_err() {
@@ -181,7 +181,7 @@ fn try_network_with(backend: Backend) -> Result<(), ClusterError> {
     Ok(())
 }
 
-/// A time namespace in which a day has passed since the machine's start.
+/// Checks that we can enter a time namespace with an uptime of one day.
 fn try_boot() -> Result<(), ClusterError> {
     const DAY: Duration = Duration::from_secs(86_400);
     // Inside a sandbox we are root already.
@@ -197,7 +197,7 @@ fn try_boot() -> Result<(), ClusterError> {
     Err(SystemCall::new("see the clocks of a time namespace", Errno::EINVAL).into())
 }
 
-/// The clock of a child, changed, read and put back.
+/// Changes, reads and restores the clock of a child.
 fn try_clock() -> Result<u8, StageError> {
     let failed = |message| StageError { message, code: 1 };
     let start = |error| failed(format!("cannot start a process to be traced: {error}"));
@@ -213,7 +213,7 @@ fn try_clock() -> Result<u8, StageError> {
         output.read_exact(&mut [0]).map_err(start)?;
     }
     let outcome = clock::attempt(pid_of(&target));
-    // It ends when its input ends; killed, it ends for certain.
+    // The child exits at the end of its input, but killing it is more reliable.
     let _ = target.kill();
     let _ = target.wait();
     outcome.map(|()| 0).map_err(failed)
@@ -225,7 +225,7 @@ fn wait_for_end_of_input() -> Result<(), ClusterError> {
     Ok(())
 }
 
-/// A disk of ours over a folder, in a mount namespace of its own, that loses what was not synced.
+/// Mounts a FUSE disk in a new mount namespace and checks that it loses unsynced changes.
 fn try_disk() -> Result<(), ClusterError> {
     unshare_as_root(CloneFlags::CLONE_NEWNS, "create a mount namespace")?;
     make_mounts_private()?;
@@ -246,7 +246,7 @@ fn try_disk() -> Result<(), ClusterError> {
             }
         }
     });
-    // What is in it is ours and nobody else's.
+    // The folder contains only our own files.
     let _ = fs::remove_dir_all(&folder);
     Ok(outcome?)
 }

@@ -1,4 +1,4 @@
-//! Against a file in memory that remembers byte by byte what is durable.
+//! Compares the undo log with an in-memory file that tracks durability per byte.
 
 use proptest::collection::vec;
 use proptest::prelude::*;
@@ -26,7 +26,7 @@ fn steps(with_syncs: bool) -> impl Strategy<Value = Vec<Step>> {
     vec(step, 0..24)
 }
 
-/// What is in a file, and of each byte whether it is not durable yet, or never will be.
+/// A file's content. A `fresh` byte is not durable yet, and a `hopeless` one never will be.
 #[derive(Debug, Default)]
 struct Reference {
     live: Vec<u8>,
@@ -47,7 +47,7 @@ impl Reference {
         self.live.resize(size, 0);
         self.fresh.resize(size, true);
         self.hopeless.resize(size, false);
-        // What comes again after a cut is as written: zeros.
+        // Extending the file after a truncation counts as writing zeros.
         for at in old.min(size)..size {
             self.set(at, 0);
         }
@@ -79,7 +79,7 @@ impl Reference {
     }
 }
 
-/// Does a step to a file, as `Files` does it.
+/// Applies a step to a file, as `Files` does.
 fn act(live: &mut Vec<u8>, unsynced: &mut Unsynced, step: &Step) {
     let size = live.len() as u64;
     match step {
