@@ -1,9 +1,8 @@
-//! A program that is spoken to through its standard input and output, as one that serves as a node
-//! there.
+//! A child program driven through standard input and output, such as a node on pipes.
 //!
-//! It runs below an init of its own, which adopts what the program starts: so a kill or a pause
-//! reaches all of it, and when this process dies, however it dies, the init ends all of it too. That
-//! needs no namespaces and no rights.
+//! It runs under its own init, which adopts its descendants. A kill or pause therefore reaches all
+//! of them, and the init kills them when this process dies for any reason. This needs neither
+//! namespaces nor privileges.
 
 use std::ffi::OsString;
 use std::io;
@@ -24,13 +23,13 @@ use crate::node::uptime::Uptime;
 use crate::node::{NodeCommand, evidence, stage};
 use crate::watched::Watched;
 
-/// Within how long everything below a killed program must be gone.
+/// How long a killed program's processes may take to exit.
 const KILL_LIMIT: Duration = Duration::from_secs(10);
 
-/// What to start.
+/// The program to start.
 #[derive(Debug, Clone)]
 pub struct ProgramSpec {
-    /// What the program is called in messages.
+    /// The program's name in messages.
     pub name: Name,
     /// The program: a path, or a name to be searched for in PATH.
     pub program: PathBuf,
@@ -43,15 +42,15 @@ pub struct ProgramSpec {
 /// Our ends of the program's standard streams.
 #[derive(Debug)]
 pub struct Pipes {
-    /// What it reads.
+    /// Its standard input.
     pub stdin: ChildStdin,
-    /// What it writes. Ends when the program and everything it started have ended.
+    /// Its standard output. Closes when the program and all its descendants have exited.
     pub stdout: ChildStdout,
-    /// What it writes as its log. Ends likewise.
+    /// Its standard error, used as its log. Closes like `stdout`.
     pub stderr: ChildStderr,
 }
 
-/// A program that was started, with everything that it started in turn. Dropping it ends it.
+/// A started program and its descendants. Dropping it kills them.
 #[derive(Debug)]
 pub struct Program {
     name: Name,
@@ -61,11 +60,11 @@ pub struct Program {
 }
 
 impl Program {
-    /// Starts it. One that cannot be run ends at once with exit status 127, and says why on its
-    /// standard error.
+    /// Starts the program. If it cannot be executed, it exits at once with status 127 and prints
+    /// the reason to its standard error.
     ///
     /// # Errors
-    /// When no process can be made.
+    /// Fails if no process can be created.
     pub fn start(spec: ProgramSpec) -> Result<(Self, Pipes), ClusterError> {
         let name = spec.name.clone();
         Self::launch(spec).map_err(|error| failed(&name, "start", error))
@@ -116,25 +115,25 @@ impl Program {
         Ok((program, pipes))
     }
 
-    /// How it ended, if it has. A program that a signal ended counts as one that exited with 128 +
-    /// the signal's number.
+    /// Returns the exit status, if it has exited. Death by a signal is reported as 128 + the
+    /// signal's number.
     pub fn exit(&self) -> Option<ExitStatus> {
         self.init.status()
     }
 
-    /// Waits for its end, at most so long.
+    /// Waits up to `limit` for the program to exit.
     pub fn exit_within(&self, limit: Duration) -> Option<ExitStatus> {
         self.init.wait_within(limit)
     }
 
-    /// Asks the program to end (SIGTERM), waits at most so long until all of it is gone, and ends
-    /// what is left by SIGKILL. Harmless when it has ended.
+    /// Sends SIGTERM, then kills any process that is left after `grace`. Harmless if the program
+    /// has already exited.
     ///
-    /// Returns the pids that were there and are no more, what ended them, and how long it took:
+    /// Returns the pids that exited, the final signal, and the time taken:
     /// `{"gone" [412], "by" "SIGTERM", "took_ms" 3}`.
     ///
     /// # Errors
-    /// When something is left.
+    /// Fails if a process survives.
     pub fn terminate(&self, grace: Duration) -> Result<Value, ClusterError> {
         let failed = |error| failed(&self.name, "end", error);
         let begin = Instant::now();
@@ -158,18 +157,18 @@ impl Program {
         ]))
     }
 
-    /// Ends all of it by SIGKILL and waits until it is gone. Harmless when it has ended.
+    /// Kills all its processes and waits until they are gone. Harmless if it has already exited.
     ///
-    /// Returns the pids that were there and are no more: `{"gone" [412 413]}`.
+    /// Returns the killed pids: `{"gone" [412 413]}`.
     ///
     /// # Errors
-    /// When something is left.
+    /// Fails if a process survives.
     pub fn kill(&self) -> Result<Value, ClusterError> {
         let failed = |error| failed(&self.name, "kill", error);
         let mut gone = Vec::new();
         if self.init.status().is_none() {
             let processes = self.scope.processes().map_err(failed)?;
-            // The init ends everything below it when told that its parent hung up.
+            // The init kills all its descendants on SIGHUP.
             self.init
                 .signal(Signal::SIGHUP)
                 .map_err(|error| failed(error.into()))?;
@@ -194,12 +193,12 @@ impl Program {
         Ok(processes.iter().map(pid).collect())
     }
 
-    /// Stops all of it by SIGSTOP.
+    /// Stops all its processes with SIGSTOP.
     ///
     /// Returns the processes as the kernel shows them afterwards: `[{"pid" 412, "state" "T"}]`.
     ///
     /// # Errors
-    /// When it does not run, or some of it goes on.
+    /// Fails if the program is not running or a process does not stop.
     pub fn pause(&self) -> Result<Value, ClusterError> {
         let failed = |error| failed(&self.name, "pause", error);
         if self.init.status().is_some() {
@@ -212,7 +211,7 @@ impl Program {
         }
     }
 
-    /// Lets all of it go on (SIGCONT) and returns its processes. One that has ended has none.
+    /// Resumes all its processes with SIGCONT and returns them. An exited program has none.
     ///
     /// # Errors
     /// When a signal cannot be sent.
@@ -229,7 +228,7 @@ impl Program {
 
 impl Drop for Program {
     fn drop(&mut self) {
-        // What cannot be ended is left to the init, which ends it when this process does.
+        // If this fails, the init kills the rest when this process exits.
         let _ = self.kill();
     }
 }

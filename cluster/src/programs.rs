@@ -1,13 +1,13 @@
-//! Programs on the machine that this runs on.
+//! Finds executables on this machine.
 
 use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
 
-/// Where PATH of an ordinary user often does not lead.
+/// Folders that an ordinary user's PATH often lacks.
 const ADMINISTRATORS: [&str; 3] = ["/usr/local/sbin", "/usr/sbin", "/sbin"];
 
-/// The program of a name, in PATH and the folders of administrators' programs; or at a path, in which
-/// `*` stands for any name: of several the last in order.
+/// Finds an executable by name, in PATH and the sbin folders, or by path. A `*` component in a path
+/// matches any name, and the last match in sort order wins.
 pub fn find(candidate: &str) -> Option<PathBuf> {
     match candidate.contains('/') {
         true => expand(Path::new(candidate)),

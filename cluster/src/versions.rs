@@ -1,4 +1,4 @@
-//! Nodes whose programs have versions: what upgrades and rollbacks need.
+//! Program versions of nodes, for upgrades and rollbacks.
 
 use std::collections::BTreeMap;
 
@@ -15,16 +15,16 @@ use crate::node::versions::{Running, StartCallback, Version};
 pub struct VersionSpec {
     /// Its name.
     pub name: String,
-    /// What runs as each node, one beside the other, as [`NodeSpec::commands`](crate::NodeSpec).
+    /// Each node's concurrent programs, as in [`NodeSpec::commands`](crate::NodeSpec).
     pub commands: BTreeMap<Name, Vec<NodeCommand>>,
 }
 
 impl Cluster {
-    /// From now on nodes can be started with any of these versions, the oldest first. It is the one
-    /// that they run, so the first must be what they were started with.
+    /// Sets the versions that nodes can be started with, oldest first. The first must be the
+    /// version that they are already running.
     ///
     /// # Errors
-    /// A version says nothing of a node.
+    /// Fails if a version has no commands for some node.
     pub fn set_versions(
         &mut self,
         versions: &[VersionSpec],
@@ -62,7 +62,7 @@ impl Versions for Cluster {
 
     fn running(&self, node: &str, wait_ms: u64) -> Result<Value, TargetError> {
         if wait_ms > 0 {
-            // One that does not serve by then is left to what comes next.
+            // Continue even if the node is not ready by then.
             let _ = self.await_ready(node, wait_ms);
         }
         let running = self.node(node)?.running()?;

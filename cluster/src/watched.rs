@@ -1,8 +1,7 @@
-//! A child process whose end is awaited by the thread that started it.
+//! A child process that is waited for by the thread that spawned it.
 //!
-//! That thread lives as long as the child, so a child that is tied to it (PR_SET_PDEATHSIG) is
-//! tied to the life of the whole process. A signal is never sent to a pid that may by now belong
-//! to somebody else: the child is reaped under the same lock that senders hold.
+//! That thread lives as long as the child, so PR_SET_PDEATHSIG ties the child to the whole process.
+//! Signals never go to a reused pid, because reaping and signalling take the same lock.
 
 use std::io;
 use std::process::{Child, ChildStderr, ChildStdout, Command, ExitStatus};
@@ -18,7 +17,7 @@ use nix::unistd::Pid;
 
 use crate::init::pid_of;
 
-/// A child process, running or ended.
+/// A child process, running or exited.
 #[derive(Debug, Clone)]
 pub(crate) struct Watched {
     pid: Pid,
@@ -42,9 +41,9 @@ struct End {
 }
 
 impl Watched {
-    /// Starts a child by `start` on a thread of its own, which calls `on_end` once the child is
-    /// reaped. What `start` finds out about the child besides is returned: there, even one that
-    /// ends at once is still to be found in /proc.
+    /// Runs `start` on a new thread, which calls `on_end` once the child is reaped. Also returns
+    /// the extra value from `start`. During `start` the child is visible in /proc, even if it exits
+    /// at once.
     pub fn spawn<T: Send + 'static>(
         thread_name: String,
         start: impl FnOnce() -> io::Result<(Child, T)> + Send + 'static,
@@ -59,7 +58,7 @@ impl Watched {
                 Err(error) => return drop(started.send(Err(error))),
             };
             let pid = pid_of(&child);
-            // If nobody waits for the answer any more, the child is still waited for.
+            // Reap the child even if the receiver is gone.
             let _ = started.send(Ok((pid, found)));
             on_end(shared.await_end(pid, &mut child));
         })?;
@@ -73,7 +72,7 @@ impl Watched {
         self.pid
     }
 
-    /// Sends a signal; false if the child has ended.
+    /// Sends a signal. Returns `false` if the child has exited.
     pub fn signal(&self, signal: Signal) -> nix::Result<bool> {
         let status = self.end.lock();
         if status.is_some() {
@@ -82,12 +81,12 @@ impl Watched {
         kill(self.pid, signal).map(|()| true)
     }
 
-    /// How the child ended, if it has.
+    /// Returns the exit status, if the child has exited.
     pub fn status(&self) -> Option<ExitStatus> {
         *self.end.lock()
     }
 
-    /// Waits until the child has ended and is reaped.
+    /// Waits until the child has exited and is reaped.
     pub fn wait(&self) -> ExitStatus {
         let mut status = self.end.lock();
         loop {
@@ -102,7 +101,7 @@ impl Watched {
         }
     }
 
-    /// Waits likewise, but not for longer than the limit.
+    /// Like `wait`, but returns `None` after `limit`.
     pub fn wait_within(&self, limit: Duration) -> Option<ExitStatus> {
         let (status, _) = self
             .end

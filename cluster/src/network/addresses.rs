@@ -1,4 +1,4 @@
-//! Who has which address.
+//! Assigns IP addresses to nodes.
 
 use std::net::Ipv4Addr;
 
@@ -7,7 +7,7 @@ use faults::{CLIENTS, Name};
 use crate::error::ClusterError;
 use crate::mode::Mode;
 
-/// The port of the controller's own questions to the nodes. It is never cut.
+/// The switch port through which the controller queries the nodes. It is never cut.
 pub const CONTROL: &str = "control";
 
 /// How many nodes fit into one network.
@@ -36,9 +36,9 @@ pub(crate) struct Port {
 }
 
 impl Addresses {
-    /// Gives every node an address: 10.77.0.1 and on in a sandbox, 127.77.0.1 and on otherwise.
+    /// Assigns addresses starting at 10.77.0.1 in a sandbox, and at 127.77.0.1 otherwise.
     ///
-    /// Names are kept short and simple (a host name has to be made of each), and differ.
+    /// Names become host names, so they must be short, simple and unique.
     pub fn plan<N: AsRef<str>>(mode: Mode, names: &[N]) -> Result<Self, ClusterError> {
         let subnet = match mode {
             Mode::Sandbox => SANDBOX_SUBNET,
@@ -47,8 +47,8 @@ impl Addresses {
         Self::plan_in(mode, subnet, names)
     }
 
-    /// Likewise with the first three bytes of the addresses given. In plain mode they must begin
-    /// with 127; two runs at once on one machine need different ones there.
+    /// Like `plan`, but in the given /24 subnet. In plain mode it must start with 127, and
+    /// concurrent runs on one machine need different subnets.
     pub fn plan_in<N: AsRef<str>>(
         mode: Mode,
         subnet: [u8; 3],
@@ -80,7 +80,7 @@ impl Addresses {
         })
     }
 
-    /// Nodes that have addresses already, on hosts of their own, where they run in plain mode.
+    /// Uses the existing addresses of nodes that run in plain mode on their own hosts.
     pub fn given(nodes: &[(Name, Ipv4Addr)]) -> Result<Self, ClusterError> {
         let mut ports: Vec<Port> = Vec::with_capacity(nodes.len());
         for ((name, address), number) in nodes.iter().zip(1..) {
@@ -135,7 +135,7 @@ fn port(name: &str, [a, b, c]: [u8; 3], number: u8) -> Port {
     }
 }
 
-/// A node's name becomes a host name and a folder's name.
+/// Checks that a name is unique and usable as a host name and a folder name.
 fn check_name(name: &str, earlier: &[Port]) -> Result<(), ClusterError> {
     let simple = |c: char| c.is_ascii_alphanumeric() || c == '-' || c == '_';
     let problem = if name.is_empty() || name.len() > 63 || !name.chars().all(simple) {

@@ -1,8 +1,8 @@
-//! The kernel's bridge between the cables, and its packet filter for cuts.
+//! The bridge back end: a kernel bridge, with nf_tables for cuts.
 //!
-//! The second back end, for runs whose only network faults are cuts and resets, where the program
-//! `nft` is installed: packets never leave the kernel, so it is nearest to bare speed. Each cut is a
-//! set of pairs of addresses with a counter; all are replaced in one transaction of nf_tables.
+//! It supports only cuts and resets, and requires `nft`. Packets never leave the kernel, so it is
+//! closest to native speed. Each cut is a set of address pairs with a counter. One nf_tables
+//! transaction replaces all cuts.
 
 use std::collections::BTreeSet;
 use std::ffi::OsString;
@@ -20,25 +20,25 @@ use faults::{Rule, RuleCounts, TargetError, Treatment, Unavailable};
 use crate::error::{For, SystemCall};
 use crate::network::{Entrance, Placed};
 
-/// The packet mark of what is dropped at the end of the chain, where nobody else marks packets.
+/// Marks packets to drop at the end of the chain, in a namespace where only we set marks.
 const DROPPED_MARK: u32 = 0x77;
 
-/// The same on a host that others use too.
+/// The same mark for a shared host.
 const DROPPED_MARK_ON_HOST: u32 = 0x5749_4c44;
 
-/// Where a filter is: a table of nf_tables with a chain for the cuts. A packet that a cut is about is
-/// marked there, so that every cut counts it, and dropped after it.
+/// An nf_tables table with a chain for the cuts. The chain only marks matching packets, so that
+/// every cut counts them. They are dropped afterwards.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Table {
     /// Its family and its name.
     pub name: String,
-    /// What sets it up.
+    /// The script that creates it.
     base: String,
     mark: u32,
 }
 
 impl Table {
-    /// Beside the bridge that joins the cables.
+    /// Returns the table for the bridge that joins the cables.
     fn of_bridge() -> Self {
         let name = "bridge whitewater".to_owned();
         let base = format!(
@@ -60,8 +60,8 @@ impl Table {
         }
     }
 
-    /// On a host of its own: for what comes to the host and goes out from it, but never for
-    /// connections to the port of it, if there is one, by which it is controlled.
+    /// Returns a table that filters a host's input and output. It exempts connections to
+    /// `spared_port`, through which the host is controlled.
     pub fn of_host(name: &str, spared_port: Option<u16>) -> Self {
         let name = format!("inet {name}");
         let chain = |hook: &str, port: &str| {
@@ -87,7 +87,7 @@ impl Table {
     }
 }
 
-/// A cut as the filter knows it.
+/// A cut, resolved to address pairs.
 #[derive(Debug, Clone, PartialEq, Eq)]
 struct Cut {
     rule: Arc<Rule>,
@@ -95,7 +95,7 @@ struct Cut {
     since: Instant,
 }
 
-/// The bridge's filter. Dropping it ends its thread.
+/// The bridge's filter. Dropping it stops its thread.
 #[derive(Debug)]
 pub(crate) struct Bridge {
     shared: Arc<Shared>,
@@ -118,9 +118,9 @@ struct State {
     counted: BTreeSet<u64>,
     /// The faults whose cut is in the filter now.
     down: Vec<u64>,
-    /// The transactions whose marks are in the kernel; its end numbers the next.
+    /// The transactions whose marker objects are in the kernel. `end` is the next number.
     marked: Range<u64>,
-    /// Programs whose transaction is done, and that have not ended yet.
+    /// `nft` processes that have committed their transaction but not exited yet.
     ending: Vec<Child>,
     is_over: bool,
 }
@@ -129,13 +129,12 @@ struct State {
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Nft {
     program: PathBuf,
-    /// What stands before its arguments, where another program must load it.
+    /// Leading arguments, used when `program` is a loader for `nft`.
     args: Vec<OsString>,
 }
 
 impl Nft {
-    /// The one that came with us into a container, or that of this machine; or why there is no bridge
-    /// without it.
+    /// Finds the `nft` that we bundled into a container, or else the machine's own.
     pub fn find() -> Result<Self, Unavailable> {
         let own = crate::remote::bundled("nft");
         let found = own.or_else(|| Some((crate::programs::find("nft")?, Vec::new())));
@@ -149,7 +148,7 @@ impl Nft {
         Ok(Nft { program, args })
     }
 
-    /// A command of it, still without arguments.
+    /// Returns a command that runs `nft`, for the caller to add arguments.
     pub fn command(&self) -> Command {
         let mut command = Command::new(&self.program);
         command.args(&self.args);
@@ -184,7 +183,7 @@ impl Bridge {
         })
     }
 
-    /// From now on drops what these rules cut and nothing else.
+    /// Replaces all cuts with these rules.
     pub fn set_rules(&self, rules: &[Placed<Ipv4Addr>]) -> Result<(), TargetError> {
         let mut state = self.shared.lock();
         let now = Instant::now();
@@ -216,7 +215,7 @@ impl Bridge {
                 .all(|fault| listed.contains(&format!("@links{fault} ")))
     }
 
-    /// What the rule of a fault dropped so far.
+    /// Returns how many packets a fault's rule has dropped so far.
     pub fn rule_counts(&self, fault: u64) -> RuleCounts {
         let is_counted = self.shared.lock().counted.contains(&fault);
         let packets = is_counted
@@ -249,7 +248,7 @@ impl Shared {
         self.state.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Puts those cuts into the filter that are down at this moment.
+    /// Installs the cuts that are down at `now`.
     fn apply(&self, state: &mut State, cuts: Vec<Cut>, now: Instant) -> Result<(), TargetError> {
         let down: Vec<&Cut> = cuts.iter().filter(|cut| cut.is_down(now)).collect();
         let script = script(&self.table, &down, &state.down, |fault| {
@@ -263,7 +262,7 @@ impl Shared {
         Ok(())
     }
 
-    /// Lifts and drops the cuts that flap, when it is their time.
+    /// Toggles flapping cuts on schedule.
     fn flap(&self) {
         let mut state = self.lock();
         while !state.is_over {
@@ -276,7 +275,7 @@ impl Shared {
                 .collect();
             if down != state.down {
                 let cuts = state.cuts.clone();
-                // If it fails, the next change tries again; until then the old state stands.
+                // On failure the old state remains until the next change retries.
                 let _ = self.apply(&mut state, cuts, now);
             }
             let waits = state.cuts.iter().filter_map(|cut| cut.until_change(now));
@@ -304,11 +303,11 @@ impl Shared {
         words.next()?.parse().ok()
     }
 
-    /// Runs a script as one transaction, and returns when it is in force.
+    /// Runs a script as one transaction, and returns once it has taken effect.
     ///
-    /// The program ends later: before that the kernel waits until nobody can be using what was
-    /// removed any more, which takes it up to 20 ms. So each transaction adds an object of its own,
-    /// which the program tells of as soon as all is in force.
+    /// `nft` exits up to 20 ms later, because the kernel waits until removed objects are out of
+    /// use. To avoid that wait, each transaction adds a marker object, which `nft` echoes as soon
+    /// as it commits.
     fn run(&self, state: &mut State, script: &str) -> Result<(), SystemCall> {
         state
             .ending
@@ -318,8 +317,8 @@ impl Shared {
         let mut marked = state.marked.clone();
         let added = mark(marked.end);
         let mut script = format!("{script}add {added}\n");
-        // Marks are removed with cuts, so that the next transaction need not wait for the end of one
-        // that only adds.
+        // Delete old markers only along with cuts. A transaction that only adds then does not delay
+        // the next one.
         if !state.down.is_empty() {
             let old = marked.clone();
             script.extend(old.map(|number| format!("delete {}\n", mark(number))));
@@ -344,7 +343,7 @@ impl Shared {
 
     fn spawn(&self, args: &[&str], input: &str) -> Result<Child, SystemCall> {
         let spawn = || -> std::io::Result<_> {
-            // Inside the namespace, which the program inherits from this thread.
+            // The child inherits this thread's network namespace.
             let mut child = self
                 .nft
                 .command()
@@ -406,7 +405,7 @@ impl Cut {
     }
 }
 
-/// One transaction: the cuts that are to be in the filter, in the place of those that are.
+/// Builds the transaction that replaces the `old` cuts with `down`.
 fn script(
     Table {
         name: table, mark, ..
@@ -437,7 +436,7 @@ fn script(
         let filters = if ports.is_empty() {
             vec![String::new()]
         } else {
-            // So that a packet of two such ports is counted once.
+            // Count a packet once even if both of its ports match.
             vec![
                 format!("meta l4proto {{ tcp, udp }} th dport {{ {ports} }}"),
                 format!(

@@ -1,7 +1,7 @@
-//! Ending TCP connections from outside, by the kernel's own means (sock_diag(7)).
+//! Resets TCP connections from outside their process, with sock_diag(7).
 //!
-//! The kernel lists the sockets of a network namespace and ends those that are named to it: the
-//! process gets `ECONNABORTED`, the other end a reset, as if the kernel had given the connection up.
+//! The kernel lists the sockets of a network namespace and destroys those that we select. The owner
+//! gets `ECONNABORTED` and the peer a reset, as if the kernel had abandoned the connection.
 
 use std::io::{ErrorKind, Read};
 use std::net::{Ipv4Addr, TcpListener, TcpStream};
@@ -20,10 +20,10 @@ use crate::error::{For, SystemCall};
 /// How long the kernel may take for an answer.
 const ANSWER_LIMIT_S: i64 = 5;
 
-/// How long a connection of our own may outlive its end.
+/// How long the trial connection may take to report its reset.
 const TRIAL_LIMIT: Duration = Duration::from_secs(2);
 
-/// How many answers to one question are read at most: a socket each.
+/// The maximum number of sockets read from one dump.
 const ANSWERS_MAX: usize = 1_000_000;
 
 const MESSAGE_BYTES_MAX: usize = 64 << 10;
@@ -40,11 +40,11 @@ const NLM_F_DUMP: u16 = 0x300;
 const SOCK_DIAG_BY_FAMILY: u16 = 20;
 const SOCK_DESTROY: u16 = 21;
 const SOCKET_ID_BYTES: usize = 48;
-/// Where in a socket's description its identity begins.
+/// The offset of the socket id in `struct inet_diag_msg`.
 const SOCKET_ID_AT: usize = 4;
 
-/// A bit for each state of a connection that both ends know of (include/net/tcp_states.h):
-/// established, SYN sent, and all in which one end has closed and the other may still send.
+/// The mask of TCP states to reset (include/net/tcp_states.h): established, SYN sent, and the
+/// closing states in which both ends still know the connection.
 const STATES: u32 = 1 << 1 | 1 << 2 | 1 << 4 | 1 << 5 | 1 << 8 | 1 << 9 | 1 << 11;
 
 /// A TCP socket, as the kernel identifies it.
@@ -59,7 +59,7 @@ impl SocketId {
         u16::from_be_bytes([self.bytes[at], self.bytes[at + 1]])
     }
 
-    /// The other end's IPv4 address, also where it is written as an IPv6 one.
+    /// Returns the peer's IPv4 address, also from an IPv4-mapped IPv6 address.
     fn peer(&self) -> Option<Ipv4Addr> {
         let address = &self.bytes[20..36];
         let v4 = match i32::from(self.family) {
@@ -75,9 +75,9 @@ impl SocketId {
     }
 }
 
-/// Ends the connections of the calling thread's network namespace to these peers, those of these
-/// ports only unless there are none. Returns how many.
-/// only unless there are none, and never those of this one of our own ports. Returns how many.
+/// Resets the connections to `peers` in the calling thread's network namespace and returns their
+/// number. A non-empty `ports` selects only connections on those ports. Connections on the local
+/// port `spared_port` are never reset.
 pub(crate) fn reset(
     peers: &[Ipv4Addr],
     ports: &[u16],
@@ -95,7 +95,7 @@ pub(crate) fn reset(
         for id in sockets.iter().filter(wanted) {
             match destroy(&kernel, id) {
                 Ok(()) => count += 1,
-                // It ended by itself meanwhile.
+                // The connection has closed since it was listed.
                 Err(Errno::ENOENT) => {}
                 Err(error) => return Err(SystemCall::new("end a TCP connection", error)),
             }
@@ -104,8 +104,8 @@ pub(crate) fn reset(
     Ok(count)
 }
 
-/// Whether the kernel can end connections: tried on one of our own over the loopback interface of
-/// the calling thread's network namespace.
+/// Checks that the kernel can reset connections, using a loopback connection in the calling
+/// thread's network namespace.
 pub(crate) fn try_reset() -> Result<(), SystemCall> {
     let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).call("listen")?;
     let address = listener.local_addr().call("ask for a socket's address")?;
@@ -116,7 +116,7 @@ pub(crate) fn try_reset() -> Result<(), SystemCall> {
     let (_accepted, _) = listener.accept().call("accept a connection")?;
     let count = reset(&[Ipv4Addr::LOCALHOST], &[address.port()], None)?;
     match stream.read(&mut [0]) {
-        // Without support for listing there are none to end.
+        // A kernel without support for listing reports no connections.
         _ if count == 0 => Err(SystemCall::new("list TCP connections", Errno::ENOENT)),
         Err(error) if error.kind() != ErrorKind::WouldBlock => Ok(()),
         _ => Err(SystemCall::new("end a TCP connection", Errno::ETIMEDOUT)),
@@ -199,7 +199,7 @@ fn ask(kernel: &OwnedFd, (kind, flags): (u16, u16), body: &[u8]) -> nix::Result<
     send(kernel.as_raw_fd(), &message, MsgFlags::empty()).map(drop)
 }
 
-/// The kinds and bodies of the messages in what was received.
+/// Splits a netlink datagram into message types and bodies.
 fn messages(mut bytes: &[u8]) -> Vec<(u16, &[u8])> {
     let mut messages = Vec::new();
     while let Some(header) = bytes.get(..HEADER_BYTES) {
@@ -267,7 +267,7 @@ mod tests {
         assert_eq!(socket_id(&[2; 20]), None);
     }
 
-    /// Where we may; elsewhere the tests of the cluster do it inside a sandbox.
+    /// Skipped without permission. The cluster tests cover this inside a sandbox.
     #[test]
     fn a_connection_of_our_own_is_listed_and_ended() {
         if let Err(error) = try_reset() {

@@ -1,4 +1,4 @@
-//! The way into a network namespace.
+//! A handle for entering a network namespace.
 
 use std::os::fd::{AsFd, OwnedFd};
 use std::sync::Arc;
@@ -8,8 +8,8 @@ use nix::sched::{CloneFlags, setns};
 
 use crate::error::{For, SystemCall};
 
-/// The way into one host of the network. In plain mode there is one network only, and entering it
-/// does nothing.
+/// A handle for entering one host's network namespace. In plain mode there is only one network, and
+/// entering it does nothing.
 #[derive(Debug, Clone)]
 pub struct Entrance(Option<Arc<OwnedFd>>);
 
@@ -18,16 +18,16 @@ impl Entrance {
         Self(Some(namespace))
     }
 
-    /// To where the calling thread is already.
+    /// Returns an entrance that leaves the calling thread in its current namespace.
     pub fn plain() -> Self {
         Self(None)
     }
 
-    /// Moves the calling *thread* to this host for good: every socket it makes from now on, and
-    /// every thread it starts, is there. A socket keeps the host on which it was made.
+    /// Permanently moves the calling *thread* to this host. Sockets and threads that it creates
+    /// afterwards belong to the host. Existing sockets stay in their namespace.
     ///
-    /// Call it at the top of a thread of your own (such as one with a current-thread runtime),
-    /// never on a worker that serves others too.
+    /// Call it at the start of a dedicated thread (such as one with a current-thread runtime),
+    /// never on a shared worker.
     pub fn enter(&self) -> Result<(), SystemCall> {
         match &self.0 {
             Some(namespace) => {
@@ -37,11 +37,11 @@ impl Entrance {
         }
     }
 
-    /// Runs `work` on a thread of its own on this host, and waits for it.
+    /// Runs `work` on a new thread on this host, and waits for it.
     ///
     /// # Panics
     ///
-    /// Goes on with the panic of `work`, if it panics.
+    /// Propagates a panic in `work`.
     pub fn run<T: Send>(&self, work: impl FnOnce() -> T + Send) -> Result<T, SystemCall> {
         thread::scope(|scope| {
             let worker = thread::Builder::new()

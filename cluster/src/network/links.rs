@@ -1,4 +1,4 @@
-//! Interfaces, addresses and neighbours, by netlink.
+//! Configures interfaces, addresses and neighbours through netlink.
 
 use std::net::{IpAddr, Ipv4Addr};
 use std::os::fd::{AsRawFd, OwnedFd};
@@ -22,10 +22,9 @@ use tokio::time::sleep;
 use crate::error::{ClusterError, For, SystemCall};
 use crate::network::{Entrance, Host, offload};
 
-/// What a host calls its one interface.
+/// The name of each host's only interface.
 const HOST_INTERFACE: &str = "eth0";
 
-/// What the kernel's bridge is called.
 const BRIDGE_INTERFACE: &str = "bridge";
 
 /// The index of `lo`: the first interface of every network namespace.
@@ -37,15 +36,15 @@ const PREFIX_BITS: u8 = 24;
 const WINDOWS_PER_BUFFER: usize = 16;
 /// A full segment's share of that buffer, with the kernel's bookkeeping.
 const SEGMENT_BYTES: usize = 2304;
-/// The least limit of a congestion window, in segments.
+/// The lowest cap on a congestion window, in segments.
 const WINDOW_SEGMENTS_MIN: usize = 24;
 /// The congestion window among a route's metrics (linux/rtnetlink.h).
 const RTAX_CWND: u32 = 7;
 
-/// How long a cable may take to be in service.
+/// How long a cable may take to become operational.
 const RUNNING_LIMIT: Duration = Duration::from_secs(10);
 
-/// Between two looks at a cable that is not in service yet.
+/// The polling interval while waiting for that.
 const RUNNING_POLL: Duration = Duration::from_micros(500);
 
 /// Switches on the loopback interface of the calling thread's network namespace.
@@ -106,15 +105,15 @@ pub(crate) fn bridge_cables(switch: &OwnedFd, hosts: &[Host]) -> Result<(), Clus
     })?
 }
 
-/// Makes every host cut up what it sends into packets that fit its cable, instead of leaving that
-/// to a network card that is not there. Connections that exist are cut up too.
+/// Makes every host segment its traffic to the MTU in software, since there is no network card to
+/// offload to. This also applies to existing connections.
 pub(crate) fn segment_on_hosts(hosts: &[Host]) -> Result<(), ClusterError> {
     for host in hosts {
         Entrance::to(Arc::clone(&host.namespace)).run(|| {
             runtime()?.block_on(async {
                 let netlink = Netlink::open()?;
                 let interface = if_nametoindex(HOST_INTERFACE).call("find a host's interface")?;
-                // A frame of more than one segment is cut up in software before it is sent.
+                // The kernel then segments larger frames before sending them.
                 let one = LinkUnspec::new_with_index(interface)
                     .append_extra_attribute(LinkAttribute::GsoMaxSegs(1))
                     .build();
@@ -157,7 +156,7 @@ pub(crate) fn fit_to_switch(hosts: &[Host], buffer_bytes: usize) -> Result<(), C
     Ok(())
 }
 
-/// What the switch calls its end of a host's cable.
+/// Returns the interface name of the switch's end of a host's cable.
 pub(crate) fn switch_interface(number: u8) -> String {
     format!("port{number}")
 }
@@ -177,8 +176,8 @@ impl Netlink {
         })
     }
 
-    /// Makes the pair of interfaces that is a cable, with the far end in the host's namespace from
-    /// the beginning: moving it there later would cost tens of milliseconds.
+    /// Creates a cable (a veth pair) with its far end already in the host's namespace. Moving it
+    /// there later would cost tens of milliseconds.
     async fn lay_cable(&self, host: &Host) -> Result<(), ClusterError> {
         let far_end = LinkMessageBuilder::<LinkUnspec>::new()
             .name(HOST_INTERFACE)
@@ -196,7 +195,7 @@ impl Netlink {
 
     /// Gives a host its interfaces, its address and its neighbours.
     async fn furnish(&self, host: &Host, hosts: &[Host]) -> Result<(), ClusterError> {
-        // Asked on a thread inside the host's namespace, so it is that host's interface.
+        // This thread is in the host's namespace, so this finds the host's interface.
         let interface = if_nametoindex(HOST_INTERFACE).call("find a host's interface")?;
         self.up(LOOPBACK_INDEX).await?;
         self.handle
@@ -218,11 +217,10 @@ impl Netlink {
         Ok(())
     }
 
-    /// Waits until an interface that was switched on is in service. Until the kernel has noticed,
-    /// a little later, that both ends of the cable are on, it drops what is sent.
+    /// Waits until an interface is operational. The kernel drops packets until it notices, after a
+    /// short delay, that both ends of the cable are up.
     ///
-    /// The kernel changes state and sending under one lock (RTNL), and this question is answered
-    /// under the same.
+    /// It updates the state and enables sending under one lock (RTNL), which this query also takes.
     async fn await_running(&self, interface: &str) -> Result<(), ClusterError> {
         let action = || format!("see {interface} in service");
         let deadline = Instant::now() + RUNNING_LIMIT;

@@ -1,9 +1,9 @@
 //! The network of a cluster: one host per node, one for the clients, one for the controller.
 //!
-//! Each host is a network namespace with one interface `eth0`, an address in one common subnet and
-//! permanent neighbour entries for all others, so no address resolution ever happens: a cut link is
-//! silent as a real one is, and never answers "no route to host". The cables end in a namespace of
-//! the switch's own. Namespaces are held as file descriptors and by nothing else.
+//! Each host is a network namespace with one interface, `eth0`, and an address in a common subnet.
+//! Permanent neighbour entries for all other hosts prevent address resolution. A cut link is
+//! therefore silent, like a real one, and never reports "no route to host". The cables (veth pairs)
+//! end in the switch's own namespace. We hold namespaces only by file descriptors.
 
 use std::net::Ipv4Addr;
 use std::os::fd::OwnedFd;
@@ -29,37 +29,37 @@ pub(crate) mod links;
 pub(crate) mod namespace;
 mod offload;
 
-/// What a network is to be like.
+/// The configuration of a network.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct NetworkSpec {
-    /// What joins the cables.
+    /// The back end that forwards packets.
     pub backend: Backend,
-    /// What the fates of packets are drawn from.
+    /// The seed for random packet faults.
     pub seed: u64,
-    /// Where every frame is kept, if anywhere. Only the switch can.
+    /// Where to capture frames, if at all. Only the switch supports this.
     pub capture: Option<CaptureSpec>,
 }
 
-/// What joins the cables of a network.
+/// The back end that forwards packets between hosts.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Backend {
-    /// Our own switch: every fault, on every machine that allows namespaces.
+    /// Our own switch. It supports every fault, on any machine that allows namespaces.
     #[default]
     Switch,
-    /// The kernel's bridge with nf_tables: cuts and resets only, where there is `nft`; nearest to
-    /// bare speed.
+    /// The kernel's bridge with nf_tables. It is closest to native speed, but requires `nft` and
+    /// supports only cuts and resets.
     Bridge,
 }
 
-/// The hosts, their cables and what joins them. Dropping it takes all of it down.
+/// The hosts, their cables and the back end. Dropping it takes them all down.
 #[derive(Debug)]
 pub struct Network {
     hosts: Vec<Host>,
     fabric: Fabric,
-    /// Whether the hosts cut up what they send themselves.
+    /// Whether the hosts segment their traffic in software.
     is_segmented: Mutex<bool>,
-    /// Keeps the bridge, which no socket of ours does.
+    /// Keeps the bridge alive, since we have no socket in its namespace.
     _switch_namespace: Arc<OwnedFd>,
 }
 
@@ -69,7 +69,7 @@ enum Fabric {
     Bridge(Bridge),
 }
 
-/// A rule, and its links by what a back end knows ports by.
+/// A rule with its links resolved to a back end's port identifiers.
 pub(crate) type Placed<T> = (Arc<Rule>, Vec<(T, T)>);
 
 /// One port of the network and the namespace behind it.
@@ -83,8 +83,8 @@ pub(crate) struct Host {
 }
 
 impl Network {
-    /// Builds namespaces, cables and what joins them. Needs the abilities of root over this
-    /// process's network namespace, which it leaves alone.
+    /// Builds the namespaces, cables and back end. Requires root capabilities over this process's
+    /// network namespace, but does not change it.
     pub fn build(addresses: &Addresses, spec: &NetworkSpec) -> Result<Self, ClusterError> {
         let switch_namespace = Arc::new(namespace::create()?);
         let mut hosts = Vec::new();
@@ -121,14 +121,14 @@ impl Network {
         })
     }
 
-    /// The way into the namespace of a node, of [`faults::CLIENTS`] or of [`CONTROL`].
+    /// Returns the entrance to the namespace of a node, [`faults::CLIENTS`] or [`CONTROL`].
     pub fn entrance(&self, name: &str) -> Option<Entrance> {
         let host = self.hosts.iter().find(|host| &*host.name == name)?;
         Some(Entrance::to(Arc::clone(&host.namespace)))
     }
 
-    /// What became of the packets of one directed link so far; `None` if there is no such link, or
-    /// the kernel forwards.
+    /// Returns the packet counters of a directed link. Returns `None` if the link does not exist or
+    /// the back end is the bridge.
     pub fn counts(&self, link: &Link) -> Option<LinkCounts> {
         match &self.fabric {
             Fabric::Switch(switch) => {
@@ -138,8 +138,7 @@ impl Network {
         }
     }
 
-    /// How many packets were lost so far because the switch did not keep up: losses that no fault
-    /// asked for.
+    /// Returns how many packets were lost because the switch fell behind, not through a fault.
     pub fn missed_packets(&self) -> u64 {
         match &self.fabric {
             Fabric::Switch(switch) => switch.missed(),
@@ -151,7 +150,7 @@ impl Network {
         self.hosts.iter().position(|host| &*host.name == name)
     }
 
-    /// The host at a port that faults may touch.
+    /// Looks up a host that faults may affect, which excludes the control host.
     fn touchable(&self, name: &str) -> Result<(usize, &Host), TargetError> {
         let at = self.port(name).filter(|_| name != CONTROL);
         let at =
@@ -159,7 +158,7 @@ impl Network {
         Ok((at, &self.hosts[at]))
     }
 
-    /// Each rule with its links, as what `end` names them by.
+    /// Resolves each rule's links, mapping their endpoints with `end`.
     fn resolve<T>(
         &self,
         rules: &[Rule],
@@ -184,7 +183,7 @@ impl Network {
         rules.iter().map(rule).collect()
     }
 
-    /// Sees to it that a packet is a packet, before the first is treated by chance.
+    /// Turns off segmentation offload, so that random faults act on MTU-sized packets.
     fn segment(&self) -> Result<(), TargetError> {
         let mut is_segmented = self
             .is_segmented
@@ -259,7 +258,7 @@ impl faults::Network for Network {
     }
 }
 
-/// Tries it where nobody is hurt.
+/// Tries a connection reset on the control host, where it disturbs no node or client.
 fn can_reset(hosts: &[Host]) -> Result<(), Unavailable> {
     let Some(host) = hosts.iter().find(|host| &*host.name == CONTROL) else {
         return Ok(());
@@ -272,7 +271,7 @@ fn can_reset(hosts: &[Host]) -> Result<(), Unavailable> {
     })
 }
 
-/// What to do about a kernel that does not end connections.
+/// Returns the remedy for a kernel that cannot reset connections.
 pub(crate) fn reset_remedy(error: &SystemCall) -> &'static str {
     match error.error {
         Errno::EOPNOTSUPP => "a kernel with CONFIG_INET_DIAG_DESTROY=y",

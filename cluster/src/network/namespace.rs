@@ -11,7 +11,7 @@ use crate::error::{For, SystemCall};
 
 /// Makes a new network namespace. It exists as long as the descriptor, a process or a socket in it.
 pub(crate) fn create() -> Result<OwnedFd, SystemCall> {
-    // On a thread that ends right after: a thread cannot be moved back safely.
+    // Use a throwaway thread, because a thread cannot safely be moved back.
     let maker = thread::Builder::new()
         .name("namespace".into())
         .spawn(|| {
@@ -27,8 +27,8 @@ pub(crate) fn create() -> Result<OwnedFd, SystemCall> {
         .unwrap_or_else(|_| Err(SystemCall::new("create a network namespace", Errno::ECHILD)))
 }
 
-/// Keeps the kernel from chatting by IPv6 on interfaces that are still to come. Where that cannot
-/// be switched off, the switch floods a few more packets that nobody needs.
+/// Disables IPv6 on future interfaces, to stop the kernel's background traffic. If this fails, the
+/// switch only floods a few extra packets.
 fn switch_ipv6_off() {
     for scope in ["all", "default"] {
         let _ = fs::write(format!("/proc/sys/net/ipv6/conf/{scope}/disable_ipv6"), "1");

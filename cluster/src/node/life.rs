@@ -1,4 +1,4 @@
-//! One life of a node, from its start to its end.
+//! One life of a node, from its start to its exit.
 
 use std::io;
 use std::sync::Arc;
@@ -18,45 +18,45 @@ use crate::disk::NodeDisk;
 use crate::lifeline::Lifeline;
 use crate::watched::Watched;
 
-/// Within how long all processes of a killed node must be gone.
+/// How long the processes of a killed node may take to exit.
 const KILL_LIMIT: Duration = Duration::from_secs(10);
 
-/// Within how long a program that is to wait at its beginning must be there.
+/// How long a program started with `Begin::Stopped` may take to reach its stop.
 const BEGIN_LIMIT: Duration = Duration::from_secs(5);
 
-/// Between two looks at one that is not there yet.
+/// The polling interval while waiting for that.
 const BEGIN_POLL: Duration = Duration::from_micros(500);
 
-/// Within how long an unexpected end is reported by the thread that noticed it.
+/// How long the watcher thread may take to report an unexpected exit.
 const REPORT_LIMIT: Duration = Duration::from_secs(2);
 
-/// Between two looks for the program of a node that has just been started.
+/// The polling interval while waiting for a new node's program to appear.
 pub(super) const PROGRAM_POLL: Duration = Duration::from_millis(1);
 
-/// One process of the node, from its start to its end.
+/// One run of a node's init and programs, from start to exit.
 pub(super) struct Life {
     pub init: Watched,
-    /// How many programs there are besides what they start.
+    /// The number of programs, excluding their descendants.
     pub programs: usize,
     pub scope: Scope,
     pub logs: Logs,
     pub is_end_expected: Arc<AtomicBool>,
     pub gate: Arc<Gate>,
-    /// Keeps it to its part of a processor, where it has only a part.
+    /// Enforces the CPU limit, if there is one.
     pub governor: Option<Governor>,
-    /// Closed when an unexpected end has been reported.
+    /// Closed once any unexpected exit has been reported.
     pub reported: Receiver<()>,
     pub _lifeline: Lifeline,
 }
 
 impl Life {
-    /// The pids of what runs below the init.
+    /// Returns the pids of the init's descendants.
     pub fn pids(&self) -> io::Result<Vec<Pid>> {
         let processes = self.scope.processes()?;
         Ok(processes.iter().map(|process| process.pid).collect())
     }
 
-    /// Changes the clocks of the program, which waits at its beginning, and lets it begin.
+    /// Patches the clocks of programs that are stopped at exec, then resumes them.
     pub fn begin_with(&self, clocks: &mut NodeClocks) -> io::Result<()> {
         let deadline = Instant::now() + BEGIN_LIMIT;
         while self.init.status().is_none() {
@@ -72,7 +72,7 @@ impl Life {
             thread::sleep(BEGIN_POLL);
         }
         let kept = clocks.keep(|| self.pids());
-        // It begins in any case.
+        // Resume even if patching failed.
         self.scope.resume_all()?;
         kept?;
         match clocks.missed() {
@@ -81,15 +81,14 @@ impl Life {
         }
     }
 
-    /// Waits until an end that was unexpected has been reported: so that the report comes before
-    /// whatever is done next about the node.
+    /// Waits until any unexpected exit has been reported, so that the report precedes the next
+    /// action on the node.
     pub fn await_report(&self) {
-        // Nothing is ever sent; it ends by the sender's end.
+        // Nothing is ever sent. The wait returns when the sender is dropped.
         let _ = self.reported.recv_timeout(REPORT_LIMIT);
     }
 
-    /// Waits until there is a process, at most so long: before that the init would not hear of a
-    /// request to end.
+    /// Waits up to `limit` for the node's first process. Until then the init would miss a SIGTERM.
     pub fn await_program(&self, limit: Duration) -> io::Result<Vec<Process>> {
         let begin = Instant::now();
         loop {
@@ -102,7 +101,7 @@ impl Life {
         }
     }
 
-    /// Keeps it to its part of a processor, if it has only a part.
+    /// Starts a governor if the node has a CPU limit.
     pub fn govern(&mut self, limits: &NodeLimits) -> io::Result<()> {
         self.governor = match limits.cpu() {
             Some(cpu) => {
@@ -114,17 +113,17 @@ impl Life {
         Ok(())
     }
 
-    /// Ends the init and with it everything below, and waits until it is reaped.
+    /// Kills the init and its descendants, and waits until the init is reaped.
     pub fn end(&self, disk: Option<&NodeDisk>) -> io::Result<()> {
-        // With an init of a PID namespace the kernel ends the rest. A plain init does it itself
-        // when told that its parent hung up.
+        // When the init of a PID namespace dies, the kernel kills the rest. A plain init kills them
+        // itself on SIGHUP.
         let signal = match self.scope {
             Scope::PidNamespace { .. } => Signal::SIGKILL,
             Scope::Descendants { .. } => Signal::SIGHUP,
         };
         if let Some(disk) = disk {
-            // A process that waits for the disk cannot end before it has an answer, and must not
-            // go on after it.
+            // A process blocked on the disk cannot exit until it gets a reply, and must not run
+            // after that reply.
             self.scope.doom_all()?;
             self.init.signal(signal)?;
             disk.let_die();

@@ -1,10 +1,10 @@
-//! What a node wrote.
+//! A node's log files.
 
 use std::fs::{File, OpenOptions};
 use std::io::{self, Read, Seek, SeekFrom};
 use std::path::{Path, PathBuf};
 
-/// How many lines are quoted when a node ends unexpectedly.
+/// How many lines are quoted when a node exits unexpectedly.
 const TAIL_LINES: usize = 20;
 
 /// How much of a log is read for that.
@@ -70,7 +70,7 @@ impl Log {
     }
 }
 
-/// Log lines as the end of a message.
+/// Formats log lines for appending to an error message.
 pub(crate) fn tail_text(lines: &[String]) -> String {
     if lines.is_empty() {
         return "; it wrote nothing".into();

@@ -1,4 +1,4 @@
-//! Node processes: what is to run, and what has become of it.
+//! Node processes: their configuration and their exits.
 
 use std::ffi::OsString;
 use std::fmt;
@@ -24,25 +24,25 @@ pub(crate) mod stage;
 pub(crate) mod uptime;
 pub(crate) mod versions;
 
-/// What runs as one node, and where it keeps its things.
+/// A node's commands, folders and readiness check.
 #[derive(Clone, Debug)]
 pub struct NodeSpec {
     /// The node's name; it must have an address.
     pub name: Name,
-    /// What runs, one beside the other, at least one. A node whose first program to end was not asked
-    /// to has ended, and the others with it.
+    /// The programs to run concurrently, at least one. If one exits unexpectedly, the node counts
+    /// as exited and the others are killed.
     pub commands: Vec<NodeCommand>,
-    /// What is run before its first start, one after the other, each to its end with status 0.
+    /// Commands to run in order before the first start. Each must exit with status 0.
     pub prepare: Vec<NodeCommand>,
-    /// Where its data survive from one start to the next. Its working directory too.
+    /// The folder whose data survives restarts. It is also the working directory.
     pub data_dir: PathBuf,
     /// Where `stdout.log` and `stderr.log` are written; every start appends.
     pub log_dir: PathBuf,
-    /// How to know that it serves.
+    /// How to detect that the node is ready.
     pub readiness: Readiness,
 }
 
-/// A program with its arguments and what it has in its environment besides ours.
+/// A program with its arguments and additional environment variables.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct NodeCommand {
     /// The program: a path, or a name to be searched for in PATH. [`NodeCommand::own`] runs this
@@ -50,56 +50,54 @@ pub struct NodeCommand {
     pub program: PathBuf,
     /// Its arguments, without a program name.
     pub args: Vec<OsString>,
-    /// What is added to the environment, of all programs of the node.
+    /// Additional environment variables. They apply to all programs of the node.
     pub env: Vec<(OsString, OsString)>,
-    /// The user that it takes itself for, where it refuses to run as root.
+    /// The user to run as, for programs that refuse to run as root.
     pub user: Option<User>,
 }
 
-/// A user, by number, that a program takes itself for. Nothing comes of it where who starts it is not
-/// root.
+/// The numeric user that a program runs as. It takes effect only if root starts the program.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum User {
-    /// It gets a user namespace of its own, in which this user is whoever starts it. Files stay whose
-    /// they are.
+    /// The program gets a user namespace that maps this uid to the starting user. File ownership
+    /// does not change.
     Mapped(u32),
-    /// It is this user, with this group.
+    /// The program runs with this real uid and gid.
     Real(u32, u32),
 }
 
-/// How to know that a node serves. Asked from the control host, until it is true.
+/// The condition for a node to be ready. It is polled from the control host.
 #[derive(Clone)]
 pub enum Readiness {
     /// As soon as its process is started.
     Started,
     /// When it accepts TCP connections on this port.
     TcpPort(u16),
-    /// When it accepts connections on this port, and this finds at its address no reason why not. It
-    /// must return soon.
+    /// When it accepts connections on this port and the check succeeds. The check must return
+    /// quickly.
     Answer(u16, Check),
 }
 
-/// Says in words why a node at this address is not ready yet.
+/// Checks whether the node at an address is ready. The error says why not.
 pub type Check = Arc<dyn Fn(Ipv4Addr) -> Result<(), String> + Send + Sync>;
 
-/// A node that ended without being killed by us.
+/// An unexpected exit of a node.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct NodeExit {
-    /// Which node.
+    /// The node's name.
     pub node: Name,
-    /// How its program ended. A program that a signal ended counts as one that exited with 128 + the
-    /// signal's number.
+    /// The program's exit status. Death by a signal is reported as 128 + the signal's number.
     pub status: ExitStatus,
     /// The last lines it wrote since it was started: on standard error, or if it wrote nothing
     /// there, on standard output.
     pub last_lines: Vec<String>,
 }
 
-/// Told at once of every node that ended without being killed by us, on a thread of the node's own.
+/// Called immediately on every unexpected exit of a node, on that node's watcher thread.
 pub type ExitCallback = Arc<dyn Fn(NodeExit) + Send + Sync>;
 
 impl NodeCommand {
-    /// This very executable with these arguments, even if its file was replaced in the meantime.
+    /// Runs the current executable with these arguments, even if its file has been replaced.
     pub fn own(args: impl IntoIterator<Item = OsString>) -> Self {
         Self {
             program: PathBuf::from(stage::OWN_EXECUTABLE),

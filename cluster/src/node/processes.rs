@@ -1,4 +1,4 @@
-//! All processes of a node: found, stopped, let go on, ended, as /proc shows them.
+//! Finds a node's processes in /proc, and stops, resumes or kills them.
 
 use std::fs;
 use std::io;
@@ -16,13 +16,13 @@ use crate::mode::Mode;
 /// How long all processes of a node may take to stop.
 const STOP_LIMIT: Duration = Duration::from_secs(5);
 
-/// After how long a process that hangs in the kernel counts as stopped.
+/// A process blocked in the kernel counts as stopped after this long.
 const HANG_LIMIT: Duration = Duration::from_secs(1);
 
-/// Between two looks at processes that are not stopped yet.
+/// The polling interval while waiting for processes to stop.
 const STOP_POLL: Duration = Duration::from_micros(500);
 
-/// What makes a process one of the node's.
+/// Determines which processes belong to a node.
 #[derive(Debug, Clone)]
 pub(crate) enum Scope {
     /// It is in the PID namespace of this init.
@@ -39,7 +39,7 @@ pub(crate) struct Process {
 }
 
 impl Scope {
-    /// Everything below a node's init.
+    /// Returns the scope of all processes below a node's init.
     pub fn below(init: Pid, mode: Mode) -> io::Result<Self> {
         Ok(match mode {
             Mode::Plain => Scope::Descendants { init },
@@ -65,8 +65,8 @@ impl Scope {
         Ok(members)
     }
 
-    /// Stops every process by SIGSTOP, those included that are started meanwhile, and returns them
-    /// all as they then are. One that has ended and is merely not reaped yet is left out.
+    /// Stops every process with SIGSTOP, including any started meanwhile. Returns their new states,
+    /// omitting zombies.
     pub fn stop_all(&self) -> io::Result<Vec<Process>> {
         let begin = Instant::now();
         let mut signalled: Vec<Pid> = Vec::new();
@@ -99,7 +99,7 @@ impl Scope {
         }
     }
 
-    /// Lets every process go on by SIGCONT and returns them.
+    /// Resumes every process with SIGCONT and returns them.
     pub fn resume_all(&self) -> io::Result<Vec<Process>> {
         for process in self.processes()? {
             send(process.pid, Signal::SIGCONT)?;
@@ -107,8 +107,8 @@ impl Scope {
         self.processes()
     }
 
-    /// Sends SIGKILL to every process but the init, those included that are started meanwhile.
-    /// When it returns, none will ever run again; none need be gone.
+    /// Sends SIGKILL to every process but the init, including any started meanwhile. On return none
+    /// will run again, but they may not have exited yet.
     pub fn doom_all(&self) -> io::Result<()> {
         let begin = Instant::now();
         let mut doomed: Vec<Pid> = Vec::new();
@@ -130,10 +130,9 @@ impl Scope {
         }
     }
 
-    /// Ends every process but the init by SIGKILL. They are stopped first, so that none can start
-    /// another in the meantime.
+    /// Kills every process but the init. Stops them first, so that none can fork in the meantime.
     pub fn kill_all(&self) -> io::Result<()> {
-        // One that will not stop is ended all the same.
+        // Kill even those that did not stop.
         let _ = self.stop_all();
         for process in self.processes()? {
             send(process.pid, Signal::SIGKILL)?;
@@ -143,14 +142,14 @@ impl Scope {
 }
 
 impl Process {
-    /// Whether it does nothing any more, this long after SIGSTOP: it is stopped, or traced. One that
-    /// hangs in the kernel (`D`) is mostly waiting for a disk and stops right after; but it may
-    /// also wait until another process, now stopped, goes on (vfork(2)).
+    /// Returns whether the process counts as stopped, this long after SIGSTOP. One in state `D`
+    /// usually waits for a disk and stops right after. It may instead wait for a stopped process
+    /// (vfork(2)), so it counts after `HANG_LIMIT`.
     fn is_stopped(self, after: Duration) -> bool {
         matches!(self.state, 'T' | 't') || self.state == 'D' && after > HANG_LIMIT
     }
 
-    /// Whether it has ended and merely waits to be reaped.
+    /// Returns whether it has exited and only waits to be reaped.
     fn has_ended(self) -> bool {
         matches!(self.state, 'Z' | 'X')
     }
@@ -161,7 +160,7 @@ pub(crate) fn is_alive(pid: Pid) -> bool {
     process(pid).is_some_and(|(process, _)| !process.has_ended())
 }
 
-/// Sends a signal to a process that may be gone by now, which is no error.
+/// Sends a signal. It is not an error if the process is gone.
 fn send(pid: Pid, signal: Signal) -> io::Result<()> {
     match kill(pid, signal) {
         Ok(()) | Err(Errno::ESRCH) => Ok(()),
@@ -175,7 +174,7 @@ fn all_processes() -> io::Result<Vec<(Process, Pid)>> {
     for entry in fs::read_dir("/proc")? {
         let name = entry?.file_name();
         if let Some(pid) = name.to_str().and_then(|name| name.parse().ok()) {
-            // One that has ended since the folder was listed is left out.
+            // Skip a process that has exited since the listing.
             all.extend(process(Pid::from_raw(pid)));
         }
     }
@@ -207,7 +206,7 @@ fn descendants(init: Pid, all: &[(Process, Pid)]) -> Vec<Process> {
     let mut parents = vec![init];
     while let Some(parent) = parents.pop() {
         for (process, _) in all.iter().filter(|(_, of)| *of == parent) {
-            // The listing is not of one moment, so it could even contain a circle.
+            // The listing is not atomic, so it may contain a cycle.
             if process.pid != init && found.iter().all(|known| known.pid != process.pid) {
                 found.push(*process);
                 parents.push(process.pid);

@@ -36,44 +36,44 @@ use crate::watched::Watched;
 /// How long one command that prepares a node may take.
 pub(crate) const PREPARE_LIMIT: Duration = Duration::from_secs(60);
 
-/// How long the program of a node that has just been started may take to be there.
+/// How long a newly started node's program may take to appear.
 pub(super) const PROGRAM_LIMIT: Duration = Duration::from_secs(1);
 
-/// A node that can be started, killed, paused and resumed, again and again.
+/// A node that can be repeatedly started, killed, paused and resumed.
 pub(crate) struct Node {
     pub spec: NodeSpec,
     mode: Mode,
     host: Entrance,
-    /// The disk of ours below its data folder, if that is not simply a folder.
+    /// The FUSE disk on its data folder, if any.
     disk: Option<NodeDisk>,
     on_exit: ExitCallback,
-    /// How often it has ended by itself.
+    /// The count of unexpected exits.
     ends: Arc<AtomicU64>,
-    /// Locked before the current life, where both are.
+    /// Lock order: before `current`.
     limits: Mutex<NodeLimits>,
     current: Mutex<Option<Life>>,
-    /// Locked after `current`, so that what is done to the node's processes is done one by one.
+    /// Lock order: after `current`, which serializes actions on the node's processes.
     clocks: Mutex<NodeClocks>,
-    /// Locked after `current` too.
+    /// Lock order: after `current`.
     versions: Mutex<Versions>,
-    /// What runs from the second start on, where that differs from the first.
+    /// The commands for restarts, if they differ from the first start.
     restarted: OnceLock<Vec<NodeCommand>>,
 }
 
-/// What a kill ended.
+/// The result of a kill.
 pub(crate) struct Killed {
-    /// The processes that there were, without the init.
+    /// The killed processes, excluding the init.
     pub processes: Vec<Process>,
-    /// What was lost besides, if the node's power failed.
+    /// The lost disk changes, if the node's power failed.
     pub loss: Option<Loss>,
 }
 
-/// How a node ended that was asked to.
+/// The result of asking a node to terminate.
 #[derive(Default)]
 pub(crate) struct Ended {
-    /// The processes that were there.
+    /// The processes that exited.
     pub gone: Vec<Process>,
-    /// Whether any had to be ended by SIGKILL.
+    /// Whether SIGKILL was needed.
     pub was_killed: bool,
     /// How long it took.
     pub took: Duration,
@@ -110,7 +110,8 @@ impl Node {
         }
     }
 
-    /// From now on the node is started with these commands, unless it has versions. Only once.
+    /// Sets the commands for later starts, unless the node has versions. Only the first call
+    /// counts.
     pub fn restart_with(&self, mut commands: Vec<NodeCommand>) {
         commands.iter_mut().for_each(settle_path);
         let _ = self.restarted.set(commands);
@@ -121,8 +122,8 @@ impl Node {
         self.start_as(None)
     }
 
-    /// Does the same, as on a machine that has been up for so long. Returns besides what the program
-    /// is shown; nothing of a node that ran already, or ended at once.
+    /// Like `start`, on a simulated machine with this uptime. A running node is left alone. Also
+    /// returns the uptime that the program sees, or `None` if it exited at once.
     pub fn start_booted(&self, uptime: Duration) -> Result<(Pid, Option<Duration>), ClusterError> {
         let init = self.start_as(Some(uptime))?;
         let failed = |error| self.failed("see the uptime of", error);
@@ -168,12 +169,12 @@ impl Node {
             let begun = life.begin_with(&mut clocks);
             begun.map_err(|error| self.failed("change the clocks at the start of", error))?;
         }
-        // Not before, lest it lets the program go on that waits for its clocks.
+        // Started earlier, the governor could resume a program whose clocks are not patched yet.
         life.govern(&limits).map_err(failed)?;
         Ok(life.init.pid())
     }
 
-    /// Runs what is to be run before the first start, where the node will run.
+    /// Runs the `prepare` commands in the node's environment.
     pub fn prepare(&self) -> Result<(), ClusterError> {
         self.run_steps("prepare", &self.spec.prepare)
     }
@@ -223,7 +224,7 @@ impl Node {
         Ok(())
     }
 
-    /// From now on this clock is distorted in these ways, in every process of the node.
+    /// Replaces the distortions of a clock in every process of the node.
     pub fn set_distortions(
         &self,
         clock: Clock,
@@ -245,12 +246,12 @@ impl Node {
         }
     }
 
-    /// Whether the clocks of later processes must be looked after.
+    /// Returns whether new processes need their clocks patched.
     pub fn has_distortions(&self) -> bool {
         !self.clocks().is_true()
     }
 
-    /// Distorts the clocks of processes that were started since, as all others are.
+    /// Applies the active distortions to new processes.
     pub fn keep_distortions(&self) -> io::Result<()> {
         let current = self.current();
         match current.as_ref().filter(|life| life.init.status().is_none()) {
@@ -259,8 +260,8 @@ impl Node {
         }
     }
 
-    /// Ends every process of the node and waits until they are gone. If its power has failed, what
-    /// was not durable is gone then too.
+    /// Kills every process of the node and waits until they are gone. After a power failure, also
+    /// discards its unsynced changes.
     pub fn kill(&self) -> Result<Killed, ClusterError> {
         let mut current = self.current();
         let processes = match &mut *current {
@@ -294,12 +295,12 @@ impl Node {
         }
     }
 
-    /// The node's disk, if it has one of ours.
+    /// Returns the node's FUSE disk, if any.
     pub fn disk(&self) -> Option<&NodeDisk> {
         self.disk.as_ref()
     }
 
-    /// Asks the node's program to end, and ends what is left after the grace.
+    /// Sends SIGTERM, then kills any process that is left after `grace`.
     pub fn terminate(&self, grace: Duration) -> Result<Ended, ClusterError> {
         let failed = |error| self.failed("end", error);
         let begin = Instant::now();
@@ -318,7 +319,7 @@ impl Node {
         let Some((init, mut gone)) = asked else {
             return Ok(Ended::default());
         };
-        // Nothing is locked: a governor goes on meanwhile, and the node can be looked at.
+        // Wait without locks, so that a governor keeps running and the node can be inspected.
         let was_killed = init.wait_within(grace).is_none();
         let took = begin.elapsed();
         for process in self.kill()?.processes {
@@ -339,7 +340,7 @@ impl Node {
         }
     }
 
-    /// Limits what its processes may use of a resource.
+    /// Sets or lifts a resource limit on the node's processes.
     pub fn limit(
         &self,
         resource: Resource,
@@ -357,7 +358,7 @@ impl Node {
         });
         match (&mut life, resource) {
             (Some(life), Resource::CpuPercent) => life.governor = None,
-            // These limit processes, so there must be one.
+            // Memory and file limits apply to existing processes, so wait for one.
             (Some(life), _) if amount.is_some() => {
                 life.await_program(PROGRAM_LIMIT).map_err(failed)?;
             }
@@ -390,7 +391,7 @@ impl Node {
         outcome
     }
 
-    /// Stops every process of the node and returns them as they then are.
+    /// Stops every process of the node and returns their new states.
     pub fn pause(&self) -> Result<Vec<Process>, ClusterError> {
         let current = self.current();
         let life = current
@@ -406,7 +407,7 @@ impl Node {
         }
     }
 
-    /// Lets every process of the node go on and returns them. A dead node has none.
+    /// Resumes every process of the node and returns them. A dead node has none.
     pub fn resume(&self) -> Result<Vec<Process>, ClusterError> {
         match &*self.current() {
             Some(life) if life.init.status().is_none() => life
@@ -428,7 +429,7 @@ impl Node {
         }
     }
 
-    /// The program that runs, where it has versions.
+    /// Returns the running program, if the node has versions.
     pub fn running(&self) -> Result<Option<Running>, ClusterError> {
         match &*self.current() {
             Some(life) => self
@@ -441,11 +442,11 @@ impl Node {
 
     /// The versions of its programs.
     pub fn versions(&self) -> MutexGuard<'_, Versions> {
-        // Each change of them is one move.
+        // Each update is a single assignment, so poisoning is harmless.
         self.versions.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// How the node's process ended, if it was started and has ended.
+    /// Returns the node's exit, if it was started and has exited.
     pub fn exit(&self) -> Option<NodeExit> {
         let current = self.current();
         let life = current.as_ref()?;
@@ -492,7 +493,7 @@ impl Node {
                 unshare(CloneFlags::CLONE_NEWPID)?;
             }
             let mut child = command.spawn()?;
-            // The node has it now; it is to end with the node.
+            // The child has inherited the mount, so this descriptor must not keep it alive.
             drop(mount);
             match Scope::below(pid_of(&child), mode) {
                 Ok(scope) => Ok((child, scope)),
@@ -566,17 +567,17 @@ impl Node {
     }
 
     fn limits(&self) -> MutexGuard<'_, NodeLimits> {
-        // What a panic elsewhere has torn is lifted by the node's end.
+        // A limit that a panic left half applied is lifted when the node exits.
         self.limits.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     fn current(&self) -> MutexGuard<'_, Option<Life>> {
-        // A life is replaced in one move, so a panic elsewhere cannot have torn it.
+        // A life is replaced by a single assignment, so poisoning is harmless.
         self.current.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     fn clocks(&self) -> MutexGuard<'_, NodeClocks> {
-        // Of a change that a panic interrupted, the processes left over are found by the next.
+        // If a panic interrupted a change, the next change finds the remaining processes.
         self.clocks.lock().unwrap_or_else(PoisonError::into_inner)
     }
 

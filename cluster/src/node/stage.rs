@@ -25,21 +25,21 @@ use crate::node::uptime::Uptime;
 use crate::node::{NodeCommand, User};
 use crate::sandbox::namespaces::{make_mounts_private, mount_proc};
 
-/// How the program names itself as the program of a node.
+/// The path that runs this executable as a node's program.
 pub(super) use crate::hidden::OWN_EXECUTABLE;
 
-/// The exit code for a program that could not be run, as shells have it.
+/// The exit code for a program that could not be run, as in shells.
 const CANNOT_RUN: u8 = 127;
 
 const SANDBOX: &str = "sandbox";
 const PLAIN: &str = "plain";
 const RUNNING: &str = "running";
 const STOPPED: &str = "stopped";
-/// In the place of a user.
+/// The user argument that keeps the current user.
 const OWN_USER: &str = "-";
-/// Before the numbers of a user and a group that a program really gets.
+/// The prefix of a real `uid:gid` in the user argument.
 const REAL_USER: &str = "=";
-/// In the place of the mount of a disk of ours.
+/// The disk argument of a node without a FUSE disk.
 const NO_DISK: &str = "-";
 
 /// The command that starts the init of a node with these programs below it.
@@ -86,7 +86,7 @@ pub(crate) fn command(
     Ok(command)
 }
 
-/// Runs the node's program, reaps orphans below it, and ends as the program ends.
+/// Runs the node's programs and reaps orphans. Returns the exit code of the first to exit.
 pub(crate) fn run(args: &[OsString]) -> Result<u8, StageError> {
     let [fd, mode, begin, name, disk, uptime, programs @ ..] = args else {
         return Err(StageError::usage(
@@ -108,7 +108,7 @@ pub(crate) fn run(args: &[OsString]) -> Result<u8, StageError> {
         false => Some(inherited(parse_fd(Some(disk))?)?),
     };
     close_at_exec_from(3);
-    // Out of the terminal's reach: Ctrl-C is the controller's business.
+    // Detach from the terminal. The controller handles Ctrl-C.
     setsid().call("begin a session")?;
     let outcome = if mode == SANDBOX {
         parent.tie(Signal::SIGKILL)?;
@@ -136,7 +136,7 @@ pub(crate) fn run(args: &[OsString]) -> Result<u8, StageError> {
     })
 }
 
-/// The commands that the arguments stand for: for each a user, how many words, and the words.
+/// Parses the commands from the arguments. Each is a user, a word count, and the words.
 fn read_programs(mut words: &[OsString]) -> Option<Vec<Command>> {
     let mut programs = Vec::new();
     while let [user, count, rest @ ..] = words {
@@ -161,8 +161,8 @@ fn read_programs(mut words: &[OsString]) -> Option<Vec<Command>> {
     (words.is_empty() && !programs.is_empty()).then_some(programs)
 }
 
-/// Has the program take itself for this user: it gets a user namespace of its own, in which the user
-/// is whoever starts it, so that all files stay whose they are. Nothing to do for who is not root.
+/// Runs the program in a user namespace that maps `user` to root, so file ownership does not
+/// change. Does nothing unless we are root.
 fn become_user(command: &mut Command, user: u32) {
     if !geteuid().is_root() {
         return;
@@ -185,8 +185,8 @@ fn become_user(command: &mut Command, user: u32) {
     unsafe { command.pre_exec(enter) };
 }
 
-/// As PID 1 of the node's own namespace: a host name and a /proc of its own. Everything below ends
-/// with this process, by the kernel.
+/// Gives the node its own host name and /proc. This process is PID 1 of the node's namespace, so
+/// the kernel kills all others when it exits.
 fn furnish(name: &str) -> Result<(), SystemCall> {
     unshare(CloneFlags::CLONE_NEWNS | CloneFlags::CLONE_NEWUTS)
         .call("create mount and UTS namespaces")?;
@@ -195,16 +195,16 @@ fn furnish(name: &str) -> Result<(), SystemCall> {
     sethostname(name).call("name the node's host")
 }
 
-/// Puts the node's disk over its working directory, which is its data folder, and goes there. When
-/// the last process here has ended, the mount is gone.
+/// Mounts the node's disk on its working directory, the data folder, and changes into it. The mount
+/// leaves this namespace when its last process exits.
 fn enter_disk(mount: OwnedFd) -> Result<(), SystemCall> {
     let folder = getcwd().call("find the data folder")?;
     attach(mount, &folder)?;
     chdir(&folder).call("go to the node's disk")
 }
 
-/// Without a PID namespace this process must end everything below it itself: when its program has
-/// ended, and when the controller asks for it or dies.
+/// Runs the programs without a PID namespace. This process must then kill its descendants itself:
+/// when its program exits, and when the controller requests it or dies.
 fn run_plain(programs: &mut [Command], begin: Begin) -> io::Result<u8> {
     let tie = || prctl::set_pdeathsig(Signal::SIGKILL).map_err(io::Error::from);
     for command in &mut *programs {
@@ -218,13 +218,13 @@ fn run_plain(programs: &mut [Command], begin: Begin) -> io::Result<u8> {
         Request::HangUp => drop(below.kill_all()),
     })?;
     below.kill_all()?;
-    // Everything below is killed and adopted, so this ends when all of it is gone.
+    // All descendants are killed and reparented to us, so this loop reaps them all.
     while waitpid(None, None).is_ok_and(|_| true) {}
     Ok(code)
 }
 
-/// Keeps descriptors that somebody leaked to us from the node's program. On kernels before 5.11
-/// they stay open, which harms nobody but the curious.
+/// Keeps descriptors that leaked into this process from reaching the node's program. On kernels
+/// before 5.11 they stay open, which is harmless.
 fn close_at_exec_from(first: RawFd) {
     let flag = libc::CLOSE_RANGE_CLOEXEC;
     // SAFETY: only marks descriptors for closing at the next exec; none is closed now.

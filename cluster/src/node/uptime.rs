@@ -1,5 +1,5 @@
-//! What a node sees of elapsed time: that of a machine of its own, by a time namespace
-//! (time_namespaces(7)), entered before its program begins.
+//! Gives a node its own uptime through a time namespace (time_namespaces(7)), entered before its
+//! program starts.
 
 use std::ffi::OsStr;
 use std::fs::{self, File};
@@ -15,17 +15,17 @@ use crate::error::{For, SystemCall};
 const NS_PER_S: i64 = 1_000_000_000;
 const NEW_TIME: CloneFlags = CloneFlags::from_bits_retain(libc::CLONE_NEWTIME);
 
-/// How far the clocks of elapsed time are from those of this machine.
+/// The offsets of a node's uptime clocks from ours.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub(crate) struct Uptime {
-    /// What `CLOCK_MONOTONIC` and its relatives are ahead, in nanoseconds.
+    /// The offset of `CLOCK_MONOTONIC` and its variants, in nanoseconds.
     pub monotonic_ns: i64,
-    /// What `CLOCK_BOOTTIME` and its relatives are ahead, in nanoseconds.
+    /// The offset of `CLOCK_BOOTTIME` and its variants, in nanoseconds.
     pub boottime_ns: i64,
 }
 
 impl Uptime {
-    /// Of a machine that has been up for so long at this moment.
+    /// Returns the offsets of a machine that has this uptime now.
     pub fn of(uptime: Duration) -> Self {
         let uptime_ns = i64::try_from(uptime.as_nanos()).unwrap_or(i64::MAX);
         let ahead = |clock| uptime_ns.saturating_sub(now_ns(clock));
@@ -35,13 +35,13 @@ impl Uptime {
         }
     }
 
-    /// How long the machine seems to have been up by now.
+    /// Returns the current simulated uptime.
     pub fn now(self) -> Duration {
         let shown_ns = now_ns(ClockId::CLOCK_MONOTONIC).saturating_add(self.monotonic_ns);
         Duration::from_nanos(u64::try_from(shown_ns).unwrap_or(0))
     }
 
-    /// What a process is shown, as the kernel has it.
+    /// Reads a process's offsets from the kernel.
     pub fn shown_to(pid: Pid) -> io::Result<Self> {
         let (theirs, ours) = (Uptime::offsets(pid)?, Uptime::offsets("self")?);
         Ok(Uptime {
@@ -70,7 +70,8 @@ impl Uptime {
         }
     }
 
-    /// Puts this process, which must have one thread only, and all below it on such a machine.
+    /// Moves this process and its future children into a time namespace with these offsets. The
+    /// process must be single-threaded.
     pub fn enter(self) -> Result<(), SystemCall> {
         if self == Uptime::default() {
             return Ok(());
@@ -95,12 +96,12 @@ impl Uptime {
         setns(namespace, NEW_TIME).call("enter a time namespace")
     }
 
-    /// As an argument of a command.
+    /// Formats the offsets as a command-line argument.
     pub fn to_arg(self) -> String {
         format!("{},{}", self.monotonic_ns, self.boottime_ns)
     }
 
-    /// From an argument of a command.
+    /// Parses the output of `to_arg`.
     pub fn from_arg(arg: &OsStr) -> Option<Self> {
         let (monotonic, boottime) = arg.to_str()?.split_once(',')?;
         Some(Uptime {

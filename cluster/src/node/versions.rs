@@ -14,7 +14,7 @@ use super::NodeCommand;
 use super::life::{Life, PROGRAM_POLL};
 use super::running::PROGRAM_LIMIT;
 
-/// Told of every start of a node whose programs have versions: the node and the version.
+/// Called with the node and the version on every start of a node that has versions.
 pub type StartCallback = Arc<dyn Fn(&Name, &str) + Send + Sync>;
 
 /// A version of a node's programs.
@@ -29,7 +29,7 @@ pub(crate) struct Version {
 pub(crate) struct Versions {
     all: Vec<Arc<Version>>,
     chosen: Option<Arc<Version>>,
-    /// That of the last start.
+    /// The version used for the last start.
     started: Option<Arc<Version>>,
     on_start: Option<StartCallback>,
 }
@@ -42,7 +42,7 @@ pub(crate) struct Running {
 }
 
 impl Versions {
-    /// From now on there are these; the node runs the first.
+    /// Sets the available versions. The node is assumed to be running the first.
     pub fn set(&mut self, mut all: Vec<Version>, on_start: StartCallback) {
         for version in &mut all {
             version.commands.iter_mut().for_each(settle_path);
@@ -53,7 +53,7 @@ impl Versions {
         self.on_start = Some(on_start);
     }
 
-    /// From now on it is started with this one. Whether there is one of this name.
+    /// Selects the version for later starts. Returns whether it exists.
     pub fn choose(&mut self, name: &str) -> bool {
         let found = self.all.iter().find(|version| version.name == name);
         if let Some(found) = found {
@@ -62,12 +62,13 @@ impl Versions {
         found.is_some()
     }
 
-    /// What the next start is one of; none where there is one version only.
+    /// Returns the version for the next start, or `None` if no versions were set.
     pub fn chosen(&self) -> Option<Arc<Version>> {
         self.chosen.clone()
     }
 
-    /// The node is started with what was chosen. Told before it runs, as it may end at once.
+    /// Records and reports a start with the chosen version. Call it before launching the node,
+    /// which may exit at once.
     pub fn note_start(&mut self, node: &Name) {
         self.started = self.chosen.clone();
         if let (Some(version), Some(on_start)) = (&self.started, &self.on_start) {
@@ -75,20 +76,20 @@ impl Versions {
         }
     }
 
-    /// The program that runs in this life of the node; none once it has ended.
+    /// Returns the program running in this life of the node, or `None` if it has exited.
     pub(super) fn running(&self, life: &Life) -> io::Result<Option<Running>> {
         let Some(version) = &self.started else {
             return Ok(None);
         };
         let begin = Instant::now();
-        // Empty for a moment while one program becomes another.
+        // The command line is briefly empty during exec.
         let command = |pid: Pid| {
             let command = fs::read(format!("/proc/{pid}/cmdline")).ok();
             command.filter(|command| !command.is_empty())
         };
         while life.init.status().is_none() && begin.elapsed() < PROGRAM_LIMIT {
             let processes = life.scope.processes()?;
-            // Until it has become the program it is a copy of the init.
+            // Until exec, the child has the init's command line.
             let program = processes.first().filter(|process| {
                 let shown = command(process.pid);
                 shown.is_some() && shown != command(life.init.pid())
@@ -109,8 +110,8 @@ impl Versions {
     }
 }
 
-/// The node gets a working directory of its own, so no path may depend on ours. A program without a
-/// folder is searched for in PATH.
+/// Makes the program's path absolute, because the node has its own working directory. A bare name
+/// is left for the PATH search.
 pub(super) fn settle_path(command: &mut NodeCommand) {
     if command.program.components().count() > 1
         && let Ok(whole) = absolute(&command.program)

@@ -1,16 +1,19 @@
-//! Running the controller in namespaces of its own, so that nothing can leak.
+//! Runs the controller in its own namespaces, so that nothing can leak.
 //!
 //! ```text
 //! parent ──► unshared ──► init (PID 1) ──► controller ──► node inits ──► nodes
 //! terminal   namespaces   /proc, lo, reaps
 //! ```
 //!
-//! All four are this program's own executable. The parent stays outside with the terminal. When
-//! any process of the chain dies, however it dies, everything to its right dies: each hop up to
-//! the init is tied to its parent (`lifeline`), the init ends when the controller ends, and with
-//! the init the kernel kills every process of the PID namespace. The interfaces and mounts belong
-//! to namespaces that nobody holds any more, and vanish. Cgroups do not, so where any can be made a
-//! janitor beside the chain waits for its end and removes them.
+//! The first four are this program's own executable. The parent stays outside with the terminal.
+//! When any process in the chain dies, for any reason, everything to its right dies:
+//!
+//! * Each process up to the init is tied to its parent (`lifeline`).
+//! * The init exits when the controller exits.
+//! * The kernel kills the whole PID namespace when its init exits.
+//!
+//! Interfaces and mounts vanish with their namespaces. Cgroups do not, so where they are available
+//! a janitor outside the chain waits for it to exit and removes them.
 
 use std::ffi::OsString;
 use std::io;
@@ -32,7 +35,7 @@ pub(crate) mod stages;
 /// The exit code when the sandbox could not be made; the reason is on standard error.
 pub const SETUP_FAILED: u8 = 125;
 
-/// A sandbox to be made, with what runs in it.
+/// A builder for a sandbox and its controller.
 #[derive(Debug)]
 pub struct Sandbox {
     args: Vec<OsString>,
@@ -40,7 +43,7 @@ pub struct Sandbox {
     stderr: Stdio,
 }
 
-/// A sandbox with the controller in it. Dropping it does not end it; the end of this process does.
+/// A running sandbox. It survives being dropped, but dies with this process.
 #[derive(Debug)]
 pub struct SandboxChild {
     /// The controller's standard output, where it was piped.
@@ -52,8 +55,8 @@ pub struct SandboxChild {
 }
 
 impl Sandbox {
-    /// A sandbox in which this program's executable will run with `args` (without a program name).
-    /// Its output goes where this process's output goes.
+    /// Configures a sandbox that runs this executable with `args` (without a program name). It
+    /// inherits this process's standard output and error.
     pub fn new(args: impl IntoIterator<Item = OsString>) -> Self {
         Self {
             args: args.into_iter().collect(),
@@ -76,12 +79,12 @@ impl Sandbox {
         self
     }
 
-    /// Starts it. The controller keeps the working directory and environment; its standard input is
-    /// empty.
+    /// Starts the sandbox. The controller inherits the working directory and environment. Its
+    /// standard input is empty.
     ///
-    /// Ctrl-C on the terminal reaches the parent and the controller alike (they are one process
-    /// group), and neither the stages between nor the nodes. A parent that dies by it ends
-    /// everything: one that wants the controller to decide ignores SIGINT while it waits.
+    /// Ctrl-C reaches the parent and the controller, which share a process group. It does not
+    /// affect the stages between them or the nodes. If it kills the parent, everything dies. To let
+    /// the controller handle it, ignore SIGINT while waiting.
     pub fn enter(self) -> Result<SandboxChild, SandboxError> {
         let lifeline = Lifeline::new()?;
         let mut command = stage_command("sandbox").map_err(SandboxError::Start)?;
@@ -96,7 +99,7 @@ impl Sandbox {
         if let Some(janitor) = &janitor {
             janitor.tell(&mut command);
         }
-        // The janitor waits for as long as anything may be inside.
+        // Keep the janitor waiting until the sandbox has exited.
         let on_end = |_| drop(janitor);
         let (first, (stdout, stderr)) =
             Watched::spawn("sandbox".into(), || with_output(command), on_end)
@@ -111,30 +114,30 @@ impl Sandbox {
 }
 
 impl SandboxChild {
-    /// The pid of the outermost stage: everything inside ends with it.
+    /// Returns the pid of the outermost stage. Everything inside dies with it.
     pub fn pid(&self) -> u32 {
         self.first.pid().as_raw().unsigned_abs()
     }
 
-    /// Waits for the controller's end and returns its exit status. A controller that was ended by a
-    /// signal counts as one that exited with 128 + the signal's number.
+    /// Waits for the controller and returns its exit status. Death by a signal is reported as 128 +
+    /// the signal's number.
     pub fn wait(&self) -> ExitStatus {
         self.first.wait()
     }
 
-    /// The exit status, if the controller has ended.
+    /// Returns the exit status, if the controller has exited.
     pub fn try_wait(&self) -> Option<ExitStatus> {
         self.first.status()
     }
 
-    /// Waits for the controller's end and says whether it was a success; what it wrote on piped
-    /// standard error is the failure. After the limit everything inside is ended.
+    /// Waits for the controller. If it fails, returns its piped standard error as the error. Kills
+    /// the sandbox after `limit`.
     pub(crate) fn outcome_within(mut self, limit: Duration) -> Result<(), String> {
         let stderr = self.stderr.take();
         outcome_within(&self.first, stderr, limit)
     }
 
-    /// Ends everything inside, at once.
+    /// Kills everything inside immediately.
     pub fn kill(&self) -> Result<(), SandboxError> {
         self.first
             .signal(Signal::SIGKILL)
@@ -146,7 +149,7 @@ impl SandboxChild {
 /// Why a sandbox could not be started.
 #[derive(Debug, thiserror::Error)]
 pub enum SandboxError {
-    /// The kernel refused something in this process.
+    /// A system call failed in this process.
     #[error("cannot start the sandbox: {0}")]
     Prepare(#[from] SystemCall),
     /// The first stage could not be started or signalled.
@@ -158,7 +161,7 @@ pub enum SandboxError {
 mod tests {
     use super::*;
 
-    /// Bug found: a test binary that asked for a sandbox started itself again and again, without end.
+    /// Regression test: a test binary that requested a sandbox re-executed itself forever.
     #[test]
     fn a_program_that_does_not_serve_its_stages_is_not_started_again() {
         let error = Sandbox::new([])

@@ -9,7 +9,7 @@ use nix::unistd::{Gid, Uid, getegid, geteuid};
 
 use crate::error::{For, SystemCall};
 
-/// What a sandbox has of its own. The PID namespace begins with the next child.
+/// The namespaces of a sandbox. The PID namespace applies from the next child on.
 const SANDBOX: CloneFlags = CloneFlags::CLONE_NEWPID
     .union(CloneFlags::CLONE_NEWNS)
     .union(CloneFlags::CLONE_NEWNET)
@@ -26,8 +26,8 @@ pub(crate) fn unshare_all() -> Result<(), SystemCall> {
 
 /// Puts this process into new namespaces, as root there.
 ///
-/// As root a user namespace is not needed, and without one node processes keep root's abilities.
-/// In a container, root is often root in name only; then a user namespace is tried after all.
+/// Root needs no user namespace, and without one the nodes keep root's capabilities. In a container
+/// root often lacks the capabilities, so we fall back to a user namespace.
 pub(crate) fn unshare_as_root(flags: CloneFlags, action: &str) -> Result<(), SystemCall> {
     if geteuid().is_root() && unshare(flags).is_ok() {
         return Ok(());

@@ -15,13 +15,13 @@ use crate::network::links;
 use crate::sandbox::SETUP_FAILED;
 use crate::sandbox::namespaces::{make_mounts_private, mount_proc, unshare_all};
 
-/// First stage: leaves the shared namespaces and starts the init of the new ones. Ends as it ends.
+/// The first stage. Creates the namespaces, starts their init, and returns its exit code.
 pub(crate) fn unshared(name: &OsStr, args: &[OsString]) -> Result<u8, StageError> {
     let parent = ChildEnd::inherited(parse_fd(args.first())?)?;
     parent.tie(Signal::SIGKILL)?;
     set_interrupts(SigHandler::SigIgn)?;
     unshare_all()?;
-    // Again: the new user namespace was a change of credentials, which may untie.
+    // Entering a user namespace changes credentials, which may clear the parent-death signal.
     parent.tie(Signal::SIGKILL)?;
 
     let lifeline = Lifeline::new()?;
@@ -39,13 +39,13 @@ pub(crate) fn unshared(name: &OsStr, args: &[OsString]) -> Result<u8, StageError
     }
 }
 
-/// Second stage, PID 1: furnishes the namespaces, runs the controller, reaps orphans, and ends as
-/// the controller ends.
+/// The second stage, PID 1. Sets up the namespaces, runs the controller, reaps orphans, and returns
+/// the controller's exit code.
 pub(crate) fn init(name: &OsStr, args: &[OsString]) -> Result<u8, StageError> {
     let parent = ChildEnd::inherited(parse_fd(args.first())?)?;
     parent.tie(Signal::SIGKILL)?;
     drop(parent);
-    // As PID 1 this process is immune to Ctrl-C all the same; the controller must not be.
+    // The controller must not inherit ignored signals. PID 1 is immune to Ctrl-C anyway.
     set_interrupts(SigHandler::SigDfl)?;
     make_mounts_private()?;
     mount_proc()?;
@@ -72,7 +72,7 @@ fn spawn(command: &mut Command, name: &OsStr) -> Result<nix::unistd::Pid, StageE
     }
 }
 
-/// Says what the signals do that a terminal or `timeout` sends to a whole process group.
+/// Sets the disposition of the signals that a terminal or `timeout` sends to a process group.
 fn set_interrupts(how: SigHandler) -> Result<(), SystemCall> {
     for interrupt in [
         Signal::SIGINT,

@@ -12,7 +12,7 @@ use std::time::{Duration, SystemTime, UNIX_EPOCH};
 use super::socket::OFFLOAD_HEADER_BYTES;
 use crate::error::{For, SystemCall};
 
-/// How large a capture may become; what comes later is not captured.
+/// The size at which capturing stops.
 const CAPTURE_BYTES_MAX: u64 = 1 << 30;
 
 const SECTION_HEADER: u32 = 0x0a0d_0d0a;
@@ -26,16 +26,16 @@ const OPTION_RESOLUTION: u16 = 9;
 /// Times are in units of 10^-9 s.
 const NANOSECONDS: u8 = 9;
 
-/// Where and how much is captured.
+/// The configuration of a packet capture.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct CaptureSpec {
-    /// The file, written anew.
+    /// The output file. An existing file is overwritten.
     pub path: PathBuf,
     /// How many bytes of each frame are kept.
     pub frame_bytes_max: u32,
 }
 
-/// What became of a frame.
+/// The pcapng interface, which records whether a frame was forwarded.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 #[repr(u32)]
 pub(super) enum Interface {
@@ -48,7 +48,7 @@ pub(super) enum Interface {
 pub(super) struct Capture<W: Write = BufWriter<File>> {
     file: W,
     frame_bytes_max: u32,
-    /// The time of the clock when that of the switch was 0.
+    /// The wall-clock time at the switch's time 0.
     zero: Duration,
     written_bytes: u64,
     /// Whether writing failed, or the file has become too large.
@@ -56,7 +56,7 @@ pub(super) struct Capture<W: Write = BufWriter<File>> {
 }
 
 impl Capture {
-    /// Begins the file.
+    /// Creates the file and writes its header.
     pub fn create(spec: &CaptureSpec) -> Result<Self, SystemCall> {
         let action = || format!("write the capture {}", spec.path.display());
         let file = File::create(&spec.path).call(action())?;
@@ -93,8 +93,8 @@ impl<W: Write> Capture<W> {
         Ok(capture)
     }
 
-    /// Adds a frame, which begins with an offload header. Once writing has failed nothing is added
-    /// any more: the run is worth more than its capture.
+    /// Adds a frame, which starts with an offload header. A write error stops the capture but not
+    /// the run.
     pub fn add(&mut self, interface: Interface, at_ns: u64, frame: &[u8], comment: &str) {
         if self.is_over {
             return;
@@ -122,7 +122,7 @@ impl<W: Write> Capture<W> {
             || self.written_bytes > CAPTURE_BYTES_MAX;
     }
 
-    /// Writes out what was added.
+    /// Flushes buffered frames to the file.
     pub fn flush(&mut self) {
         self.is_over |= self.file.flush().is_err();
     }

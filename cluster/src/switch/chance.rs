@@ -1,18 +1,18 @@
-//! Where the switch's chance comes from: a pure function of seed, link, fault and packet number.
+//! The switch's randomness: a pure function of seed, link, fault and packet number.
 //!
-//! Not a stream: packets of other links, and packets that come in another order, change nothing
-//! about the fate of a packet. Integers, and floating point only in operations that IEEE 754 rounds
-//! exactly, so that a seed means the same on every machine.
+//! Unlike with a shared stream, a packet's draws do not depend on other links or on how packets
+//! interleave. The code uses only integers and exactly rounded IEEE 754 operations, so a seed gives
+//! the same results on every machine.
 
 use faults::{Delays, Distribution};
 
-/// A packet shares the draw of one at most so far before it.
+/// How many packets back a correlated draw may reach.
 const CORRELATED_RUN_MAX: u32 = 10_000;
 
-/// A delay of the Pareto distribution is at most so many jitters above its mean.
+/// The cap on a Pareto delay, in jitters above the mean.
 const PARETO_TAIL_MAX: f64 = 100.0;
 
-/// What is drawn for a packet. Each has numbers of its own.
+/// The purpose of a draw. Each purpose gets independent numbers.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Draw {
     Refuse = 1,
@@ -27,7 +27,7 @@ pub(super) enum Draw {
     Reorder,
 }
 
-/// The numbers that are drawn for the packets of one directed link and one fault.
+/// The random source for one fault on one directed link.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) struct Chance(u64);
 
@@ -38,14 +38,14 @@ impl Chance {
         Self(mix(mix(mix(seed).wrapping_add(link)).wrapping_add(fault)))
     }
 
-    /// Sixty-four bits for a packet.
+    /// Returns 64 random bits for a packet.
     pub fn bits(self, draw: Draw, packet: u64) -> u64 {
         mix(mix(self.0.wrapping_add(draw as u64)).wrapping_add(packet))
     }
 
-    /// Likewise, but with this chance in a thousand those of the packet before.
+    /// Like `bits`, but repeats the previous packet's bits with probability `correlation_permille`.
     fn correlated_bits(self, draw: Draw, packet: u64, correlation_permille: u32) -> u64 {
-        // Numbers of their own, far from those of every draw.
+        // Use a separate source, independent of every `Draw`.
         let keep = Self(mix(self.0.wrapping_add((draw as u64) << 32)));
         let mut drawn = packet;
         for _ in 0..CORRELATED_RUN_MAX {
@@ -57,18 +57,18 @@ impl Chance {
         self.bits(draw, drawn)
     }
 
-    /// True for so many packets of a thousand.
+    /// Returns true with probability `permille` / 1000.
     pub fn hits(self, draw: Draw, packet: u64, permille: u32) -> bool {
         is_in(self.bits(draw, packet), permille)
     }
 
-    /// Likewise, in runs: with this chance in a thousand a packet shares the fate of the one before.
+    /// Like `hits`, but repeats the previous packet's result with probability `correlation` / 1000.
     pub fn hits_in_runs(self, draw: Draw, packet: u64, permille: u32, correlation: u32) -> bool {
         is_in(self.correlated_bits(draw, packet, correlation), permille)
     }
 
-    /// A number below `bound`, each equally likely but for less than one part in 2^64 / `bound`; 0
-    /// when `bound` is 0.
+    /// Returns a number below `bound`, or 0 if `bound` is 0. It is uniform up to a relative bias
+    /// below `bound` / 2^64.
     pub fn below(self, draw: Draw, packet: u64, bound: u64) -> u64 {
         scale(self.bits(draw, packet), bound)
     }
@@ -89,8 +89,8 @@ impl Chance {
     }
 }
 
-/// The finaliser of SplitMix64 (Steele, Lea, Flood, "Fast Splittable Pseudorandom Number
-/// Generators", 2014) behind one step of its sequence.
+/// One step of SplitMix64 with its finaliser (Steele, Lea, Flood, "Fast Splittable Pseudorandom
+/// Number Generators", 2014).
 fn mix(value: u64) -> u64 {
     let value = value.wrapping_add(0x9e37_79b9_7f4a_7c15);
     let value = (value ^ (value >> 30)).wrapping_mul(0xbf58_476d_1ce4_e5b9);
@@ -106,13 +106,13 @@ fn is_in(bits: u64, permille: u32) -> bool {
     scale(bits, 1000) < u64::from(permille)
 }
 
-/// Times beyond 2^40 microseconds, twelve days, are as good as for ever.
+/// Caps a time at 2^40 microseconds (twelve days), which is effectively forever.
 fn clamped(us: u64) -> i64 {
     us.min(1 << 40) as i64
 }
 
-/// Normally distributed with mean 0, as the sum of twelve even draws less its mean (Irwin and Hall):
-/// right in the middle, and bounded by six standard deviations.
+/// Approximates a normal distribution with mean 0 by summing twelve uniform draws (Irwin-Hall). It
+/// is accurate near the mean and bounded by six standard deviations.
 fn normal(bits: u64, deviation: i64) -> i64 {
     let halves = (0..6).map(|at| mix(bits.wrapping_add(at)));
     let sum: u64 = halves
@@ -122,7 +122,7 @@ fn normal(bits: u64, deviation: i64) -> i64 {
     ((apart * i128::from(deviation)) >> 32) as i64
 }
 
-/// Pareto's distribution with exponent 2, moved to mean 0 and to begin at `-jitter`.
+/// Draws from a Pareto distribution with shape 2, shifted to mean 0 and minimum `-jitter`.
 fn pareto(bits: u64, jitter: i64) -> i64 {
     // Above 0 and at most 1. Division and square root are rounded exactly.
     let even = ((bits >> 11) + 1) as f64 / (1_u64 << 53) as f64;
@@ -207,7 +207,7 @@ mod tests {
                     |packet: &u64| CHANCE.hits_in_runs(Draw::Lose, *packet, permille, correlation);
                 let hits = (0..PACKETS).filter(hit).count() as f64;
                 let expected = PACKETS as f64 * f64::from(permille) / 1000.0;
-                // Five standard deviations, which runs make larger.
+                // Allow five standard deviations. Correlation increases the variance.
                 let kept = f64::from(correlation) / 1000.0;
                 let variance = expected * (1.0 - f64::from(permille) / 1000.0);
                 let bound = 5.0 * (variance * (1.0 + kept) / (1.0 - kept)).sqrt();

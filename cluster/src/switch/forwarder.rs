@@ -1,4 +1,4 @@
-//! The switch's one thread.
+//! The switch's forwarding thread.
 
 use std::os::fd::AsFd;
 use std::sync::Arc;
@@ -13,7 +13,7 @@ use super::Shared;
 use super::socket::OFFLOAD_HEADER_BYTES;
 use crate::error::{For, SystemCall};
 
-/// What the thread is woken for, if not for the port of this index.
+/// Special epoll tokens. All other tokens are port indexes.
 const STOP: u64 = u64::MAX;
 const TIMER: u64 = u64::MAX - 1;
 
@@ -32,7 +32,7 @@ pub(super) struct Forwarder {
     by_number: [u8; 256],
     epoll: Epoll,
     timer: TimerFd,
-    /// What the timer is set to.
+    /// The timer's current deadline.
     timer_ns: Option<u64>,
     /// Kept open for as long as the thread may be woken by it.
     _stop: Arc<EventFd>,
@@ -65,7 +65,7 @@ impl Forwarder {
         })
     }
 
-    /// Forwards frames until told to stop.
+    /// Forwards frames until the stop event fires.
     pub fn run(mut self) {
         let mut events = [EpollEvent::empty(); 32];
         let mut buffer = vec![0; FRAME_BYTES_MAX];
@@ -113,7 +113,7 @@ impl Forwarder {
 
     fn timer_rang(&mut self) {
         self.timer_ns = None;
-        // Only makes it quiet; that it does not block was asked for.
+        // This only clears the timer's readiness. It is non-blocking.
         let _ = self.timer.wait();
         self.shared.release_due();
     }
@@ -127,8 +127,8 @@ impl Forwarder {
         self.timer_ns = next_ns;
         let wait_ns = next_ns.unwrap_or(now_ns).saturating_sub(now_ns).max(1);
         let wait = TimeSpec::from_duration(std::time::Duration::from_nanos(wait_ns));
-        // It is ours and the time is a valid one. If it failed all the same, the next frame of any
-        // port would let the packets go.
+        // This should not fail: the timer is ours and the time is valid. If it does, the next frame
+        // on any port releases the due packets.
         let _ = self
             .timer
             .set(Expiration::OneShot(wait), TimerSetTimeFlags::empty());
@@ -141,10 +141,10 @@ enum Destination {
     Port(u8),
 }
 
-/// Whom the destination address of an Ethernet frame names; `None` for a frame without one.
+/// Returns an Ethernet frame's destination, or `None` if the frame is too short.
 fn destination(frame: &[u8]) -> Option<Destination> {
     let address = frame.get(OFFLOAD_HEADER_BYTES..OFFLOAD_HEADER_BYTES + 6)?;
-    // The lowest bit of the first byte marks an address of a group (IEEE 802.3, 3.2.3).
+    // The lowest bit of the first byte marks a multicast address (IEEE 802.3, 3.2.3).
     Some(if address[0] & 1 == 1 {
         Destination::Everyone
     } else {

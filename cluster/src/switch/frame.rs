@@ -1,7 +1,7 @@
-//! Frames as the switch handles them: what is in them, and how to corrupt or answer one.
+//! Parses and corrupts frames, and builds TCP resets.
 //!
-//! A frame is what a packet socket gives: an offload header, an Ethernet header, a packet. Only IPv4
-//! is understood: the network has nothing else.
+//! A frame from a packet socket consists of an offload header, an Ethernet header and a packet.
+//! Only IPv4 is parsed, since the network carries nothing else.
 
 use std::ops::Range;
 
@@ -16,7 +16,7 @@ const UDP_HEADER_BYTES: usize = 8;
 const PROTOCOL_TCP: u8 = 6;
 const PROTOCOL_UDP: u8 = 17;
 
-/// Where in their headers the checksums are (RFC 9293, 3.1; RFC 768).
+/// The offsets of the checksums in their headers (RFC 9293, 3.1; RFC 768).
 const TCP_CHECKSUM: usize = 16;
 const UDP_CHECKSUM: usize = 6;
 
@@ -27,15 +27,15 @@ const FIN_TO_ACK: u8 = 0x3f;
 const SYN: u8 = 0x02;
 const RST_ACK: u8 = 0x14;
 
-/// What is in a frame that carries an IPv4 packet.
+/// The parsed headers of an IPv4 frame.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct Packet {
     protocol: u8,
-    /// Where in the frame the segment is: what IP carries.
+    /// The range of the IP payload within the frame.
     segment: Range<usize>,
-    /// A part of a datagram that did not fit one packet.
+    /// Whether this is an IP fragment.
     is_fragment: bool,
-    /// Of TCP or UDP, where they can be read.
+    /// The TCP or UDP source and destination ports, if present.
     ports: Option<(u16, u16)>,
 }
 
@@ -92,7 +92,7 @@ impl Packet {
         (is_whole && start < self.segment.end).then_some(start..self.segment.end)
     }
 
-    /// Where the checksum of the segment is.
+    /// Returns the offset of the TCP or UDP checksum.
     fn checksum_at(&self) -> Option<usize> {
         let offset = match self.protocol {
             PROTOCOL_TCP => TCP_CHECKSUM,
@@ -103,9 +103,9 @@ impl Packet {
         (at + 2 <= self.segment.end).then_some(at)
     }
 
-    /// Inverts the bit that `chance` names. Either the receiver's kernel will notice, as the
-    /// checksum is that of the packet as it was, or only the application can, as the checksum is
-    /// made good again. Whether there was such a bit: the latter needs payload.
+    /// Flips the bit that `chance` selects. Without `repair`, the stale checksum lets the
+    /// receiver's kernel detect it. With `repair`, the checksum is recomputed, so only the
+    /// application can. Returns whether a bit was flipped, which with `repair` requires a payload.
     pub fn corrupt(&self, frame: &mut [u8], chance: u64, repair: bool) -> bool {
         let where_ = if repair {
             self.payload(frame)
@@ -115,8 +115,8 @@ impl Packet {
         let Some(where_) = where_ else {
             return false;
         };
-        // A frame from a neighbour may have no checksum yet. Corrupted first, it would get one that
-        // is right, or none that anybody looks at.
+        // With offload the frame may have no checksum yet. If we corrupted it first, it would get a
+        // valid checksum or never be checked.
         complete_checksum(frame);
         let bit = ((u128::from(chance) * (where_.len() as u128 * 8)) >> 64) as usize;
         frame[where_.start + bit / 8] ^= 1 << (bit % 8);
@@ -126,7 +126,7 @@ impl Packet {
         true
     }
 
-    /// Gives the segment the checksum of what is in it.
+    /// Recomputes the TCP or UDP checksum.
     fn repair_checksum(&self, frame: &mut [u8]) {
         let Some(at) = self.checksum_at() else {
             return;
@@ -135,7 +135,7 @@ impl Packet {
         let length = self.segment.len() as u32;
         let pseudo_header = sum(&frame[IP + 12..IP + 20]) + u32::from(self.protocol) + length;
         let checksum = fold(pseudo_header + sum(&frame[self.segment.clone()]));
-        // 0 would mean that there is none (RFC 768); the same number has another form.
+        // 0 means "no checksum" (RFC 768). 0xffff is the same value in ones' complement.
         let checksum = if checksum == 0 { 0xffff } else { checksum };
         frame[at..at + 2].copy_from_slice(&checksum.to_be_bytes());
     }
@@ -156,7 +156,7 @@ impl Packet {
         let length = (IP_HEADER_BYTES + TCP_HEADER_BYTES) as u16;
         ip[0] = 0x45;
         ip[2..4].copy_from_slice(&length.to_be_bytes());
-        ip[6] = 0x40; // Not to be cut up.
+        ip[6] = 0x40; // Don't fragment.
         ip[8] = 64;
         ip[9] = PROTOCOL_TCP;
         ip[12..16].copy_from_slice(&frame[IP + 16..IP + 20]);
@@ -176,12 +176,12 @@ impl Packet {
     }
 }
 
-/// The frame by which a host answers the opening of a connection where nobody listens.
+/// Builds the reset that a host sends in reply to a SYN for a closed port.
 pub(super) fn reset(opening: &[u8]) -> Option<Vec<u8>> {
     Packet::parse(opening)?.reset(opening)
 }
 
-/// Computes the checksum that was left to us, as the offload header describes it.
+/// Computes an offloaded checksum, as the offload header describes.
 fn complete_checksum(frame: &mut [u8]) {
     if frame[0] & NEEDS_CHECKSUM == 0 {
         return;
@@ -194,7 +194,7 @@ fn complete_checksum(frame: &mut [u8]) {
     if at + 2 > frame.len() {
         return;
     }
-    // The sum of the pseudo-header stands there already.
+    // The checksum field already holds the sum of the pseudo-header.
     let checksum = fold(sum(&frame[start..]));
     let checksum = if checksum == 0 { 0xffff } else { checksum };
     frame[at..at + 2].copy_from_slice(&checksum.to_be_bytes());
@@ -281,7 +281,7 @@ pub(super) mod tests {
         fold(pseudo_header + sum(&frame[packet.segment])) == 0
     }
 
-    /// The frame as a host sends it that leaves the checksum to others.
+    /// Converts a frame to the form that a host sends with checksum offload.
     fn unfinished(mut frame: Vec<u8>) -> Vec<u8> {
         let packet = Packet::parse(&frame).unwrap();
         let at = packet.checksum_at().unwrap();

@@ -1,4 +1,4 @@
-//! One directed link: its rules in their order, and what they make of a packet.
+//! One directed link: its ordered rules and their effect on packets.
 
 use std::borrow::Cow;
 
@@ -9,7 +9,7 @@ use super::rules::{Decision, LinkRule};
 use super::table::LinkCounts;
 use crate::switch::socket::OFFLOAD_HEADER_BYTES;
 
-/// A packet is sent at most so often, however many rules duplicate it.
+/// The maximum number of copies of a packet, however many rules duplicate it.
 const COPIES_MAX: usize = 8;
 
 /// Why a packet is not forwarded.
@@ -22,7 +22,7 @@ pub(super) enum Dropped {
 }
 
 impl Dropped {
-    /// In a word.
+    /// Returns a short label.
     pub fn name(self) -> &'static str {
         match self {
             Dropped::Cut => "cut",
@@ -33,10 +33,10 @@ impl Dropped {
     }
 }
 
-/// A packet that is to be sent, or one more of it.
+/// A scheduled transmission of a packet or a duplicate.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) struct Departure {
-    /// When.
+    /// When to send it.
     pub release_ns: u64,
     /// The fault that holds it so that others may overtake it.
     pub overtakable: Option<u64>,
@@ -45,14 +45,14 @@ pub(super) struct Departure {
 /// The state of a directed link.
 #[derive(Debug, Default)]
 pub(super) struct LinkState {
-    /// In the order in which they are obeyed.
+    /// The rules, in the order they apply.
     rules: Vec<LinkRule>,
     counts: LinkCounts,
     /// How many packets came so far.
     packets: u64,
     /// The number of the latest packet that was sent.
     sent_max: u64,
-    /// When the last of the packets is sent that are kept in order.
+    /// The release time of the last packet that must stay in order.
     last_release_ns: u64,
 }
 
@@ -76,7 +76,7 @@ impl LinkState {
         self.packets
     }
 
-    /// Replaces its rules. One that stays goes on where it was. Returns what the others did.
+    /// Replaces the rules. Unchanged rules keep their state. Returns the removed rules' counters.
     pub fn replace(&mut self, mut fresh: Vec<LinkRule>) -> Vec<(u64, RuleCounts)> {
         let mut retired = Vec::new();
         for old in std::mem::take(&mut self.rules) {
@@ -106,7 +106,7 @@ impl LinkState {
         rule.map(|rule| &mut rule.counts)
     }
 
-    /// Whether a packet that was under way is dropped now.
+    /// Returns whether a cut now drops a packet that was held.
     pub fn cuts(&mut self, frame: &[u8], now_ns: u64) -> bool {
         if self.rules.is_empty() {
             return false;
@@ -114,7 +114,7 @@ impl LinkState {
         self.apply_cuts(Packet::parse(frame).as_ref(), frame, now_ns)
     }
 
-    /// Every cut counts what it drops, also what another drops too.
+    /// Returns whether a cut drops the packet. Every matching cut counts it.
     fn apply_cuts(&mut self, packet: Option<&Packet>, frame: &[u8], now_ns: u64) -> bool {
         let mut is_cut = false;
         for rule in self.rules.iter_mut().take_while(|rule| rule.is_cut()) {
@@ -128,7 +128,7 @@ impl LinkState {
         is_cut
     }
 
-    /// What the rules make of a packet: when it is to be sent, and how often, or why not.
+    /// Applies the rules to a packet. Returns a departure for each copy, or why it is dropped.
     pub fn judge(
         &mut self,
         frame: &mut Cow<'_, [u8]>,
@@ -193,7 +193,7 @@ impl LinkState {
         }
         if let Some(first) = copies.first_mut() {
             if keep_order {
-                // A duplicate comes when it comes, and nothing waits for it.
+                // Only the original stays in order. No packet waits for a duplicate.
                 first.release_ns = first.release_ns.max(self.last_release_ns);
                 self.last_release_ns = first.release_ns;
             }
@@ -204,8 +204,7 @@ impl LinkState {
         Ok(copies)
     }
 
-    /// Counts a packet that was sent, or found no room. Whether one that had come later was sent
-    /// before it.
+    /// Counts a packet as sent or overflowed. Returns whether a later packet overtook it.
     pub fn sent(&mut self, number: u64, copy: u32, found_room: bool) -> bool {
         if !found_room {
             self.counts.overflowed += 1;
@@ -232,7 +231,7 @@ impl LinkState {
     }
 }
 
-/// Counts a packet to which something was done that shows at once.
+/// Counts a decision that takes effect immediately.
 fn count(counts: &mut LinkCounts, decision: Decision) {
     match decision {
         Decision::Refuse => counts.refused += 1,
@@ -243,7 +242,8 @@ fn count(counts: &mut LinkCounts, decision: Decision) {
     }
 }
 
-/// Lets copies wait their turn and takes out those that would wait too long. Whether any waits.
+/// Queues copies behind the rate limit and drops those that would wait too long. Returns whether
+/// any was delayed or dropped.
 fn limit(
     rule: &mut LinkRule,
     copies: &mut Vec<Departure>,
@@ -268,7 +268,7 @@ fn limit(
     held_ns > 0 || copies.len() < before
 }
 
-/// Holds each copy for as long as is drawn for it. Whether that is any time for the packet itself.
+/// Adds a random delay to each copy. Returns whether the original's delay is nonzero.
 fn delay(rule: &mut LinkRule, copies: &mut [Departure]) -> bool {
     let mut own_us = 0;
     for (number, copy) in (0..).zip(copies) {

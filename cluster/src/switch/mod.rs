@@ -1,15 +1,13 @@
-//! The packet switch: it decides for every packet of every directed link.
+//! The packet switch, which applies fault rules to every packet on every directed link.
 //!
-//! One thread reads frames from a packet socket on the switch's end of each cable and writes them to
-//! the cable that the destination's hardware address names. The rules of the links say what becomes
-//! of each; they are replaced as a whole, and once that is done no packet is forwarded any more that
-//! was judged by the old ones. A packet that is held waits in a queue with a time of its own, and
-//! keeps no other waiting.
+//! One thread reads frames from a packet socket on the switch's end of each cable and forwards them
+//! by destination hardware address. Each link's rules decide how its packets are treated. The rules
+//! are replaced atomically, and the old rules judge no packet afterwards. A held packet waits in a
+//! queue with its own release time and blocks no other packet.
 //!
 //! A bulk transfer crosses a virtual cable in frames of up to 64 KiB, unsegmented and without
-//! checksums, as it would between two virtual machines: such a frame counts as one packet. When
-//! packets are to be treated as anything but cut, the hosts are told to cut them up themselves
-//! (`links::segment_on_hosts`).
+//! checksums, as between two virtual machines. Such a frame counts as one packet. For any treatment
+//! other than a cut, the hosts switch to software segmentation (`links::segment_on_hosts`).
 
 use std::os::fd::OwnedFd;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -53,7 +51,7 @@ pub struct Switch {
     thread: Option<JoinHandle<()>>,
 }
 
-/// What the switch's thread works on, and others replace and read.
+/// State shared between the forwarding thread and the callers that set rules and read counters.
 #[derive(Debug)]
 struct Shared {
     sockets: Box<[PortSocket]>,
@@ -69,8 +67,8 @@ struct State {
 }
 
 impl Switch {
-    /// Starts a switch between the cables that end in this namespace, one for each port, given by
-    /// name and number. Every link forwards. Everything is drawn from the seed.
+    /// Starts a switch between the cables that end in this namespace. `ports` has the name and
+    /// number for each. All links forward at first. `seed` determines all random decisions.
     pub(crate) fn start(
         namespace: &OwnedFd,
         ports: &[(&str, u8)],
@@ -106,10 +104,9 @@ impl Switch {
         })
     }
 
-    /// From now on treats packets by these rules, each on these links between ports, and by no
-    /// others.
+    /// Replaces all rules. Links are given as pairs of port indexes.
     pub(crate) fn set_rules(&self, rules: &[Placed<usize>]) {
-        // Sorted out before any packet has to wait for it.
+        // Group the rules before taking the lock, so that packets do not wait for this.
         let ports = self.shared.sockets.len();
         let mut by_link: Vec<Vec<Arc<Rule>>> = vec![Vec::new(); ports * ports];
         for (rule, links) in rules {
@@ -128,12 +125,12 @@ impl Switch {
         });
     }
 
-    /// What became of the packets from one port to another so far.
+    /// Returns the packet counters from one port to another.
     pub(crate) fn counts(&self, from: usize, to: usize) -> LinkCounts {
         self.shared.lock().table.counts(from, to)
     }
 
-    /// What the rules of one fault did so far.
+    /// Returns the counters of one fault's rules.
     pub(crate) fn rule_counts(&self, fault: u64) -> RuleCounts {
         self.shared.lock().table.rule_counts(fault)
     }
@@ -146,8 +143,8 @@ impl Switch {
             .map_or(0, PortSocket::buffer_bytes)
     }
 
-    /// How many packets were lost so far because the switch did not keep up. Those of a socket that
-    /// cannot be asked count from the next time.
+    /// Returns how many packets were lost because the switch fell behind. If a socket's query
+    /// fails, its losses are counted in a later call.
     pub(crate) fn missed(&self) -> u64 {
         let sockets = self.shared.sockets.iter();
         let missed: u64 = sockets.filter_map(|socket| socket.take_missed().ok()).sum();
@@ -157,8 +154,8 @@ impl Switch {
 
 impl Drop for Switch {
     fn drop(&mut self) {
-        // The event is ours and its counter far from full, so this cannot fail; if it did, the
-        // thread would be waited for in vain, so then it is left to itself.
+        // The write should not fail: the event is ours and its counter is far from full. If it
+        // does, skip the join, which would hang.
         if self.stop.write(1).is_ok()
             && let Some(thread) = self.thread.take()
         {
@@ -168,12 +165,12 @@ impl Drop for Switch {
 }
 
 impl Shared {
-    /// A panic cannot have torn what the lock guards worse than a packet lost.
+    /// Ignores poisoning: a panic can at worst have lost a packet.
     fn lock(&self) -> MutexGuard<'_, State> {
         self.state.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Works on the table while no packet is forwarded by anyone else.
+    /// Runs `work` with the table locked, so that no other thread forwards packets.
     fn with_output<T>(&self, work: impl FnOnce(&mut Table, u64, &mut Sending) -> T) -> T {
         let mut state = self.lock();
         let State { table, capture } = &mut *state;
@@ -187,7 +184,7 @@ impl Shared {
         work(table, now_ns, &mut sending)
     }
 
-    /// A frame came in at one port for another.
+    /// Handles a frame that arrived on a link.
     fn offer(&self, link: (usize, usize), frame: &[u8]) {
         self.with_output(|table, now_ns, out| table.offer(link, frame, now_ns, out));
     }
@@ -196,7 +193,7 @@ impl Shared {
         self.with_output(|table, now_ns, out| table.release_due(now_ns, out));
     }
 
-    /// When the next packet is to be released, and what time it is.
+    /// Flushes the capture. Returns the next release time and the current time.
     fn finish_turn(&self) -> (Option<u64>, u64) {
         self.with_output(|table, now_ns, out| {
             if let Some(capture) = &mut out.capture {

@@ -1,12 +1,12 @@
-//! The packets that are held for later, of all links together.
+//! The queue of held packets, shared by all links.
 
 use std::cmp::{Ordering, Reverse};
 use std::collections::BinaryHeap;
 
-/// How many bytes of packets are held at most; what comes on top is dropped and counted.
+/// The queue's capacity. Packets beyond it are dropped and counted.
 const HELD_BYTES_MAX: usize = 64 << 20;
 
-/// What a packet costs besides its bytes.
+/// The memory overhead per packet.
 const HELD_OVERHEAD_BYTES: usize = 128;
 
 /// A packet that is held.
@@ -18,7 +18,7 @@ pub(super) struct Held {
     pub link: usize,
     /// Its number on the link.
     pub number: u64,
-    /// 0 for the packet itself, and so on for duplicates.
+    /// 0 for the original, 1 and up for duplicates.
     pub copy: u32,
     /// The fault that wants others to overtake it.
     pub overtakable: Option<u64>,
@@ -26,8 +26,7 @@ pub(super) struct Held {
     pub frame: Box<[u8]>,
 }
 
-/// A priority queue, first out what is to be sent first; what is to be sent at the same time leaves
-/// in the order in which it came.
+/// A priority queue ordered by release time, then by arrival.
 #[derive(Debug, Default)]
 pub(super) struct Queue {
     heap: BinaryHeap<Reverse<Entry>>,
@@ -70,7 +69,7 @@ impl Queue {
         true
     }
 
-    /// The first packet that is to be sent by now.
+    /// Removes and returns the earliest packet if it is due.
     pub fn pop_due(&mut self, now_ns: u64) -> Option<Held> {
         if self.next_release_ns()? > now_ns {
             return None;
@@ -80,12 +79,12 @@ impl Queue {
         Some(held)
     }
 
-    /// When the next one is to be sent.
+    /// Returns the earliest release time.
     pub fn next_release_ns(&self) -> Option<u64> {
         self.heap.peek().map(|Reverse(entry)| entry.held.release_ns)
     }
 
-    /// Takes out all these, in the order in which they would have been sent.
+    /// Removes and returns all matching packets, in release order.
     pub fn take(&mut self, is_wanted: impl Fn(&Held) -> bool) -> Vec<Held> {
         let all = std::mem::take(&mut self.heap).into_vec();
         let (mut taken, kept): (Vec<_>, Vec<_>) = all

@@ -1,4 +1,4 @@
-//! A rule as one directed link obeys it. Also for other networks of links than the switch's.
+//! The state of a rule on one directed link. Networks other than the switch use it too.
 
 use std::sync::Arc;
 
@@ -9,51 +9,51 @@ use super::frame::Packet;
 
 const NS_PER_MS: u64 = 1_000_000;
 
-/// One rule on one directed link: what it says, and where it stands.
+/// One rule on one directed link, with its state.
 #[derive(Debug, Clone)]
 pub struct LinkRule {
-    /// What it says.
+    /// The rule's definition.
     pub rule: Arc<Rule>,
     chance: Chance,
-    /// When it came into force.
+    /// When it took effect.
     since_ns: u64,
-    /// When the speed limit will have let everything pass that came so far.
+    /// When the rate limit's current backlog will have drained.
     free_at_ns: u64,
-    /// What it did so far.
+    /// Its counters so far.
     pub counts: RuleCounts,
 }
 
-/// What a rule does to one packet. Follows from the rule and the packet's number alone.
+/// A rule's action on one packet. It depends only on the rule and the packet's number.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Decision {
-    /// Nothing.
+    /// Leave it unchanged.
     Pass,
-    /// Drop it, as all others.
+    /// Drop it because the link is cut.
     Cut,
     /// Answer it with a reset.
     Refuse,
     /// Drop it.
     Lose,
-    /// Invert the bit that this chance names.
+    /// Flip one bit.
     Corrupt {
-        /// Which bit.
+        /// A random value that selects the bit.
         chance: u64,
-        /// Whether the checksum is made good again.
+        /// Whether to recompute the checksum.
         repair: bool,
     },
-    /// Send it again so much later.
+    /// Send a duplicate.
     Duplicate {
-        /// How much, in microseconds.
+        /// The duplicate's delay, in microseconds.
         apart_us: u64,
     },
-    /// Let it wait its turn.
+    /// Queue it behind a rate limit.
     Limit {
-        /// The speed.
+        /// The rate.
         kbit_per_s: u64,
-        /// Drop what would wait longer, in milliseconds.
+        /// The longest wait, in milliseconds. Packets that would wait longer are dropped.
         queue_ms: u64,
     },
-    /// Hold it for as long as is drawn for each copy.
+    /// Hold each copy for a random delay.
     Delay,
     /// Hold it and let others go ahead.
     Overtake {
@@ -63,8 +63,8 @@ pub enum Decision {
 }
 
 impl LinkRule {
-    /// A rule that comes into force now on the link between these ports, by numbers of their own,
-    /// with its chances drawn from the seed.
+    /// Creates a rule that takes effect at `now_ns` on the link between these port numbers. `seed`
+    /// determines its random decisions.
     pub fn new(rule: Arc<Rule>, seed: u64, from: u8, to: u8, now_ns: u64) -> Self {
         Self {
             chance: Chance::new(seed, from, to, rule.fault),
@@ -75,14 +75,14 @@ impl LinkRule {
         }
     }
 
-    /// Whether it says the same about its link. What it says about others is not looked at, as that
-    /// would take long where there are many.
+    /// Returns whether both rules treat this link alike. Their link lists are not compared, which
+    /// would be slow with many links.
     pub fn is_same_as(&self, other: &Self) -> bool {
         let said = |rule: &Self| (rule.rule.fault, rule.rule.treatment);
         said(self) == said(other) && self.rule.ports == other.rule.ports
     }
 
-    /// Where it stands among the rules about one packet.
+    /// Returns the sort key for the order in which rules apply to a packet.
     pub fn order(&self) -> (u8, u64) {
         let stage = match self.rule.treatment {
             Treatment::Cut { .. } => 0,
@@ -102,7 +102,7 @@ impl LinkRule {
         matches!(self.rule.treatment, Treatment::Cut { .. })
     }
 
-    /// Whether it holds packets and still lets none overtake another.
+    /// Returns whether it delays packets without reordering them.
     pub fn keeps_order(&self) -> bool {
         matches!(&self.rule.treatment, Treatment::Delay(delays) if delays.keep_order)
     }
@@ -116,7 +116,7 @@ impl LinkRule {
         )
     }
 
-    /// Whether it is about this packet at this moment.
+    /// Returns whether it applies to this packet now.
     pub(super) fn is_about(&self, packet: Option<&Packet>, frame: &[u8], now_ns: u64) -> bool {
         let ports = &self.rule.ports;
         if !ports.is_empty() && !packet.is_some_and(|packet| packet.is_of(ports)) {
@@ -129,7 +129,7 @@ impl LinkRule {
         }
     }
 
-    /// Whether it does something at this moment, where packets have no ports.
+    /// Returns whether it applies now to a packet without ports.
     pub fn is_in_force(&self, now_ns: u64) -> bool {
         self.is_about(None, &[], now_ns)
     }
@@ -141,14 +141,14 @@ impl LinkRule {
         period_ns == 0 || since_ns % period_ns < period_ns.div_ceil(2)
     }
 
-    /// Counts a packet that it is about, and decides what it does to it.
+    /// Counts a matching packet and returns the action for it.
     pub fn decide(&mut self) -> Decision {
         let packet = self.counts.packets;
         self.counts.packets += 1;
         decide(&self.rule.treatment, self.chance, packet)
     }
 
-    /// How long it holds a copy of the packet decided about last.
+    /// Returns the delay for a copy of the packet from the last `decide`.
     pub fn delay_us(&self, copy: u32) -> u64 {
         match &self.rule.treatment {
             Treatment::Delay(delays) => {
@@ -159,8 +159,8 @@ impl LinkRule {
         }
     }
 
-    /// When a packet of this size that could go at `ready_ns` has passed the speed limit; `None`
-    /// where it would wait too long.
+    /// Returns when a packet of this size, ready at `ready_ns`, clears the rate limit. Returns
+    /// `None` if it would wait too long.
     pub fn pass_limit(
         &mut self,
         bytes: usize,
@@ -178,7 +178,7 @@ impl LinkRule {
     }
 }
 
-/// What a treatment does to a packet of this number.
+/// Returns a treatment's action for the packet with this number.
 pub(super) fn decide(treatment: &Treatment, chance: Chance, packet: u64) -> Decision {
     let hits = |draw, permille| chance.hits(draw, packet, permille);
     match *treatment {

@@ -13,8 +13,8 @@ use crate::error::{For, SystemCall};
 use crate::network::Entrance;
 use crate::network::links::switch_interface;
 
-/// What the kernel puts before each frame and wants before each frame: how a frame larger than the
-/// cable's is to be cut up, and whether its checksum is still to be computed (virtio_net.h).
+/// The size of the header before each frame read or written (virtio_net.h). It says how to segment
+/// a frame larger than the MTU, and whether its checksum is still to be computed.
 pub(super) const OFFLOAD_HEADER_BYTES: usize = 10;
 
 /// From linux/if_packet.h.
@@ -54,14 +54,15 @@ impl PortSocket {
         // SAFETY: takes and returns plain numbers. Protocol 0: nothing arrives before it is bound.
         let socket = unsafe { libc::socket(libc::AF_PACKET, kind, 0) };
         let socket = Errno::result(socket).call("open a packet socket")?;
-        // SAFETY: the descriptor was just made and nobody else knows it.
+        // SAFETY: the descriptor was just created and has no other owner.
         let socket = unsafe { OwnedFd::from_raw_fd(socket) };
 
         set_option(&socket, libc::SOL_PACKET, PACKET_VNET_HDR, 1)
             .call("keep frames unsegmented on a packet socket")?;
         set_option(&socket, libc::SOL_PACKET, PACKET_IGNORE_OUTGOING, 1)
             .call("keep a packet socket from hearing itself")?;
-        // Beyond the system's limit where the privilege is real, else up to that limit.
+        // SO_RCVBUFFORCE can exceed the system's limit but needs real privileges. SO_RCVBUF is
+        // capped.
         let room = RECEIVE_BUFFER_BYTES;
         set_option(&socket, libc::SOL_SOCKET, libc::SO_RCVBUFFORCE, room)
             .or_else(|_| set_option(&socket, libc::SOL_SOCKET, libc::SO_RCVBUF, room))
@@ -95,7 +96,7 @@ impl PortSocket {
         }
     }
 
-    /// Sends a frame with its offload header; whether there was room for it.
+    /// Sends a frame with its offload header. Returns whether there was room for it.
     pub fn send(&self, frame: &[u8]) -> bool {
         loop {
             match write(&self.socket, frame) {
@@ -108,7 +109,7 @@ impl PortSocket {
 }
 
 impl PortSocket {
-    /// How many frames found the buffer full or could not be read since this was last asked.
+    /// Returns how many frames overflowed the buffer or were unreadable since the last call.
     pub fn take_missed(&self) -> nix::Result<u64> {
         let mut statistics = libc::tpacket_stats {
             tp_packets: 0,

@@ -1,7 +1,7 @@
-//! What becomes of the packets of each directed link, and what has become of them.
+//! The forwarding decisions and packet counters of all directed links.
 //!
-//! Pure but for the [`Output`]: what is decided follows from the rules, the packets and the times
-//! they came at.
+//! All I/O goes through [`Output`]. Decisions depend only on the rules, the packets and their
+//! arrival times.
 
 use std::collections::BTreeMap;
 
@@ -11,7 +11,7 @@ use super::link::{Departure, Dropped, LinkState};
 use super::queue::{Held, Queue};
 use super::rules::LinkRule;
 
-/// What has become of the packets of one directed link since the switch was started.
+/// The packet counters of one directed link since the switch started.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct LinkCounts {
     /// Forwarded, duplicates included.
@@ -20,7 +20,7 @@ pub struct LinkCounts {
     pub cut: u64,
     /// Answered with a reset instead of forwarded.
     pub refused: u64,
-    /// Dropped by chance.
+    /// Dropped by random loss.
     pub lost: u64,
     /// Sent with a bit inverted.
     pub corrupted: u64,
@@ -36,12 +36,12 @@ pub struct LinkCounts {
     pub overflowed: u64,
 }
 
-/// What the table tells.
+/// Receives the frames that the table forwards or drops.
 pub(super) trait Output {
-    /// Sends a frame to a port; whether there was room for it.
+    /// Sends a frame to a port. Returns whether there was room for it.
     fn send(&mut self, from: usize, to: usize, frame: &[u8]) -> bool;
 
-    /// Told of a frame that is not sent.
+    /// Reports a dropped frame.
     fn dropped(&mut self, from: usize, to: usize, frame: &[u8], why: Dropped);
 }
 
@@ -51,12 +51,12 @@ pub(super) struct Table {
     ports: usize,
     links: Vec<LinkState>,
     queue: Queue,
-    /// What the rules had done that are no more.
+    /// The counters of removed rules, by fault.
     retired: BTreeMap<u64, RuleCounts>,
 }
 
 impl Table {
-    /// No rules, nothing held.
+    /// Creates a table without rules.
     pub fn new(ports: usize) -> Self {
         Self {
             ports,
@@ -66,8 +66,8 @@ impl Table {
         }
     }
 
-    /// Replaces all rules at once. What is held on a link where nothing holds packets any more is
-    /// sent now.
+    /// Replaces all rules at once. Releases the held packets of links that no longer have a rule
+    /// that holds packets.
     pub fn replace(
         &mut self,
         mut rules: impl FnMut(usize, usize) -> Vec<LinkRule>,
@@ -85,8 +85,7 @@ impl Table {
         }
     }
 
-    /// Decides about a packet that came in at one port for another, and sends what is to be sent
-    /// now.
+    /// Applies the rules to an incoming packet, and sends all packets that are due.
     pub fn offer(
         &mut self,
         (from, to): (usize, usize),
@@ -144,19 +143,19 @@ impl Table {
         }
     }
 
-    /// Sends what has been held long enough.
+    /// Sends the held packets that are due.
     pub fn release_due(&mut self, now_ns: u64, out: &mut impl Output) {
         while let Some(held) = self.queue.pop_due(now_ns) {
             self.release(held, now_ns, out);
         }
     }
 
-    /// When the next packet that is held is to be sent.
+    /// Returns the earliest release time of a held packet.
     pub fn next_release_ns(&self) -> Option<u64> {
         self.queue.next_release_ns()
     }
 
-    /// A link that was cut meanwhile drops what was still under way.
+    /// Sends a held packet, or drops it if the link is now cut.
     fn release(&mut self, held: Held, now_ns: u64, out: &mut impl Output) {
         let (from, to) = (held.link / self.ports, held.link % self.ports);
         let link = &mut self.links[held.link];
@@ -176,7 +175,7 @@ impl Table {
         self.links[from * self.ports + to].counts()
     }
 
-    /// What the rules of a fault have done on all links.
+    /// Sums a fault's counters over all links.
     pub fn rule_counts(&self, fault: u64) -> RuleCounts {
         let mut sum = self.retired.get(&fault).copied().unwrap_or_default();
         for counts in self.links.iter().flat_map(|link| link.rule_counts(fault)) {

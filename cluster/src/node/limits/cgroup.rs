@@ -1,9 +1,9 @@
-//! Control groups, v2 or v1 (cgroups(7)), made for one limit of one node and removed with it.
+//! Control groups, v2 or v1 (cgroups(7)). Each lasts as long as one limit on one node.
 //!
-//! In v2 a group has only the controllers that its parent gives to its children
-//! (`cgroup.subtree_control`), and a parent that gives some has no processes itself, unless it is
-//! the root. Where a parent could give a controller and does not, we let it, and take it back with
-//! our last group in it.
+//! In v2 a group has only the controllers enabled in its parent's `cgroup.subtree_control`. A
+//! parent that enables any must have no processes, unless it is the root. If a controller is
+//! available but not enabled, we enable it, and disable it again when we remove our last group
+//! there.
 
 mod sweeping;
 
@@ -22,37 +22,37 @@ use nix::errno::Errno;
 use super::super::processes::Process;
 use crate::error::SystemCall;
 
-/// The environment variable by which the controller in a sandbox is told how its groups are named,
-/// so that whoever is outside can remove what a controller that was killed has left.
+/// The environment variable that gives a sandboxed controller the token for its group names. The
+/// janitor outside uses the token to remove the groups of a killed controller.
 pub(crate) const TOKEN: &str = "WHITEWATER_CGROUPS";
 
-/// How every group of ours begins.
+/// The name prefix of all our groups.
 const PREFIX: &str = "whitewater-";
 
-/// How a group's name ends whose parent gives its children the controller only because of us: what
-/// is to be undone is written down before it is done, for whoever removes the group.
+/// The name suffix of a group for which we enabled the controller in the parent. It records the
+/// undo before the change is made, for any process that later removes the group.
 const GIVEN: &str = "-given";
 
-/// What a group may give, and what it gives, to its children (v2).
+/// The files that list a group's available controllers and those enabled for its children (v2).
 const CAN_GIVE: &str = "cgroup.controllers";
 const GIVES: &str = "cgroup.subtree_control";
 
-/// Processes that are started while others are moved are moved in the next round.
+/// The limit on rounds of moving. Each round catches processes started during the previous one.
 const ROUNDS_MAX: u32 = 10;
 
-/// How long a group may take to be empty.
+/// How long a group may take to become empty.
 const REMOVE_LIMIT: Duration = Duration::from_secs(2);
 
-/// Between two attempts to remove a group.
+/// The interval between attempts to remove a group.
 const REMOVE_POLL: Duration = Duration::from_millis(5);
 
-/// The shortest time for which a quota can be given, in microseconds (kernel: 1 ms).
+/// The kernel's minimum CPU quota (1 ms), in microseconds.
 const QUOTA_US_MIN: u64 = 1_000;
 
-/// The time after which a quota is given anew, unless it would be less than can be given.
+/// The quota period. It is extended if the quota would fall below the minimum.
 const PERIOD_US: u64 = 20_000;
 
-/// What limits.
+/// A cgroup controller.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Controller {
     Cpu,
@@ -65,21 +65,21 @@ enum Version {
     V2,
 }
 
-/// A group of ours.
+/// A cgroup that we created.
 #[derive(Debug)]
 pub(crate) struct Group {
     folder: PathBuf,
-    /// Where its processes come from and go back to.
+    /// The group that its processes come from and return to.
     home: PathBuf,
     version: Version,
 }
 
-/// A group in which one of ours may be made.
+/// A candidate parent for one of our groups.
 #[derive(Debug, Clone, PartialEq, Eq)]
 struct Parent {
     version: Version,
     folder: PathBuf,
-    /// The group that we are in, of the same hierarchy.
+    /// Our own group in the same hierarchy.
     home: PathBuf,
 }
 
@@ -93,7 +93,7 @@ impl Controller {
         }
     }
 
-    /// The file by which it limits.
+    /// Returns the name of the file that sets the limit.
     fn limit_file(self, version: Version) -> &'static str {
         match (self, version) {
             (Controller::Cpu, Version::V1) => "cpu.cfs_quota_us",
@@ -105,11 +105,11 @@ impl Controller {
 }
 
 impl Group {
-    /// Makes a group for a node, below ours or a group above ours, under a name that begins with the
-    /// token of whoever will remove it if we cannot.
+    /// Creates a group for a node under our own group or one of its ancestors. The name includes
+    /// the token of the janitor, which removes the group if we die.
     ///
     /// # Errors
-    /// No group can be made that limits: why the last attempt failed.
+    /// Returns the last attempt's error if no usable group can be created.
     pub fn make(controller: Controller, token: Option<&str>, node: &str) -> io::Result<Self> {
         let token = token.ok_or_else(|| {
             io::Error::other("there is nobody to remove the cgroups of a controller that is killed")
@@ -132,7 +132,7 @@ impl Group {
     }
 
     fn make_in(controller: Controller, parent: Parent, name: &str) -> io::Result<Self> {
-        // Processes can only be moved below groups to which they can be moved (cgroups(7)).
+        // Moving a process needs write access to the common ancestor's `cgroup.procs` (cgroups(7)).
         OpenOptions::new()
             .write(true)
             .open(parent.folder.join("cgroup.procs"))?;
@@ -165,12 +165,12 @@ impl Group {
         }
     }
 
-    /// Whether it is of the new kind, of which a process is in one only, whatever that limits.
+    /// Returns whether this is a v2 group. In v2 a process is in one group for all controllers.
     pub fn is_exclusive(&self) -> bool {
         self.version == Version::V2
     }
 
-    /// How it is called in evidence.
+    /// Returns the mechanism's name for evidence.
     pub fn by(&self) -> &'static str {
         match self.version {
             Version::V1 => "cgroup-v1",
@@ -178,7 +178,7 @@ impl Group {
         }
     }
 
-    /// Gives its processes so many percent of one processor.
+    /// Limits the group to `percent` of one CPU.
     pub fn limit_cpu(&self, percent: u64) -> io::Result<()> {
         let percent = percent.max(1);
         let period_us = PERIOD_US.max(QUOTA_US_MIN * 100 / percent);
@@ -192,18 +192,18 @@ impl Group {
         }
     }
 
-    /// How often its processes were held up because they had used their part.
+    /// Returns how often the group was throttled.
     pub fn throttled(&self) -> io::Result<u64> {
         Ok(field(&self.read("cpu.stat")?, "nr_throttled"))
     }
 
-    /// Lets its processes have so much memory besides what they had before they were its.
+    /// Limits the memory that processes allocate after they join the group.
     pub fn limit_memory(&self, limit_kib: u64) -> io::Result<()> {
         let bytes = limit_kib.saturating_mul(1024).to_string();
         self.write(Controller::Memory.limit_file(self.version), &bytes)
     }
 
-    /// How often memory ran into the limit, and how many processes the kernel ended for it.
+    /// Returns how often the memory limit was hit, and the number of OOM kills.
     pub fn memory_events(&self) -> io::Result<(u64, u64)> {
         match self.version {
             Version::V1 => {
@@ -218,7 +218,7 @@ impl Group {
         }
     }
 
-    /// Moves every process that `processes` finds, those included that are started meanwhile.
+    /// Adds every process that `processes` lists, including any started meanwhile.
     pub fn add_all(&self, processes: impl Fn() -> io::Result<Vec<Process>>) -> io::Result<()> {
         move_all(&self.folder, || {
             let found = processes()?;
@@ -226,7 +226,7 @@ impl Group {
         })
     }
 
-    /// Makes what this command starts a member from its first instruction on.
+    /// Makes the command's child join the group before exec.
     pub fn attach(&self, command: &mut Command) -> io::Result<()> {
         let members = self.members()?;
         let join = move || (&members).write_all(b"0");
@@ -236,7 +236,7 @@ impl Group {
         Ok(())
     }
 
-    /// Who is written here is a member, and what that starts.
+    /// Opens `cgroup.procs`. Writing a pid adds that process and its future children.
     pub fn members(&self) -> io::Result<File> {
         OpenOptions::new()
             .write(true)
@@ -276,7 +276,7 @@ impl Group {
 /// Makes and removes a group for each controller.
 ///
 /// # Errors
-/// What cannot be limited so, and why.
+/// Names the controller that failed, and the cause.
 pub(crate) fn try_all() -> Result<(), SystemCall> {
     for controller in Controller::ALL {
         let about = |error: io::Error| {
@@ -291,7 +291,7 @@ pub(crate) fn try_all() -> Result<(), SystemCall> {
     Ok(())
 }
 
-/// Whether it looks as if a group could be made here.
+/// Returns whether a group can probably be created here.
 pub(crate) fn is_likely() -> bool {
     let likely = |controller| {
         let mut parents = parents(controller).unwrap_or_default().into_iter();
@@ -303,7 +303,7 @@ pub(crate) fn is_likely() -> bool {
     Controller::ALL.into_iter().any(likely)
 }
 
-/// Groups of ours, of any run, in a group.
+/// Lists our groups under `parent`, from any run.
 fn groups_in(parent: &Path) -> impl Iterator<Item = PathBuf> {
     let entries = fs::read_dir(parent).into_iter().flatten().flatten();
     entries
@@ -314,8 +314,8 @@ fn groups_in(parent: &Path) -> impl Iterator<Item = PathBuf> {
         .map(|entry| entry.path())
 }
 
-/// Whether a group gives this controller to its children because of us, as the names of those say;
-/// of any but this one.
+/// Returns whether a child's name, other than `but`, records that we enabled this controller in
+/// `parent`.
 fn has_given(parent: &Path, controller: Controller, but: Option<&Path>) -> bool {
     groups_in(parent).any(|group| {
         let is_other = but.is_none_or(|but| but != group);
@@ -323,33 +323,34 @@ fn has_given(parent: &Path, controller: Controller, but: Option<&Path>) -> bool 
     })
 }
 
-/// The controller that a group of ours has only because we let its parent give it.
+/// Returns the controller that we enabled for this group, according to its name.
 fn given_to(group: &Path) -> Option<Controller> {
     let name = group.file_name()?.to_str()?.strip_suffix(GIVEN)?;
     let of_name = |controller: &Controller| name.ends_with(&format!("-{}", controller.name()));
     Controller::ALL.into_iter().find(of_name)
 }
 
-/// Removes a group of ours, and lets its parent give what it gave before, if this was the last one.
+/// Removes one of our groups. If it was the last to need a controller that we enabled in the
+/// parent, disables that controller.
 fn remove_empty(group: &Path) -> io::Result<()> {
     if let (Some(controller), Some(parent)) = (given_to(group), group.parent())
         && !has_given(parent, controller, Some(group))
         && lists(parent, GIVES, controller)?
     {
-        // Before the name is gone that asks for it.
+        // Do this first, while the group's name still records the undo.
         write(&parent.join(GIVES), &format!("-{}", controller.name()))?;
     }
     fs::remove_dir(group)
 }
 
 impl Parent {
-    /// Whether groups in it have this controller; an error where they cannot.
+    /// Returns whether this controller is enabled for children. Fails if it cannot be.
     fn gives(&self, controller: Controller) -> io::Result<bool> {
         if self.version == Version::V1 {
             return Ok(true);
         }
-        // Where processes are, controllers of threads (cpu) can be given, too, but to nobody who
-        // could have processes then. The root, which alone has no type, is free.
+        // A group with processes can enable threaded controllers (cpu), but its children could then
+        // hold no processes. The root is exempt, and only it lacks `cgroup.type`.
         let is_root = !self.folder.join("cgroup.type").exists();
         if !is_root && !fs::read(self.folder.join("cgroup.procs"))?.is_empty() {
             return Err(io::ErrorKind::ResourceBusy.into());
@@ -372,7 +373,7 @@ fn lists(group: &Path, file: &str, controller: Controller) -> io::Result<bool> {
         .any(|name| name == controller.name()))
 }
 
-/// The groups in which one for this controller may be made, the nearest to ours first.
+/// Returns the candidate parents for this controller, nearest to our own group first.
 fn parents(controller: Controller) -> io::Result<Vec<Parent>> {
     let mounts = fs::read_to_string("/proc/self/mountinfo")?;
     let groups = fs::read_to_string("/proc/self/cgroup")?;
@@ -401,10 +402,10 @@ fn parents_in(controller: Controller, mounts: &str, groups: &str) -> Vec<Parent>
         let Some(own) = own_group(version) else {
             continue;
         };
-        // A mount may show a part only.
+        // A mount may expose only a subtree.
         let below = own.strip_prefix(mount.root.trim_end_matches('/'));
         let below = below.unwrap_or_default().trim_start_matches('/');
-        // By its components, for to join nothing would leave a slash at the end.
+        // Collecting the components drops the trailing slash left by joining an empty path.
         let own: PathBuf = Path::new(mount.point).join(below).components().collect();
         let up = own
             .ancestors()
@@ -415,7 +416,7 @@ fn parents_in(controller: Controller, mounts: &str, groups: &str) -> Vec<Parent>
             home: own.clone(),
         }));
     }
-    // The new before the old, wherever the table has it.
+    // Prefer v2, regardless of mount order.
     parents.sort_by_key(|parent| parent.version == Version::V1);
     parents
 }
@@ -460,7 +461,7 @@ fn move_all(group: &Path, pids: impl Fn() -> io::Result<Vec<i32>>) -> io::Result
         }
         for pid in new {
             match write(&members, &pid.to_string()) {
-                // It has ended.
+                // The process has exited.
                 Err(error) if error.raw_os_error() == Some(libc::ESRCH) => {}
                 outcome => outcome?,
             }
@@ -470,7 +471,7 @@ fn move_all(group: &Path, pids: impl Fn() -> io::Result<Vec<i32>>) -> io::Result
     Ok(())
 }
 
-/// One write, as the files of cgroups want it.
+/// Writes the value in a single call, as cgroup files require.
 fn write(path: &Path, value: &str) -> io::Result<()> {
     File::options()
         .write(true)
@@ -478,7 +479,7 @@ fn write(path: &Path, value: &str) -> io::Result<()> {
         .write_all(value.as_bytes())
 }
 
-/// The number that stands behind a name in a table; 0 where there is none.
+/// Returns the number after `name` in a key-value file, or 0 if there is none.
 fn field(table: &str, name: &str) -> u64 {
     let of_line = |line: &str| line.strip_prefix(name)?.strip_prefix(' ')?.parse().ok();
     table.lines().find_map(of_line).unwrap_or(0)
@@ -490,7 +491,7 @@ mod tests {
 
     #[test]
     fn groups_of_dead_runs_are_swept_and_those_of_living_ones_stay() {
-        // No pid is as large as the first.
+        // 9,999,999 exceeds the largest possible pid.
         let make = |pid: u32| Group::make(Controller::Cpu, Some(&format!("{pid}-0")), "n1");
         let (Ok(dead), Ok(living)) = (make(9_999_999), make(std::process::id())) else {
             return eprintln!("skipped: no cgroup can be made here");
@@ -546,7 +547,7 @@ mod tests {
     fn a_parent_gives_until_the_last_group_that_asked_for_it_is_gone() {
         let parent = tempfile::tempdir().unwrap();
         let parent = parent.path();
-        // As the kernel lists them, but nothing else of it: what a group has is its own affair.
+        // Only the file's format mimics the kernel. These are ordinary folders.
         let gives = || fs::read_to_string(parent.join(GIVES)).unwrap();
         fs::write(parent.join(GIVES), "cpu memory\n").unwrap();
         let groups = ["a-n1-cpu-given", "b-n1-cpu-given", "b-n2-memory"]

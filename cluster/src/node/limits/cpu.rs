@@ -1,5 +1,5 @@
-//! CPU time: a cgroup's quota, or a governor that stops a node's processes when they have had their
-//! part and lets them go on when they are due some more.
+//! Limits CPU time with a cgroup quota or with a governor. A governor stops a node's processes when
+//! they exhaust their share and resumes them when it has refilled.
 
 use std::collections::BTreeMap;
 use std::collections::btree_map::Entry;
@@ -22,30 +22,30 @@ use super::{Gate, Limited, elapsed_ms, number};
 use crate::node::processes::Scope;
 use crate::watched::Watched;
 
-/// Between two looks of a governor at what has been used.
+/// The interval at which a governor samples CPU use.
 const STEP: Duration = Duration::from_millis(2);
 
-/// What was not used for so long is not saved up.
+/// Unused CPU share accumulates for at most this long.
 const SAVING: Duration = Duration::from_millis(20);
 
-/// Between two looks for new processes.
+/// The interval between scans for new processes.
 const SEARCH: Duration = Duration::from_millis(50);
 
-/// A node that has just been started is looked for at every step, for so long.
+/// For this long after a start, the governor scans at every step until it finds a process.
 const SEARCH_AT_START: Duration = Duration::from_millis(500);
 
-/// A part of a processor for a node, from one process to the next.
+/// A node's CPU limit. It persists across restarts.
 #[derive(Debug)]
 pub(crate) struct CpuLimit {
     percent: u64,
     group: Option<Group>,
     since: Instant,
     counts: Arc<Counts>,
-    /// How often the group had been held up before.
+    /// The group's throttle count when this limit was set.
     throttled_before: u64,
 }
 
-/// What governors count.
+/// Counters shared by a limit's governors.
 #[derive(Debug, Default)]
 struct Counts {
     used_ns: AtomicU64,
@@ -53,7 +53,7 @@ struct Counts {
 }
 
 impl CpuLimit {
-    /// Limits the processes there are by a group, this one or a new one, where that can be.
+    /// Creates a limit. If possible, puts the node's processes in `group` or a new cgroup.
     pub fn new(node: &Limited<'_>, percent: u64, group: Option<Group>) -> io::Result<Self> {
         let group = group.or_else(|| Group::make(Controller::Cpu, node.token, node.name).ok());
         let group = group.and_then(|group| {
@@ -63,7 +63,7 @@ impl CpuLimit {
             match limited {
                 Ok(()) => Some(group),
                 Err(_) => {
-                    // The other way is left; what cannot be removed now is swept at the end.
+                    // Fall back to signals. If removal fails, the janitor sweeps the group later.
                     let _ = group.remove();
                     None
                 }
@@ -91,14 +91,14 @@ impl CpuLimit {
         self.group
     }
 
-    /// Makes what this command starts a member of the group.
+    /// Makes the command's child join the group, if there is one.
     pub fn attach(&self, command: &mut Command) -> io::Result<()> {
         self.group
             .as_ref()
             .map_or(Ok(()), |group| group.attach(command))
     }
 
-    /// What there is to say at the beginning.
+    /// Returns the evidence for a newly imposed limit.
     pub fn announcement(&self) -> Value {
         Value::Map(vec![
             ("by".into(), self.by().into()),
@@ -106,7 +106,7 @@ impl CpuLimit {
         ])
     }
 
-    /// What has been used since the beginning, and how often the node was held up.
+    /// Returns the CPU time used and the throttle count since the limit was imposed.
     pub fn shown(&self) -> LimitShown {
         let throttled = match &self.group {
             Some(group) => group
@@ -132,8 +132,8 @@ impl CpuLimit {
         self.group.as_ref().map_or("signals", Group::by)
     }
 
-    /// Governs one life of the node: counts what it uses and, where there is no group, keeps it to
-    /// its part.
+    /// Starts a governor for one life of the node. It measures CPU use, and enforces the limit if
+    /// there is no cgroup.
     pub fn govern(&self, init: Watched, scope: Scope, gate: Arc<Gate>) -> io::Result<Governor> {
         let is_over = Arc::new(AtomicBool::new(false));
         let mut governing = Governing {
@@ -145,7 +145,7 @@ impl CpuLimit {
             known: BTreeMap::new(),
             balance_ns: 0,
         };
-        // What they used before is not counted.
+        // Do not count earlier CPU use.
         governing.find(true);
         let over = Arc::clone(&is_over);
         let thread = thread::Builder::new()
@@ -158,7 +158,7 @@ impl CpuLimit {
     }
 }
 
-/// A thread that governs one life of a node. Dropping it lets the processes go on, but for a pause.
+/// The governor thread for one life of a node. Dropping it resumes the node, unless it is paused.
 #[derive(Debug)]
 pub(crate) struct Governor {
     is_over: Arc<AtomicBool>,
@@ -169,7 +169,7 @@ impl Drop for Governor {
     fn drop(&mut self) {
         self.is_over.store(true, Ordering::Relaxed);
         if let Some(thread) = self.thread.take() {
-            // One that panicked has said so, and the node's end undoes what it did.
+            // A panic has already been printed, and the node's exit undoes the governor's effects.
             let _ = thread.join();
         }
     }
@@ -177,14 +177,14 @@ impl Drop for Governor {
 
 struct Governing {
     percent: u64,
-    /// Where the group, if there is one, is told of its processes.
+    /// The cgroup's `cgroup.procs`, if there is a cgroup.
     members: Option<File>,
     counts: Arc<Counts>,
     scope: Scope,
     gate: Arc<Gate>,
-    /// The processes, with the CPU time each had used when last looked at.
+    /// Each process's CPU time at the last sample.
     known: BTreeMap<Pid, Duration>,
-    /// What may be used now, or if negative, has been used too much: nanoseconds of CPU time.
+    /// The remaining CPU budget in nanoseconds. Negative when overdrawn.
     balance_ns: i64,
 }
 
@@ -204,15 +204,15 @@ impl Governing {
             looked = Instant::now();
             self.settle(passed, used);
         }
-        // Not a life that is over: pids are used again.
+        // Do not signal a node that has exited, since pids are reused.
         if init.status().is_none() {
             self.signal(false);
         }
     }
 
-    /// Finds new processes. What those have used that were `there_before` the limit is their own.
+    /// Finds new processes. With `there_before`, their CPU time so far is not charged.
     fn find(&mut self, there_before: bool) {
-        // What cannot be seen now is looked for again soon.
+        // If listing fails, the next scan retries.
         for process in self.scope.processes().unwrap_or_default() {
             let Entry::Vacant(new) = self.known.entry(process.pid) else {
                 continue;
@@ -220,8 +220,8 @@ impl Governing {
             let used = || cpu_time(process.pid).filter(|_| there_before);
             new.insert(used().unwrap_or_default());
             if let Some(mut members) = self.members.as_ref() {
-                // Whoever started it was in the group, unless the node was just being started when
-                // the limit came. One that has ended needs none.
+                // It inherited the group, unless the limit arrived while the node was starting. The
+                // write fails harmlessly if it has exited.
                 let _ = members.write_all(process.pid.to_string().as_bytes());
             }
         }
@@ -230,7 +230,7 @@ impl Governing {
     fn use_since_last(&mut self) -> Duration {
         let mut used = Duration::ZERO;
         self.known.retain(|pid, before| {
-            // Without a clock it has ended.
+            // A process without a CPU clock has exited.
             let Some(now) = cpu_time(*pid) else {
                 return false;
             };
@@ -257,7 +257,7 @@ impl Governing {
         }
     }
 
-    /// Stops the processes or lets them go on; tells whether that was a change.
+    /// Stops or resumes the processes. Returns whether their state changed.
     fn signal(&self, hold: bool) -> bool {
         let signal = if hold {
             Signal::SIGSTOP
@@ -266,7 +266,7 @@ impl Governing {
         };
         self.gate.govern(hold, || {
             for pid in self.known.keys() {
-                // One that has ended needs none.
+                // The process may have exited.
                 let _ = kill(*pid, signal);
             }
         })
@@ -286,10 +286,10 @@ mod tests {
     use super::*;
     use crate::watched::Watched;
 
-    /// So long may a limit take to show.
+    /// How long a limit may take to be reached.
     const LIMIT: Duration = Duration::from_secs(30);
 
-    /// By a group where one can be made, else by signals; and by signals.
+    /// Runs once with a cgroup, if one can be created, and once with signals.
     #[test]
     fn what_a_node_starts_after_its_limit_came_is_held_up_too() {
         let token = format!("{}-test", std::process::id());

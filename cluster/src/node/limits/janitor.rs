@@ -1,9 +1,8 @@
-//! The janitor: a process that removes the cgroups of a run when whoever makes the run has died.
+//! The janitor: a process that removes a run's cgroups after the run has died.
 //!
-//! Everything else of a run ends with its processes and namespaces. A cgroup is a folder and stays,
-//! so somebody must outlive even `kill -9`. The janitor holds one end of a pipe whose other end is
-//! held by whoever makes the run, and by nobody else. When it closes, the janitor removes what is
-//! left, and ends.
+//! All other resources vanish with the run's processes and namespaces. A cgroup is a folder and
+//! persists, so its cleanup must survive even `kill -9`. The janitor reads a pipe whose write end
+//! only its parent holds. When the pipe closes, it removes the remaining groups and exits.
 
 use std::ffi::OsString;
 use std::io;
@@ -18,16 +17,17 @@ use super::cgroup::{self, TOKEN};
 use crate::error::For;
 use crate::hidden::{StageError, stage_command};
 
-/// Between two looks for groups that are left.
+/// The interval between scans for remaining groups.
 const LOOK: Duration = Duration::from_millis(20);
 
-/// After so long without any there will be none: whoever could make one has been killed by then.
+/// The janitor exits after this long without a group. Any process that could create one is dead by
+/// then.
 const CALM: Duration = Duration::from_millis(500);
 
-/// How long groups may take to be empty.
+/// How long groups may take to become empty.
 const LIMIT: Duration = Duration::from_secs(20);
 
-/// The way to a janitor. Closed by the kernel when this process dies.
+/// A handle to a janitor. The kernel closes its pipe when this process dies.
 #[derive(Debug)]
 pub(crate) struct Janitor {
     token: String,
@@ -35,7 +35,7 @@ pub(crate) struct Janitor {
 }
 
 impl Janitor {
-    /// Starts a janitor, if cgroups can be made here at all. Without one none are made.
+    /// Starts a janitor if cgroups seem available. Without a janitor, no cgroups are created.
     pub fn start() -> Option<Self> {
         if !cgroup::is_likely() {
             return None;
@@ -52,7 +52,7 @@ impl Janitor {
             .spawn()
             .ok()?;
         let line = child.stdin.take()?;
-        // It is waited for when it has ended; should this process end first, its heir does so.
+        // Reap the janitor when it exits. If we exit first, its new parent does.
         let waiting = move || drop(child.wait());
         thread::Builder::new()
             .name("janitor".into())
@@ -61,30 +61,30 @@ impl Janitor {
         Some(Janitor { token, _line: line })
     }
 
-    /// Tells what this command starts how its groups are to be named.
+    /// Passes the token for group names to the command.
     pub fn tell(&self, command: &mut Command) {
         command.env(TOKEN, &self.token);
     }
 
-    /// How groups are to be named.
+    /// Returns the token for group names.
     pub fn token(&self) -> &str {
         &self.token
     }
 }
 
-/// The janitor's work.
+/// Runs the janitor stage.
 pub(crate) fn run(args: &[OsString]) -> Result<u8, StageError> {
     let [token] = args else {
         return Err(StageError::usage("a token"));
     };
     let token = token.to_string_lossy();
-    // Out of the terminal's reach: it must outlive the run.
+    // Detach from the terminal, because the janitor must outlive the run.
     setsid().call("begin a session")?;
     // A CI runner that cancels a job signals every process of it.
     SigSet::from_iter([Signal::SIGTERM, Signal::SIGINT, Signal::SIGHUP])
         .thread_block()
         .call("block signals")?;
-    // Whatever ends the waiting ends the run.
+    // Both end of file and a read error mean that the run is over.
     let _ = io::copy(&mut io::stdin().lock(), &mut io::sink());
     let begin = Instant::now();
     let mut last_seen = begin;

@@ -1,9 +1,9 @@
-//! What the processes of a node may use: a part of a processor, memory, file descriptors.
+//! Resource limits for a node's processes: CPU, memory and file descriptors.
 //!
-//! CPU and memory are limited by a cgroup where this machine lets us make one, v2 or v1. Elsewhere
-//! a thread of ours lets the node run for its part of the time (SIGSTOP and SIGCONT), and memory is
-//! limited by RLIMIT_DATA, as descriptors always are by RLIMIT_NOFILE: soft limits, which everybody
-//! may lower for processes of their own and raise again.
+//! CPU and memory are limited by a cgroup (v2 or v1) if we can create one. Otherwise a thread
+//! throttles the node with SIGSTOP and SIGCONT, and RLIMIT_DATA limits its memory. Descriptors are
+//! always limited by RLIMIT_NOFILE. Both rlimits are soft, so any user can lower and restore them
+//! for their own processes.
 
 use std::io;
 use std::process::Command;
@@ -27,10 +27,10 @@ mod soft;
 pub(super) use cpu::Governor;
 pub(super) use gate::Gate;
 
-/// The limits that stand on a node, from one process to the next.
+/// A node's active limits. This state outlives the node's processes.
 #[derive(Debug, Default)]
 pub(super) struct NodeLimits {
-    /// How cgroups are named; none are made without.
+    /// The token for cgroup names. Without it no cgroups are created.
     token: Option<Arc<str>>,
     cpu: Option<CpuLimit>,
     memory: Option<MemoryLimit>,
@@ -42,7 +42,7 @@ pub(super) struct NodeLimits {
 struct MemoryLimit {
     headroom_kib: u64,
     by: MemoryBy,
-    /// How often the node had ended by itself when it was limited.
+    /// The node's count of unexpected exits when the limit was set.
     ends: u64,
 }
 
@@ -52,14 +52,14 @@ enum MemoryBy {
     Soft(Soft),
 }
 
-/// A node as its limits see it.
+/// The node that a limit applies to.
 pub(super) struct Limited<'a> {
     pub name: &'a str,
-    /// How cgroups are named; none are made without.
+    /// The token for cgroup names. Without it no cgroups are created.
     pub token: Option<&'a str>,
     /// Its processes, while it runs.
     pub scope: Option<&'a Scope>,
-    /// How often it has ended by itself.
+    /// Its count of unexpected exits.
     pub ends: u64,
 }
 
@@ -68,8 +68,8 @@ impl Limited<'_> {
         self.scope.map_or(Ok(Vec::new()), Scope::processes)
     }
 
-    /// The same for another limit than the one of this group: where its processes must not leave
-    /// that group, they are not put into another one.
+    /// Returns a copy for a second limit. If the first limit's `group` is exclusive, the copy has
+    /// no token, so that the processes are not moved out of that group.
     fn but_for(&self, group: Option<&Group>) -> Self {
         let must_stay = group.is_some_and(Group::is_exclusive);
         Limited {
@@ -80,7 +80,7 @@ impl Limited<'_> {
 }
 
 impl NodeLimits {
-    /// None yet.
+    /// Creates an empty set of limits.
     pub fn new(token: Option<Arc<str>>) -> Self {
         NodeLimits {
             token,
@@ -88,7 +88,7 @@ impl NodeLimits {
         }
     }
 
-    /// Lets what this command starts be limited from its first instruction on.
+    /// Puts the command's child in the CPU limit's cgroup, if any, before exec.
     pub fn attach(&self, command: &mut Command) -> io::Result<()> {
         match &self.cpu {
             Some(cpu) => cpu.attach(command),
@@ -96,7 +96,7 @@ impl NodeLimits {
         }
     }
 
-    /// The limit of CPU time that stands, if any: what a new life needs a governor for.
+    /// Returns the active CPU limit, if any. Each new life then needs a governor.
     pub fn cpu(&self) -> Option<&CpuLimit> {
         self.cpu.as_ref()
     }
@@ -131,7 +131,7 @@ impl NodeLimits {
         Ok(shown)
     }
 
-    /// Of the processes there are and those that will descend from them.
+    /// Limits the memory of the current processes and their future descendants.
     fn limit_memory(
         &mut self,
         node: &Limited<'_>,
@@ -156,7 +156,7 @@ impl NodeLimits {
         Ok(shown)
     }
 
-    /// Of the processes there are and those that will descend from them.
+    /// Limits the descriptors of the current processes and their future descendants.
     fn limit_files(&mut self, node: &Limited<'_>, spare: Option<u64>) -> io::Result<LimitShown> {
         let before = self.files.as_ref();
         let mut shown =
@@ -176,8 +176,8 @@ impl NodeLimits {
         Ok(shown)
     }
 
-    /// Limits a resource from now on. For CPU time the old governor must be gone; a new one is to be
-    /// started.
+    /// Sets or lifts a limit. For CPU time, the caller must drop the old governor first and start a
+    /// new one afterwards.
     pub fn limit(
         &mut self,
         node: Limited<'_>,
@@ -251,8 +251,8 @@ impl MemoryLimit {
     }
 }
 
-/// A group with the node's processes in it. What they have already stays charged where it is, so
-/// that the limit is of what they get from now on (with cgroups v1 and v2 alike).
+/// Moves the node's processes into a new memory cgroup. Their existing memory stays charged to the
+/// old group, in both v1 and v2, so the limit covers only new allocations.
 fn memory_group(node: &Limited<'_>, headroom_kib: u64) -> Option<Group> {
     let group = Group::make(Controller::Memory, node.token, node.name).ok()?;
     let limited = group
@@ -261,14 +261,14 @@ fn memory_group(node: &Limited<'_>, headroom_kib: u64) -> Option<Group> {
     match limited {
         Ok(()) => Some(group),
         Err(_) => {
-            // The other way is left; what cannot be removed now is swept at the end.
+            // Fall back to an rlimit. If removal fails, the janitor sweeps the group later.
             let _ = group.remove();
             None
         }
     }
 }
 
-/// A number as evidence has it.
+/// Converts a count to an evidence value.
 fn number(count: u64) -> Value {
     Value::Int(i64::try_from(count).unwrap_or(i64::MAX))
 }

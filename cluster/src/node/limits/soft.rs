@@ -1,4 +1,4 @@
-//! Soft limits (prlimit(2)) of a node's processes: of memory and of file descriptors.
+//! Soft limits (prlimit(2)) on the memory and file descriptors of a node's processes.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
@@ -11,10 +11,10 @@ use nix::unistd::Pid;
 
 use super::{Limited, number};
 
-/// Processes that are started while others are limited are limited in the next round.
+/// The limit on rounds. Each round catches processes started during the previous one.
 const ROUNDS_MAX: u32 = 10;
 
-/// What is limited.
+/// The limited resource.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum SoftLimit {
     /// RLIMIT_DATA: private writable memory (`VmData`), in KiB.
@@ -30,13 +30,13 @@ pub(super) struct Soft {
     amount: u64,
     /// The limit each process had before.
     before: BTreeMap<Pid, u64>,
-    /// How often the node had ended by itself when it was limited.
+    /// The node's count of unexpected exits when the limit was set.
     ends: u64,
 }
 
 impl Soft {
-    /// Limits every process there is to this amount besides what it has. Shown is what each had when
-    /// its limit came to stand: a process that cannot go on may give something back at once.
+    /// Limits each process to its current use plus `amount`. The evidence shows its use when the
+    /// limit took effect, because a starved process may release resources right away.
     pub fn impose(
         limit: SoftLimit,
         node: &Limited<'_>,
@@ -55,7 +55,7 @@ impl Soft {
                 if soft.before.contains_key(&process.pid) {
                     continue;
                 }
-                // One that is ending has no descriptors to list, and needs no limit.
+                // An exiting process has no descriptors to list, and needs no limit.
                 if let Some((old, reading)) = soft.limit.lower(process.pid, amount)? {
                     is_new = true;
                     soft.before.insert(process.pid, old);
@@ -74,7 +74,7 @@ impl Soft {
         self.amount
     }
 
-    /// The limits read back, and whether a process is at its limit or the node has ended.
+    /// Reads the limits back, and reports whether a process is at its limit or the node has exited.
     pub fn shown(&self, node: &Limited<'_>) -> io::Result<LimitShown> {
         let mut readings = Vec::new();
         for process in node.processes()? {
@@ -122,8 +122,8 @@ impl Soft {
         }
     }
 
-    /// Gives every process its old limit back; those started meanwhile, which inherited the limit,
-    /// that of the first.
+    /// Restores each process's old limit. Newer processes, which inherited the lowered limit, get
+    /// the old limit of the first process.
     pub fn lift(self, node: &Limited<'_>) -> io::Result<()> {
         let first = self.before.values().next().copied();
         let mut seen: Vec<Pid> = Vec::new();
@@ -137,7 +137,7 @@ impl Soft {
             if new.is_empty() || self.before.is_empty() {
                 break;
             }
-            // Unless one of those that were limited is left, what there is was started since.
+            // If no limited process is left, the node has restarted since.
             let is_old_life = all
                 .iter()
                 .any(|process| self.before.contains_key(&process.pid));
@@ -153,13 +153,13 @@ impl Soft {
     }
 }
 
-/// What a process has of a resource.
+/// A process's use of a resource.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 struct Use {
     used: u64,
-    /// The least that its limit must be for it to get some more.
+    /// The lowest limit that allows one more allocation.
     next: u64,
-    /// The limit by which it can get as much more as is asked for.
+    /// The limit that leaves the requested amount spare.
     wanted: u64,
 }
 
@@ -179,7 +179,7 @@ impl SoftLimit {
         }
     }
 
-    /// What evidence calls the limit and what is used.
+    /// Returns the evidence keys for the limit and the use.
     fn names(self) -> [&'static str; 2] {
         match self {
             SoftLimit::Data => ["limit_kib", "data_kib"],
@@ -194,7 +194,7 @@ impl SoftLimit {
         }
     }
 
-    /// How much a process uses, and the limit that allows `spare` more; `None` if it is ending.
+    /// Returns a process's use and the limit that allows `spare` more, or `None` if it is exiting.
     fn use_of(self, pid: Pid, spare: u64) -> Option<Use> {
         match self {
             SoftLimit::Data => {
@@ -220,8 +220,8 @@ impl SoftLimit {
         }
     }
 
-    /// Lowers a process's limit so that it can get `spare` more; the limit before, and what the
-    /// process had under the new one.
+    /// Lowers a process's limit to allow only `spare` more. Returns the old limit and a reading
+    /// taken under the new one.
     fn lower(self, pid: Pid, spare: u64) -> io::Result<Option<(u64, Reading)>> {
         let Some(old) = soft_limit(pid, self)? else {
             return Ok(None);
@@ -231,7 +231,7 @@ impl SoftLimit {
             let Some(has) = self.use_of(pid, spare) else {
                 return Ok(None);
             };
-            // What was given back while the limit was set is not to be had again.
+            // If the process released resources meanwhile, lower the limit again.
             if has.wanted >= limit {
                 return Ok(Some((old, Reading { pid, limit, has })));
             }
@@ -245,14 +245,14 @@ impl SoftLimit {
     }
 }
 
-/// The lowest descriptor that is free when this many lower ones have been taken.
+/// Returns the lowest free descriptor after `spare` more have been opened.
 fn nth_free(open: &BTreeSet<u64>, spare: u64) -> u64 {
     let mut free = (0..).filter(|descriptor| !open.contains(descriptor));
     let spare = usize::try_from(spare).unwrap_or(usize::MAX);
     free.nth(spare).unwrap_or(u64::MAX)
 }
 
-/// The open descriptors of a process; `None` when it is ending.
+/// Returns the open descriptors of a process, or `None` if it is exiting.
 fn descriptors(pid: Pid) -> Option<BTreeSet<u64>> {
     let listed = fs::read_dir(format!("/proc/{pid}/fd")).ok()?;
     let numbers = listed.filter_map(|entry| entry.ok()?.file_name().to_str()?.parse().ok());
@@ -260,7 +260,7 @@ fn descriptors(pid: Pid) -> Option<BTreeSet<u64>> {
     (!open.is_empty()).then_some(open)
 }
 
-/// `VmData` from /proc/PID/status (proc_pid_status(5)), in bytes: what RLIMIT_DATA counts.
+/// Parses `VmData`, which RLIMIT_DATA limits, from /proc/PID/status (proc_pid_status(5)) as bytes.
 fn data_bytes(status: &str) -> Option<u64> {
     let line = status
         .lines()
@@ -286,7 +286,7 @@ fn set_soft_limit(pid: Pid, limit: SoftLimit, soft: u64) -> io::Result<bool> {
     Ok(prlimit(pid, limit, Some(new))?.is_some())
 }
 
-/// prlimit(2): the limit before; `None` when the process is gone.
+/// Calls prlimit(2). Returns the previous limit, or `None` if the process is gone.
 fn prlimit(
     pid: Pid,
     limit: SoftLimit,
@@ -297,8 +297,7 @@ fn prlimit(
         rlim_max: 0,
     };
     let new = new.as_ref().map_or(std::ptr::null(), std::ptr::from_ref);
-    // SAFETY: `new` is null or points to a limit that outlives the call, `old` to one that is ours
-    // to write.
+    // SAFETY: `new` is null or points to a limit that outlives the call. `old` is a writable local.
     let done = unsafe { libc::prlimit(pid.as_raw(), limit.number(), new, &raw mut old) };
     match Errno::result(done) {
         Ok(_) => Ok(Some(old)),

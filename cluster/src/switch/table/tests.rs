@@ -1,4 +1,4 @@
-//! The table with frames and times made up, and every frame it sends written down.
+//! Tests the table with synthetic frames and times, recording every frame that it sends.
 
 use std::sync::Arc;
 
@@ -10,7 +10,7 @@ use crate::switch::frame::tests::{opening, udp};
 const PORTS: usize = 3;
 const MS: u64 = 1_000_000;
 
-/// What came out: where to, and the number that the frame's payload says.
+/// The sent frames with their destination ports, and the reasons for drops.
 #[derive(Debug, Default)]
 struct Sent {
     frames: Vec<(usize, Vec<u8>)>,
@@ -31,7 +31,7 @@ impl Output for Sent {
     }
 }
 
-/// A table, what it sent, and the time.
+/// A table with its recorded output and a simulated clock.
 struct Lab {
     table: Table,
     out: Sent,
@@ -89,7 +89,7 @@ impl Lab {
         self.table.release_due(self.now_ns, &mut self.out);
     }
 
-    /// The numbers that arrived at port 1 since this was last asked.
+    /// Returns the numbers that arrived at port 1 since the last call.
     fn arrived(&mut self) -> Vec<u8> {
         let frames = std::mem::take(&mut self.out.frames);
         let numbers = frames.iter().filter(|(to, _)| *to == 1);
@@ -251,11 +251,12 @@ fn a_reordering_holds_some_and_lets_the_others_go_ahead() {
     let counts = lab.rule(1);
     assert_eq!(lab.arrived().len(), 100);
     assert!((15..50).contains(&counts.affected), "{counts:?}");
-    // One that is held among others that are held too is not always overtaken.
+    // A held packet may not be overtaken if its successors are held too.
     assert!(counts.overtaken * 2 > counts.affected && counts.overtaken <= counts.affected);
     assert_eq!(counts.overtaken, lab.link().reordered);
 
-    // Beside a delay that keeps order, those that are held alone lose their place.
+    // Combined with an order-preserving delay, only the packets that reordering holds are
+    // overtaken.
     let mut lab = Lab::with(&[delay(10, 5, true), reorder]);
     lab.send(0..100);
     lab.wait(100);
@@ -333,7 +334,7 @@ fn corruption_inverts_a_bit() {
             "{bits}"
         );
         assert_eq!((lab.link().corrupted, lab.rule(1).affected), (1, 1));
-        // Without payload there is nothing whose checksum could be made good.
+        // Corruption with a repaired checksum needs a payload.
         lab.offer(&udp(b""));
         let expected = 1 + u64::from(checksums == Checksums::Wrong);
         assert_eq!(lab.link().corrupted, expected);
@@ -397,7 +398,7 @@ fn a_rule_that_stays_goes_on_where_it_was() {
     alone.send(0..60);
     let mut beside = Lab::with(&[lose(400)]);
     for number in 0..60 {
-        // Others come and go.
+        // Add and remove a second rule.
         let others = [(1, lose(400)), (2, delay(0, 0, true))];
         beside.set(&others[..1 + usize::from(number % 3 == 0)]);
         beside.send(number..number + 1);

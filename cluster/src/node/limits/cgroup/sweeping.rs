@@ -31,7 +31,7 @@ pub(crate) fn sweep_orphans() -> Vec<PathBuf> {
     groups
 }
 
-/// The test gets each group's name without the prefix.
+/// Lists our groups whose name, without the prefix, satisfies `is_meant`.
 fn groups_named(is_meant: impl Fn(&str) -> bool) -> Vec<PathBuf> {
     let mut groups = Vec::new();
     for parent in Controller::ALL.into_iter().flat_map(parents).flatten() {
