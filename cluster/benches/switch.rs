@@ -1,9 +1,9 @@
-//! What the network costs: TCP over loopback, through the switch without rules and with them, and
+//! Measures network overhead: TCP over loopback, through the switch with and without rules, and
 //! through the kernel's bridge.
 //!
-//! `cargo bench -p cluster` prints, for each, the round trip of 64 bytes there and back, the
-//! throughput of one connection, and how long a partition of five nodes takes to set and to heal.
-//! Medians of several rounds, which alternate so that all see the same machine.
+//! `cargo bench -p cluster` prints the 64-byte round-trip time, the throughput of one connection,
+//! and the time to set and heal a partition of five nodes. Results are medians over several rounds,
+//! interleaved so that all cases see the same machine load.
 
 #![allow(clippy::unwrap_used)]
 
@@ -44,7 +44,7 @@ fn main() -> ExitCode {
     }
 }
 
-/// A network on its own, as it is measured.
+/// One network under test and its measurements.
 struct Row {
     name: &'static str,
     network: Network,
@@ -120,7 +120,7 @@ fn measure() {
     }
 }
 
-/// Rules that are asked about every packet and leave a connection fast.
+/// Returns rules that are evaluated for every packet but keep a connection fast.
 fn rules() -> [(&'static str, Treatment); 3] {
     let cut = Treatment::Cut { flap_period_ms: 0 };
     let lose = Treatment::Lose {
@@ -141,7 +141,7 @@ fn rules() -> [(&'static str, Treatment); 3] {
     ]
 }
 
-/// A treatment of every link between nodes; a cut only of those that are not measured.
+/// Builds a rule for every link between nodes. A cut spares the measured links.
 fn between_all(fault: u64, treatment: Treatment) -> Rule {
     let pairs = NODES
         .iter()
@@ -162,7 +162,7 @@ fn between_all(fault: u64, treatment: Treatment) -> Rule {
     }
 }
 
-/// How long it takes until five nodes are divided, and until they are whole again.
+/// Measures the time to partition five nodes and to heal them.
 fn partitions(row: &Row) {
     let order = NODES.map(Name::from);
     let (mut set_us, mut heal_us) = (Vec::new(), Vec::new());
@@ -218,7 +218,7 @@ impl Path {
         stream
     }
 
-    /// The median time of 64 bytes there and back, in microseconds.
+    /// Returns the median 64-byte round-trip time, in microseconds.
     fn round_trip_us(&self) -> f64 {
         let mut stream = self.connect(|mut stream| {
             let mut buffer = [0; 64];
@@ -232,7 +232,7 @@ impl Path {
             stream.read_exact(&mut [0; 64]).unwrap();
             begin.elapsed().as_secs_f64() * 1e6
         };
-        // Fewer where each takes long: a second's worth is enough.
+        // Limit slow paths to about a second of pings.
         let first = ping();
         let count = PINGS.min((1e6 / first) as usize).max(100);
         median(&mut (0..count).map(|_| ping()).collect::<Vec<_>>())
@@ -242,7 +242,7 @@ impl Path {
         let mut stream = self.connect(|mut stream| {
             let mut buffer = vec![0; CHUNK_BYTES];
             while stream.read(&mut buffer).is_ok_and(|length| length > 0) {}
-            // Tells the sender that all has arrived.
+            // Acknowledge that all data has arrived.
             stream.write_all(&[1]).unwrap();
         });
         let chunk = vec![7; CHUNK_BYTES];

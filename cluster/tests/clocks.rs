@@ -1,4 +1,4 @@
-//! Clocks of running programs, as those programs show them.
+//! Tests clock faults by the times that running programs print.
 
 mod distortions;
 mod processes;
@@ -21,14 +21,14 @@ use histories::Value;
 
 use crate::support::{LIMIT, Started, eventually};
 
-/// What every test of this file moves clocks by: an hour.
+/// The clock offset used by these tests.
 const HOUR_MS: i64 = 3_600_000;
 const HOUR_US: i64 = HOUR_MS * 1000;
 
-/// Two readings of the same clock in a program are not further apart, nor are ours and theirs.
+/// The tolerance between two readings of a clock, within a program or between it and us.
 const CLOSE_US: i64 = 5_000_000;
 
-/// What a program says of its clocks: `name of-day monotonic …`, in microseconds.
+/// A line of clock readings from a program: `name of-day monotonic …`, in microseconds.
 #[derive(Debug, Clone, PartialEq, Eq)]
 struct Report {
     name: String,
@@ -51,7 +51,7 @@ impl Report {
         self.us[1]
     }
 
-    /// How far its clocks are from the truth that it says itself.
+    /// Returns the offsets of its clocks from the true times in the same report.
     fn offsets_us(&self) -> (i64, i64) {
         (self.us[0] - self.us[2], self.us[1] - self.us[3])
     }
@@ -64,9 +64,9 @@ fn reports(started: &Started, node: &str) -> Vec<Report> {
     whole.lines().filter_map(Report::parse).collect()
 }
 
-/// What it says from now on, so many times.
+/// Waits for at least `count` new reports.
 fn next_reports(started: &Started, node: &str, count: usize) -> Vec<Report> {
-    // The one being written now may be of before.
+    // The report being written now may hold an earlier reading.
     let seen = reports(started, node).len() + 2;
     let mut new = Vec::new();
     eventually("the program says what time it is", || {
@@ -121,7 +121,7 @@ fn number(process: &Value, name: &str) -> i64 {
         .unwrap_or_else(|| panic!("no {name} in {process}"))
 }
 
-/// What evidence says of each process.
+/// Returns the per-process entries of the evidence.
 fn processes(evidence: &Value) -> Vec<Value> {
     evidence
         .get("processes")
@@ -131,7 +131,7 @@ fn processes(evidence: &Value) -> Vec<Value> {
         .to_vec()
 }
 
-/// Evidence of one change is exactly so: of each process, a change of its offset.
+/// Asserts that the evidence lists exactly these pids, each with these offsets.
 fn check_evidence(evidence: &Value, pids: &[i32], before_us: i64, after_us: i64) {
     let processes = processes(evidence);
     let changed: Vec<i64> = processes

@@ -1,4 +1,4 @@
-//! Disks that fail below real processes. Each test runs as the controller of a sandbox.
+//! Tests disk faults with real processes. Each test runs as the controller of a sandbox.
 
 use std::fs;
 use std::process::ExitCode;
@@ -48,7 +48,7 @@ fn in_sandbox(name: &str) {
     assert!(status.success(), "{name} ended with {status}");
 }
 
-/// One node with a disk of ours and a shell.
+/// One node with a FUSE disk and a shell.
 struct Node {
     started: Started,
     shell: Shell,
@@ -90,8 +90,8 @@ impl Node {
         self.disks().lift("n1", fault).unwrap()
     }
 
-    /// Waits until the node sleeps in an fsync and its disk has taken notice of that: the kernel wakes
-    /// who serves the disk before the node sleeps, and they sleep again when they have.
+    /// Waits until the node sleeps in an fsync and the disk has seen the request. The kernel wakes
+    /// the FUSE threads before the node sleeps, so they have seen it once they sleep again.
     fn awaits_fsync(&self) {
         let pid = self.cluster().node_pids("n1").unwrap()[0];
         let call = format!("{} ", libc::SYS_fsync);
@@ -103,7 +103,7 @@ impl Node {
         });
     }
 
-    /// Asks for something of which the node dies, and starts it again.
+    /// Sends a command that crashes the node, and waits until the node is dead.
     fn dies_of(&self, command: &str) {
         let number = self.shell.begin(command);
         eventually("the node is dead", || {
@@ -113,7 +113,7 @@ impl Node {
     }
 }
 
-/// Whether no thread of ours that serves a disk is at work.
+/// Returns whether all our FUSE threads are asleep.
 fn disks_sleep() -> bool {
     let threads = fs::read_dir("/proc/self/task").unwrap();
     let stat = |thread: fs::DirEntry| fs::read_to_string(thread.path().join("stat")).ok();
@@ -187,7 +187,7 @@ fn files_are_as_on_any_disk() {
     assert_eq!(shell.ask("read-open t"), "hidden!");
     assert_eq!(shell.ask("links-open t"), "0");
     assert_eq!(shell.ask("list ."), "c e f s");
-    // Over the size of one request, and of one page.
+    // Larger than one request and than one page.
     shell.all(&["fill big 3000000", "close t", "remove f"]);
     assert_eq!(shell.ask("read big").len(), 3_000_000);
 }
@@ -199,7 +199,7 @@ fn a_kill_loses_nothing() {
     node.cluster().kill("n1").unwrap();
     node.restart();
     assert_eq!(node.shell.ask("read d/log"), "kept");
-    // It is still not durable: the kernel that remembers it outlived the process.
+    // The data is still not durable. It survived the kill only in the simulated page cache.
     node.lose_power();
     assert_eq!(node.shell.ask("list ."), "");
 }
@@ -222,14 +222,14 @@ fn power_loss_takes_what_was_not_synced() {
     let files = evidence.get("files").unwrap();
     assert_eq!(number(files, "log"), 5);
     assert_eq!(shell.ask("read log"), "one");
-    // Its name was durable, what was in it was not.
+    // Its name was durable, but its content was not.
     assert_eq!(shell.ask("read b"), "");
     assert_eq!(shell.ask("list ."), "b log");
     // Synchronous writes are durable without an fsync.
     shell.all(&["append log two dsync", "append log three"]);
     node.lose_power();
     assert_eq!(shell.ask("read log"), "onetwo");
-    // Nothing more to lose; a node that is dead can lose what it left.
+    // Nothing is left to lose. A dead node can still lose its unsynced writes.
     assert_eq!(number(&node.lose_power(), "lost_bytes"), 0);
     shell.all(&["append log four"]);
     node.cluster().kill("n1").unwrap();
@@ -251,7 +251,7 @@ fn names_are_durable_by_their_folder() {
         "sync log",
         "sync .",
     ]);
-    // The usual way to replace a file, without the last step.
+    // The usual way to replace a file, without the final directory sync.
     shell.all(&[
         "append log.new new",
         "sync log.new",
@@ -265,7 +265,7 @@ fn names_are_durable_by_their_folder() {
     assert_eq!(shell.ask("list ."), "d gone log");
     assert_eq!(shell.ask("list d"), "x");
     assert_eq!(shell.ask("read log"), "old");
-    // With it.
+    // Now with the directory sync.
     shell.all(&[
         "append log.new new",
         "sync log.new",
@@ -274,11 +274,11 @@ fn names_are_durable_by_their_folder() {
     ]);
     node.lose_power();
     assert_eq!(shell.ask("read log"), "new");
-    // Renamed without syncing what is in it.
+    // Rename without syncing the content.
     shell.all(&["append log.new newer", "rename log.new log", "sync ."]);
     node.lose_power();
     assert_eq!(shell.ask("read log"), "");
-    // A move is in one place or the other, never in none, whichever folder is synced.
+    // A moved file is always in one of the two folders, whichever is synced.
     shell.all(&["mkdir e", "rename log e/log", "sync d", "sync e"]);
     node.lose_power();
     assert_eq!(shell.ask("list ."), "d e gone");
@@ -340,7 +340,7 @@ fn a_crash_comes_at_the_operation_it_was_told() {
         assert_eq!(shell.ask("read log"), expected);
     }
 
-    // One that never fires has no hits.
+    // A rule that never fires has no hits.
     node.impose(6, crash(DiskOperation::Rename, "*", 9, true, Crash::Kill));
     shell.all(&["rename log log2"]);
     assert_eq!(number(&node.lift(6), "hits"), 0);
@@ -388,7 +388,7 @@ fn operations_fail_as_told_and_heal() {
     shell.all(&["append log two"]);
     assert_eq!(number(&node.lift(1), "hits"), 1);
 
-    // Also of what the kernel has read before.
+    // Reads fail even for cached data.
     assert_eq!(shell.ask("read log"), "onetwo");
     node.impose(2, fail(DiskOperation::Read, "log", false));
     node.impose(3, fail(DiskOperation::Fsync, "*", false));
@@ -435,7 +435,7 @@ fn a_full_disk_refuses_what_grows() {
         assert_eq!(shell.ask(command), "ENOSPC", "{command}");
     }
     assert_eq!(shell.ask("free ."), "0");
-    // What takes no more space goes on.
+    // Operations that need no more space still succeed.
     shell.all(&["write log 0 O", "cut log 2", "sync log", "rename log l"]);
     assert_eq!(number(&node.lift(1), "hits"), 6);
     shell.all(&["append l x"]);
@@ -455,7 +455,7 @@ fn an_fsync_takes_its_time_or_hangs() {
     shell.all(&["sync log"]);
     assert!(begin.elapsed().as_millis() >= 300);
     node.lift(1);
-    // Until it is healed, and the disk serves others meanwhile.
+    // The fsync hangs until the fault is healed, without blocking the disk.
     node.impose(2, slow(3_600_000));
     shell.all(&["append log two"]);
     let hangs = shell.begin("sync log");
@@ -463,7 +463,7 @@ fn an_fsync_takes_its_time_or_hangs() {
     assert_eq!(shell.answer(hangs), None);
     assert_eq!(number(&node.lift(2), "hits"), 1);
     eventually("the fsync is done", || shell.answer(hangs).is_some());
-    // A process that hangs in one can be killed, and its power can fail.
+    // A process that hangs in an fsync can be killed, and its power can fail.
     for fault in [4, 5] {
         node.impose(fault, slow(3_600_000));
         shell.all(&["append log x"]);
@@ -522,7 +522,7 @@ fn bits_flip_in_what_the_kernel_remembers_too() {
     assert_eq!(shell.ask("read a"), "aaaa");
     assert_eq!(shell.ask("read b"), "bcbb");
     assert_eq!(shell.ask("read c"), "cc\0\0");
-    // Of a dead node, and of none that matches.
+    // Damage a dead node's file, then try a pattern that matches nothing.
     node.cluster().kill("n1").unwrap();
     node.disks()
         .damage("n1", "a", &[spot(0, 0, Damage::Bit(1))])
@@ -587,9 +587,9 @@ fn an_armed_power_loss_waits_for_something_to_lose() {
     let shell = &node.shell;
     shell.all(&["make log", "sync ."]);
     node.disks().arm_power_loss("n1").unwrap();
-    // Reads and fsyncs of what is durable leave nothing to lose.
+    // Reads and fsyncs of durable data leave nothing to lose.
     shell.all(&["read log", "sync log", "datasync log"]);
-    // The append is done, and nothing is after it.
+    // The first change succeeds, and no request after it.
     let number = shell.begin("spin 1000000");
     let evidence = node.disks().lose_power("n1", 20_000).unwrap();
     shell.forget(number);
@@ -597,7 +597,7 @@ fn an_armed_power_loss_waits_for_something_to_lose() {
     assert_eq!(gone(&evidence).len(), 1);
     assert_eq!(self::number(&evidence, "lost_names"), 1);
     assert_eq!(shell.ask("list ."), "log");
-    // When nothing comes it is cut all the same.
+    // Without an unsynced change, the power is cut after the timeout.
     node.disks().arm_power_loss("n1").unwrap();
     let evidence = node.disks().lose_power("n1", 50).unwrap();
     assert_eq!(self::number(&evidence, "lost_bytes"), 0);

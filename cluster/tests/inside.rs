@@ -1,4 +1,4 @@
-//! What happens inside a sandbox. Each test runs as the controller of one.
+//! Tests that each run as the controller of a sandbox.
 
 use std::fs;
 use std::io::{Read, Write};
@@ -112,7 +112,7 @@ fn the_sandbox_is_furnished() {
         .unwrap();
 }
 
-/// The leaf is left to PID 1 when its parent ends; killed, it must not stay as a zombie.
+/// PID 1 adopts the leaf when its parent exits, and must reap it when it is killed.
 fn orphans_are_reaped() {
     let mut middle = Command::new(OWN)
         .args(["program", "middle"])
@@ -160,7 +160,7 @@ fn nodes_and_clients_talk_through_the_switch() {
             );
         }
     }
-    // More than any frame, so that large frames cross whole and right.
+    // Send more than the largest frame, to check that large frames arrive intact.
     let mut stream = connect(cluster, CLIENTS, "n1");
     let bytes: Vec<u8> = (0..4_000_000_u32).map(|at| ((at * 7) >> 3) as u8).collect();
     let sent = bytes.clone();
@@ -221,7 +221,7 @@ fn a_killed_node_starts_again_on_its_data() {
     let cluster = started.cluster();
     let note = started.folder.path().join("n1/data/note");
     fs::write(&note, "kept").unwrap();
-    // Connections to a killed node keep its port in use, if anything does.
+    // An open connection is the most likely thing to keep a killed node's port in use.
     let _stream = connect(cluster, "n2", "n1");
     for _ in 0..3 {
         let old = cluster.node_pids("n1").unwrap();
@@ -390,7 +390,7 @@ pub fn udp(cluster: &Cluster, on: &str) -> UdpSocket {
     host.run(|| UdpSocket::bind((address, 0))).unwrap().unwrap()
 }
 
-/// Sends a datagram, and finds out whether it arrives.
+/// Sends a datagram and asserts whether it arrives.
 pub fn check_datagram(from: &UdpSocket, to: &UdpSocket, arrives: bool) {
     let address = to.local_addr().unwrap();
     from.send_to(b"datagram", address).unwrap();
@@ -404,7 +404,7 @@ pub fn check_datagram(from: &UdpSocket, to: &UdpSocket, arrives: bool) {
     assert_eq!(received.is_ok(), arrives, "to {address}: {received:?}");
 }
 
-/// What the program itself reads from its clocks and from /proc/uptime, start after start.
+/// Checks the program's own readings of its clocks and /proc/uptime across restarts.
 fn a_node_sees_the_uptime_of_its_own_machine() {
     let started = Started::new(Mode::Sandbox, &["n1"], &["uptime"], &Readiness::Started);
     let cluster = started.cluster();
@@ -435,12 +435,12 @@ fn a_node_sees_the_uptime_of_its_own_machine() {
         let seen_ms = seen(start);
         assert!(seen_ms.iter().all(|ms| near(*ms, uptime_ms)), "{seen_ms:?}");
     }
-    // Its machine goes on while its program is started again.
+    // The simulated uptime continues across an ordinary restart.
     cluster.kill("n1").unwrap();
     cluster.start("n1").unwrap();
     let again_ms = seen(4);
     assert!(again_ms.iter().all(|ms| near(*ms, 5_000)), "{again_ms:?}");
-    // And other clocks are bent from there on.
+    // Distortions are relative to the simulated uptime.
     let frozen = [(1, Distortion::Freeze)];
     let clocks = cluster.clocks().unwrap();
     clocks
@@ -452,7 +452,7 @@ fn a_node_sees_the_uptime_of_its_own_machine() {
     assert!(near(off_us.unsigned_abs() / 1_000, 0), "{healed}");
 }
 
-/// Within what a busy machine may take.
+/// Compares with enough tolerance for a busy machine.
 fn near(shown_ms: u64, asked_ms: u64) -> bool {
     shown_ms.abs_diff(asked_ms) < 60_000
 }

@@ -1,4 +1,4 @@
-//! Nodes that are asked to end, and nodes that get less than they want; in either mode.
+//! Tests graceful termination and resource limits, in both modes.
 
 use std::fs;
 use std::time::{Duration, Instant};
@@ -29,7 +29,7 @@ fn limit(cluster: &Cluster, resource: Resource, amount: Option<u64>) -> LimitSho
     limits.limit("n1", resource, amount).unwrap()
 }
 
-/// Inside a sandbox groups are named for whoever made that.
+/// Inside a sandbox, group names carry the pid of the sandbox's parent.
 fn assert_no_group_is_left() {
     let token = std::env::var("WHITEWATER_CGROUPS").unwrap_or_default();
     let maker = token.split('-').next().and_then(|pid| pid.parse().ok());
@@ -56,7 +56,7 @@ pub fn check_graceful_end(mode: Mode) {
     eventually("it has started again", || {
         started.output("n1").matches("waiting").count() == 2
     });
-    // As soon as it can be asked, which may be too early for its own way to end, not for SIGTERM.
+    // Terminate right after the start. The program may not handle SIGTERM yet, but must receive it.
     for _ in 0..5 {
         cluster.kill("n1").unwrap();
         cluster.start("n1").unwrap();
@@ -98,7 +98,7 @@ fn cpu_time(cluster: &Cluster) -> Duration {
     pids.iter().filter_map(of).sum()
 }
 
-/// What part of one processor the node uses while this long goes by.
+/// Measures the fraction of one CPU that the node uses over `wall`.
 fn part_used(cluster: &Cluster, wall: Duration) -> f64 {
     let (begin, before) = (Instant::now(), cpu_time(cluster));
     std::thread::sleep(wall);
@@ -131,7 +131,7 @@ pub fn check_cpu(mode: Mode) {
         number(evidence, "cpu_ms") * 10 < number(evidence, "wall_ms"),
         "{evidence}"
     );
-    // More in one go than a whole second of five percent would allow.
+    // It must now use far more than five percent.
     let before = cpu_time(cluster);
     eventually("it has all it wants", || {
         let (begin, before) = (Instant::now(), cpu_time(cluster));
@@ -158,7 +158,7 @@ pub fn check_pause_under_quota(mode: Mode) {
         cluster.resume("n1").unwrap();
         eventually("it goes on", || cpu_time(cluster) > used);
     }
-    // Lifted while paused, it stays paused.
+    // Lifting the limit must not resume a paused node.
     cluster.pause("n1").unwrap();
     limit(cluster, Resource::CpuPercent, None);
     let pid = cluster.node_pids("n1").unwrap()[0];
@@ -168,7 +168,7 @@ pub fn check_pause_under_quota(mode: Mode) {
     eventually("it goes on", || cpu_time(cluster) > used);
 }
 
-/// The limit is there before the node is, and again for the node after.
+/// A limit set on a dead node applies from its start, and again after a restart.
 pub fn check_slow_start(mode: Mode) {
     let started = node(mode, "spin", "spinning");
     let cluster = started.cluster();
@@ -197,7 +197,7 @@ pub fn check_files(mode: Mode) {
     let emfile = format!("error {}", nix::errno::Errno::EMFILE as i32);
     let last = || started.output("n1").lines().last().unwrap().to_owned();
 
-    // One more than the program may have open at this moment: it needs one, and gets it.
+    // The program needs one descriptor at a time, so two spare ones are enough.
     let spare = limit(cluster, Resource::SpareFiles, Some(2));
     assert!(!spare.is_reached, "{spare:?}");
     let before = started.output("n1").lines().count();
@@ -206,7 +206,7 @@ pub fn check_files(mode: Mode) {
 
     let lifted = limit(cluster, Resource::SpareFiles, None);
     assert!(!lifted.was_reached, "{lifted:?}");
-    // The file may be open just then, so that its place is free for the next.
+    // Retry: if the file is open when the limit is set, its descriptor remains usable.
     eventually("no file can be opened", || {
         limit(cluster, Resource::SpareFiles, None);
         limit(cluster, Resource::SpareFiles, Some(0));
@@ -223,7 +223,7 @@ pub fn check_files(mode: Mode) {
     );
     eventually("files can be opened again", || last() == "opened");
 
-    // The next process is none of those that were limited.
+    // The limit does not carry over to a restarted node.
     limit(cluster, Resource::SpareFiles, Some(0));
     cluster.kill("n1").unwrap();
     cluster.start("n1").unwrap();
@@ -252,7 +252,7 @@ pub fn check_memory(mode: Mode) {
     let imposed = limit(cluster, Resource::SpareMemoryKib, Some(4096));
     println!("  limited by {}", text(&imposed.evidence, "by"));
     let exit = started.exits.recv_timeout(LIMIT).unwrap();
-    // It cannot go on without: it gives up (SIGABRT), or the kernel ends it (SIGKILL).
+    // Out of memory, it aborts (SIGABRT) or the kernel kills it (SIGKILL).
     let code = exit.status.code().unwrap_or(128 + 9);
     assert!([128 + 6, 128 + 9].contains(&code), "{exit}");
     let lifted = limit(cluster, Resource::SpareMemoryKib, None);

@@ -50,7 +50,7 @@ fn main() -> ExitCode {
     }
 }
 
-/// Runs everything as the user we are, and if that is root, as an ordinary user too.
+/// Runs all tests as the current user and, if that is root, also as an ordinary user.
 fn run_suites(args: &[&str]) -> ExitCode {
     let filters: Vec<&str> = args
         .iter()
@@ -73,8 +73,8 @@ fn run_suites(args: &[&str]) -> ExitCode {
     }
 }
 
-/// Runs this binary again as this user, from a place that everybody may read. Controllers that are
-/// killed cannot clean up after themselves, so temporary files are kept in one place too.
+/// Runs a world-readable copy of this binary as this user. Temporary files go into the same folder,
+/// because killed controllers cannot clean up.
 fn run_suite_as(user: u32, filters: &[&str]) -> bool {
     let folder = tempfile::tempdir().unwrap();
     fs::set_permissions(folder.path(), fs::Permissions::from_mode(0o755)).unwrap();
@@ -94,7 +94,7 @@ fn run_suite_as(user: u32, filters: &[&str]) -> bool {
     suite.status().unwrap().success()
 }
 
-/// Goes on as this user, who can open /dev/fuse, as on most systems everybody can.
+/// Re-executes as this user, with access to /dev/fuse as on most systems.
 fn become_user(user: u32, filters: &[&str]) -> ExitCode {
     if let Err(why) = open_device() {
         println!("user {user} gets no /dev/fuse: {why}");
@@ -104,7 +104,7 @@ fn become_user(user: u32, filters: &[&str]) -> ExitCode {
     panic!("{error}");
 }
 
-/// Puts a device that everybody may open over /dev/fuse, seen by this process and its children only.
+/// Mounts a world-accessible device over /dev/fuse, for this process and its children only.
 fn open_device() -> nix::Result<()> {
     let device = std::env::temp_dir().join("fuse");
     unshare(CloneFlags::CLONE_NEWNS)?;
@@ -132,7 +132,7 @@ fn run_suite(filters: &[&str]) -> ExitCode {
             failed += run_tests("inside", user, inside::TESTS, filters);
             match OpenOptions::new().read(true).write(true).open("/dev/fuse") {
                 Ok(_) => failed += run_tests("disk", user, disk::TESTS, filters),
-                // Which most systems give to everybody, but none must.
+                // Most systems let all users open it, but that is not required.
                 Err(error) => println!("skipped as {user}: disks: cannot open /dev/fuse: {error}"),
             }
         }

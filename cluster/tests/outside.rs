@@ -1,4 +1,4 @@
-//! The sandbox as its parent sees it: exit statuses, Ctrl-C, and what is left after a kill.
+//! Tests the sandbox from its parent: exit statuses, Ctrl-C, and cleanup after a kill.
 
 use std::collections::BTreeSet;
 use std::fs;
@@ -46,7 +46,7 @@ pub const TESTS: &[Test] = &[
     ("the_doctor_says_what_forbids_the_sandbox", refusal),
 ];
 
-/// The variable by which a test finds everything below a process.
+/// The environment variable that marks all descendants of a process.
 const MARK: &str = "CLUSTER_TEST_MARK";
 
 /// The processes of the chain, from the outside in.
@@ -102,7 +102,7 @@ fn kill_by_handle() {
     eventually("all is gone", || !tree.iter().any(Seen::is_there));
 }
 
-/// A controller with a cluster, for ever.
+/// Runs a controller with a cluster until killed.
 fn hold(mode: Mode) -> ExitCode {
     let started = Started::new(mode, &["n1", "n2", "n3"], &["tree"], &Readiness::Started);
     let cluster: &Cluster = started.cluster();
@@ -112,7 +112,7 @@ fn hold(mode: Mode) -> ExitCode {
         });
         assert_eq!(cluster.node_pids(node).unwrap().len(), 2);
     }
-    // Whatever limits them goes with them.
+    // Set limits, so that the tests also cover their cleanup.
     for (node, resource) in [
         ("n1", Resource::CpuPercent),
         ("n2", Resource::SpareMemoryKib),
@@ -158,7 +158,7 @@ fn check_nothing_is_left(victim: Stage) {
         !janitors.iter().any(Seen::is_there)
     });
     let is_held = || {
-        // One that is dead and not yet reaped by the machine's init has a number and no more.
+        // A zombie that the machine's init has not reaped yet holds only its pid.
         let alive = crate::support::all_processes()
             .into_iter()
             .filter(|seen| seen.state != "Z");
@@ -170,7 +170,7 @@ fn check_nothing_is_left(victim: Stage) {
     assert_eq!(interfaces(), devices);
 }
 
-/// While threads are stopped, their registers changed and code is half written.
+/// Kills the controller while threads are stopped, registers modified and code half written.
 fn amid_clocks() {
     for moment in 0..20 {
         let mut child = start_helper("parent-of-clocks");
@@ -188,7 +188,7 @@ fn amid_clocks() {
     }
 }
 
-/// From before the first stage has asked to be tied until after the nodes run.
+/// Kills the parent at times from before the first stage is tied to it until after the nodes run.
 fn any_moment() {
     for moment in 0..40 {
         let mark = format!("{MARK}={}-{moment}", std::process::id());
@@ -206,7 +206,7 @@ fn any_moment() {
     }
 }
 
-/// Everything below a process inherits its environment.
+/// Returns whether any process has this mark in its inherited environment.
 fn is_anyone_marked(mark: &str) -> bool {
     crate::support::all_processes().iter().any(|seen| {
         let environment = fs::read(format!("/proc/{}/environ", seen.pid)).unwrap_or_default();
@@ -273,7 +273,7 @@ fn examination() {
             ability.cause.as_deref().unwrap_or("available")
         );
     }
-    // These are what the sandbox is made of, and the sandbox is available.
+    // The sandbox is available, and it requires these abilities.
     for ability in &abilities[..5] {
         assert!(ability.available, "{ability:?}");
     }
@@ -289,7 +289,7 @@ fn examination() {
     assert_eq!(fuse.available, is_open, "{fuse:?}");
 }
 
-/// In a user namespace of its own a process may forbid itself what a machine forbids.
+/// Simulates a restrictive machine by setting limits inside a new user namespace.
 fn refusal() {
     let mut child = own_command(&["outside", "refused"]).spawn().unwrap();
     assert!(child.wait().unwrap().success());
@@ -339,7 +339,7 @@ fn mounts() -> String {
     fs::read_to_string("/proc/self/mounts").unwrap()
 }
 
-/// The namespaces a process lives in, as far as we may know.
+/// Returns those namespaces of a process that we are allowed to read.
 fn namespaces_of(process: &Seen) -> Vec<String> {
     let link = |kind| fs::read_link(format!("/proc/{}/ns/{kind}", process.pid));
     let links = ["net", "mnt", "pid"].map(link);

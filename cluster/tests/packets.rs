@@ -1,4 +1,4 @@
-//! What the network does to packets, as processes on it see it.
+//! Tests packet faults as processes on the network observe them.
 
 mod capture;
 mod connections;

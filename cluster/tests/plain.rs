@@ -1,4 +1,4 @@
-//! Clusters without a sandbox, and what they still promise.
+//! Tests the guarantees of clusters without a sandbox.
 
 use std::io::{Read, Write};
 use std::net::TcpStream;
@@ -79,7 +79,7 @@ fn serves() {
     assert!(refused.is_err());
 }
 
-/// A stranger on a node's port must not pass for the node.
+/// Another listener on a node's port must not be mistaken for the node.
 fn port_in_use() {
     let first = Started::echo(Mode::Plain, &["n1"]);
     let address = first.cluster().addresses().of("n1").unwrap();
@@ -88,7 +88,7 @@ fn port_in_use() {
     assert!(error.contains(&expected), "{error}");
 }
 
-/// A program that ends by itself leaves an orphan; it must not outlive the node's init.
+/// The orphan of a program that exits must not outlive the node's init.
 fn leftovers() {
     let started = Started::new(Mode::Plain, &["n1"], &["middle"], &Readiness::Started);
     let exit = started.exits.recv_timeout(crate::support::LIMIT).unwrap();

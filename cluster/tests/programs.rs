@@ -1,4 +1,4 @@
-//! What runs as a node in the tests.
+//! The programs that run as nodes in the tests.
 
 use std::io::{Read, Write};
 use std::net::TcpListener;
@@ -84,7 +84,7 @@ fn leaf() -> ExitCode {
     park()
 }
 
-/// Two processes that write without end.
+/// Two processes that write forever.
 #[expect(clippy::zombie_processes, reason = "neither ends by itself")]
 fn count() -> ExitCode {
     let is_child = std::env::var_os("COUNT_CHILD").is_some();
@@ -100,13 +100,13 @@ fn count() -> ExitCode {
     ExitCode::SUCCESS
 }
 
-/// Says for how long its machine has been up, in milliseconds, by every clock there is for that.
+/// Prints the uptime from each source, in milliseconds.
 fn uptime() -> ExitCode {
     println!("{}", read_uptimes_ms().map(|ms| ms.to_string()).join(" "));
     park()
 }
 
-/// `CLOCK_MONOTONIC`, `CLOCK_BOOTTIME`, and what /proc/uptime says.
+/// Reads `CLOCK_MONOTONIC`, `CLOCK_BOOTTIME` and /proc/uptime.
 pub fn read_uptimes_ms() -> [u64; 3] {
     let read = |clock| {
         let time = nix::time::clock_gettime(clock).unwrap();
@@ -121,7 +121,7 @@ pub fn read_uptimes_ms() -> [u64; 3] {
     ]
 }
 
-/// Says what it sees of its surroundings.
+/// Prints its view of the process environment.
 fn look() -> ExitCode {
     let list = |folder: &str| {
         let names = fs::read_dir(folder).unwrap();
@@ -143,7 +143,7 @@ fn look() -> ExitCode {
         processes.cloned().collect::<Vec<_>>().join(" ")
     );
     println!("interfaces {}", crate::support::interfaces().join(" "));
-    // The one besides standard input, output and error is the listing itself.
+    // Exclude the descriptor used for the listing itself.
     println!("descriptors {}", list("/proc/self/fd").len() - 1);
     println!("folder {}", std::env::current_dir().unwrap().display());
     println!("variable {}", std::env::var("GREETING").unwrap_or_default());
@@ -157,7 +157,7 @@ fn look() -> ExitCode {
     park()
 }
 
-/// Complains and gives up.
+/// Prints errors and exits with this code.
 fn fail(code: &str) -> ExitCode {
     for line in 1..=30 {
         eprintln!("complaint {line}");
@@ -165,7 +165,7 @@ fn fail(code: &str) -> ExitCode {
     ExitCode::from(code.parse::<u8>().unwrap())
 }
 
-/// Two threads that use all the processor there is.
+/// Runs two busy-looping threads.
 fn spin() -> ExitCode {
     let spin = || {
         for number in 0_u64.. {
@@ -191,7 +191,7 @@ fn give_back() -> ExitCode {
     }
 }
 
-/// Opens a file again and again, and says whenever whether it can has changed.
+/// Opens a file repeatedly and prints the result whenever it changes.
 fn open() -> ExitCode {
     let mut last = None;
     loop {
@@ -213,12 +213,12 @@ fn open() -> ExitCode {
     }
 }
 
-/// Takes more and more memory, after a while of rest, until there is none.
+/// Gradually allocates memory until it runs out.
 fn allocate() -> ExitCode {
     println!("begin");
     let mut all = Vec::new();
     for _ in 0..100_000 {
-        // Written to, so that it is really had.
+        // Write to the pages so that they become resident.
         all.push(vec![1_u8; 64 << 10]);
         thread::sleep(Duration::from_millis(2));
     }
@@ -226,7 +226,7 @@ fn allocate() -> ExitCode {
     park()
 }
 
-/// Ends in good order on SIGTERM.
+/// Exits cleanly on SIGTERM.
 fn end_when_asked() -> ExitCode {
     let mut asked = nix::sys::signal::SigSet::empty();
     asked.add(nix::sys::signal::Signal::SIGTERM);
@@ -237,7 +237,7 @@ fn end_when_asked() -> ExitCode {
     ExitCode::SUCCESS
 }
 
-/// Hears SIGTERM and goes on.
+/// Logs SIGTERM and keeps running.
 fn refuse_to_end() -> ExitCode {
     let mut asked = nix::sys::signal::SigSet::empty();
     asked.add(nix::sys::signal::Signal::SIGTERM);

@@ -1,7 +1,7 @@
-//! A node that does to its files what a test tells it, one command at a time.
+//! A node that runs file operations for a test, one command at a time.
 //!
-//! Commands and answers are files beside the node's data folder, on the real disk: `cmd.3` is asked,
-//! `out.3` is what came of it.
+//! Commands and results are files beside the node's data folder, on the real disk. For example,
+//! `out.3` holds the result of `cmd.3`.
 
 use std::ffi::OsString;
 use std::fs::{self, File, OpenOptions};
@@ -19,10 +19,10 @@ use nix::sys::statvfs::statvfs;
 
 use crate::support::{LIMIT, eventually};
 
-/// Between two looks for a command.
+/// The polling interval for commands.
 const POLL: Duration = Duration::from_micros(500);
 
-/// The test's side: the folder that has the data folder in it.
+/// The test's side. `folder` is the parent of the data folder.
 pub struct Shell {
     folder: PathBuf,
     next: std::cell::Cell<u64>,
@@ -36,7 +36,7 @@ impl Shell {
         }
     }
 
-    /// Asks without waiting for the answer.
+    /// Sends a command without waiting for the answer.
     pub fn begin(&self, command: &str) -> u64 {
         let number = self.next.get();
         self.next.set(number + 1);
@@ -49,7 +49,7 @@ impl Shell {
         fs::read_to_string(self.folder.join(format!("out.{number}"))).ok()
     }
 
-    /// Asks and gives the answer.
+    /// Sends a command and returns the answer.
     pub fn ask(&self, command: &str) -> String {
         let number = self.begin(command);
         let mut answer = None;
@@ -60,14 +60,14 @@ impl Shell {
         answer.unwrap()
     }
 
-    /// Does each and fails unless all are done.
+    /// Runs each command and asserts that it succeeds.
     pub fn all(&self, commands: &[&str]) {
         for command in commands {
             assert_eq!(self.ask(command), "", "{command}");
         }
     }
 
-    /// The node died of this command: it is not to be done again.
+    /// Marks a command that crashed the node as answered, so that a restart does not repeat it.
     pub fn forget(&self, number: u64) {
         assert_eq!(self.answer(number), None);
         write_whole(&self.folder.join(format!("out.{number}")), "died");
@@ -80,7 +80,7 @@ fn write_whole(path: &Path, text: &str) {
     fs::rename(fresh, path).unwrap();
 }
 
-/// The node's side. What is open stays open under its name.
+/// Runs the node's side. Files from `open` stay open between commands, keyed by name.
 pub fn serve() -> ExitCode {
     let mut number = (0..)
         .find(|number| !Path::new(&format!("../out.{number}")).exists())
@@ -205,7 +205,7 @@ fn obey(words: &[&str], open: &mut Vec<(String, File)>) -> io::Result<String> {
         ["attribute", path] => {
             let (name, value) = (c"user.x", b"y");
             let path = std::ffi::CString::new(*path).unwrap();
-            // SAFETY: texts that end in zero and a buffer of one byte, all alive.
+            // SAFETY: both NUL-terminated strings and the one-byte buffer outlive the call.
             let done = unsafe {
                 libc::setxattr(path.as_ptr(), name.as_ptr(), value.as_ptr().cast(), 1, 0)
             };
@@ -244,8 +244,8 @@ fn map(path: &str, text: &str, how: &str) -> io::Result<()> {
     let file = OpenOptions::new().read(true).write(true).open(path)?;
     let (length, access) = (text.len(), libc::PROT_READ | libc::PROT_WRITE);
     let (nowhere, fd) = (std::ptr::null_mut(), file.as_raw_fd());
-    // SAFETY: a fresh mapping of a file that is as long as what is written; unmapped below, or left
-    // for good.
+    // SAFETY: the mapping is fresh, and the file is as long as the text. The mapping is unmapped
+    // below or leaked.
     let done = unsafe {
         let place = libc::mmap(nowhere, length, access, libc::MAP_SHARED, fd, 0);
         if place == libc::MAP_FAILED {

@@ -1,4 +1,4 @@
-//! What the tests have in common.
+//! Shared test helpers.
 
 use std::ffi::OsString;
 use std::fs;
@@ -24,7 +24,7 @@ pub const OWN: &str = "/proc/self/exe";
 /// Where the nodes of the tests listen.
 pub const PORT: u16 = 7000;
 
-/// Nothing that is waited for takes nearly as long, unless it never comes.
+/// A generous timeout, reached only if the awaited event never happens.
 pub const LIMIT: Duration = Duration::from_secs(30);
 
 /// Does nothing until killed.
@@ -43,7 +43,7 @@ pub fn eventually(what: &str, mut is_true: impl FnMut() -> bool) {
     }
 }
 
-/// A cluster whose nodes all run one of the test programs, and what became of it.
+/// The result of starting a test cluster, with its exit reports and folder.
 pub struct Started {
     pub cluster: Result<Cluster, ClusterError>,
     pub exits: Receiver<NodeExit>,
@@ -145,7 +145,7 @@ impl Started {
             disk_faults,
             one_by_one: false,
             ready_limit_ms: limit.as_millis() as u64,
-            // A test that does not care may have gone on.
+            // The test may have dropped the receiver.
             on_exit: Arc::new(move |exit| drop(sender.lock().unwrap().send(exit))),
         });
         Self {
@@ -195,7 +195,7 @@ pub fn interfaces() -> Vec<String> {
     names
 }
 
-/// A process identified for good: pids are used again.
+/// A process, identified by pid and start time because pids are reused.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Seen {
     pub pid: i32,
@@ -269,7 +269,7 @@ pub fn length(path: &Path) -> u64 {
     fs::metadata(path).unwrap().len()
 }
 
-/// The exit code of a part that panics unless all is well.
+/// Runs `part` and returns success unless it panics.
 pub fn succeed(part: impl FnOnce()) -> ExitCode {
     part();
     ExitCode::SUCCESS
@@ -287,7 +287,7 @@ pub fn own_command(args: &[&str]) -> process::Command {
     command
 }
 
-/// The cgroups there are of a run that this process makes.
+/// Returns the cgroups of runs started by the process `maker`.
 pub fn cgroups(maker: u32) -> Vec<PathBuf> {
     let begin = format!("whitewater-{maker}-");
     let mut found = Vec::new();

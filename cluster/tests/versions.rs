@@ -11,8 +11,8 @@ use histories::Value;
 
 use crate::support::{Started, args};
 
-/// Goal: a node runs what was chosen from its next start on, and the others go on as they were. Method:
-/// the versions are two programs of these tests, told apart by what the kernel says they were started as.
+/// A node runs the chosen version from its next start on, and other nodes are unaffected. The
+/// versions are two test programs, distinguished by their command lines in /proc.
 pub fn check_chosen_version(mode: Mode) {
     let mut started = Started::new(mode, &["n1", "n2"], &["park"], &Readiness::Started);
     let (sender, starts) = channel();

@@ -1,4 +1,4 @@
-//! What programs see of each distortion.
+//! Tests each distortion as programs observe it.
 
 use std::fs;
 use std::path::Path;
@@ -13,8 +13,8 @@ use super::{
 };
 use crate::support::{Started, eventually};
 
-/// Whatever a program is written in and however it is linked: it is an hour ahead, an hour behind,
-/// and right again, and by its vDSO nobody could tell that it ever was not.
+/// Moves the clock an hour ahead, an hour behind and back, for each language and linking mode.
+/// Checks that the vDSO is restored byte for byte.
 pub fn check_programs(mode: Mode) {
     let folder = tempfile::tempdir().unwrap();
     let (languages, commands): (Vec<_>, Vec<_>) = programs(folder.path())
@@ -80,7 +80,7 @@ pub fn each_distortion_is_what_it_says() {
     assert!(!all.windows(2).any(is_back));
 }
 
-/// What the program shows once its clock is distorted in these ways.
+/// Sets the distortions and returns the program's next reports.
 fn change(started: &Started, clock: Clock, distortions: &[(u64, Distortion)]) -> Vec<Report> {
     set(started, "n1", clock, distortions);
     next_reports(started, "n1", 100)
@@ -90,7 +90,7 @@ fn last(reports: &[Report]) -> &Report {
     &reports[reports.len() - 1]
 }
 
-/// Asserts what a clock gains for each true second, from the first report to the last. Clocks are
+/// Asserts a clock's rate relative to true time, from the first report to the last. Clocks are
 /// numbered as in [`Report`].
 fn check_rate(reports: &[Report], shown: usize, truth: usize, expected: f64) {
     let (first, last) = (&reports[0], last(reports));
@@ -147,7 +147,7 @@ fn drift_freeze_and_strobe_show(started: &Started) {
     );
 }
 
-/// All at once add up; a freeze stops them where they are.
+/// Simultaneous offsets add up, and a freeze keeps their sum.
 fn distortions_of_one_clock_add_up(started: &Started) {
     let offsets = [
         (1, Distortion::Offset { ms: HOUR_MS }),
@@ -161,7 +161,7 @@ fn distortions_of_one_clock_add_up(started: &Started) {
     assert!(stopped[0].day_us() - stopped[0].us[2] > HOUR_US + 6_000_000);
 }
 
-/// At the same time, and never back: the time of day stands still meanwhile.
+/// Distorts the monotonic clock, which must never go back, while the time of day stays frozen.
 fn the_other_clock_goes_its_own_way(started: &Started) {
     let day_us = last(&reports(started, "n1")).day_us();
     let drift = [(7, Distortion::Drift { ppm: -500_000 })];

@@ -18,7 +18,7 @@ use super::{
 };
 use crate::support::{LIMIT, OWN, Seen, eventually, states};
 
-/// Children: by fork they have it from their parents, by exec they get it again.
+/// Forked children inherit the distortion. After an exec it is applied again.
 pub fn children_have_the_clocks_of_their_parents() {
     let Some(program) = compile_clock() else {
         return;
@@ -129,7 +129,7 @@ pub fn check_restart(mode: Mode) {
     assert_eq!(exit.status.code(), Some(127));
 }
 
-/// A stopped process is changed and stays stopped; one that is stopped meanwhile is, too.
+/// A process stays stopped after a clock change, whether it was stopped before or during it.
 pub fn a_stopped_node_stays_stopped() {
     let Some(started) = running() else {
         return;
@@ -177,7 +177,7 @@ pub fn a_stopped_node_stays_stopped() {
     next_reports(&started, "n1", 10);
 }
 
-/// Somebody else traces it: refused in words, and nothing is changed.
+/// A process with another tracer gives a clear error and stays unchanged.
 pub fn a_traced_process_is_refused() {
     let Some(started) = running() else {
         return;

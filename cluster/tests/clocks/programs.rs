@@ -1,4 +1,4 @@
-//! The programs whose clocks are moved, and what it takes to run them.
+//! Builds and runs the programs whose clocks are moved.
 
 use std::fs;
 use std::os::unix::fs::PermissionsExt;
@@ -58,15 +58,15 @@ pub fn compile_clock() -> Option<PathBuf> {
     compile("clock", CLOCK_C, &[])
 }
 
-/// A node that runs the program in C and has said what time it is; none where it cannot be compiled.
+/// Starts the C program and waits for its first report. Returns `None` if it cannot be compiled.
 pub fn running() -> Option<Started> {
     let started = start_one(Mode::Sandbox, plain_command(&compile_clock()?, &[]));
     eventually("it runs", || !reports(&started, "n1").is_empty());
     Some(started)
 }
 
-/// A Go program as a user of the compiler builds it. Built before the clocks matter: that takes long
-/// where nothing is in the compiler's cache, which must be ours for users without a home.
+/// Builds a Go program with default options. Do this before timing matters, because a cold cache is
+/// slow. The cache is in our own folder, since the user may have no home.
 pub fn build_go(source: &Path) -> Option<PathBuf> {
     let folder = tempfile::tempdir().unwrap().keep();
     fs::set_permissions(&folder, fs::Permissions::from_mode(0o755)).unwrap();
@@ -85,7 +85,7 @@ pub fn build_go(source: &Path) -> Option<PathBuf> {
     }
 }
 
-/// Says what is not tested. A C compiler is part of every build, so nobody lacks it.
+/// Reports a skipped test. A missing C compiler fails in CI, since every build needs one.
 fn skip<T>(what: &str, why: &str) -> Option<T> {
     println!(
         "  skipped: {what}: {}",
@@ -98,7 +98,7 @@ fn skip<T>(what: &str, why: &str) -> Option<T> {
     None
 }
 
-/// The command of an interpreter that is there and works.
+/// Returns a command for an interpreter, if it is installed and works.
 pub fn interpreter(program: &str, version: &str, arguments: &[&Path]) -> Option<NodeCommand> {
     let mut command = Command::new(program);
     let tried = command
@@ -129,7 +129,7 @@ pub fn plain_command(program: &Path, arguments: &[&str]) -> NodeCommand {
     }
 }
 
-/// What a debugger does.
+/// Attaches to a process as a debugger would.
 pub fn trace(pid: &str) -> ExitCode {
     let nothing = std::ptr::null_mut::<libc::c_void>();
     let pid: libc::pid_t = pid.parse().unwrap();

@@ -1,4 +1,4 @@
-//! Programs that notice nothing but the time, however often their clocks change.
+//! Checks that repeated clock changes affect nothing but the time that a program reads.
 
 use std::process::ExitCode;
 
@@ -24,7 +24,7 @@ pub fn calls_and_signals_are_not_disturbed() {
     check_unharmed(("calls", text), &[], Clock::Monotonic, CHANGES);
 }
 
-/// A program that complains when anything is amiss does not, through so many changes.
+/// Checks that a self-checking program reports no problem during `changes` clock changes.
 fn check_unharmed((name, text): (&str, &str), args: &[&str], clock: Clock, changes: usize) {
     let Some(program) = compile(name, text, &[]) else {
         return;
@@ -70,7 +70,7 @@ fn check_unharmed((name, text): (&str, &str), args: &[&str], clock: Clock, chang
     );
 }
 
-/// A controller that changes clocks without end.
+/// A controller that changes clocks forever.
 pub fn hold() -> ExitCode {
     succeed(|| {
         let Some(program) = compile_clock() else {

@@ -1,4 +1,4 @@
-//! What is written of every frame.
+//! Tests the packet capture.
 
 use std::fs;
 use std::net::Ipv4Addr;
@@ -30,7 +30,7 @@ pub fn a_capture_has_every_frame() {
     network.set_rules(&[rule(1, &n1_to_n2(), CUT)]).unwrap();
     probe.send(2, 100);
     eventually("they are dropped", || network.counts(1).affected == 2);
-    // The address that nobody else sends to.
+    // Only the probe sends to this port.
     let port = probe.to.port();
     let needle = port.to_be_bytes();
     let frames = |bytes: &[u8]| {
@@ -41,7 +41,7 @@ pub fn a_capture_has_every_frame() {
             let Some(block) = bytes.get(at..at + length) else {
                 break;
             };
-            // A frame, with the port where UDP has its destination.
+            // Match packet blocks with this UDP destination port.
             if head[0] == 6 && block.get(28 + 36..28 + 38) == Some(&needle) {
                 let text = String::from_utf8_lossy(block);
                 blocks.push((block[8], text.contains("cut n1 to n2")));
@@ -56,7 +56,7 @@ pub fn a_capture_has_every_frame() {
     let mut expected = vec![(0, false); 3];
     expected.extend([(1, true); 2]);
     assert_eq!(frames(&bytes), expected);
-    // A torn tail costs the torn frame.
+    // A truncated file loses only its last frame.
     assert!(frames(&bytes[..bytes.len() - 5]).len() >= 4);
 
     match Command::new("tcpdump")
@@ -69,7 +69,7 @@ pub fn a_capture_has_every_frame() {
             let text = String::from_utf8_lossy(&output.stdout);
             let said = String::from_utf8_lossy(&output.stderr);
             if said.contains("Couldn't change to") {
-                // It wants to give up privileges that root of a user namespace cannot.
+                // tcpdump tries to drop privileges, which root in a user namespace cannot do.
                 println!("skipped what tcpdump reads: {said}");
                 return;
             }

@@ -1,4 +1,4 @@
-//! TCP connections that are refused, or ended.
+//! Tests refused and reset TCP connections.
 
 use std::io::{ErrorKind, Read, Write};
 use std::net::TcpStream;

@@ -1,4 +1,4 @@
-//! Packets that are corrupted, with checksums that tell or do not.
+//! Tests packet corruption with wrong and with repaired checksums.
 
 use std::fs;
 use std::io::Write;
@@ -27,7 +27,7 @@ fn received_and_damaged(cluster: &Cluster, host: &str) -> (u64, u64) {
     (field("InDatagrams"), field("InErrors"))
 }
 
-/// A megabyte there and back, as it came back.
+/// Sends bytes to the echo server and returns its reply.
 fn echoed(cluster: &Cluster, sent: &[u8]) -> Vec<u8> {
     let mut stream = connect(cluster, "n1", "n2");
     let mut sender = stream.try_clone().unwrap();
@@ -51,7 +51,7 @@ pub fn the_receiver_drops_corrupted_packets() {
         (200 - counts.affected, counts.affected)
     );
 
-    // TCP sends again what was dropped, and nobody gets a wrong byte.
+    // TCP retransmits the dropped segments, so the data arrives intact.
     let network = cluster.network().unwrap();
     network
         .set_rules(&[rule(2, &n1_to_n2(), corrupt(50))])

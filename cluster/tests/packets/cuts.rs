@@ -1,4 +1,4 @@
-//! Links that are cut: which packets that takes, and which not.
+//! Tests which packets a cut drops.
 
 use std::collections::BTreeSet;
 use std::io::{ErrorKind, Read, Write};
@@ -61,7 +61,7 @@ pub fn only_links_that_exist_can_be_cut() {
             let refused = network.set_rules(&[rule(2, &links, CUT)]).unwrap_err();
             assert!(refused.to_string().contains("link"), "{refused}");
         }
-        // A refused table changes nothing: the first cut stands, the second never was.
+        // Rejected rules change nothing: the first cut remains and the second is not applied.
         let (one, two) = (udp(cluster, "n1"), udp(cluster, "n2"));
         check_datagram(&one, &two, false);
         check_datagram(&two, &one, true);
@@ -104,7 +104,8 @@ pub fn every_shape_of_a_partition_cuts_what_it_says() {
     });
 }
 
-/// The links on which a datagram arrived of one sent on each; all others were dropped and counted.
+/// Sends a datagram on each link and returns the links where it arrived. All others must be counted
+/// as dropped.
 fn exchange(sockets: &[(Name, UdpSocket)], dropped: impl Fn() -> u64) -> BTreeSet<Link> {
     let mut sent = 0;
     for (from, sender) in sockets {

@@ -1,4 +1,4 @@
-//! What is sent along a link, and what arrives of it.
+//! Sends datagrams over a link and records their arrival.
 
 use std::net::{SocketAddr, UdpSocket};
 use std::sync::mpsc::{Receiver, channel};
@@ -42,21 +42,21 @@ impl Probe {
         }
     }
 
-    /// Sends so many datagrams of this size, each beginning with its number.
+    /// Sends `count` datagrams of this size, each starting with its number.
     pub fn send(&mut self, count: u32, bytes: usize) {
         for _ in 0..count {
             let mut datagram = self.sent.to_be_bytes().to_vec();
             datagram.resize(bytes, 0x55);
             self.from.send_to(&datagram, self.to).unwrap();
             self.sent += 1;
-            // Not faster than anyone can receive.
+            // Let the receiver keep up.
             if self.sent.is_multiple_of(64) {
                 thread::sleep(Duration::from_millis(1));
             }
         }
     }
 
-    /// The next so many datagrams to arrive, and no more of them come within a while.
+    /// Receives `count` datagrams and asserts that no more arrive shortly after.
     pub fn receive(&self, count: u64) -> Vec<(Instant, Vec<u8>)> {
         let next = |_| self.received.recv_timeout(LIMIT).unwrap();
         let received: Vec<_> = (0..count).map(next).collect();

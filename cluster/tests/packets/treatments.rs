@@ -1,4 +1,4 @@
-//! Packets that are lost, late, doubled, overtaken, or wait for a slow link.
+//! Tests packet loss, delay, duplication, reordering and rate limits.
 
 use std::collections::BTreeSet;
 use std::io::Write;
@@ -81,7 +81,7 @@ pub fn delays_hold_packets_and_nobody_else() {
         (1_600_000, 800_000)
     );
 
-    // What is held when the fault is healed goes on at once.
+    // Healing the fault releases held packets at once.
     network
         .set_rules(&[rule(3, &n1_to_n2(), delays(3_600_000, 0, true))])
         .unwrap();
@@ -90,7 +90,7 @@ pub fn delays_hold_packets_and_nobody_else() {
     network.set_rules(&[]).unwrap();
     assert_eq!(probe.numbers(5), [20, 21, 22, 23, 24]);
 
-    // Connections stand it: a round trip is a delay longer.
+    // TCP still works, and each round trip takes one delay longer.
     network.set_rules(&[slow]).unwrap();
     let begin = Instant::now();
     let mut stream = connect(cluster, "n1", "n2");
@@ -177,7 +177,7 @@ pub fn bulk_transfers_are_real_packets_once_packets_are_treated() {
         let counts = cluster.packet_network().unwrap().counts(&n1_to_n2()[0]);
         counts.unwrap().forwarded
     };
-    // A connection from before is cut up too.
+    // Segmentation also applies to an existing connection.
     let mut stream = connect(cluster, "n1", "n2");
     let mut transfer = || {
         let before = forwarded();
