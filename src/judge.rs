@@ -147,7 +147,19 @@ pub fn judge(
     let (keys, counterexample) = match judgement {
         Some(judgement) => {
             checks.push(judgement.check);
-            (judgement.keys, judgement.counterexample)
+            // The model of sets judges elements, or all sets as one.
+            let is_set = criteria
+                .model
+                .as_ref()
+                .is_some_and(|it| it.kind == ModelKind::Set);
+            (
+                if is_set {
+                    distinct_keys(&operations)
+                } else {
+                    judgement.keys
+                },
+                judgement.counterexample,
+            )
         }
         None if criteria.has_transactions() => (keys_of_transactions(&operations), None),
         None => (distinct_keys(&operations), None),

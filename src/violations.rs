@@ -48,7 +48,11 @@ impl Violations {
             .filter_map(|check| check.findings.as_ref())
             .flat_map(|it| &it.anomalies);
         for anomaly in anomalies.filter(|it| it.is_violation) {
-            if anomaly.key.is_none() || !all.has(anomaly.key.as_ref()) {
+            if anomaly
+                .key
+                .as_ref()
+                .map_or(report.counterexample.is_none(), |key| !all.has(Some(key)))
+            {
                 let operations = witnesses(history, anomaly);
                 let culprit = operations.len().saturating_sub(1);
                 all.found.push(Violation {

@@ -18,16 +18,18 @@ type Test = fn(&Scene<'_>) -> Option<Finding>;
 pub(super) const ALL: [(&str, Test); 16] = [
     ("forgotten-term", forgotten_term),
     ("two-leaders", two_leaders),
-    ("applied-twice", applied_twice),
+    ("applied-twice", |scene| {
+        applied_twice(scene).or_else(|| rewritten(scene))
+    }),
     ("clock-fault", clock_fault),
     ("member-change", member_change),
     ("deposed-leader", deposed_leader),
     ("damaged-data", damaged_data),
     ("power-loss", power_loss),
-    ("diverged-replicas", diverged_replicas),
     ("follower-read", follower_read),
     ("restart", restart),
     ("leader-change", leader_change),
+    ("diverged-replicas", diverged_replicas),
     ("race", race),
     ("node-failure", node_failure),
     ("no-leader", no_leader),
@@ -74,11 +76,6 @@ fn applied_twice(scene: &Scene<'_>) -> Option<Finding> {
     if scene.pattern == Some(Pattern::AppliedTwice) {
         return Some((title("An operation"), Vec::new()));
     }
-    let elements = |value: &Value| match value {
-        Value::Text(text) => text.split_whitespace().map(Value::from).collect(),
-        Value::List(elements) => elements.clone(),
-        _ => vec![value.clone()],
-    };
     let (culprit, mut seen) = (scene.culprit.as_ref()?, HashSet::new());
     let twice = elements(&culprit.output)
         .into_iter()
@@ -95,16 +92,62 @@ fn applied_twice(scene: &Scene<'_>) -> Option<Finding> {
         source.f,
         seconds(source.invoked.time_ns)
     );
-    Some(match &source.path[..] {
-        [] => (title("An update"), vec![fact]),
-        path => (
-            title("A retry"),
-            vec![
-                fact,
-                format!("That request went to {}", path.join(", then ")),
-            ],
-        ),
-    })
+    let title = title(if retry(&source).is_some() {
+        "A retry"
+    } else {
+        "An update"
+    });
+    Some((title, [fact].into_iter().chain(retry(&source)).collect()))
+}
+
+/// A write's value was read, replaced while the write was being retried, and then read again.
+fn rewritten(scene: &Scene<'_>) -> Option<Finding> {
+    let (missed, culprit) = scene.pair()?;
+    let mut writes = scene
+        .operations
+        .iter()
+        .filter(|it| ["write", "put"].contains(&&*it.f));
+    let write =
+        writes.find(|it| shows(culprit, &it.input) && end_ns(it) > missed.invoked.time_ns)?;
+    let seen = scene
+        .operations
+        .iter()
+        .find(|it| shows(it, &write.input) && end_ns(it) < culprit.invoked.time_ns)?;
+    let fact = format!(
+        "The {} of {} had already been read at {}",
+        write.f,
+        write.input,
+        seconds(end_ns(seen))
+    );
+    Some((
+        "A retry was applied twice".to_owned(),
+        vec![fact, retry(write)?],
+    ))
+}
+
+/// Describes a request that reached some node twice. A single redirect is no retry.
+fn retry(operation: &Operation) -> Option<String> {
+    let path = &operation.path;
+    (BTreeSet::from_iter(path).len() < path.len())
+        .then(|| format!("That request went to {}", path.join(", ")))
+}
+
+/// Whether an operation's result has this value.
+fn shows(operation: &Operation, value: &Value) -> bool {
+    let found = elements(&operation.output);
+    !value.is_nil()
+        && elements(value)
+            .iter()
+            .all(|element| found.contains(element))
+}
+
+/// Splits a list, or a text made by appends.
+fn elements(value: &Value) -> Vec<Value> {
+    match value {
+        Value::Text(text) => text.split_whitespace().map(Value::from).collect(),
+        Value::List(elements) => elements.clone(),
+        _ => vec![value.clone()],
+    }
 }
 
 /// The answering node's clock was wrong, and it was either deposed or the only node involved.
@@ -204,7 +247,9 @@ fn power_loss(scene: &Scene<'_>) -> Option<Finding> {
         missed.invoked.time_ns,
         end_ns(culprit),
     );
-    let loss = faults.into_iter().flat_map(losses::of_fault).next()?;
+    let loss = losses::of_fault(decisive(scene, &faults, culprit)?)
+        .into_iter()
+        .next()?;
     Some((
         "An acknowledged update is missing after a power loss".to_owned(),
         vec![format!("Data was {loss}")],
@@ -229,7 +274,10 @@ fn follower_read(scene: &Scene<'_>) -> Option<Finding> {
     let role = scene
         .role(culprit)
         .filter(|role| !role.leads && ["read", "get"].contains(&&*culprit.f))?;
-    (role.term <= scene.role(missed)?.term && !has_new_leader(scene)).then(|| {
+    (role.term <= scene.role(missed)?.term
+        && !has_new_leader(scene)
+        && scene.violated("replicas").is_none())
+    .then(|| {
         (
             "A follower answered a read from an old state".to_owned(),
             Vec::new(),
@@ -264,14 +312,7 @@ fn restart(scene: &Scene<'_>) -> Option<Finding> {
             .is_some_and(|it| it.time_ns >= missed.invoked.time_ns)
             || &*fault.kind == CrashPoint.name()
     });
-    let restarted: BTreeSet<_> = faults.iter().flat_map(|fault| &fault.targets).collect();
-    let of_majority = faults
-        .first()
-        .filter(|_| restarted.len() > scene.nodes() / 2);
-    let fault = faults
-        .iter()
-        .find(|fault| hits(fault, culprit))
-        .or(of_majority)?;
+    let fault = decisive(scene, &faults, culprit)?;
     Some((
         "An acknowledged update is missing after a restart".to_owned(),
         vec![format!("In between came {}", scene.name(fault))],
@@ -294,7 +335,9 @@ fn leader_change(scene: &Scene<'_>) -> Option<Finding> {
 
 /// One node, in one term and with no fault in between, gave two overlapping updates answers that conflict.
 fn race(scene: &Scene<'_>) -> Option<Finding> {
-    let (_, culprit) = scene.pair().filter(|_| is_one_leader(scene))?;
+    let (_, culprit) = scene
+        .pair()
+        .filter(|_| scene.pattern == Some(Pattern::LostUpdate) && is_one_leader(scene))?;
     let is_update = |it: &&Operation| {
         !["read", "get"].contains(&&*it.f) && it.outcome == Outcome::Ok && it.node == culprit.node
     };
@@ -303,7 +346,7 @@ fn race(scene: &Scene<'_>) -> Option<Finding> {
         .windows(2)
         .find(|pair| pair[1].invoked.time_ns < end_ns(pair[0]))?;
     let fact = format!(
-        "A {} and a {} were sent {} apart",
+        "The {} and the {} were sent {} apart",
         pair[0].f,
         pair[1].f,
         span(pair[1].invoked.time_ns - pair[0].invoked.time_ns)
@@ -370,13 +413,33 @@ fn no_recovery(scene: &Scene<'_>) -> Option<Finding> {
         .map(|_| ("The cluster did not recover".to_owned(), Vec::new()))
 }
 
-/// Returns the pair of operations if the first had ended before the culprit began.
+/// Returns the pair of operations if the culprit lacks an update that had ended before it began.
+///
+/// A follower that has diverged shows only its own state, not a loss in the cluster.
 fn lost<'a>(scene: &'a Scene<'_>) -> Option<(&'a Operation, &'a Operation)> {
-    let is_invented =
-        scene.pattern == Some(Pattern::OutOfNowhere) || applied_twice(scene).is_some();
-    scene
-        .pair()
-        .filter(|(missed, culprit)| !is_invented && end_ns(missed) <= culprit.invoked.time_ns)
+    let (missed, culprit) = scene.pair()?;
+    let has_more = scene.pattern == Some(Pattern::OutOfNowhere)
+        || shows(culprit, &missed.input)
+        || applied_twice(scene).is_some();
+    let is_alone =
+        scene.violated("replicas").is_some() && scene.role(culprit).is_some_and(|role| !role.leads);
+    (!has_more && !is_alone && end_ns(missed) <= culprit.invoked.time_ns)
+        .then_some((missed, culprit))
+}
+
+/// Returns a fault that hit the culprit's node, or the latest if they hit a majority together.
+fn decisive<'a>(
+    scene: &Scene<'_>,
+    faults: &[&'a FaultSpan],
+    culprit: &Operation,
+) -> Option<&'a FaultSpan> {
+    let nodes: BTreeSet<_> = faults.iter().flat_map(|fault| &fault.targets).collect();
+    let of_majority = faults.first().filter(|_| nodes.len() > scene.nodes() / 2);
+    faults
+        .iter()
+        .find(|fault| hits(fault, culprit))
+        .or(of_majority)
+        .copied()
 }
 
 fn has_new_leader(scene: &Scene<'_>) -> bool {

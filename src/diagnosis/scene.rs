@@ -53,6 +53,18 @@ impl<'a> Scene<'a> {
             .get(culprit)
             .filter(|it| it.outcome == Outcome::Ok)
             .cloned();
+        let pattern = report
+            .counterexample
+            .as_ref()
+            .and_then(Counterexample::pattern);
+        let missed = culprit.as_ref().and_then(|culprit| {
+            let rival = operations
+                .iter()
+                .rfind(|it| it.f == culprit.f && it.outcome == Outcome::Ok && *it != culprit);
+            rival
+                .filter(|_| pattern == Some(Pattern::LostUpdate))
+                .or_else(|| predecessor(&operations, culprit))
+        });
         let mut faults = history.faults();
         faults.retain(|fault| fault.inject.is_some() && fault.effective != Some(false));
         Scene {
@@ -60,14 +72,8 @@ impl<'a> Scene<'a> {
             report,
             roles: Roles::of(history),
             faults,
-            pattern: report
-                .counterexample
-                .as_ref()
-                .and_then(Counterexample::pattern),
-            missed: culprit
-                .as_ref()
-                .and_then(|culprit| predecessor(&operations, culprit))
-                .cloned(),
+            pattern,
+            missed: missed.cloned(),
             culprit,
             operations,
         }
@@ -150,7 +156,8 @@ impl<'a> Scene<'a> {
 
     /// Describes the two answers that do not fit together.
     pub fn contradiction(&self) -> Option<String> {
-        let culprit = self.culprit.as_ref()?;
+        // A cycle of transactions does not fit into a sentence.
+        let culprit = self.culprit.as_ref().filter(|it| &*it.f != "txn")?;
         let answer = |operation: &Operation| {
             let node = operation.node.as_deref().unwrap_or("a node");
             let role = self.role(operation).map_or_else(String::new, |role| {

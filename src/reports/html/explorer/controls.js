@@ -50,6 +50,7 @@ function showViolation(number) {
   state.violation = violation;
   violations.forEach((it, at) => ($('#violations').children[at].ariaPressed = it === violation));
   const links = [...(violation?.notes ?? [])].filter(([, note]) => note.includes('wrote'));
+  links.sort(([a], [b]) => a - b);
   const link = ([index, note]) => [' ', element('a', `Operation ${index} ${note}.`, { href: `#op-${index}` })];
   $('#violation').replaceChildren(violation ? `${violation.text}.` : '', ...links.flatMap(link));
   const ends = violation?.operations.map((it) => (it.outcome === 'ok' ? it.to : it.from)) ?? [];

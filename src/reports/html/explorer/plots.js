@@ -7,6 +7,7 @@ const NODE_STATES = {
   pause: 'paused', partition: 'cut off',
 };
 const clients = distinct('client');
+const kinds = [...new Set(data.faults.map((fault) => fault.kind))];
 const plots = [
   { canvas: $('#cluster'), tracks: clusterTracks },
   { canvas: $('#clients'), tracks: clientTracks },
@@ -102,17 +103,19 @@ function clusterTracks() {
   const core = state.violation?.operations.slice(-16) ?? [];
   const shown = data.nodes.filter(({ name }, at) => at < 32 || core.some((it) => it.node === name));
   const nodes = shown.map((node) => nodeTrack(node, faults));
-  const kinds = [...new Set(data.faults.map((fault) => fault.kind))];
-  const faultTrack = (kind) => ({
+  return [...core.map((it) => coreTrack(it, nodes)), ...nodes, ...kinds.map(faultTrack)];
+}
+
+function faultTrack(kind) {
+  return {
     label: kind,
     height: 20,
     draw(pen, y) {
-      for (const fault of faults.filter((it) => it.kind === kind)) {
+      for (const fault of data.faults.filter((it) => it.kind === kind)) {
         pen.bar(`f${fault.style}`, fault, y + 1, 17, fault.label);
       }
     },
-  });
-  return [...core.map((it) => coreTrack(it, nodes)), ...nodes, ...kinds.map(faultTrack)];
+  };
 }
 
 // An operation of the counterexample, joined to the node that answered it.
@@ -169,6 +172,7 @@ function clientTracks() {
     { label: 'per second', height: 110, draw: (pen, y) => drawRates(pen, y, buckets) },
     { label: 'latency', height: 110, draw: (pen, y) => drawLatencies(pen, y, buckets) },
     { label: 'longest gap', height: 24, draw: (pen, y) => pen.bar('muted', gap, y + 2, 17, 'no answer') },
+    ...kinds.map(faultTrack),
     ...lanes.map(laneTrack),
   ];
 }
