@@ -97,7 +97,13 @@ impl<'a> Scanner<'a> {
 
     /// In lenient mode, skips a `#` comment if one is next.
     pub fn take_hash_comment(&mut self) -> bool {
+        let follows = |word: &&str| {
+            (1..)
+                .zip(word.bytes())
+                .all(|(at, byte)| self.peek_ahead(at) == Some(byte))
+        };
         let is_next = self.peek() == Some(b'#')
+            && !["#NaN", "#Inf", "#-Inf"].iter().any(follows)
             && matches!(
                 self.peek_ahead(1),
                 Some(b' ' | b'\t' | b'#' | b'!' | b'\r' | b'\n')

@@ -129,6 +129,7 @@ impl From<Availability> for String {
 impl fmt::Display for Availability {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self.ppm {
+            0 => f.write_str("0"),
             1_000_000 => f.write_str("total"),
             ppm => f.write_str(format!("0.{ppm:06}").trim_end_matches('0')),
         }

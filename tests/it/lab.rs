@@ -154,7 +154,7 @@ impl Lab {
             format!(
                 "Port {SSH_PORT}\nListenAddress 0.0.0.0\nHostKey {}\nAuthorizedKeysFile {}\n\
                  PidFile none\nStrictModes no\nUsePAM no\nPermitRootLogin yes\n\
-                 PasswordAuthentication no\nSetEnv TMPDIR={}\n",
+                 Compression no\nPasswordAuthentication no\nSetEnv TMPDIR={}\n",
                 of("host_key"),
                 of("authorized_keys"),
                 text(&tmp)

@@ -10,7 +10,7 @@ use std::thread;
 use std::time::{Duration, Instant};
 
 use nix::errno::Errno;
-use nix::unistd::{Pid, getpid};
+use nix::unistd::Pid;
 
 use super::error::ClockError;
 use super::ptrace::{self, State};
@@ -503,7 +503,7 @@ fn refuse_traced(process: Pid, thread: Pid) -> Result<(), ClockError> {
             .find_map(|line| line.strip_prefix("TracerPid:"));
         match tracer.and_then(|tracer| tracer.trim().parse().ok()) {
             None | Some(0) => return Ok(()),
-            Some(tracer) if tracer != getpid().as_raw() || Instant::now() > deadline => {
+            Some(tracer) if !is_own_thread(tracer) || Instant::now() > deadline => {
                 return Err(ClockError::Traced {
                     pid: process,
                     tracer,
@@ -512,4 +512,10 @@ fn refuse_traced(process: Pid, thread: Pid) -> Result<(), ClockError> {
             Some(_) => thread::sleep(POLL),
         }
     }
+}
+
+/// The kernel names the tracing thread, not its process. One that has just exited may have been ours.
+fn is_own_thread(id: i32) -> bool {
+    fs::metadata(format!("/proc/self/task/{id}")).is_ok()
+        || fs::metadata(format!("/proc/{id}")).is_err()
 }

@@ -58,7 +58,7 @@ pub(super) struct Files {
     pub(super) held_bytes: u64,
     open: HashMap<Ino, Opened>,
     kept_last: u64,
-    kept_bytes: u64,
+    pub(super) kept_bytes: u64,
     /// How often a memory limit forced a writeback.
     pub(super) written_back: u64,
     /// Whether an fsync of any file makes all earlier directory changes durable.
@@ -347,7 +347,7 @@ impl Files {
         self.kept_bytes += self.kept_size(kept);
     }
 
-    fn kept_size(&self, kept: &OsString) -> u64 {
+    pub(super) fn kept_size(&self, kept: &OsString) -> u64 {
         fs::symlink_metadata(self.kept.join(kept)).map_or(0, |facts| facts.len())
     }
 

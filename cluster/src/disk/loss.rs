@@ -149,6 +149,7 @@ impl Files {
 
     fn bring_back(&mut self, at: Name, ino: Ino, kept: std::ffi::OsString) -> Result<(), Errno> {
         let path = self.real_name(at.0, &at.1)?;
+        self.kept_bytes = self.kept_bytes.saturating_sub(self.kept_size(&kept));
         fs::rename(self.kept_path(&kept), path).map_err(errno)?;
         self.tree.remove(&(KEPT, kept));
         self.tree.add(at, ino);

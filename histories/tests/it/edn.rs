@@ -348,3 +348,9 @@ fn truncation_at_every_byte() {
         }
     }
 }
+
+#[test]
+fn a_symbolic_number_is_no_comment() {
+    let history = crate::read("[{:process 0 :type :invoke :value ##NaN :f :write}]", None).unwrap();
+    assert_eq!(history.events.get(0).value, "NaN".into());
+}

@@ -190,6 +190,14 @@ impl Generator for Consumer {
 
     fn observe(&mut self, operation: &Invocation, outcome: &Outcome) {
         let Outcome::Ok(Value::Map(logs)) = outcome else {
+            // A final poll that failed is repeated.
+            if let ("poll", Value::Map(wanted)) = (&*operation.f, &operation.value) {
+                self.open.extend(
+                    wanted
+                        .iter()
+                        .filter_map(|(log, _)| Some(log.as_text()?.to_owned())),
+                );
+            }
             return;
         };
         if &*operation.f != "poll" {
