@@ -192,7 +192,7 @@ mod tests {
     /// The default number of histories to compare.
     const HISTORIES: u64 = 30_000;
 
-    /// `CHECKERS_HISTORIES=10000000 cargo test --release -p checkers all_engines_agree` compares
+    /// `CHECKERS_HISTORIES=10000000 cargo test --release -p checkers all_engines_agree -- --include-ignored` compares
     /// ten million histories. `CHECKERS_SEED` selects another range of seeds.
     #[test]
     #[ignore = "slow"]

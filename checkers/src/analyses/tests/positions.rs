@@ -296,7 +296,7 @@ fn follow(history: &History) -> Option<String> {
 }
 
 /// Returns the seeds to try. To try more, run
-/// `POSITIONS_HISTORIES=100000 cargo test --release -p checkers positions`.
+/// `POSITIONS_HISTORIES=100000 cargo test --release -p checkers positions -- --include-ignored`.
 fn seeds(few: u64) -> std::ops::Range<u64> {
     let wanted = std::env::var("POSITIONS_HISTORIES");
     0..wanted.ok().and_then(|it| it.parse().ok()).unwrap_or(few)

@@ -384,7 +384,7 @@ fn compare(txns: &[Txn], objects: Objects) -> Blamed {
     blamed.map(|model| (model, 1)).collect()
 }
 
-/// `TRANSACTIONS_HISTORIES=1000000 cargo test --release -p checkers transactions` sets the number
+/// `TRANSACTIONS_HISTORIES=1000000 cargo test --release -p checkers transactions -- --include-ignored` sets the number
 /// of random histories of each kind. It also enables larger sizes in the exhaustive test.
 fn wanted() -> Option<u64> {
     std::env::var("TRANSACTIONS_HISTORIES").ok()?.parse().ok()
