@@ -1,5 +1,5 @@
-//! A campaign: one seed after another within a time. Seeds are drawn from the campaign's own, so that
-//! a campaign can be repeated as a whole; each run can be replayed alone.
+//! Campaigns: a series of runs within a time budget. Each run's seed derives from the campaign's
+//! seed, so the whole campaign can be repeated. Each run can also be replayed alone.
 
 mod decks;
 mod experiments;
@@ -22,38 +22,38 @@ use crate::units::ms;
 pub use experiments::Experiments;
 pub use summary::{RunSummary, Summary, render, write};
 
-/// What a run takes besides driving the cluster: start, healing, recovery, final reads, check. A
-/// run begins only when this much more than its duration is left.
+/// The time allowed for start-up, healing, recovery, final reads and the check. A run starts only
+/// if its duration plus this overhead fits the remaining time.
 const OVERHEAD: Duration = Duration::from_secs(10);
 
-/// So many runs, or more, mean as many as fit into the time.
+/// A run count at or above this value means as many runs as fit the time budget.
 pub(crate) const RUNS_UNLIMITED: u64 = 1_000_000;
 
-/// What to run.
+/// The configuration of a campaign.
 #[derive(Debug)]
 pub struct Campaign<'a> {
-    /// What each run is made of; its seed is the campaign's.
+    /// The base plan of each run. Its seed is the campaign's seed.
     pub plan: &'a Plan,
-    /// How many runs at most.
+    /// The maximum number of runs.
     pub runs_max: u64,
-    /// How long all runs may take together, in milliseconds.
+    /// The time budget for all runs, in milliseconds.
     pub time_ms: u64,
-    /// Where the run folders are made.
+    /// The parent of the run folders.
     pub folder: &'a Path,
     /// Keep the folders of valid runs too.
     pub keep_all: bool,
 }
 
-/// How a campaign goes from run to run.
+/// Controls how a campaign varies its runs and when it stops.
 #[derive(Debug, Default)]
 pub struct Course {
-    /// What varies; with none, only the seed does.
+    /// Varies the plan between runs. If `None`, only the seed varies.
     pub experiments: Option<Experiments>,
-    /// End after the first run with a violation.
+    /// Stop after the first run with a violation.
     pub fail_fast: bool,
 }
 
-/// Why a campaign could not go on.
+/// An error that stops a campaign.
 #[derive(Debug, thiserror::Error)]
 pub enum CampaignError {
     /// A run's plan could not be made.
@@ -64,10 +64,10 @@ pub enum CampaignError {
     Store(#[from] StoreError),
 }
 
-/// Runs one seed after another until there were enough, the time is over, or the user wants an end.
+/// Runs a campaign until it reaches its run or time limit, or is interrupted.
 ///
 /// # Errors
-/// When a run cannot even begin; what was found until then stands in the run folders.
+/// Fails if a run cannot start. Earlier findings remain in the run folders.
 pub fn run(
     campaign: &Campaign<'_>,
     interrupt: &Interrupt,
@@ -79,8 +79,8 @@ pub fn run(
     error.map_or(Ok(summary), Err)
 }
 
-/// The same, with a course of its own. `told` gets the summary so far after each run. A run that cannot begin is
-/// the last: it stands in the summary, and its error beside it.
+/// Like `run`, but follows `course` and calls `told` with the summary after each run. If a run
+/// cannot start, the campaign stops, adds that run to the summary and returns its error too.
 pub fn run_course(
     campaign: &Campaign<'_>,
     mut course: Course,
@@ -119,7 +119,7 @@ pub fn run_course(
     (summary, error)
 }
 
-/// How much time must be left for a run to begin.
+/// Returns the remaining time needed to start a run of this plan.
 fn needed_ms(plan: &Plan) -> u64 {
     // The last scenario is played to its end.
     let overrun_ms = if plan.scenes().is_empty() {
@@ -143,7 +143,7 @@ impl Course {
         }
     }
 
-    /// Makes one run, and adds the kinds of faults that it exercised.
+    /// Executes one run and adds its exercised fault kinds to `exercised`.
     fn make(
         &mut self,
         campaign: &Campaign<'_>,

@@ -7,7 +7,7 @@ use std::time::{Duration, SystemTime};
 
 use serde_json::Value as Json;
 
-/// The file in which a run under way keeps its progress line.
+/// The file that holds an active run's progress line.
 pub(crate) const PROGRESS_FILE: &str = "progress.txt";
 /// A run whose progress is older than this was killed.
 const PROGRESS_AGE_MAX: Duration = Duration::from_secs(60);
@@ -30,7 +30,7 @@ pub(crate) struct Entry {
     pub path: PathBuf,
     /// In the order of [`FIELDS`].
     pub fields: [String; 8],
-    /// Why it is not valid, or where it stands if it is running.
+    /// The reason for the verdict, or the progress line of an active run.
     pub reason: Option<String>,
 }
 
@@ -97,7 +97,7 @@ impl Entry {
     }
 }
 
-/// Keeps the entries that have all these values, sorted by a field and then newest first.
+/// Returns the entries that match all filters, sorted by `sort` and then newest first.
 pub(crate) fn select(mut entries: Vec<Entry>, filters: &[(&str, &str)], sort: &str) -> Vec<Entry> {
     let has =
         |field: &str, wanted: &str| field == wanted || field.split(',').any(|it| it == wanted);

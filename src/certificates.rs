@@ -1,4 +1,4 @@
-//! Certificates as files: JSON lines, the header first, then the order of one key a line.
+//! Certificate files: JSON lines with a header, then one line with each key's linearization order.
 
 use std::ffi::OsString;
 use std::fs::{self, File};
@@ -12,7 +12,7 @@ use checkers::certificate::{
 use histories::Operations;
 use serde::de::DeserializeOwned;
 
-/// What a line may be long apart from the operations in it, in bytes: its key.
+/// The bytes allowed per line for the key, in addition to the operations.
 const KEY_BYTES_MAX: u64 = 64 << 20;
 /// One operation in a line, in bytes: 20 digits, a comma, and perhaps a space.
 const OPERATION_BYTES_MAX: u64 = 22;
@@ -20,47 +20,47 @@ const OPERATION_BYTES_MAX: u64 = 22;
 /// Why a certificate cannot be written or read.
 #[derive(Debug, thiserror::Error)]
 pub enum FileError {
-    /// The file system refused.
+    /// An I/O operation failed.
     #[error("failed to {action} {}: {source}", path.display())]
     Io {
-        /// What was tried.
+        /// The attempted action.
         action: &'static str,
-        /// On what.
+        /// The affected path.
         path: PathBuf,
-        /// Why not.
+        /// The underlying error.
         source: io::Error,
     },
-    /// What is there must not be replaced by a file.
+    /// The path exists and is not a regular file, so it must not be replaced.
     #[error("{} is no file, so no certificate is written there", .0.display())]
     NoFile(PathBuf),
-    /// A line is not what it should be.
+    /// A line is malformed.
     #[error("{}: line {line}: {problem}", path.display())]
     Line {
         /// The file.
         path: PathBuf,
-        /// The line, from 1.
+        /// The line number, starting at 1.
         line: u64,
-        /// What is wrong with it.
+        /// A description of the problem.
         problem: String,
     },
 }
 
-/// Why a certificate that was just made is not written.
+/// An error from writing a new certificate.
 #[derive(Debug, thiserror::Error)]
 pub enum WriteError {
-    /// There is no place for it.
+    /// The file could not be written.
     #[error(transparent)]
     File(#[from] FileError),
-    /// Read back, it does not show what it should.
+    /// The certificate failed verification when read back.
     #[error("the certificate that was found is refused: {0}")]
     Refused(VerifyError<FileError>),
 }
 
-/// Writes a certificate: first beside its place; then it is read back and verified; only then it
-/// gets its name. So under that name there is never half of one, nor a wrong one.
+/// Writes a certificate to a temporary file, verifies it and renames it to `path`. A partial or
+/// wrong certificate therefore never appears at `path`.
 ///
 /// # Errors
-/// When it cannot be written, or is refused.
+/// Fails if the certificate cannot be written or does not verify.
 pub fn write(
     path: &Path,
     certificate: &Certificate,
@@ -80,7 +80,7 @@ pub fn write(
             Ok(accepted)
         });
     if done.is_err() {
-        // Best effort: nobody knows of this file.
+        // Best effort: nothing refers to the temporary file.
         let _ = fs::remove_file(&beside);
     }
     done
@@ -89,7 +89,7 @@ pub fn write(
 /// Checks the certificate in a file, reading one line after another.
 ///
 /// # Errors
-/// When it is refused, cannot be read, or when the history is none of the model's.
+/// Fails if the certificate is rejected or unreadable, or the history does not fit the model.
 pub fn verify(
     path: &Path,
     operations: &Operations<'_>,
@@ -122,7 +122,7 @@ fn write_lines(path: &Path, certificate: &Certificate) -> io::Result<()> {
     file.into_inner()?.sync_data()
 }
 
-/// A name in the same folder that nobody else uses.
+/// Returns a temporary path in the same folder, unique to this process.
 fn beside(path: &Path) -> PathBuf {
     let mut name = OsString::from(".");
     name.push(path.file_name().unwrap_or_default());
@@ -182,7 +182,7 @@ impl<'a> Lines<'a> {
             .map_err(|error| self.problem(error.to_string()))
     }
 
-    /// Something is wrong with the line read last.
+    /// Creates an error for the last line read.
     fn problem(&self, problem: impl Into<String>) -> FileError {
         FileError::Line {
             path: self.path.to_owned(),

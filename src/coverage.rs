@@ -1,5 +1,5 @@
-//! What the faults of a run exercised: how often each kind took effect, how many operations it
-//! overlapped, how many changes of leader went with it.
+//! Fault coverage: how often each fault kind took effect, and how many operations and leader
+//! changes coincided with it.
 
 use std::collections::BTreeMap;
 
@@ -8,11 +8,11 @@ use serde::Serialize;
 
 use crate::roles::Roles;
 
-/// A change of leader goes with a fault that was in force then, or ended at most this long before:
-/// an election takes its time, and is seen a little later.
+/// A leader change is attributed to a fault that is active or was healed at most this long before.
+/// Elections take time and are observed with a delay.
 pub const AFTERMATH_MS: u64 = 1_000;
 
-/// What one kind of fault exercised.
+/// The coverage of one fault kind.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct KindCoverage {
     /// The kind.
@@ -21,21 +21,20 @@ pub struct KindCoverage {
     pub injected: u64,
     /// How often its evidence shows an effect.
     pub effective: u64,
-    /// How many operations were under way while one with an effect was in force.
+    /// The number of operations that overlapped an effective fault.
     pub overlapped: u64,
-    /// How many changes of leader were seen while one with an effect was in force or within a
-    /// second after.
+    /// The number of leader changes during an effective fault or within a second after it.
     pub leader_changes: u64,
 }
 
 impl KindCoverage {
-    /// Whether one of the kind took effect while an operation was under way.
+    /// Returns whether a fault of this kind took effect while an operation was in flight.
     pub fn is_exercised(&self) -> bool {
         self.effective > 0 && self.overlapped > 0
     }
 }
 
-/// The coverage of each kind that a run injected, by name.
+/// Returns the coverage of each injected fault kind, sorted by name.
 pub fn coverage(history: &History) -> Vec<KindCoverage> {
     let faults = history.faults();
     let mut kinds: BTreeMap<&str, Vec<&FaultSpan>> = BTreeMap::new();
@@ -65,7 +64,7 @@ pub fn coverage(history: &History) -> Vec<KindCoverage> {
 
 fn goes_with(span: &FaultSpan, at_ns: u64) -> bool {
     let aftermath_ns = AFTERMATH_MS * 1_000_000;
-    // It may take effect before it is known to: a kill is seen by the others at once.
+    // A fault can act before its injection is recorded: peers notice a kill at once.
     let begin = span.begin.or(span.inject);
     begin.is_some_and(|begin| begin.time_ns <= at_ns)
         && span
@@ -73,14 +72,14 @@ fn goes_with(span: &FaultSpan, at_ns: u64) -> bool {
             .is_none_or(|heal| at_ns <= heal.time_ns.saturating_add(aftermath_ns))
 }
 
-/// How many operations were under way while any of these faults was in force.
+/// Counts the operations that overlap any of these faults.
 fn overlapped(spans: &[&FaultSpan], history: &History) -> u64 {
     let in_force = merged(spans);
     let operations = history.operations();
     let touches = |number: &usize| {
         let operation = operations.packed(*number);
         let ends = operation.ended.map_or(u64::MAX, |ended| ended.index);
-        // Of those that end after the operation begins the first begins first, too.
+        // The ranges are sorted and disjoint, so check only the first to end after the invocation.
         let next = in_force.partition_point(|(_, heal)| *heal < operation.invoked.index);
         in_force
             .get(next)
@@ -89,7 +88,7 @@ fn overlapped(spans: &[&FaultSpan], history: &History) -> u64 {
     (0..operations.len()).filter(touches).count() as u64
 }
 
-/// The spans as ranges of indexes that do not touch, in order.
+/// Merges the spans into sorted, disjoint index ranges.
 fn merged(spans: &[&FaultSpan]) -> Vec<(u64, u64)> {
     let range = |span: &&FaultSpan| {
         let inject = span.inject?.index;
@@ -114,7 +113,8 @@ mod tests {
     use super::*;
     use crate::roles::LEADER;
 
-    /// Events a row each: `CLIENT invoke`, `CLIENT ok`, `ID kind inject|heal effect`, `leader N`.
+    /// Each row is one event: `CLIENT invoke`, `CLIENT ok`, `ID kind inject|heal effect` or
+    /// `leader N`.
     fn check(rows: &str, expected: &str) {
         let events: Vec<Event> = (0..).zip(rows.split("; ")).map(event).collect();
         let history = History {
@@ -199,7 +199,7 @@ mod tests {
             "7 kill inject no; 1 invoke; 1 ok; 7 kill heal no; leader n2",
             "kill 1 0 0 0",
         );
-        // Two that overlap count an operation once; what is not healed lasts to the end.
+        // Overlapping faults count an operation once. An unhealed fault lasts to the end.
         check(
             "1 kill inject yes; 2 kill inject yes; 1 invoke; 1 kill heal yes; 1 ok; 2 invoke",
             "kill 2 2 2 0",

@@ -1,4 +1,4 @@
-//! What a history is held against: a consistency model, checks of their own, or both.
+//! The criteria for checking a history: a consistency model, specialised checks, or both.
 
 use checkers::{Analysis, Consistency, ModelKind, ModelOptions};
 use histories::Value;
@@ -7,21 +7,21 @@ use workloads::Workload;
 use crate::plan::Plan;
 use crate::plan::of_maelstrom::SYSTEM;
 
-/// What a history is held against.
+/// The model and checks that a history must satisfy.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Criteria {
-    /// The consistency model, where there is one: then the history must be linearizable.
+    /// The model against which the history must be linearizable, if any.
     pub model: Option<ModelOptions>,
-    /// Checks of their own.
+    /// The specialised checks.
     pub analyses: Vec<Analysis>,
-    /// The value at the start, for those of the checks that need one.
+    /// The initial value, for checks that need one.
     pub initial: Option<Value>,
-    /// What transactions must be; what the history says where there is none.
+    /// The consistency models for transactions. If empty, those recorded in the history apply.
     pub consistency: Vec<Consistency>,
 }
 
 impl Criteria {
-    /// Only this model.
+    /// Creates criteria with only this model.
     pub fn of_model(model: ModelOptions) -> Self {
         Criteria {
             initial: model.initial.clone(),
@@ -35,7 +35,7 @@ impl Criteria {
         self.analyses.iter().any(|one| one.is_of_transactions())
     }
 
-    /// Whether keys can be judged apart from each other.
+    /// Returns whether keys can be checked independently.
     pub(crate) fn is_by_key(&self) -> bool {
         use Analysis::{
             Bank, Counter, FinalCounter, LeaderElection, Lock, Log, Queue, Set, UnorderedQueue,
@@ -62,13 +62,13 @@ impl Criteria {
                 .is_none_or(|it| it.kind != ModelKind::MultiRegister)
     }
 
-    /// Whether it is a bank that is judged.
+    /// Returns whether the bank model or the bank check is used.
     pub fn is_of_bank(&self) -> bool {
         let model = self.model.as_ref().map(|model| model.kind);
         model == Some(ModelKind::Bank) || self.analyses.contains(&Analysis::Bank)
     }
 
-    /// Whether it adds numbers up.
+    /// Returns whether the model or a check sums values.
     pub fn needs_numbers(&self) -> bool {
         let model = self.model.as_ref().map(|model| model.kind);
         let sums = [Analysis::Counter, Analysis::FinalCounter];
@@ -76,11 +76,11 @@ impl Criteria {
         self.is_of_bank() || is_counter || self.analyses.iter().any(|one| sums.contains(one))
     }
 
-    /// What judges a workload, by the model of this name; none where the name is empty. A workload
-    /// that is not known here has no checks of its own.
+    /// Returns the criteria for a workload and a model. An empty `model` means no model. An unknown
+    /// workload has no specialised checks.
     ///
     /// # Errors
-    /// In words: no model has this name.
+    /// Fails if the model is unknown.
     pub fn of_workload(workload: &str, model: &str) -> Result<Self, String> {
         let workload = workloads::by_name(workload).ok();
         let initial = workload.and_then(|workload| workload.initial());
@@ -88,7 +88,7 @@ impl Criteria {
             "" => None,
             name => {
                 let kind: ModelKind = name.parse().map_err(|error| format!("{error}"))?;
-                // What a workload starts with is in the form of its own model.
+                // A workload's initial value only fits the workload's own model.
                 let is_own = workload.is_some_and(|workload| workload.model() == Some(name));
                 Some(ModelOptions {
                     initial: initial.clone().filter(|_| is_own),
@@ -107,8 +107,8 @@ impl Criteria {
         })
     }
 
-    /// What judges a run of this system. The workloads of Maelstrom's protocol have checks of
-    /// their own, although some have the names of others.
+    /// Returns the criteria for a run of this system. Maelstrom workloads have their own checks,
+    /// even if they share a name with a built-in workload.
     ///
     /// # Errors
     /// As [`Criteria::of_workload`].
@@ -130,10 +130,10 @@ impl Criteria {
         })
     }
 
-    /// What judges a plan's history.
+    /// Returns the criteria for a plan.
     ///
     /// # Errors
-    /// In words: no model has the name that the plan says.
+    /// Fails if the plan's model is unknown.
     pub fn of_plan(plan: &Plan) -> Result<Self, String> {
         Criteria::of_run(&plan.system.name, &plan.workload.name, &plan.check.model)
     }

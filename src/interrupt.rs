@@ -1,4 +1,5 @@
-//! Ctrl-C, SIGTERM and SIGHUP: the first asks the run to heal and be judged, the second ends everything.
+//! Handles Ctrl-C, SIGTERM and SIGHUP. The first signal makes the run heal its faults and check its
+//! history. A later Ctrl-C or SIGTERM exits immediately.
 
 use std::collections::HashMap;
 use std::io;
@@ -10,34 +11,35 @@ use std::time::{Duration, Instant};
 use checkers::Cancel;
 use tokio::signal::unix::{SignalKind, signal};
 
-/// The file in a run folder that asks the run to end early. Anyone may make it.
+/// Creating this file in a run folder stops the run early. Any process may create it.
 pub const STOP_FILE: &str = "stop";
 
-/// The exit status after a second signal, as shells report an end by SIGINT.
+/// The exit status after a second signal. Shells use it for termination by SIGINT.
 pub(crate) const ENDED_BY_SIGNAL: i32 = 130;
 
-/// Signals so close together are one request: `timeout` signals its child, and then the whole process group.
+/// Signals within this interval count as one: `timeout` signals its child and then the whole
+/// process group.
 const ONE_REQUEST: Duration = Duration::from_millis(300);
 
-/// Whether the user wants an end, and whom to tell.
+/// Tracks a stop request and forwards it to the active runs.
 #[derive(Debug, Clone, Default)]
 pub struct Interrupt(Arc<Shared>);
 
 #[derive(Debug, Default)]
 struct Shared {
-    /// When an end was first asked for.
+    /// The time of the first stop request.
     asked: OnceLock<Instant>,
-    /// The folder of the run that each thread has under way.
+    /// The folder of each thread's active run.
     runs: Mutex<HashMap<ThreadId, PathBuf>>,
-    /// Ends a check that is under way.
+    /// Cancels a running check.
     check: Cancel,
 }
 
 impl Interrupt {
-    /// Starts listening for SIGINT, SIGTERM and SIGHUP, on a thread of its own, until the program ends.
+    /// Starts a thread that listens for SIGINT, SIGTERM and SIGHUP until the process exits.
     ///
     /// # Errors
-    /// When the system refuses the thread or the handlers.
+    /// Fails if the thread or the signal handlers cannot be created.
     pub fn listen() -> io::Result<Self> {
         let interrupt = Interrupt::default();
         let runtime = tokio::runtime::Builder::new_current_thread()
@@ -59,17 +61,17 @@ impl Interrupt {
         Ok(interrupt)
     }
 
-    /// Whether the user wants an end.
+    /// Returns whether a stop was requested.
     pub fn asked(&self) -> bool {
         self.0.asked.get().is_some()
     }
 
-    /// The flag by which a check under way is told to stop.
+    /// Returns the cancellation flag for checks.
     pub fn check(&self) -> &Cancel {
         &self.0.check
     }
 
-    /// Says which run this thread has under way, if any: it is told of an interruption by a file in its folder.
+    /// Sets or clears this thread's active run. An interrupt creates the stop file in its folder.
     pub fn set_run(&self, folder: Option<&Path>) {
         let mut runs = self.0.runs.lock().unwrap_or_else(PoisonError::into_inner);
         match folder {
@@ -95,10 +97,10 @@ impl Interrupt {
         }
     }
 
-    /// Tells the runs under way; false when there is none.
+    /// Creates the stop file of each active run. Returns `false` if none was written.
     fn tell(&self) -> bool {
         let runs = self.0.runs.lock().unwrap_or_else(PoisonError::into_inner);
-        // On a disk so full that not even an empty file fits, the second signal remains.
+        // If the disk is too full for an empty file, a second signal still works.
         let told = runs
             .values()
             .filter(|folder| std::fs::write(folder.join(STOP_FILE), "").is_ok());

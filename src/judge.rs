@@ -1,4 +1,4 @@
-//! From a history to a report: every check there is, the worst verdict wins.
+//! Runs all checks on a history and builds the report. The worst verdict wins.
 
 use std::collections::HashSet;
 use std::path::Path;
@@ -28,35 +28,38 @@ pub(crate) mod parts;
 mod protocol;
 pub(crate) mod terms;
 
-/// The nemesis' event for a node that ended by itself: value `{node, text}`.
+/// The nemesis event for an unexpected node exit: value `{node, text}`.
 pub const NODE_EXIT: &str = "node-exit";
-/// The nemesis' event for failures that the nodes' logs tell of: value `{count, lines, unread}`, each line
-/// `{text, count}` and `under` a fault that explains it, which is not counted. There is one where the
-/// system's definition knows failures.
+/// The nemesis event for failures in node logs: value `{count, lines, unread}`. Each line is
+/// `{text, count}`. If a fault explains a line, `under` names it and the line is not counted.
+/// Recorded only if the system definition has failure patterns.
 pub const LOG_FAILURES: &str = "log-failures";
-/// The nemesis' event for what the nodes' own disks make durable, where they have some: value `strict` or
+/// The nemesis event for the durability mode of fault-injecting disks, if used: value `strict` or
 /// `ordered`.
 pub const DISK: &str = "disk";
-/// The nemesis' event for the SQL of transactions: value a [`Script`](workloads::clients::sql::Script).
+/// The nemesis event for the SQL of transactions. Its value is a
+/// [`Script`](workloads::clients::sql::Script).
 pub const SQL: &str = "sql";
-/// The nemesis' event for the moment from which on nothing changes any more: value `{keys, nodes}`, and
-/// where nodes tell digests of their states `{digests, unasked, quiet_ms}` besides.
+/// The nemesis event after which the state no longer changes: value `{keys, nodes}`, plus
+/// `{digests, unasked, quiet_ms}` if nodes report state digests.
 pub const REPLICAS: &str = "replicas";
-/// The nemesis' event for how the cluster came back: value `{limit_ms, took_ms}`, and `decides` false where it is
-/// only reported.
+/// The nemesis event for cluster recovery: value `{limit_ms, took_ms}`. `decides` is false if
+/// recovery does not affect the verdict.
 pub const RECOVERY: &str = "recovery";
-/// The nemesis' event for a run that could not go on, as a host or a node program was lost: value the reason.
+/// The nemesis event for a run that lost a host or a node program and stopped. Its value is the
+/// reason.
 pub const CUT_SHORT: &str = "cut-short";
-/// The nemesis' event for which nodes serve after healing: value `{limit_ms, problems, logs, without_data}`.
-/// The problems say of each node why it does not serve, nil for one that does; the logs, how those of nodes
-/// in doubt end; and the nodes without data have written nothing to disk.
+/// The nemesis event for node health after healing: value
+/// `{limit_ms, problems, logs, without_data}`. `problems` maps each node to why it does not serve,
+/// or to nil. `logs` has the log tails of suspect nodes. `without_data` lists the nodes that wrote
+/// nothing to disk.
 pub const NODES: &str = "nodes";
 /// The nemesis event that ties a packet capture to the run's time: value `{zero_unix_us}`.
 pub const CAPTURE: &str = "capture";
 /// The nemesis event for a disturbance that no fault caused. Its value is a sentence.
 pub const DISTURBANCE: &str = "disturbance";
 
-/// What transactions must be: what is asked for, or else what the history says.
+/// Returns the requested consistency models, or else those recorded in the history.
 pub(crate) fn consistency(criteria: &Criteria, nemesis: &[Event]) -> Vec<Consistency> {
     match criteria.consistency.is_empty() {
         true => of_maelstrom::consistency(nemesis),
@@ -67,11 +70,11 @@ pub(crate) fn consistency(criteria: &Criteria, nemesis: &[Event]) -> Vec<Consist
 /// A report, and how long it took to make.
 #[derive(Debug)]
 pub struct Judged {
-    /// What the checks say.
+    /// The results of the checks.
     pub report: Report,
-    /// What each kind of fault exercised; empty where the history is not ours, or had none.
+    /// The coverage of each fault kind. Empty for a foreign history or one without faults.
     pub coverage: Vec<KindCoverage>,
-    /// How many messages there were, in a run of Maelstrom's protocol.
+    /// The message counts of a Maelstrom run.
     pub messages: Option<Value>,
     /// How long the checks took, in milliseconds.
     pub elapsed_ms: u64,
@@ -79,11 +82,11 @@ pub struct Judged {
 
 /// Judges a history.
 ///
-/// A history of our own (its header says so) is held to what a run must show besides: that the
-/// cluster recovered, and that no node ended by itself.
+/// If the header marks the history as a Whitewater run, this also checks that the cluster recovered
+/// and that no node exited unexpectedly.
 ///
 /// # Errors
-/// When an operation or the initial value means nothing to the model.
+/// Fails if the model does not support an operation or the initial value.
 pub fn judge(
     history: &History,
     criteria: &Criteria,
@@ -127,7 +130,7 @@ pub fn judge(
         )?),
         None => None,
     };
-    // What the bank's own check asks for follows from it.
+    // Linearizability under the bank model implies the invariants of the bank check.
     let of_bank = criteria
         .model
         .as_ref()
@@ -205,7 +208,7 @@ pub fn judge(
         .filter(|check| check.verdict == Verdict::Invalid);
     if let (Some(violation), Some(run)) = (violations.next(), run) {
         violation.details.extend(losses::losses(&nemesis, &faults));
-        // Whoever found a violation need not have seen every kind of fault, above all if the run ended there.
+        // A violation does not need full fault coverage, especially if it stopped the run.
         let without_faults = RunInfo {
             faults: Vec::new(),
             ..run.clone()
@@ -222,7 +225,7 @@ pub fn judge(
     })
 }
 
-/// What every run must show besides, whatever its clients saw.
+/// Runs the cluster health checks that apply to every workload.
 fn checks_of_run(
     operations: &Operations<'_>,
     nemesis: &[Event],
@@ -252,13 +255,13 @@ fn checks_of_run(
 /// Judges a run's history by the limits and the criteria of its plan.
 ///
 /// # Errors
-/// In words: the plan's model is none, or the history is none of its operations.
+/// Fails if the plan's model is unknown or does not support the history's operations.
 pub fn judge_by_plan(history: &History, plan: &Plan) -> Result<Judged, String> {
     let criteria = Criteria::of_plan(plan)?;
     judge(history, &criteria, &limits(plan), &Cancel::new()).map_err(|error| error.to_string())
 }
 
-/// Reads and judges a run's history file. Of a long history, one part is returned.
+/// Reads and judges a run's history file. Returns only one part of a long history.
 pub(crate) fn judge_file(path: &Path, plan: &Plan) -> Result<(History, Judged), String> {
     let (criteria, limits) = (Criteria::of_plan(plan)?, limits(plan));
     if criteria.is_by_key()
@@ -281,13 +284,12 @@ fn limits(plan: &Plan) -> Limits {
     }
 }
 
-/// How many keys the operations are on.
 fn distinct_keys(operations: &Operations<'_>) -> u64 {
     let keys = (0..operations.len()).map(|number| operations.packed(number).key);
     keys.collect::<HashSet<_>>().len() as u64
 }
 
-/// How many keys the steps of the transactions are on.
+/// Counts the distinct keys in the transactions' steps.
 fn keys_of_transactions(operations: &Operations<'_>) -> u64 {
     let events = operations.events();
     let invoked =
@@ -299,8 +301,8 @@ fn keys_of_transactions(operations: &Operations<'_>) -> u64 {
     keys.collect::<HashSet<_>>().len() as u64
 }
 
-/// The kinds of faults that keep a run from being valid: no fault of theirs took effect while an operation
-/// was under way. None where something else does, too.
+/// Returns the unexercised fault kinds if they are the only obstacle to a valid verdict. A kind is
+/// exercised if it took effect while an operation was in flight.
 pub fn lacking_kinds(history: &History, judged: &Judged) -> Vec<String> {
     let (checks, run) = (&judged.report.checks, history.header.run.as_ref());
     let undecided = checks
@@ -475,7 +477,7 @@ mod tests {
             let check = check.expect("made for every run");
             let is_valid = check.verdict == Verdict::Valid;
             assert_eq!(is_valid, excused, "{kind} on {node}, {time_ns} ns");
-            // Named in any case.
+            // The exit is listed either way.
             let text = match excused {
                 true => format!("under fault 1 ({kind}): x"),
                 false => "x".to_owned(),

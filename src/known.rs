@@ -1,7 +1,7 @@
-//! What is known of real systems: each behaviour that their authors document, or that others have
-//! shown, with the recipe of the runs that must show it, and controls that must show nothing.
+//! Known behaviours of real systems, documented by their authors or shown by others. Each has a
+//! recipe that must reproduce it. Controls must show no anomaly.
 //!
-//! A harness that does not find what is known to be there finds nothing that is not.
+//! These runs validate the harness: it must find known bugs to be trusted with unknown ones.
 
 mod package;
 
@@ -24,81 +24,82 @@ use package::{Package, in_home};
 /// The table that comes with Whitewater.
 const TABLE: &str = include_str!("known/table.toml");
 
-/// What is known.
+/// The table of known behaviours.
 #[derive(Debug, Clone, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Table {
-    /// Faults written by hand.
+    /// The explicit fault schedules.
     pub schedules: Vec<NamedSchedule>,
     /// The behaviours.
     pub behaviours: Vec<Behaviour>,
 }
 
-/// Faults written by hand, for any number of behaviours.
+/// An explicit fault schedule that behaviours can share.
 #[derive(Debug, Clone, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct NamedSchedule {
-    /// What behaviours call it.
+    /// The name by which behaviours refer to it.
     pub name: String,
     /// `[[schedule]]` tables.
     pub toml: String,
 }
 
-/// A behaviour of a real system, and how to see it.
+/// A behaviour of a real system and the recipe that reproduces it.
 #[derive(Debug, Clone, Deserialize, Serialize)]
 #[serde(deny_unknown_fields)]
 pub struct Behaviour {
     /// Its name.
     pub name: String,
-    /// The system that behaves so: one that comes with Whitewater, unless `here` is set.
+    /// The affected system. It is built in unless `here` is set.
     pub system: String,
-    /// Where a clone of Whitewater has the system's definition, from its root, and a program `build`.
+    /// The folder with the system's definition and `build` program, relative to the root of the
+    /// Whitewater repository.
     #[serde(default)]
     pub here: String,
-    /// What it does, in a sentence.
+    /// A one-sentence description.
     pub about: String,
-    /// What the verdict must be.
+    /// The expected verdict.
     pub expect: Expect,
-    /// The check whose verdict it is; empty for that of the run.
+    /// The check that must give this verdict. If empty, the run's verdict is used.
     #[serde(default)]
     pub check: String,
-    /// Of what that check counts (`lost`), whatever must be there, each at least once.
+    /// Counters of that check, such as `lost`, that must be nonzero.
     #[serde(default)]
     pub some: Vec<String>,
-    /// And whatever must not.
+    /// Counters of that check that must be zero.
     #[serde(default)]
     pub none: Vec<String>,
-    /// The version from which on it is not there any more, and where several lines were mended those of all, the
-    /// oldest first: `3.4.25, 3.5.8`; empty where it is in all.
+    /// The first fixed version of each release line, oldest first: `3.4.25, 3.5.8`. Empty if all
+    /// versions are affected.
     #[serde(default)]
     pub before: String,
     /// How often runs show it.
     pub rate: String,
     /// Where it was described or found.
     pub source: String,
-    /// What the runs are told besides the system.
+    /// The options of `run`, other than `--system`.
     pub options: String,
-    /// The schedule's name; empty where faults are drawn, or are none.
+    /// The schedule's name. Empty if faults are random or absent.
     #[serde(default)]
     pub schedule: String,
-    /// How many runs are made: of an anomaly at most, of a control all of them.
+    /// The number of runs: a maximum for an anomaly, an exact count for a control.
     pub runs: u64,
 }
 
-/// What a verdict must be.
+/// The expected verdict.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Deserialize, Serialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Expect {
     /// A control: every run is valid.
     Valid,
-    /// A control: no run shows what there must be none of, whatever else the check finds.
+    /// A control: the counters in `none` stay zero in every run. Other findings are allowed.
     Without,
     /// An anomaly: one of the runs is invalid.
     Invalid,
 }
 
 impl Expect {
-    /// As it is printed.
+    /// Returns the display name.
     pub fn name(self) -> &'static str {
         match self {
             Expect::Valid => "valid",
@@ -109,18 +110,18 @@ impl Expect {
 }
 
 impl Table {
-    /// The one that comes with Whitewater.
+    /// Returns the built-in table.
     ///
     /// # Errors
-    /// Never, but for a mistake in this build: a test reads it.
+    /// Fails only if the embedded table is malformed, which a test rules out.
     pub fn builtin() -> Result<Self, PlanError> {
         parse::toml(TABLE)
     }
 
-    /// The behaviour of this name.
+    /// Looks up a behaviour by name.
     ///
     /// # Errors
-    /// There is none.
+    /// Fails if the name is unknown.
     pub fn by_name(&self, name: &str) -> Result<&Behaviour, PlanError> {
         let found = self.behaviours.iter().find(|known| known.name == name);
         found.ok_or_else(|| {
@@ -136,8 +137,8 @@ impl Table {
 }
 
 impl Behaviour {
-    /// What its system needs on this machine: what its definition says, or the package of the version
-    /// that behaves so.
+    /// Returns installation instructions, from the system definition or for the affected version's
+    /// package.
     pub fn install(&self) -> String {
         let fetch =
             Package::of(&self.options).map(|_| format!("whitewater known --fetch {}", self.name));
@@ -152,11 +153,11 @@ impl Behaviour {
         install.unwrap_or_default()
     }
 
-    /// Gets the program of the version that behaves so, unless it is there, and says where it is; none where the
-    /// program that is installed will do.
+    /// Downloads the affected version if it is not cached, and returns its program's path. Returns
+    /// `None` if the behaviour uses the installed program.
     ///
     /// # Errors
-    /// In words: why it cannot be had.
+    /// Fails if the download fails or lacks the program.
     pub fn fetch(&self) -> Option<Result<PathBuf, String>> {
         let package = Package::of(&self.options)?;
         let program = || package.program(&self.options);
@@ -167,7 +168,7 @@ impl Behaviour {
         })
     }
 
-    /// What `--system` is told: a name, or the file of a definition.
+    /// Returns the value for `--system`: a name or a definition file.
     fn system_option(&self) -> String {
         match &*self.here {
             "" => self.system.clone(),
@@ -175,7 +176,7 @@ impl Behaviour {
         }
     }
 
-    /// Which versions of the system behave so, for people.
+    /// Describes the affected versions.
     fn versions(&self) -> String {
         match &*self.before {
             "" => "any version".to_owned(),
@@ -183,8 +184,8 @@ impl Behaviour {
         }
     }
 
-    /// Whether a program has it no more. Its own line decides: 3.5.7 is newer than 3.4.25, and lacks what came
-    /// with 3.5.8.
+    /// Returns whether this version has the fix. Compares within its release line: 3.5.7 is newer
+    /// than 3.4.25 but lacks the fix in 3.5.8.
     fn is_mended_in(&self, found: &Found) -> bool {
         let mended: Vec<&str> = self
             .before
@@ -201,49 +202,49 @@ impl Behaviour {
         decides.is_some_and(|version| found.is_from(version))
     }
 
-    /// What `whitewater run` is told.
+    /// Returns the options for `whitewater run`.
     pub fn run_options(&self) -> String {
         format!("--system {} {}", self.system_option(), self.options)
     }
 }
 
-/// What to look for, and how.
+/// The configuration for reproducing known behaviours.
 #[derive(Debug)]
 pub struct Search<'a> {
     /// The table.
     pub table: &'a Table,
-    /// Which of its behaviours.
+    /// The behaviours to run.
     pub behaviours: &'a [&'a Behaviour],
-    /// The seed of the first run of each; the next is one more.
+    /// The seed of each behaviour's first run. Each further run adds one.
     pub first_seed: u64,
-    /// How many runs of each; none for what the table says.
+    /// Overrides the table's number of runs.
     pub runs: Option<u64>,
-    /// How long each run drives its cluster, in milliseconds; none for what the table says.
+    /// Overrides the table's run duration, in milliseconds.
     pub time_ms: Option<u64>,
-    /// Where the run folders are made. Those that show something are kept.
+    /// The parent of the run folders. Runs with findings are kept.
     pub folder: &'a Path,
 }
 
-/// What became of a behaviour.
+/// The outcome of reproducing a behaviour.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Status {
-    /// The runs showed what they must.
+    /// The runs gave the expected result.
     AsKnown,
     /// A control was invalid, or no run showed the anomaly.
     NotAsKnown,
-    /// The check came to no decision.
+    /// The verdict was unknown.
     Undecided,
     /// This machine cannot run it.
     Unavailable,
-    /// A run could not be made.
+    /// A run failed to start or finish.
     Failed,
-    /// The user wanted an end.
+    /// The user interrupted the search.
     Stopped,
 }
 
 impl Status {
-    /// As it is printed.
+    /// Returns the display name.
     pub fn name(self) -> &'static str {
         match self {
             Status::AsKnown => "as known",
@@ -256,15 +257,15 @@ impl Status {
     }
 }
 
-/// How one behaviour was looked for, and what was found.
+/// The result for one behaviour.
 #[derive(Debug, Clone, Serialize)]
 pub struct Row {
     /// The behaviour.
     #[serde(flatten)]
     pub known: Behaviour,
-    /// How it ended.
+    /// The outcome.
     pub status: Status,
-    /// What the last run showed, or what was missing.
+    /// The last run's result, or the missing prerequisite.
     pub reason: String,
     /// The seed of the last run.
     pub seed: Option<u64>,
@@ -279,10 +280,10 @@ pub struct Row {
     pub text: Option<String>,
 }
 
-/// Looks for each of the behaviours.
+/// Tries to reproduce each behaviour.
 ///
 /// # Errors
-/// When run folders cannot be made.
+/// Fails if a run folder cannot be created or removed.
 pub fn run(
     search: &Search<'_>,
     interrupt: &Interrupt,
@@ -301,7 +302,7 @@ pub fn run(
     Ok(rows)
 }
 
-/// How the command ends: well only when all showed what is known.
+/// Returns the exit code. Success requires the expected result for every behaviour.
 pub fn exit(statuses: &[Status], asked: usize) -> Exit {
     let has = |status| statuses.contains(&status);
     match () {
@@ -341,7 +342,7 @@ fn look_for(
         let outcome = crate::run(&plan, search.folder, interrupt, &mut |_| {})?;
         (row.made, row.seed) = (row.made + 1, Some(seed));
         let (status, reason) = known.judge(&outcome);
-        // An anomaly is looked for until a run shows it; a control until one does not hold.
+        // Repeat until a run shows the anomaly or breaks the control.
         let goes_on = match known.expect {
             Expect::Invalid => matches!(status, Status::NotAsKnown | Status::Undecided),
             Expect::Valid | Expect::Without => status == Status::AsKnown,
@@ -351,7 +352,7 @@ fn look_for(
             true => outcome.folder.remove()?,
             false => row.keep(&outcome),
         }
-        // What is certain stays so however early the run was ended.
+        // A violation still counts if the run was interrupted.
         let is_certain = matches!(
             (known.expect, status),
             (Expect::Invalid, Status::AsKnown)
@@ -368,7 +369,7 @@ fn look_for(
     Ok(row)
 }
 
-/// The plan of a run with this seed, if the system is here.
+/// Builds the plan for this seed. Fails if the system is unavailable.
 fn plan_of(search: &Search<'_>, known: &Behaviour, seed: u64) -> Result<Plan, (Status, String)> {
     let unavailable = |error: PlanError| {
         let install = known.install();
@@ -405,7 +406,7 @@ fn plan_of(search: &Search<'_>, known: &Behaviour, seed: u64) -> Result<Plan, (S
 }
 
 impl Behaviour {
-    /// What a run showed of it, and the reason.
+    /// Compares a run with the expected behaviour. Returns the status and its reason.
     fn judge(&self, outcome: &Outcome) -> (Status, String) {
         let verdict = outcome.verdict();
         if let Some(failure) = &outcome.failure
@@ -443,7 +444,7 @@ impl Behaviour {
         (status, reason)
     }
 
-    /// What a verdict shows of it, with what the check counted.
+    /// Compares a verdict and the check's counters with the expected ones.
     fn status_of(&self, verdict: Verdict, check: Option<&Check>) -> Status {
         let are_as_known = self.some.iter().all(|name| counted(check, name) > 0)
             && self.none.iter().all(|name| counted(check, name) == 0);
@@ -460,7 +461,7 @@ impl Behaviour {
         }
     }
 
-    /// What must be counted, for people.
+    /// Describes the expected counters.
     fn counts_told(&self) -> String {
         let some = self.some.iter().map(|name| format!("some {name:?}"));
         let none = self.none.iter().map(|name| format!("no {name:?}"));
@@ -469,7 +470,7 @@ impl Behaviour {
     }
 }
 
-/// How often a check counted what has this name; 0 where there is no such check.
+/// Returns a check's named counter, or 0 if the check or counter is missing.
 fn counted(check: Option<&Check>, name: &str) -> u64 {
     let findings = check.iter().filter_map(|check| check.findings.as_ref());
     let mut counts = findings.flat_map(|findings| &findings.counts);
@@ -484,13 +485,13 @@ impl Row {
     }
 }
 
-/// A behaviour as it is listed for programs.
+/// A behaviour in the JSON listing.
 #[derive(Debug, Clone, Serialize)]
 pub struct Listed<'a> {
     /// The behaviour.
     #[serde(flatten)]
     pub known: &'a Behaviour,
-    /// What its system needs on this machine.
+    /// Installation instructions for its system.
     pub install: String,
 }
 
@@ -503,7 +504,7 @@ impl<'a> From<&'a Behaviour> for Listed<'a> {
     }
 }
 
-/// What is known, for people.
+/// Renders the list of behaviours as text.
 pub fn render_list(behaviours: &[&Behaviour]) -> String {
     let mut text = String::new();
     for known in behaviours {
@@ -533,7 +534,7 @@ pub fn render_list(behaviours: &[&Behaviour]) -> String {
     text
 }
 
-/// What was found, for people.
+/// Renders the results as a table.
 pub fn render(rows: &[Row]) -> String {
     let mut text = String::from(
         "| behaviour | must be | is | runs | seconds | what the last run showed |\n\

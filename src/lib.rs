@@ -1,9 +1,9 @@
-//! Whitewater: start a real cluster, break it on purpose, judge what its clients saw.
+//! Whitewater starts a real cluster, injects faults, and checks the history of its clients.
 //!
-//! This crate ties the nouns together: [`plan`] says what will happen, [`controller`] makes it
-//! happen to what [`programs`] finds, [`store`] keeps what happened, [`online`] watches it while it
-//! happens, [`judge`] says what it means by its [`criteria`], [`reports`] tell it.
-//! [`run`] is the whole flow.
+//! A [`plan`] describes a run. The [`controller`] executes it with the binaries that [`programs`]
+//! finds, and [`store`] keeps the results. [`online`] checks the history during the run, [`judge`]
+//! checks it against its [`criteria`] afterwards, and [`reports`] present the verdict. [`run`] does
+//! all of these steps.
 
 pub mod campaign;
 pub mod certificates;
@@ -42,35 +42,35 @@ use plan::Plan;
 use store::{RunFolder, StoreError};
 use violations::Violations;
 
-/// What became of a run.
+/// The result of a run.
 #[derive(Debug)]
 pub struct Outcome {
-    /// Where everything is.
+    /// The run folder.
     pub folder: RunFolder,
-    /// The plan it was made by.
+    /// The plan of the run.
     pub plan: Plan,
-    /// What was recorded, and what the checks say of it; `None` when nothing could be. Of a
-    /// history that is larger than memory, this is one part.
+    /// The history and its check results, or `None` if nothing could be checked. For a history
+    /// larger than memory, this holds one part.
     pub judged: Option<(History, Judged)>,
-    /// Why the run could not be made, or not to its end.
+    /// Why the run failed to start or finish.
     pub failure: Option<Failure>,
     /// The fault kinds that could not be injected on this machine.
     pub unavailable: Vec<UnavailableFault>,
-    /// Whether it was ended early: by request, or at the first violation.
+    /// Whether the run stopped early, on request or at the first violation.
     pub stopped: bool,
-    /// What was found while it went on.
+    /// The results of the live check.
     pub online: online::Findings,
-    /// What could not be written, such as the report on a full disk, or not be judged.
+    /// Errors from writing the reports, e.g. on a full disk, or from checking the history.
     pub complaints: Vec<String>,
     /// Every key in violation.
     pub violations: Violations,
 }
 
-/// Makes the run that a plan describes and judges what its clients saw.
+/// Runs a plan and checks the recorded history.
 ///
 /// # Errors
-/// When the run folder cannot be made: then nothing was started. Whatever fails later is told in
-/// the outcome, beside the verdict on what was recorded until then.
+/// Fails if the run folder cannot be created, before anything starts. Later failures are reported
+/// in the outcome, with the verdict on the history up to then.
 pub fn run(
     plan: &Plan,
     store: &Path,
@@ -148,7 +148,7 @@ fn judge_run(run: &Outcome) -> Result<(History, Judged), String> {
 }
 
 impl Outcome {
-    /// The verdict: of what was recorded; a run that was not made to its end is never `Valid`.
+    /// Returns the verdict on the recorded history. A run that failed is never `Valid`.
     pub fn verdict(&self) -> Verdict {
         let judged = self
             .judged
@@ -162,12 +162,12 @@ impl Outcome {
         }
     }
 
-    /// Why the run could not be made, or not to its end, in words.
+    /// Returns why the run failed to start or finish.
     pub fn why_not_made(&self) -> Option<&str> {
         self.failure.as_ref().map(|failure| &*failure.text)
     }
 
-    /// How a command that made this run ends.
+    /// Returns the exit code for this run.
     pub fn exit(&self) -> cli::exit::Exit {
         match (self.verdict(), &self.failure) {
             (Verdict::Invalid, _) => cli::exit::Exit::Violation,

@@ -1,7 +1,7 @@
-//! When each line of a node's log was written, in the run's time.
+//! Timestamps for node log lines, relative to the start of the run.
 //!
-//! The log stays as the node wrote it. `NAME.times` beside it has lines `LENGTH MILLISECONDS`: the log
-//! was first seen with that length at that time.
+//! The log is not modified. A separate index, `NAME.times`, has lines `LENGTH MILLISECONDS` that
+//! record when the log was first seen at each length.
 
 use std::fs;
 use std::io::{self, BufRead, BufReader};

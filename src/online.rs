@@ -1,11 +1,10 @@
-//! The check while a run goes on.
+//! The live check, which runs while the history is recorded.
 //!
-//! The command outside the sandbox reads what the recorder appends to the history, on a thread of
-//! its own, and judges it as it grows: by the model ([`checkers::Online`]), or as transactions, and by the
-//! positions in the system's log ([`OnlinePositions`]). At the first violation it asks the run to end early,
-//! by the file that Ctrl-C makes too, unless the plan says to keep going. The verdict is not made
-//! here: the whole history is judged after the run in any case, and a violation that it does not
-//! confirm is reported as a defect ([`confirm`]).
+//! A thread outside the sandbox tails the history. It checks it against the model
+//! ([`checkers::Online`]) or as transactions, and checks the positions in the system's log
+//! ([`OnlinePositions`]). At the first violation it creates the stop file, as Ctrl-C does, unless
+//! the plan says to keep going. The verdict comes from the final check of the whole history. A live
+//! violation that the final check does not confirm is reported as a defect ([`confirm`]).
 
 mod transactions;
 
@@ -32,58 +31,58 @@ use crate::store::RunFolder;
 use crate::units::ms;
 use transactions::Transactions;
 
-/// How often the history is looked at when it does not grow.
+/// The polling interval while the history does not grow.
 const LOOK: Duration = Duration::from_millis(50);
 /// How many bytes are read at once.
 const READ_BYTES: usize = 256 * 1024;
-/// How long after the run what is left of the history may take. The whole check follows.
+/// The time limit for draining the history after the run. The final check follows anyway.
 const DRAIN_LIMIT: Duration = Duration::from_millis(1_000);
-/// A check begins after so many times as long as the last one took: the nodes need the processors too.
+/// The pause after a check, as a multiple of its duration. This leaves CPU time for the nodes.
 const REST_PER_CHECK: u32 = 4;
-/// What is checked lags behind by so much before it counts as late.
+/// The lag above which the check is reported as behind.
 const BEHIND_MS: u64 = 3_000;
 
-/// What was found while a run went on.
+/// The results of the live check.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Findings {
-    /// Everything up to here is decided, but for the keys in violation and those given up.
+    /// The history is decided up to this point, except for violated and abandoned keys.
     pub checked_through: Option<Point>,
     /// The first violation.
     pub violation: Option<Violation>,
     /// How many keys are in violation.
     pub violations: u64,
-    /// How many keys were given up, and why the first of them was.
+    /// The number of keys that the check abandoned.
     pub undecided_keys: u64,
-    /// Why the first of them was.
+    /// Why the first of those keys was abandoned.
     pub undecided_why: Option<String>,
-    /// Whether the run was asked to end because of the violation.
+    /// Whether the violation triggered a stop request.
     pub stopped: bool,
-    /// Why nothing more is checked, if so.
+    /// Why the live check stopped, if it did.
     pub ended: Option<String>,
 }
 
-/// A violation that was found while a run went on.
+/// A violation found by the live check.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Violation {
     /// The name of the check that found it.
     pub check: &'static str,
-    /// What is wrong, in one line.
+    /// A one-line description.
     pub text: String,
 }
 
-/// A check under way beside a run.
+/// A handle to a running live check.
 #[derive(Debug)]
 pub struct Beside {
     findings: Arc<Mutex<Findings>>,
     is_over: Arc<AtomicBool>,
     thread: Option<JoinHandle<()>>,
-    /// Whether the violation was told of.
+    /// Whether the violation has been reported.
     told: bool,
 }
 
 impl Beside {
-    /// Starts to check what is going to be recorded into this folder. What keeps it from that is in
-    /// the findings: a run does not depend on it.
+    /// Starts checking the history that will be recorded in this folder. Errors go into the
+    /// findings and do not affect the run.
     pub fn start(plan: &Plan, folder: &RunFolder) -> Self {
         let findings = Arc::new(Mutex::new(Findings::default()));
         let is_over = Arc::new(AtomicBool::new(false));
@@ -121,7 +120,7 @@ impl Beside {
         }
     }
 
-    /// Passes on a notice of the run, with what the check found until now.
+    /// Forwards a notice to `watch`, adding the live check's results so far.
     pub fn pass_on(&mut self, notice: &Notice, watch: &mut dyn FnMut(&Notice)) {
         if matches!(notice, Notice::Finished { .. }) {
             self.join();
@@ -140,7 +139,7 @@ impl Beside {
         }
     }
 
-    /// The run is over: what was found.
+    /// Waits for the check to finish and returns its findings. Call this after the run.
     pub fn finish(mut self) -> Findings {
         self.join();
         locked(&self.findings).clone()
@@ -164,7 +163,7 @@ impl Beside {
         }
     }
 
-    /// How far the check came, at this time of the run.
+    /// Returns the check's progress at run time `at_ms`.
     fn progress(&self, at_ms: Option<u64>) -> OnlineProgress {
         let findings = locked(&self.findings);
         let through_ms = findings
@@ -181,7 +180,7 @@ impl Beside {
     }
 }
 
-/// The check by the model of a plan.
+/// Creates the online checker for the plan's model.
 fn by_model(plan: &Plan, criteria: &Criteria) -> Result<Online, String> {
     let options = criteria.model.as_ref().ok_or_else(|| {
         format!(
@@ -192,7 +191,7 @@ fn by_model(plan: &Plan, criteria: &Criteria) -> Result<Online, String> {
     Online::new(options, limits(plan)).map_err(|error| error.to_string())
 }
 
-/// What the check may cost, the plan's limits included.
+/// Returns the default limits, capped by the plan's memory limit.
 fn limits(plan: &Plan) -> OnlineLimits {
     let limits = OnlineLimits::default();
     let memory_bytes = plan.check.memory_limit_mib.saturating_mul(1 << 20);
@@ -208,14 +207,14 @@ struct Follower {
     online: Option<Online>,
     /// None where the workload has no transactions.
     transactions: Option<Transactions>,
-    /// When these judge what has come, at the earliest.
+    /// The earliest time of the next check.
     next_check: Instant,
-    /// None once they take too much memory: then the check of the whole history has to do.
+    /// Dropped when it exceeds the memory limit, which leaves positions to the final check.
     positions: Option<OnlinePositions>,
     memory_bytes: u64,
     tail: Tail,
     path: PathBuf,
-    /// What to make when there is a violation.
+    /// The stop file to create on a violation.
     stop: Option<PathBuf>,
     findings: Arc<Mutex<Findings>>,
     is_over: Arc<AtomicBool>,
@@ -233,7 +232,7 @@ impl Follower {
         let mut file = None;
         let mut drain_until = None;
         loop {
-            // Looked at before the file: what is there when the run is over is all there is.
+            // Load the flag before reading, so that EOF with the flag set is final.
             let is_over = self.is_over.load(Ordering::Acquire);
             let count = self
                 .read(&mut file, &mut buffer)
@@ -263,7 +262,7 @@ impl Follower {
         }
     }
 
-    /// Reads what is new; nothing while there is no file yet.
+    /// Reads newly appended bytes. Returns 0 if the file does not exist yet.
     fn read(&self, file: &mut Option<File>, buffer: &mut [u8]) -> io::Result<usize> {
         if file.is_none() {
             match File::open(&self.path) {
@@ -294,7 +293,7 @@ impl Follower {
         Ok(())
     }
 
-    /// Judges what has come, unless the last check was just now.
+    /// Checks the new events if the next check is due.
     fn check(&mut self) {
         let begun = Instant::now();
         if begun < self.next_check {
@@ -310,7 +309,7 @@ impl Follower {
         self.next_check = Instant::now() + LOOK.max(begun.elapsed() * REST_PER_CHECK);
     }
 
-    /// Writes down what is known, and ends the run at the first violation.
+    /// Updates the findings and stops the run at the first violation.
     fn note(&mut self) {
         let mut findings = locked(&self.findings);
         if let Some(online) = &self.online {
@@ -329,7 +328,7 @@ impl Follower {
         if findings.violation.is_none() {
             findings.violation = self.violation();
             if let (Some(_), Some(stop)) = (&findings.violation, &self.stop) {
-                // Where not even an empty file fits, the run goes on to its end.
+                // If the stop file cannot be written, the run continues to its end.
                 findings.stopped = std::fs::write(stop, "").is_ok();
             }
         }
@@ -344,7 +343,7 @@ impl Follower {
         }
     }
 
-    /// What any of the checks found.
+    /// Returns a violation from any of the checks.
     fn violation(&self) -> Option<Violation> {
         let by_model = self.online.as_ref().and_then(Online::violation);
         if let Some(violation) = by_model {
@@ -366,7 +365,7 @@ impl Follower {
     }
 }
 
-/// `key k7: read → 5 by client 3, which ended at t = 12.345 s, fits no order`.
+/// Describes a violation in one line: key, operation, process and completion time.
 fn describe(violation: &OnlineViolation) -> String {
     let operation = &violation.operation;
     let key = match &violation.part {
@@ -383,8 +382,8 @@ fn describe(violation: &OnlineViolation) -> String {
     )
 }
 
-/// Holds the verdict on the whole history against what was found while it was made: a violation
-/// that it does not confirm is never passed over.
+/// Compares the final verdict with the live check. An unconfirmed live violation adds an `unknown`
+/// check, so it is never ignored.
 pub fn confirm(judged: Judged, findings: &Findings) -> Judged {
     let Some(violation) = &findings.violation else {
         return judged;

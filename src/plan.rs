@@ -1,7 +1,7 @@
-//! The run as data: what is started, what it is driven with, what goes wrong and when.
+//! The plan of a run: its cluster, workload and fault schedule.
 //!
-//! A plan has nothing optional left in it, the fault schedule included: whoever reads it draws
-//! nothing. It is written to the run folder before anything starts, and `replay` reads it there.
+//! A plan is fully resolved, including the fault schedule, so reading it involves no random
+//! choices. It is written to the run folder before anything starts, and `replay` reads it there.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
@@ -30,40 +30,39 @@ mod versions;
 /// The version of the plan's format, raised when its meaning changes.
 pub const PLAN_VERSION: u32 = 1;
 
-/// The run as data.
+/// The complete description of a run.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, default)]
 pub struct Plan {
     /// The format's version.
     pub version: u32,
-    /// Everything random was drawn from this number.
+    /// The seed for all random choices.
     pub seed: u64,
     /// How long the clients drive the cluster, in milliseconds.
     pub duration_ms: u64,
     /// Where the nodes run.
     pub sandbox: SandboxMode,
-    /// Whether every node has a disk of its own that can fail. Faults of disks need it, so a plan
-    /// with one of those has it without saying so.
+    /// Whether each node has a fault-injecting disk. Any disk fault in the plan implies this.
     pub disk_faults: bool,
-    /// What those disks make durable.
+    /// The durability mode of those disks.
     #[serde(skip_serializing_if = "DiskKind::is_strict")]
     pub disk: DiskKind,
     /// How the history is recorded.
     pub history_format: HistoryFormat,
-    /// What the nodes are joined by.
+    /// The network between the nodes.
     pub network: NetworkPlan,
-    /// What is under test.
+    /// The system under test.
     pub system: SystemPlan,
-    /// What the clients do.
+    /// The client workload.
     pub workload: WorkloadPlan,
-    /// What goes wrong, in general.
+    /// The parameters for generating faults.
     pub faults: FaultPlan,
     /// How the history is judged.
     pub check: CheckPlan,
-    /// What is particular to a run of Maelstrom's protocol; none for other runs.
+    /// The options of a Maelstrom run, or `None` for other runs.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub maelstrom: Option<MaelstromOptions>,
-    /// What goes wrong, in particular: when, what, to whom, for how long.
+    /// The time, kind, targets and duration of each fault.
     pub schedule: Schedule,
 }
 
@@ -78,14 +77,14 @@ pub enum SandboxMode {
     Plain,
 }
 
-/// What a node's own disk makes durable when a file is synced.
+/// The fsync semantics of a fault-injecting disk.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize, clap::ValueEnum)]
 #[serde(rename_all = "kebab-case")]
 pub enum DiskKind {
-    /// The file, as POSIX promises: its name only by an fsync of its folder.
+    /// Persists only the file, as POSIX guarantees. Its name needs an fsync of its folder.
     #[default]
     Strict,
-    /// Also every name that was given before, as ext4 does.
+    /// Also persists all earlier directory entries, as ext4 does.
     Ordered,
 }
 
@@ -99,10 +98,10 @@ impl DiskKind {
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize, clap::ValueEnum)]
 #[serde(rename_all = "kebab-case")]
 pub enum HistoryFormat {
-    /// As JSON lines, for people.
+    /// Human-readable JSON lines.
     #[default]
     Jsonl,
-    /// In chunks, for machines: a tenth of the size.
+    /// Binary chunks, a tenth of the size.
     Binary,
 }
 
@@ -115,11 +114,11 @@ impl From<HistoryFormat> for histories::Encoding {
     }
 }
 
-/// What the nodes are joined by, in a sandbox.
+/// The network configuration of a sandbox.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, default)]
 pub struct NetworkPlan {
-    /// Who forwards packets.
+    /// The packet forwarding backend.
     pub backend: NetworkBackend,
     /// Whether every frame is captured, into the run folder.
     pub pcap: bool,
@@ -159,15 +158,15 @@ impl NetworkPlan {
     }
 }
 
-/// Who forwards packets.
+/// The packet forwarding backend.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize, clap::ValueEnum)]
 #[serde(rename_all = "kebab-case")]
 pub enum NetworkBackend {
-    /// Our own switch: every fault of packets, on every machine that has sandboxes.
+    /// Whitewater's switch. Supports every packet fault wherever the sandbox works.
     #[default]
     Switch,
-    /// The kernel's bridge with nf_tables, where there is the program nft: partitions and resets
-    /// only, nearest to bare speed.
+    /// The kernel's bridge with nf_tables. Needs nft and supports only partitions and resets, at
+    /// close to native speed.
     Bridge,
 }
 
@@ -180,7 +179,7 @@ impl From<NetworkBackend> for cluster::Backend {
     }
 }
 
-/// What is under test.
+/// The system under test.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, default)]
 pub struct SystemPlan {
@@ -188,35 +187,34 @@ pub struct SystemPlan {
     pub name: String,
     /// The nodes' names.
     pub nodes: Vec<Name>,
-    /// The hosts on which the nodes run, one for each, in order: `HOST` as ssh knows it, or
-    /// `HOST=ADDRESS`; none for this machine.
+    /// One host per node, in order: an ssh `HOST` or `HOST=ADDRESS`. Empty for a local run.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub hosts: Vec<Host>,
-    /// The image of the containers in which the nodes run, one for each; none for no containers.
+    /// The image to use if each node runs in a container.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub docker: Option<String>,
-    /// The folder on each host below which the node keeps its data; none for the agent's own.
+    /// The parent folder for node data on each host. Defaults to the agent's folder.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub data_dir: Option<PathBuf>,
     /// Whether that data stays after the run.
     #[serde(skip_serializing_if = "is_usual")]
     pub keep_data: bool,
-    /// How much of each node's output is kept, in MiB; none for 64.
+    /// The limit on each node's stored output, in MiB. Defaults to 64.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub log_limit_mib: Option<u64>,
     /// The bugs switched on.
     pub bugs: Vec<String>,
-    /// The program that serves as a node; none for the one that the definition finds.
+    /// The node binary. Defaults to the one in the system definition.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub binary: Option<PathBuf>,
-    /// The versions of that program, the oldest first, which is what the nodes begin with; none where
-    /// there is one.
+    /// The versions of the binary, oldest first. Nodes start on the oldest. Empty for a
+    /// single-version run.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub versions: Vec<VersionPlan>,
-    /// Options of the system's own, for every node: `transport = "udp"` for `--transport udp`.
+    /// System-specific options for every node: `transport = "udp"` for `--transport udp`.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub options: BTreeMap<String, String>,
-    /// Options of the client that speaks to it: what `[client.NAME]` of the definition says, changed.
+    /// Overrides for `[client.NAME]` in the system definition.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub client_options: BTreeMap<String, String>,
     /// The folder of the definition's file, which `{here}` stands for.
@@ -227,32 +225,31 @@ pub struct SystemPlan {
     pub definition: Option<Arc<Definition>>,
 }
 
-/// What the clients do.
+/// The client workload.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, default)]
 pub struct WorkloadPlan {
     /// The workload's name.
     pub name: String,
-    /// How many clients at once.
+    /// The number of concurrent clients.
     pub clients: u64,
-    /// Operations per second over all clients, arriving on schedule; 0 for as fast as the clients
-    /// get answers.
+    /// The scheduled arrival rate over all clients, in operations per second. 0 is unlimited.
     pub rate_per_s: u64,
-    /// The fraction of that rate, in thousandths.
+    /// The fractional part of the rate, in thousandths.
     #[serde(skip_serializing_if = "is_usual")]
     pub rate_thousandths: u64,
-    /// How long the nodes are left alone before the final reads, in milliseconds.
+    /// The idle time before the final reads, in milliseconds.
     #[serde(skip_serializing_if = "is_usual")]
     pub settle_ms: u64,
     /// How many keys are in use at once; 0 for the workload's own default.
     pub keys: u64,
-    /// After how many operations a key is retired; 0 for the workload's own default.
+    /// The number of operations before a key is retired; 0 for the workload's default.
     pub ops_per_key: u64,
     /// `unique` or `few:N`.
     pub values: String,
-    /// After how long an operation's outcome counts as unknown, in milliseconds.
+    /// The time after which an operation's outcome is unknown, in milliseconds.
     pub timeout_ms: u64,
-    /// How transactions are drawn, where the workload has some.
+    /// The options for generating transactions, if the workload has any.
     #[serde(skip_serializing_if = "is_usual")]
     pub transactions: TransactionOptions,
     /// The share of reads and the size of values, where the workload lets them be chosen.
@@ -264,43 +261,44 @@ fn is_usual<T: Default + PartialEq>(options: &T) -> bool {
     *options == T::default()
 }
 
-/// What goes wrong, in general: what the schedule was drawn for.
+/// The parameters for generating the fault schedule.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, default)]
 pub struct FaultPlan {
-    /// The profile that the rest was filled in from.
+    /// The profile that supplied the defaults for the other fields.
     pub profile: Profile,
-    /// Whether the kinds were asked for by name: then a kind that this machine cannot inject ends
-    /// the run before it begins, instead of being reported as unavailable.
+    /// Whether the kinds were requested by name. If so, an unavailable kind fails the run before it
+    /// starts. Otherwise it is only reported.
     pub required: bool,
-    /// Kinds that this machine must allow, or the run ends before it begins.
+    /// Fault kinds that must be available for the run to start.
     #[serde(skip_serializing_if = "BTreeSet::is_empty")]
     pub must_have: BTreeSet<Kind>,
-    /// Whether the schedule was written by hand: then it is kept, whatever else changes. A schedule
-    /// in a plan file is, unless the file says otherwise.
+    /// Whether the user wrote the schedule. Such a schedule is never regenerated. Defaults to true
+    /// in a plan file.
     pub explicit: bool,
     /// The mean time between the beginnings of two faults, in milliseconds.
     pub interval_ms: u64,
     /// The mean time that a fault lasts, in milliseconds.
     pub duration_ms: u64,
-    /// How many drawn faults may be in force at once.
+    /// The maximum number of generated faults active at once.
     pub overlap_max: u32,
     /// Time without drawn faults at the start, in milliseconds.
     pub quiet_start_ms: u64,
     /// Time without drawn faults at the end, in milliseconds.
     pub quiet_end_ms: u64,
-    /// Within how long the healed cluster must serve again, in milliseconds; 0 for what the system's definition
-    /// says, or its start shows.
+    /// The time limit for recovery after healing, in milliseconds. If 0, it comes from the system
+    /// definition or the cluster's start-up time.
     pub recovery_limit_ms: u64,
     /// The kinds, with their weights: how often each comes in a round.
     pub kinds: BTreeMap<Kind, u32>,
-    /// The scenarios; none for single faults at fixed times. With scenarios, a run goes on until the last has ended.
+    /// The scenarios, or `None` for single faults at fixed times. A run continues until its last
+    /// scenario finishes.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub scenarios: Option<ScenarioPlan>,
 }
 
 impl FaultPlan {
-    /// What a profile asks for.
+    /// Returns a profile's defaults.
     fn of(profile: Profile) -> Self {
         let rhythm = profile.rhythm();
         FaultPlan {
@@ -319,8 +317,8 @@ impl FaultPlan {
         }
     }
 
-    /// Whether somebody asked for these kinds, by their names or by a profile's: then one that
-    /// cannot be had is refused, and not left out.
+    /// Returns whether the user requested these kinds, by name or through a profile. If so, an
+    /// impossible kind is an error instead of being skipped.
     pub fn are_asked_for(&self) -> bool {
         self.required || !matches!(self.profile, Profile::Default | Profile::Explore)
     }
@@ -342,7 +340,7 @@ impl FaultPlan {
 pub struct CheckPlan {
     /// The consistency model; empty where the workload has none.
     pub model: String,
-    /// What transactions must be; what the system promises where nothing is said.
+    /// The consistency models for transactions. If empty, the system's own guarantee applies.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub consistency: Vec<String>,
     /// How many operations must be acknowledged.
@@ -352,8 +350,8 @@ pub struct CheckPlan {
     pub time_limit_ms: u64,
     /// How much memory the check may take, in MiB.
     pub memory_limit_mib: u64,
-    /// Go on after the first violation that is found while the run goes on, instead of healing,
-    /// judging and ending.
+    /// Whether to continue after the live check finds a violation. Otherwise the run heals its
+    /// faults, checks the history and stops.
     pub keep_going: bool,
 }
 
@@ -445,7 +443,7 @@ impl Default for CheckPlan {
 pub type PlanError = systems::Problem;
 
 impl SystemPlan {
-    /// Whether the nodes run on this machine and in no containers.
+    /// Returns whether the nodes run locally, without containers.
     pub fn is_here(&self) -> bool {
         self.hosts.is_empty() && self.docker.is_none()
     }
@@ -457,7 +455,7 @@ impl SystemPlan {
     /// The definition of the system.
     ///
     /// # Errors
-    /// There is none of this name.
+    /// Fails if the system is unknown.
     pub fn definition(&self) -> Result<Arc<Definition>, PlanError> {
         match &self.definition {
             Some(definition) => Ok(definition.clone()),
@@ -465,10 +463,10 @@ impl SystemPlan {
         }
     }
 
-    /// The client that speaks to the system, with its options as the plan has them.
+    /// Returns the system's client options with the plan's overrides applied.
     ///
     /// # Errors
-    /// It has no such option, or not with such a value.
+    /// Fails if an option is unknown or its value is invalid.
     pub fn client(&self) -> Result<ClientOptions, PlanError> {
         self.definition()?.client_with(&self.client_options)
     }
@@ -478,8 +476,8 @@ impl SystemPlan {
         self.here.as_deref().unwrap_or(Path::new(""))
     }
 
-    /// From now on the system is this one: a name, or a file's (it has a slash or ends in `.toml`),
-    /// relative to `base`.
+    /// Selects a system by name or definition file. A value that has a slash or ends in `.toml` is
+    /// a path relative to `base`.
     pub(crate) fn choose(&mut self, system: &str, base: &Path) -> Result<(), PlanError> {
         if !system.contains('/') && !system.ends_with(".toml") {
             (self.definition, self.here) = (None, None);
@@ -497,7 +495,7 @@ impl SystemPlan {
 }
 
 impl Plan {
-    /// Reads a plan's file. What it does not say has its default; what it says is checked.
+    /// Reads and validates a plan file. Missing fields get their defaults.
     pub fn read(file: &Path) -> Result<Self, PlanError> {
         let text = std::fs::read_to_string(file).map_err(|error| {
             PlanError::new(format!("failed to read the plan: {error}")).in_file(file, None)
@@ -520,14 +518,14 @@ impl Plan {
         parse::toml(text)
     }
 
-    /// How many operations must be acknowledged, if that is asked for.
+    /// Returns the required availability, if any.
     pub(crate) fn availability(&self) -> Option<Availability> {
         self.check
             .availability
             .or_else(|| self.maelstrom.as_ref()?.availability)
     }
 
-    /// How long the nodes are left alone before the final reads, if they are.
+    /// Returns the idle time before the final reads, if any.
     pub(crate) fn settle_ms(&self) -> Option<u64> {
         match self.workload.settle_ms {
             0 => Challenge::by_name(&self.workload.name)?
@@ -539,8 +537,8 @@ impl Plan {
 
     /// The plan as TOML.
     pub fn to_toml(&self) -> String {
-        // A plan is plain data with text keys, which TOML can always express; should that ever
-        // change, an unreadable plan in the run folder says why.
+        // TOML can always represent plain data with string keys. If that ever fails, the plan file
+        // holds the error.
         toml::to_string(self).unwrap_or_else(|error| format!("# failed to write the plan: {error}"))
     }
 }

@@ -1,4 +1,4 @@
-//! The programs of systems: found on this machine, and asked for their versions.
+//! Locates the programs of systems on this machine and queries their versions.
 
 use std::io::Read;
 use std::path::{Path, PathBuf};
@@ -10,21 +10,21 @@ use systems::{Definition, Scope, Version, version_numbers};
 
 use crate::plan::VersionPlan;
 
-/// How long a program may take to tell its version.
+/// The time limit for a version query.
 const VERSION_LIMIT: Duration = Duration::from_secs(10);
-/// Between two looks whether it has.
+/// The interval for polling whether the program has exited.
 const LOOK: Duration = Duration::from_millis(5);
-/// How much of what it says is read.
+/// The maximum number of bytes read from each output stream.
 const OUTPUT_BYTES_MAX: u64 = 64 * 1024;
 
 /// A system's program on this machine.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Found {
-    /// Where it is; none for this very executable.
+    /// The program's path, or `None` for the current executable.
     pub path: Option<PathBuf>,
-    /// What stands before the arguments of a node.
+    /// The subcommand that precedes a node's arguments.
     pub subcommand: Option<String>,
-    /// Its version, where its definition says how to ask.
+    /// The version, if the definition has a version query.
     pub version: Option<String>,
 }
 
@@ -32,13 +32,13 @@ pub struct Found {
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("{cause}{}", remedy.as_ref().map(|remedy| format!(" (hint: {remedy})")).unwrap_or_default())]
 pub struct Missing {
-    /// What is missing.
+    /// The missing prerequisite.
     pub cause: String,
-    /// What to do about it.
+    /// A suggested fix.
     pub remedy: Option<String>,
 }
 
-/// The program of a system on hosts beyond this machine: what it is looked for by there.
+/// Returns a system's program for remote hosts, with the candidate paths to search there.
 pub fn on_hosts(
     definition: &Definition,
     given: Option<&Path>,
@@ -54,11 +54,11 @@ pub fn on_hosts(
     }
 }
 
-/// Finds the program of a system: this one where it is given, else as the definition says. `here` is
-/// the folder of the definition's file.
+/// Finds a system's program: `given` if set, otherwise the one in the definition. `here` is the
+/// folder of the definition file.
 ///
 /// # Errors
-/// It is not there, does not tell its version, or is too old.
+/// Fails if the program is missing, does not report its version, or is too old.
 pub fn find(definition: &Definition, given: Option<&Path>, here: &Path) -> Result<Found, Missing> {
     let program = &definition.program;
     if let (None, Some(subcommand)) = (given, &program.embedded) {
@@ -90,10 +90,10 @@ pub fn find(definition: &Definition, given: Option<&Path>, here: &Path) -> Resul
     })
 }
 
-/// Finds the program of a version: where the plan says, or its definition.
+/// Finds the program for a version, from the plan or else the definition.
 ///
 /// # Errors
-/// As [`find`]; and when it says that it is another version than the one it is named for.
+/// Fails like [`find`], or if the reported version does not match the version's name.
 pub fn find_version(
     definition: &Definition,
     version: &VersionPlan,
@@ -115,7 +115,7 @@ pub fn find_version(
         (None, None) => return find(definition, None, here),
     };
     let found = find(definition, Some(&given), here)?;
-    // A name such as `new` says nothing that could be wrong.
+    // A non-numeric name such as `new` cannot be compared.
     let is_number = name.starts_with(|c: char| c.is_ascii_digit());
     match &found.version {
         Some(said) if is_number && !version_numbers(said).starts_with(&version_numbers(name)) => {
@@ -132,17 +132,17 @@ pub fn find_version(
     }
 }
 
-/// The first of these programs that is there.
+/// Returns the first candidate that exists.
 pub fn first_of(candidates: &[String], here: &Path) -> Option<PathBuf> {
     let filled = filled(candidates, here);
     let mut found = filled.iter().map(|name| cluster::programs::find(name));
     found.find_map(|path| path)
 }
 
-/// These with the folder of the definition's file in them.
+/// Expands `{here}` in each candidate.
 fn filled(candidates: &[String], here: &Path) -> Vec<String> {
     let scope = Scope::of_folder(here);
-    // Templates were tried when the definition was read.
+    // Templates were validated when the definition was read.
     let fill = |candidate: &String| scope.fill(candidate).unwrap_or_else(|_| candidate.clone());
     candidates.iter().map(fill).collect()
 }
@@ -171,14 +171,14 @@ fn ask_version(definition: &Definition, path: &Path, version: &Version) -> Resul
 }
 
 impl Found {
-    /// Whether its version is known and is this one or a later one.
+    /// Returns whether the version is known and at least `version`.
     pub fn is_from(&self, version: &str) -> bool {
         let found = self.version.as_deref();
         found.is_some_and(|found| version_numbers(found) >= version_numbers(version))
     }
 }
 
-/// What a command prints on both streams, within [`VERSION_LIMIT`].
+/// Runs a command and returns its stdout and stderr. Times out after [`VERSION_LIMIT`].
 fn output(command: &mut Command) -> std::io::Result<String> {
     command
         .stdin(Stdio::null())

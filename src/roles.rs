@@ -1,72 +1,72 @@
-//! Who led when, and what each node said of its part in the cluster, as a history tells.
+//! Reads leader changes and node roles from a history.
 
 use histories::{Event, History, Value};
 
-/// The nemesis' event for a change of leader: value `{leader, term}`, the leader nil where none leads.
+/// The nemesis event for a leader change: value `{leader, term}`. `leader` is nil if there is none.
 pub const LEADER: &str = "leader";
-/// The nemesis' event for what a node says of its part in the cluster, whenever that changes: value `{node,
-/// leads, term, commit, follows}` as far as it is known, `{node, silent}` with the reason for one that does
-/// not answer. `term_is_kept` says that the term is the node's current one, as in Raft.
+/// The nemesis event for a change in a node's reported role. Its value has the known fields of
+/// `{node, leads, term, commit, follows}`, or `{node, silent}` with the reason if the node does not
+/// answer. `term_is_kept` means that the term is the node's current one, as in Raft.
 pub const ROLE: &str = "role";
 
-/// From when on a node led, or none did.
+/// An observed change of leadership.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Leader {
-    /// When that was seen.
+    /// The time of the observation.
     pub at_ns: u64,
-    /// The node; `None` while none led.
+    /// The leader, or `None` if there was none.
     pub node: Option<String>,
     /// Its term, where it has one.
     pub term: Option<u64>,
 }
 
-/// What a node said of its part, from some moment on.
+/// A role that a node reported.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Role {
-    /// When.
+    /// The time of the report.
     pub at_ns: u64,
     /// The node.
     pub node: String,
     /// Whether it answered at all.
     pub answers: bool,
-    /// Whether it said that it leads.
+    /// Whether it claimed to be the leader.
     pub leads: bool,
     /// Its term, where it has one.
     pub term: Option<u64>,
-    /// Whom it took for the leader.
+    /// The node that it considered the leader.
     pub follows: Option<String>,
 }
 
-/// Two nodes that led at the same time, as they said.
+/// A period in which several nodes claimed leadership.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Rivals {
-    /// Since when.
+    /// The start of the period.
     pub from_ns: u64,
-    /// Until when.
+    /// The end of the period.
     pub to_ns: u64,
-    /// What they said: `n1 (term 3)`.
+    /// The claims, e.g. `n1 (term 3)`.
     pub nodes: Vec<String>,
 }
 
-/// Everything that a history tells of leaders and terms.
+/// The leaders and roles recorded in a history.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Roles {
-    /// Who led from when on, without repetitions.
+    /// The leadership changes, without consecutive duplicates.
     pub leaders: Vec<Leader>,
-    /// What the nodes said, in order of time.
+    /// The reported roles, in time order.
     pub said: Vec<Role>,
-    /// Whether a node's term is its current one, which it keeps over a restart.
+    /// Whether nodes report their current term and persist it across restarts.
     pub terms_are_kept: bool,
 }
 
 impl Roles {
-    /// Reads them from a history.
+    /// Reads the roles from a history.
     pub fn of(history: &History) -> Self {
         let events: Vec<Event> = history.events.nemesis().collect();
         Roles::among(&events)
     }
 
-    /// Reads them from the nemesis' events.
+    /// Reads the roles from nemesis events.
     pub fn among(events: &[Event]) -> Self {
         let mut roles = Roles::default();
         for event in events {
@@ -105,14 +105,15 @@ impl Roles {
         });
     }
 
-    /// Who led at a time; `None` where none did, or it is not known.
+    /// Returns the leader at `time_ns`, or `None` if there was no known leader.
     pub fn leader_at(&self, time_ns: u64) -> Option<&Leader> {
         let known = self.leaders.iter().rev();
         let leader = known.into_iter().find(|leader| leader.at_ns <= time_ns)?;
         leader.node.is_some().then_some(leader)
     }
 
-    /// When the leader changed: the first one is no change, nor is one that led before and leads on.
+    /// Returns the times of leader changes. Neither the first leader nor a leader that reappears in
+    /// the same term counts.
     pub fn changes_ns(&self) -> Vec<u64> {
         let led: Vec<&Leader> = self.leaders.iter().filter(|it| it.node.is_some()).collect();
         let pairs = led.windows(2);
@@ -123,7 +124,7 @@ impl Roles {
         changes.map(|pair| pair[1].at_ns).collect()
     }
 
-    /// The times in which more than one node said that it led.
+    /// Returns the periods in which several nodes claimed leadership.
     pub fn rivals(&self) -> Vec<Rivals> {
         let mut leading: Vec<&Role> = Vec::new();
         let mut rivals: Vec<Rivals> = Vec::new();
@@ -160,7 +161,7 @@ impl std::fmt::Display for Role {
     }
 }
 
-/// A text among the fields of a value; of anything else what it looks like.
+/// Returns a field as a string, formatting it if it is not text.
 fn text(value: &Value, name: &str) -> Option<String> {
     match value.get(name)? {
         Value::Nil => None,
@@ -191,8 +192,8 @@ pub(crate) mod tests {
         }
     }
 
-    /// What nodes said, 100 ms apart: `n1 5*` leads in term 5, `n1 5` does not, `n1 -` does not answer;
-    /// `leader n1 5` and `leader none` are changes of leader.
+    /// Parses role events, 100 ms apart: `n1 5*` leads in term 5, `n1 5` does not, and `n1 -` does
+    /// not answer. `leader n1 5` and `leader none` are leader changes.
     pub fn events(rows: &str, terms_are_kept: bool) -> Vec<Event> {
         let rows = rows.split("; ").map(str::trim);
         let event = |(index, row): (u64, &str)| {
@@ -238,7 +239,7 @@ pub(crate) mod tests {
         assert_eq!(led(1), Some(Some("n1".to_owned())));
         assert_eq!(led(2), None);
         assert_eq!(led(4), Some(Some("n2".to_owned())));
-        // The same leader in the same term leads on.
+        // The same leader in the same term is not a change.
         assert_eq!(roles.changes_ns(), [400_000_000, 500_000_000]);
     }
 

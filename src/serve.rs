@@ -32,7 +32,7 @@ type Content = Box<dyn Read + Send>;
 /// Serves the store until the process ends.
 ///
 /// # Errors
-/// The store is not there, or the listener cannot be used.
+/// Fails if the store does not exist or the listener cannot be used.
 pub fn serve(store: &Path, listener: TcpListener) -> io::Result<Infallible> {
     let store = store.canonicalize()?;
     let is_local = listener.local_addr()?.ip().is_loopback();
@@ -44,7 +44,7 @@ pub fn serve(store: &Path, listener: TcpListener) -> io::Result<Infallible> {
         let listener = tokio::net::TcpListener::from_std(listener)?;
         loop {
             let Ok((stream, _)) = listener.accept().await else {
-                // Out of descriptors: some connection will end.
+                // Out of file descriptors. Wait for a connection to close.
                 tokio::time::sleep(Duration::from_millis(100)).await;
                 continue;
             };
@@ -82,7 +82,7 @@ fn answer<B>(store: &Path, is_local: bool, request: &Request<B>) -> Response<Con
     }
 }
 
-/// A web page could else read the store by pointing its own domain at the loopback address.
+/// Checks the `Host` header, so that a web page cannot read the store through DNS rebinding.
 fn names_this_machine<B>(request: &Request<B>) -> bool {
     let host = request
         .headers()
@@ -93,7 +93,7 @@ fn names_this_machine<B>(request: &Request<B>) -> bool {
     })
 }
 
-/// The file or folder that a URL's path means, if it is inside the store once links are followed.
+/// Resolves a URL path, following symlinks. Returns `None` unless the result is inside the store.
 fn locate(store: &Path, url_path: &str) -> Option<PathBuf> {
     let decoded = percent_decode_str(url_path).decode_utf8().ok()?;
     let path = store
@@ -167,7 +167,7 @@ fn response(status: StatusCode, kind: &'static str, content: Content) -> Respons
     response
 }
 
-/// A history may be larger than memory.
+/// Streams content in chunks, because a history may be larger than memory.
 fn chunks(mut content: Content) -> impl Iterator<Item = io::Result<Frame<Bytes>>> {
     std::iter::from_fn(move || {
         let mut chunk = Vec::new();

@@ -19,7 +19,7 @@ use histories::Encoding;
 
 use crate::plan::{Plan, PlanError};
 
-/// Where runs are kept unless said otherwise, relative to the working directory.
+/// The default store, relative to the working directory.
 pub const DEFAULT_STORE: &str = "runs";
 
 /// The folder of one run.
@@ -31,28 +31,28 @@ pub struct RunFolder {
 /// Why a run folder cannot be made, read or written.
 #[derive(Debug, thiserror::Error)]
 pub enum StoreError {
-    /// The file system refused.
+    /// An I/O operation failed.
     #[error("failed to {action} {}: {source}{}", path.display(), hint(source))]
     Io {
-        /// What was tried.
+        /// The attempted action.
         action: &'static str,
-        /// On what.
+        /// The affected path.
         path: PathBuf,
-        /// Why not.
+        /// The underlying error.
         source: io::Error,
     },
-    /// There is no run here.
+    /// The path is not a run folder.
     #[error(
         "{} is not a run folder: it has no plan.toml (hint: `whitewater runs` lists the stored runs)",
         .0.display()
     )]
     NotARun(PathBuf),
-    /// Its plan cannot be understood.
+    /// The plan is unreadable or invalid.
     #[error(transparent)]
     Plan(#[from] PlanError),
 }
 
-/// What to do about the errors that users meet.
+/// Returns a hint for common errors.
 fn hint(error: &io::Error) -> &'static str {
     match error.kind() {
         io::ErrorKind::PermissionDenied | io::ErrorKind::ReadOnlyFilesystem => {
@@ -77,7 +77,7 @@ impl RunFolder {
         Ok(folder)
     }
 
-    /// The folder of a run made earlier.
+    /// Opens an existing run folder.
     pub fn open(path: &Path) -> Result<Self, StoreError> {
         let folder = RunFolder {
             path: absolute(path)?,
@@ -110,42 +110,42 @@ impl RunFolder {
         Ok(runs)
     }
 
-    /// Where it is.
+    /// Returns the path of the folder.
     pub fn path(&self) -> &Path {
         &self.path
     }
 
-    /// Its plan's file.
+    /// Returns the path of the plan.
     pub fn plan_path(&self) -> PathBuf {
         self.path.join("plan.toml")
     }
 
-    /// The file of a history that is recorded so.
+    /// Returns the path of the history in this encoding.
     pub fn history_path(&self, encoding: Encoding) -> PathBuf {
         self.path.join(encoding.file_name())
     }
 
-    /// Where packets are captured, if they are.
+    /// Returns the path of the packet capture, which may not exist.
     pub fn capture_path(&self) -> PathBuf {
         self.path.join("packets.pcapng")
     }
 
-    /// The log of messages, in a run of Maelstrom's protocol.
+    /// Returns the path of a Maelstrom run's message log.
     pub fn messages_path(&self) -> PathBuf {
         self.path.join("messages.jsonl")
     }
 
-    /// The file of the faults' undos.
+    /// Returns the path of the ledger, which records how to undo each fault.
     pub fn ledger_path(&self) -> PathBuf {
         self.path.join("ledger.jsonl")
     }
 
-    /// The file of the verdict.
+    /// Returns the path of the verdict.
     pub fn verdict_path(&self) -> PathBuf {
         self.path.join("verdict.json")
     }
 
-    /// The report's file.
+    /// Returns the path of the HTML report.
     pub fn report_path(&self) -> PathBuf {
         self.path.join("report.html")
     }
@@ -160,8 +160,8 @@ impl RunFolder {
         Ok(Plan::read(&self.plan_path())?)
     }
 
-    /// Writes a whole file of the folder: first beside it, then renamed, so that a crash leaves
-    /// the old one or the new one.
+    /// Writes a file through a temporary file and a rename, so a crash leaves either the old or the
+    /// new contents.
     pub fn write(&self, name: &str, contents: &[u8]) -> Result<(), StoreError> {
         replace(&self.path, name, contents)
     }
@@ -176,8 +176,7 @@ impl RunFolder {
     }
 }
 
-/// The history's file in a run folder, in whichever format it was recorded; of two the one for
-/// people.
+/// Returns the history file of a run folder. Prefers JSON lines if both formats exist.
 pub fn history_in(folder: &Path) -> PathBuf {
     let files = Encoding::ALL.map(|encoding| folder.join(encoding.file_name()));
     let [jsonl, binary] = files;
@@ -188,7 +187,7 @@ pub fn history_in(folder: &Path) -> PathBuf {
     }
 }
 
-/// Makes a new folder of this name in `store`, with a number added where the name is taken.
+/// Creates a folder in `store`, appending a number if the name is taken.
 pub(crate) fn create_unique(store: &Path, name: &str) -> Result<PathBuf, StoreError> {
     create_dir_all(store)?;
     (1..=1_000)
@@ -218,14 +217,14 @@ pub(crate) fn create_unique(store: &Path, name: &str) -> Result<PathBuf, StoreEr
         })
 }
 
-/// Writes a whole file beside its place and renames it.
+/// Replaces a file through a temporary file and a rename.
 pub(crate) fn replace(folder: &Path, name: &str, contents: &[u8]) -> Result<(), StoreError> {
     let path = folder.join(name);
     let beside = folder.join(format!(".{name}.new"));
     fs::write(&beside, contents)
         .and_then(|()| fs::rename(&beside, &path))
         .map_err(|source| {
-            // Best effort: what could not be written is not worth keeping.
+            // Best effort: remove the partial file.
             let _ = fs::remove_file(&beside);
             StoreError::Io {
                 action: "write",
@@ -235,7 +234,7 @@ pub(crate) fn replace(folder: &Path, name: &str, contents: &[u8]) -> Result<(), 
         })
 }
 
-/// Makes a folder and those above it.
+/// Creates a folder and its parents.
 pub fn create_dir_all(path: &Path) -> Result<(), StoreError> {
     fs::create_dir_all(path).map_err(|source| StoreError::Io {
         action: "create",

@@ -1,4 +1,4 @@
-//! Times as numbers, with the unit in the name; amounts as text.
+//! Converts and formats times and counts.
 
 use std::time::Duration;
 

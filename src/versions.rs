@@ -1,28 +1,28 @@
-//! Which node ran which version of the system's program when, as a history tells.
+//! Reads each node's program versions over time from a history.
 
 use std::collections::BTreeMap;
 
 use histories::{History, Value};
 use serde::Serialize;
 
-/// The nemesis' event for a node that is started with another version than before, and at the
-/// beginning for every node that has versions: value `{node, version}`.
+/// The nemesis event for a node's initial version and each version change: value `{node, version}`.
+/// Recorded only for nodes that have versions.
 pub const VERSION: &str = "version";
 
-/// A time in which a node had one version.
+/// A period in which a node ran one version.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct VersionSpan {
     /// The node.
     pub node: String,
     /// The version.
     pub version: String,
-    /// Since when, in milliseconds after the start of the clients.
+    /// The start of the period, in milliseconds since the clients started.
     pub from_ms: u64,
-    /// Until when; none for until the end.
+    /// The end of the period, or `None` if it lasted to the end of the run.
     pub to_ms: Option<u64>,
 }
 
-/// What each node ran, node by node in order of time; empty where there was one version.
+/// Returns the version spans, by node and then by time. Empty for a single-version run.
 pub fn versions(history: &History) -> Vec<VersionSpan> {
     let mut spans: Vec<VersionSpan> = Vec::new();
     for event in history
@@ -46,14 +46,14 @@ pub fn versions(history: &History) -> Vec<VersionSpan> {
             to_ms: None,
         });
     }
-    // Stable: the times of a node stay in order. Nodes come in that of their first event.
+    // Order nodes by their first event. The stable sort keeps each node's spans in time order.
     let first = |node: &str| spans.iter().position(|span| span.node == node);
     let mut order: Vec<usize> = (0..spans.len()).collect();
     order.sort_by_key(|at| first(&spans[*at].node));
     order.into_iter().map(|at| spans[at].clone()).collect()
 }
 
-/// For each node what it ran, in words: `3.4.23 until 5.21 s, then 3.5.1`.
+/// Describes each node's versions, e.g. `3.4.23 until 5.21 s, then 3.5.1`.
 pub fn told(spans: &[VersionSpan]) -> Vec<(&str, String)> {
     let mut nodes: Vec<(&str, String)> = Vec::new();
     for span in spans {
@@ -68,7 +68,7 @@ pub fn told(spans: &[VersionSpan]) -> Vec<(&str, String)> {
     nodes
 }
 
-/// What the nodes ran at this time, in a sentence; nothing where there was one version.
+/// Describes the nodes' versions at `time_ns`. Returns `None` for a single-version run.
 pub fn told_at(spans: &[VersionSpan], time_ns: u64) -> Option<String> {
     let at_ms = time_ns / 1_000_000;
     let is_then =

@@ -1,7 +1,7 @@
-//! The bug zoo: every bug of raft-kv is switched on in turn, and runs of its recipe look for it,
-//! one seed after another. What finds them, and how soon, is what this harness is worth.
+//! The bug zoo enables each raft-kv bug in turn and runs its recipe with successive seeds. It
+//! measures whether and how quickly the harness finds bugs.
 //!
-//! What a run meets depends on how processes interleave, so a bug is found with a probability.
+//! Detection is probabilistic because it depends on how processes interleave.
 
 mod drawn;
 
@@ -23,35 +23,35 @@ use crate::plan::{self, Plan};
 use crate::store::StoreError;
 use crate::units::ms;
 
-/// What a run takes besides driving the cluster, about. A run begins only when this much more than
-/// its duration is left.
+/// The approximate time that a run needs beyond its duration. Another run starts only if both fit
+/// the remaining time.
 const OVERHEAD: Duration = Duration::from_secs(5);
 
-/// What to look for.
+/// The configuration of a bug search.
 #[derive(Debug)]
 pub struct Zoo<'a> {
     /// The bugs.
     pub bugs: &'a [Bug],
     /// Run the recipes without the bugs, once each, to see that a correct server is not blamed.
     pub correct: bool,
-    /// The seed of the first run of each; the next is one more.
+    /// The seed of each bug's first run. Each further run adds one.
     pub first_seed: u64,
-    /// How many runs a bug gets at most.
+    /// The maximum number of runs per bug.
     pub seeds_max: u64,
-    /// How long the runs for one bug may take together, in milliseconds.
+    /// The time budget per bug, in milliseconds.
     pub time_ms: u64,
-    /// Where the run folders are made. Those that found something are kept.
+    /// The parent of the run folders. Runs with findings are kept.
     pub folder: &'a Path,
 }
 
-/// How bugs are looked for.
+/// The search method.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Method {
-    /// By the recipe written for each.
+    /// Run each bug's recipe.
     Recipes,
-    /// By a campaign.
+    /// Run a campaign.
     Drawn,
-    /// By a campaign of single faults in which only the seed varies.
+    /// Run a campaign of single faults in which only the seed varies.
     DrawnFixed,
 }
 
@@ -59,24 +59,24 @@ pub enum Method {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Status {
-    /// A run broke what the bug breaks.
+    /// A run violated the property that the bug breaks.
     Found,
-    /// No run within the limits did.
+    /// No run found the bug within the limits.
     Missed,
-    /// The run of a correct server was not found to break anything.
+    /// No violation was reported for the correct server.
     NotBlamed,
-    /// The run of a correct server was.
+    /// A violation was reported for the correct server.
     Blamed,
-    /// This machine, or this version, cannot do what the bug needs.
+    /// This machine or version lacks a capability that the bug needs.
     Unavailable,
-    /// A run could not be made.
+    /// A run failed to start or finish.
     Failed,
-    /// The user wanted an end.
+    /// The user interrupted the search.
     Stopped,
 }
 
 impl Status {
-    /// As it is printed.
+    /// Returns the display name.
     pub fn name(self) -> &'static str {
         match self {
             Status::Found => "found",
@@ -90,7 +90,7 @@ impl Status {
     }
 }
 
-/// What became of the search for one bug.
+/// The result for one bug.
 #[derive(Debug, Clone, Serialize)]
 pub struct Row {
     /// The bug.
@@ -99,14 +99,14 @@ pub struct Row {
     pub breaks: &'static str,
     /// Where it was described or found.
     pub source: &'static str,
-    /// What the runs were told.
+    /// The options of the runs.
     pub options: &'static str,
-    /// The faults of the runs one by one, as a plan has them; `None` where they were drawn.
+    /// The explicit fault schedule in plan syntax, or `None` if it was generated.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub schedule: Option<&'static str>,
-    /// How it ended.
+    /// The outcome.
     pub status: Status,
-    /// Why, where it was not found; and what was wrong, where it was.
+    /// The violation, or why the bug was not found.
     pub reason: Option<String>,
     /// The seed with which it was found.
     pub seed: Option<u64>,
@@ -114,7 +114,7 @@ pub struct Row {
     pub runs: u64,
     /// How long all of them took, in milliseconds.
     pub elapsed_ms: u64,
-    /// How many operations contradict each other.
+    /// The number of operations in the counterexample.
     pub counterexample_operations: Option<usize>,
     /// The folder of the run that found it.
     pub folder: Option<PathBuf>,
@@ -126,7 +126,7 @@ pub struct Row {
 /// Looks for each of the bugs.
 ///
 /// # Errors
-/// When run folders cannot be made.
+/// Fails if a run folder cannot be created or removed.
 pub fn run(
     zoo: &Zoo<'_>,
     interrupt: &Interrupt,
@@ -135,10 +135,10 @@ pub fn run(
     search(zoo, Method::Recipes, 1, interrupt, told)
 }
 
-/// Looks for each of the bugs by this method, for so many side by side. The rows are in the order of the bugs.
+/// Searches for each bug with `method`, `jobs` bugs at a time. Returns rows in the bugs' order.
 ///
 /// # Errors
-/// When run folders cannot be made.
+/// Fails if a run folder cannot be created or removed.
 pub fn search(
     zoo: &Zoo<'_>,
     method: Method,
@@ -172,8 +172,7 @@ pub fn search(
     Ok(rows)
 }
 
-/// How the command ends: well only when all were found, and undecided when some could not be
-/// looked for.
+/// Returns the exit code: success if all bugs were found, undecided if some could not be tested.
 pub fn exit(rows: &[Row], asked: usize) -> Exit {
     let has = |status| rows.iter().any(|row| row.status == status);
     match () {
@@ -250,9 +249,9 @@ impl Row {
         }
     }
 
-    /// Takes up what a run with the bug showed; tells whether the search is over. The check that is
-    /// to find it must, if there is one, and must call it by its name: that a cluster is down at the end
-    /// is what some bugs lead to, and others do not break.
+    /// Records a run with the bug and returns whether the search is over. If the bug names a check
+    /// or anomalies, the violation must match them. A cluster that stays down, for example, is
+    /// evidence of some bugs but not of others.
     fn judge(&mut self, outcome: &Outcome, bug: Bug) -> bool {
         if let Some(over) = self.is_not_made(outcome) {
             return over;
@@ -280,7 +279,7 @@ impl Row {
         }
     }
 
-    /// Takes up what a run without the bug showed.
+    /// Records a run without the bug.
     fn judge_correct(&mut self, outcome: &Outcome) -> bool {
         if let Some(over) = self.is_not_made(outcome) {
             return over;
@@ -299,7 +298,7 @@ impl Row {
         true
     }
 
-    /// Whether the search is over because runs cannot be made; `None` when this one was.
+    /// Returns `Some(true)`, which stops the search, if the run failed without a violation.
     fn is_not_made(&mut self, outcome: &Outcome) -> Option<bool> {
         let failure = outcome.failure.as_ref()?;
         if outcome.verdict() == Verdict::Invalid {
@@ -324,13 +323,13 @@ impl Row {
     }
 }
 
-/// Whether the check found one of these anomalies, if any is asked for.
+/// Returns whether the check found one of these anomalies, or the list is empty.
 fn names_any(check: &Check, anomalies: &[&str]) -> bool {
     let mut found = check.findings.iter().flat_map(|found| &found.anomalies);
     anomalies.is_empty() || found.any(|one| one.is_violation && anomalies.contains(&one.kind))
 }
 
-/// The kinds of faults that a recipe asks for and this version does not have, if any.
+/// Returns the recipe's fault kinds that this version lacks, if any.
 fn missing_kinds(recipe: &Recipe) -> Option<String> {
     let words: Vec<&str> = recipe.options.split_whitespace().collect();
     let typed = words.windows(2).filter(|pair| pair[0] == "--faults");
@@ -350,7 +349,7 @@ fn missing_kinds(recipe: &Recipe) -> Option<String> {
     (!missing.is_empty()).then(|| missing.join(", "))
 }
 
-/// The plan of a run by this recipe: as if its options were typed.
+/// Builds a plan from a recipe's options.
 fn plan_of(recipe: &Recipe, bug: Option<Bug>, seed: u64) -> Result<Plan, String> {
     let mut typed: Vec<&str> = recipe.options.split_whitespace().collect();
     if let Some(bug) = bug {
@@ -359,7 +358,7 @@ fn plan_of(recipe: &Recipe, bug: Option<Bug>, seed: u64) -> Result<Plan, String>
     plan::of_options(&typed, recipe.schedule, None, seed)
 }
 
-/// The table for people.
+/// Renders the results as a table.
 pub fn render(rows: &[Row]) -> String {
     let mut text = String::from(
         "| bug | | by seed | runs | seconds | operations in the counterexample | options |\n\

@@ -1,14 +1,14 @@
-//! Choices for one run after another.
+//! Draws settings for successive runs without replacement.
 
 use std::collections::BTreeMap;
 
 use seeds::{Purpose, Stream};
 
-/// A shuffled deck for each thing that varies, so that no value is missed for long.
+/// One shuffled deck per setting, so that every value comes up regularly.
 #[derive(Debug)]
 pub(super) struct Decks {
     pub stream: Stream,
-    /// The places of the cards that are left.
+    /// The indexes of the remaining cards.
     left: BTreeMap<(String, usize), Vec<usize>>,
 }
 
@@ -20,7 +20,7 @@ impl Decks {
         }
     }
 
-    /// The next card of the deck with this name; `None` if it has no cards.
+    /// Returns the next card of the named deck, or `None` if `cards` is empty.
     pub fn deal<T: Clone>(&mut self, deck: &str, cards: &[T]) -> Option<T> {
         let left = self.left.entry((deck.to_owned(), cards.len())).or_default();
         if left.is_empty() {

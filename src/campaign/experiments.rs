@@ -1,4 +1,4 @@
-//! The plans of a campaign's runs: each another experiment, drawn from the campaign's seed.
+//! Generates a different plan for each run of a campaign from the campaign's seed.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -10,24 +10,24 @@ use crate::Outcome;
 use crate::cli::args::PlanArgs;
 use crate::plan::{self, DiskKind, Plan, PlanError, ScenarioPlan, scenarios};
 
-/// A short run lasts so many election timeouts, within these bounds.
+/// The length of a short run in election timeouts, clamped to `SHORT_MS`.
 const SHORT_ELECTIONS: u64 = 30;
 const SHORT_MS: (u64, u64) = (6_000, 30_000);
-/// Every so many runs one is long, by this factor.
+/// One run in this many is `LONG_FACTOR` times as long.
 const LONG_EVERY: u64 = 16;
 const LONG_FACTOR: u64 = 4;
-/// Every so many runs one has single faults at fixed times instead of scenarios.
+/// One run in this many has single faults at fixed times instead of scenarios.
 const TIMED_EVERY: u64 = 10;
-/// How many kinds such a run has at most.
+/// The maximum number of optional fault kinds in a run with timed faults.
 const TIMED_KINDS_MAX: usize = 4;
 /// How many scenarios a run draws from.
 const SCENARIOS_PER_RUN: usize = 5;
-/// Stands in for the election timeout of a system without one, for rates and lengths of runs.
+/// The fallback election timeout for choosing rates and run lengths.
 const USUAL_ELECTION_MS: u64 = 400;
 /// How many runs may try to measure the election timeout.
 const MEASURINGS_MAX: u64 = 2;
 
-/// What varies from run to run, and what the runs so far have shown of system and machine.
+/// Varies the plan between runs, using earlier observations of the system and the machine.
 #[derive(Debug)]
 pub struct Experiments {
     base: Plan,
@@ -36,7 +36,7 @@ pub struct Experiments {
     sizes: Vec<usize>,
     decks: Decks,
     runs: u64,
-    /// How often each scenario of the campaign was played; empty where it has none.
+    /// The play count of each scenario. Empty if the campaign has no scenarios.
     played: BTreeMap<Scenario, u64>,
     /// The kinds of faults that have taken effect.
     exercised: BTreeSet<Kind>,
@@ -47,11 +47,11 @@ pub struct Experiments {
 }
 
 impl Experiments {
-    /// The plan that all runs start from, and experiments that keep what was typed. There are none with `is_fixed`,
-    /// or with a plan or a schedule from a file.
+    /// Returns the base plan, and experiments that preserve the user's options. Returns no
+    /// experiments if `is_fixed` is set or the plan or schedule comes from a file.
     ///
     /// # Errors
-    /// The options make no plan, or name a scenario that no run could play.
+    /// Fails if the options are invalid or name a scenario that no run could play.
     pub fn or_fixed(
         typed: &PlanArgs,
         run_time_ms: Option<u64>,
@@ -109,7 +109,7 @@ impl Experiments {
         })
     }
 
-    /// What the summary says about the experiments as a whole.
+    /// Returns campaign-wide remarks for the summary.
     pub(super) fn remarks(&self) -> Vec<String> {
         let fits = |it: Scenario| {
             self.sizes
@@ -137,7 +137,7 @@ impl Experiments {
         self.remarks.iter().cloned().chain(gaps).collect()
     }
 
-    /// The plan of the next run. A long one is drawn only if the time that is left has room for it.
+    /// Returns the next run's plan. Chooses a long run only if enough time remains.
     pub(super) fn next(&mut self, seed: u64, left_ms: u64) -> Result<Plan, PlanError> {
         self.runs += 1;
         let mut plan = Plan {
@@ -163,7 +163,7 @@ impl Experiments {
         Ok(plan)
     }
 
-    /// Takes in what a run showed; `start_ms` is how long its cluster took to start.
+    /// Records the outcome of a run. `start_ms` is its cluster's start-up time.
     pub(super) fn learn(&mut self, outcome: &Outcome, start_ms: u64) {
         let lacks = |kind: &Kind| outcome.unavailable.iter().any(|it| it.kind == kind.name());
         self.base.faults.kinds.retain(|kind, _| !lacks(kind));
@@ -235,7 +235,7 @@ impl Experiments {
         Ok(())
     }
 
-    /// The scenarios that were played least, for their weights.
+    /// Returns the scenarios played least often relative to their weights.
     fn due_scenarios(&mut self, plan: &Plan) -> BTreeSet<Scenario> {
         let mut turns = Vec::new();
         for scenario in plan.fitting_scenarios() {
@@ -252,8 +252,8 @@ impl Experiments {
             .collect()
     }
 
-    /// Leaves out a quarter of the kinds that the scenarios can do without. One fault may hide what another would
-    /// show: a restart repairs a node's memory.
+    /// Drops each fault kind that the scenarios do not need with probability 1/4. One fault can
+    /// mask another: a restart, for example, repairs a node's in-memory state.
     fn leave_out_kinds(&mut self, plan: &mut Plan, among: &BTreeSet<Scenario>) {
         for kind in self.optional_kinds(plan) {
             let mut fewer = plan.faults.kinds.clone();
@@ -273,7 +273,7 @@ impl Experiments {
     fn choose_timed_kinds(&mut self, plan: &mut Plan) {
         let all = self.optional_kinds(plan);
         let mut cards = all.clone();
-        // Drawn freely, damage reaches a majority, which no system survives.
+        // Unconstrained bit flips corrupt a majority, which no system survives.
         if self.played.contains_key(&Scenario::DamagedLog) && cards.len() > 1 {
             cards.retain(|kind| *kind != Kind::BitFlip);
         }
@@ -288,7 +288,8 @@ impl Experiments {
             .retain(|kind, _| dealt.contains(kind) || !all.contains(kind));
     }
 
-    /// The kinds that a run may go without. One that was asked for by name stays until it has taken effect.
+    /// Returns the fault kinds that a run may omit. A kind requested by name is kept until it has
+    /// taken effect.
     fn optional_kinds(&self, plan: &Plan) -> Vec<Kind> {
         let faults = &plan.faults;
         let stays = |kind: &Kind| {
@@ -304,7 +305,7 @@ impl Experiments {
             .collect()
     }
 
-    /// Gives the nodes disks of their own only where the schedule or the user asks for them.
+    /// Disables fault-injecting disks unless the schedule or the user needs them.
     fn drop_unused_disks(&self, plan: &mut Plan) {
         let mut drawn = plan.schedule.faults.iter().map(|fault| fault.action.kind());
         let mut required = plan.faults.must_have.iter().copied();
@@ -324,7 +325,7 @@ fn weight(scenario: Scenario, plan: &Plan) -> u64 {
     match scenario {
         // A run has room for damage only once, at its end, so every run gets it.
         Scenario::DamagedLog => u64::MAX,
-        // Faults of disks, clocks or members that were asked for are what the campaign is about.
+        // Favour disk, clock and membership faults that the user requested.
         _ if plan.faults.are_asked_for() && !is_common => 3 * scenario.weight(),
         _ => scenario.weight(),
     }

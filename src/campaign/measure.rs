@@ -8,14 +8,14 @@ use histories::History;
 use crate::plan::{Plan, ScenarioPlan};
 use crate::roles::Roles;
 
-/// Only for the limits of the measuring run: it waits up to 20 s for each election.
+/// Sets the limits of the measuring run, which waits up to 20 s for each election.
 const PATIENT: Timing = Timing {
     election_ms: 500,
     start_ms: 17_000,
     snapshot_writes: None,
 };
 
-/// Makes this a run of a few failovers; false if it has no fault for that.
+/// Turns the plan into a few failovers. Returns `false` if none of its faults can force one.
 pub(super) fn prepare(plan: &mut Plan) -> bool {
     // A kill comes last: closed connections may start an election before any timeout.
     let mut ways = [Kind::Partition, Kind::Pause, Kind::Kill].into_iter();
@@ -32,7 +32,7 @@ pub(super) fn prepare(plan: &mut Plan) -> bool {
     true
 }
 
-/// The election timeout that such a run shows; `None` if no leader was elected during a fault.
+/// Estimates the election timeout. Returns `None` if no leader was elected during a fault.
 pub(super) fn election_ms(history: &History) -> Option<u64> {
     let changes_ns = Roles::of(history).changes_ns();
     let failovers = history.faults().into_iter().filter_map(|fault| {
@@ -40,7 +40,7 @@ pub(super) fn election_ms(history: &History) -> Option<u64> {
         let elected_ns = changes_ns.iter().find(|at_ns| during.contains(at_ns))?;
         Some((elected_ns - during.start) / 1_000_000)
     });
-    // A failover takes the shortest timeout, a drawn part of another, and the election itself.
+    // A failover takes the minimum timeout, a random fraction of it, and the election itself.
     Some((failovers.min()? * 3 / 4).max(1).next_multiple_of(50))
 }
 

@@ -1,4 +1,4 @@
-//! The cluster and the load of one run of a campaign. What the user typed stays as it is.
+//! Varies the cluster and the load between runs. Options set by the user are never changed.
 
 use systems::Definition;
 
@@ -6,11 +6,11 @@ use super::decks::Decks;
 use crate::cli::args::PlanArgs;
 use crate::plan::{Plan, WorkloadPlan, node_names};
 
-/// Operations in one election timeout; 0 for as many as the cluster takes. Some bugs need a busy cluster, and others
-/// an idle one, where no later write repairs or hides the damage.
+/// Operations per election timeout; 0 is unlimited. Some bugs need a busy cluster. Others need an
+/// idle one, where no later write repairs or hides the damage.
 const RATES: [u64; 7] = [4, 10, 30, 60, 150, 400, 0];
 
-/// The numbers of nodes that runs may have.
+/// Returns the cluster sizes to choose from.
 pub(super) fn sizes(plan: &Plan, definition: &Definition, typed: &PlanArgs) -> Vec<usize> {
     let listed = &definition.vary.nodes;
     match typed.nodes.is_none() && plan.system.hosts.is_empty() && !listed.is_empty() {
@@ -28,7 +28,7 @@ pub(super) fn vary_system(
     if let Some(nodes) = decks.deal("nodes", sizes) {
         plan.system.nodes = node_names(nodes as u64);
     }
-    // Another program in the place of the embedded one may lack its options.
+    // A binary that replaces the embedded system may lack its options.
     if definition.program.embedded.is_some() && plan.system.binary.is_some() {
         return;
     }
@@ -38,7 +38,7 @@ pub(super) fn vary_system(
             plan.system.options.entry(name.clone()).or_insert(value);
         }
     }
-    // The listed values are safe with each other, but a typed one may rule them out.
+    // The listed values are compatible with each other, but may conflict with the user's options.
     if plan.validate().is_err() {
         plan.system.options = typed;
     }
@@ -86,7 +86,7 @@ pub(super) fn vary_load(
         &mut load.clients,
         &[5, 10, 20, 20, 40],
     );
-    // Few keys show stale reads. Many keys show lost writes, which would else be overwritten.
+    // Few keys expose stale reads. Many keys expose lost writes before they are overwritten.
     let keys_max = match load.rate_per_s {
         0 => u64::MAX,
         rate => rate.div_ceil(4),
@@ -113,7 +113,7 @@ pub(super) fn vary_load(
     }
 }
 
-/// Everything that may have been varied, as options of `run`.
+/// Formats the varied settings as options of `run`.
 pub(super) fn as_options(plan: &Plan) -> String {
     let load = &plan.workload;
     let numbers = [

@@ -1,4 +1,4 @@
-//! What became of a campaign's runs, for people and for programs.
+//! Campaign summaries as text, JSON and JUnit XML.
 
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
@@ -16,52 +16,52 @@ use crate::reports::terminal::one_line;
 use crate::reports::text::not_tried;
 use crate::{Outcome, reports, store};
 
-/// What became of one run.
+/// The result of one run.
 #[derive(Debug, Serialize)]
 pub struct RunSummary {
-    /// The seed it was drawn from.
+    /// The run's seed.
     pub seed: u64,
     /// The system.
     pub system: String,
     /// The workload.
     pub workload: String,
-    /// The nodes, load and options that it had, as options of `run`.
+    /// The cluster size, load and system options, formatted as options of `run`.
     pub settings: String,
-    /// The scenarios that it began, in order.
+    /// The scenarios that started, in order.
     pub scenarios: Vec<Scenario>,
     /// The verdict.
     pub verdict: Verdict,
-    /// Why, unless valid.
+    /// The reason for the verdict.
     pub reason: Option<String>,
     /// Why the run stopped early, if so.
     pub failure: Option<String>,
     /// The kinds of faults that this machine does not allow.
     pub unavailable: Vec<UnavailableFault>,
-    /// The kinds of faults that alone keep the run from being valid, because none of theirs took effect.
+    /// The unexercised fault kinds, if they are the only obstacle to a valid verdict.
     pub lacking: Vec<String>,
     /// How many operations were recorded.
     pub operations: u64,
-    /// How long the run took with everything, in milliseconds.
+    /// The total time of the run, in milliseconds.
     pub elapsed_ms: u64,
-    /// Its folder, where it was kept.
+    /// The run folder, if it was kept.
     pub folder: Option<PathBuf>,
-    /// The verdict as text, for those that are not valid.
+    /// The text report, unless the run is valid.
     #[serde(skip)]
     pub text: Option<String>,
-    /// How many operations contradict each other.
+    /// The number of operations in the counterexample.
     #[serde(skip)]
     pub counterexample_operations: Option<usize>,
-    /// Whether it was not made because this machine lacks what was asked for.
+    /// Whether the run was refused because this machine lacks a requested capability.
     #[serde(skip)]
     pub is_refused: bool,
 }
 
-/// What became of all of them.
+/// The result of a campaign.
 #[derive(Debug, Serialize)]
 pub struct Summary {
     /// The worst verdict; `unknown` when there was no run.
     pub verdict: Verdict,
-    /// The reason of the first run with that verdict, or why there was none.
+    /// The reason of the first run with that verdict, or why no run started.
     pub reason: Option<String>,
     /// How many operations were recorded in all runs.
     pub operations: u64,
@@ -69,11 +69,11 @@ pub struct Summary {
     pub elapsed_ms: u64,
     /// How many runs were asked for.
     pub runs_asked: u64,
-    /// What was measured, and what was not tried.
+    /// Notes on measured timings and on untried scenarios and faults.
     pub remarks: Vec<String>,
-    /// Each run made.
+    /// The result of each run.
     pub runs: Vec<RunSummary>,
-    /// How the command ends.
+    /// The command's exit code.
     pub exit: Exit,
 }
 
@@ -90,8 +90,8 @@ impl RunSummary {
         parts.join(": ")
     }
 
-    /// Makes the run valid if all that it lacks are kinds of faults that other runs exercised: a campaign
-    /// shows what all its runs do.
+    /// Marks the run valid if it only lacks fault kinds that other runs exercised. Coverage counts
+    /// across the whole campaign.
     pub(super) fn excuse(&mut self, exercised: &BTreeSet<String>) -> bool {
         let is_excused = self.failure.is_none()
             && !self.lacking.is_empty()
@@ -105,8 +105,8 @@ impl RunSummary {
         is_excused
     }
 
-    /// Makes the run valid if some of its faults took effect, and it only lacks kinds that it might as well have gone
-    /// without. The summary names the kinds that no run exercised.
+    /// Marks the run valid if it exercised some fault and lacks only optional kinds. The summary
+    /// lists the kinds that no run exercised.
     pub(super) fn excuse_optional(&mut self, outcome: &Outcome) {
         let faults = &outcome.plan.faults;
         let mut coverage = outcome
@@ -131,7 +131,7 @@ impl RunSummary {
         }
     }
 
-    /// A run that could not even begin.
+    /// Creates the summary of a run that failed to start.
     pub(super) fn not_begun(plan: &Plan, seed: u64, why: String) -> Self {
         RunSummary {
             seed,
@@ -180,7 +180,7 @@ impl RunSummary {
     }
 }
 
-/// The scenarios that a run came to.
+/// Returns the scenarios that started during a run.
 pub(super) fn scenarios_begun(outcome: &Outcome) -> Vec<Scenario> {
     let faults = outcome
         .judged
@@ -199,7 +199,7 @@ pub(super) fn scenarios_begun(outcome: &Outcome) -> Vec<Scenario> {
 }
 
 impl Summary {
-    /// Before the first run.
+    /// Creates a summary with no runs.
     pub(super) fn new(campaign: &Campaign<'_>) -> Self {
         let time_ms = campaign.time_ms;
         Summary {
@@ -216,7 +216,7 @@ impl Summary {
         }
     }
 
-    /// Adds a run. The kinds of faults that are exercised by now may excuse earlier ones.
+    /// Adds a run. Newly exercised fault kinds may make earlier runs valid.
     pub(super) fn add(&mut self, run: RunSummary, exercised: &BTreeSet<String>, elapsed_ms: u64) {
         self.operations += run.operations;
         self.elapsed_ms = elapsed_ms;
@@ -236,7 +236,7 @@ impl Summary {
     }
 }
 
-/// The summary for people.
+/// Renders the summary as text.
 pub fn render(summary: &Summary) -> String {
     let mut text = String::new();
     let lost: BTreeSet<String> = summary
@@ -299,7 +299,7 @@ pub fn render(summary: &Summary) -> String {
     text
 }
 
-/// Writes `campaign.json`, `summary.txt` and the JUnit XML; returns what could not be written.
+/// Writes `campaign.json`, `summary.txt` and the JUnit XML. Returns any error messages.
 pub fn write(summary: &Summary, folder: &Path, junit: &Path) -> Vec<String> {
     let mut complaints = Vec::new();
     for (name, text) in [

@@ -41,7 +41,7 @@ fn history() -> History {
     History::from_operations(&operations)
 }
 
-/// A certificate's file, and what it is of.
+/// Writes a certificate and returns its path, history and model.
 fn written() -> (tempfile::TempDir, PathBuf, History, ModelOptions) {
     let folder = tempfile::tempdir().expect("a temporary folder");
     let path = folder.path().join("cert.jsonl");
@@ -76,7 +76,7 @@ fn what_is_written_is_accepted_and_nothing_is_left_beside_it() {
     assert_eq!(lines.next(), None);
 }
 
-/// However much of a certificate is there, it is refused or unreadable, and its place is named.
+/// Every truncated certificate is rejected or unreadable, and the error says where.
 #[test]
 fn what_is_cut_off_is_never_accepted() {
     let (_folder, path, history, model) = written();

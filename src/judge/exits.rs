@@ -1,4 +1,4 @@
-//! Whether nodes ended by themselves, and whether a fault explains it.
+//! Checks for unexpected node exits.
 
 use checkers::{Check, Verdict};
 use faults::Kind;
@@ -6,12 +6,11 @@ use histories::{Event, FaultSpan, Value};
 
 use super::NODE_EXIT;
 
-/// How long after its end it may be noticed that a node has ended.
+/// The maximum delay between a node's exit and its detection.
 const NOTICED_LIMIT_NS: u64 = 1_000_000_000;
 
-/// Whether every node lived until it was killed, or had a fault that it had better end of. One that
-/// did not may be at fault, or may have lacked memory or disk: that is for people to find out, and
-/// never `valid`.
+/// Checks that every node ran until it was killed or a fault justified its exit. Any other exit
+/// gives `unknown`: the user must find out whether it was a bug or a lack of memory or disk space.
 pub(super) fn node_exits(nemesis: &[Event], faults: &[FaultSpan]) -> Check {
     let (mut unexplained, mut details) = (None, Vec::new());
     for exit in nemesis.iter().filter(|event| &*event.f == NODE_EXIT) {
@@ -24,7 +23,7 @@ pub(super) fn node_exits(nemesis: &[Event], faults: &[FaultSpan]) -> Check {
                 details.push(format!("under fault {} ({}): {text}", fault.id, fault.kind))
             }
             None => {
-                // Its last lines stand in the details.
+                // The node's last log lines go in the details.
                 let summary = || {
                     text.split([';', '\n'])
                         .next()
@@ -51,13 +50,13 @@ pub(super) fn node_exits(nemesis: &[Event], faults: &[FaultSpan]) -> Check {
     }
 }
 
-/// Whether a node that ended by itself was hit just then by this fault, of which it may.
+/// Returns whether this fault explains the node's exit.
 fn is_excused_by(exit: &Event, fault: &FaultSpan) -> bool {
     let node = exit.value.get("node").and_then(Value::as_text);
     let kind: Option<Kind> = fault.kind.parse().ok();
     let may_end = kind.is_some_and(Kind::may_end_nodes);
     let began = fault.begin.is_some_and(|begin| begin.index < exit.index);
-    // What is damaged stays so. Else, a node that ended is noticed a little later.
+    // Corruption outlasts its fault. For other faults, allow for the detection delay.
     let is_over = kind != Some(Kind::BitFlip)
         && fault
             .heal

@@ -1,4 +1,4 @@
-//! Whether the nodes' logs tell of a failure of the system.
+//! Checks the node logs for failure messages.
 
 use checkers::Check;
 use histories::{Event, Value};
@@ -7,8 +7,8 @@ use super::LOG_FAILURES;
 
 const NAME: &str = "logs";
 
-/// Judges what was found in the logs; none where the definition knows no failures. What was written under a
-/// fault of which a node may end is listed, and is no violation.
+/// Judges the failures found in the logs. Returns `None` if the definition has no failure patterns.
+/// A failure during a fault that may crash the node is listed but is not a violation.
 pub(super) fn logs(nemesis: &[Event]) -> Option<Check> {
     let event = nemesis.iter().find(|event| &*event.f == LOG_FAILURES)?;
     let list = |name: &str| event.value.get(name).and_then(Value::as_list);
@@ -38,7 +38,7 @@ pub(super) fn logs(nemesis: &[Event]) -> Option<Check> {
     Some(check.with_details(details.collect()))
 }
 
-/// A failure that a log tells of, with how many others like it.
+/// A logged failure and its number of occurrences.
 struct Failure<'a> {
     text: &'a str,
     count: u64,

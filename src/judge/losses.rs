@@ -1,4 +1,4 @@
-//! What nodes lost with their processes or their power: it often explains a violation.
+//! Describes data lost in crashes and power failures, which often explains a violation.
 
 use faults::Kind;
 use histories::{Event, FaultSpan, Value};
@@ -6,11 +6,11 @@ use histories::{Event, FaultSpan, Value};
 use super::{DISK, NODES};
 use crate::units::seconds;
 
-/// How many names or files are told of one loss, and how many losses.
+/// The maximum number of names or files listed per loss.
 const NAMES_MAX: usize = 3;
 const LOSSES_MAX: usize = 8;
 
-/// What was lost, in sentences.
+/// Returns one sentence per loss.
 pub(super) fn losses(nemesis: &[Event], faults: &[FaultSpan]) -> Vec<String> {
     let mut losses: Vec<String> = faults.iter().flat_map(of_fault).collect();
     let count = losses.len();
@@ -53,7 +53,7 @@ pub(super) fn losses(nemesis: &[Event], faults: &[FaultSpan]) -> Vec<String> {
     losses
 }
 
-/// What the power failures that a fault made took, nodes that lost the same together.
+/// Describes the data lost in a fault's power failures. Groups nodes with identical losses.
 pub(crate) fn of_fault(fault: &FaultSpan) -> Vec<String> {
     let mut losses: Vec<(String, Vec<&str>)> = Vec::new();
     for (node, loss) in lost(fault) {
@@ -77,7 +77,7 @@ pub(crate) fn of_fault(fault: &FaultSpan) -> Vec<String> {
     told.collect()
 }
 
-/// The nodes of a fault, each with the evidence of what it lost if its power failed.
+/// Returns each node of a fault with the evidence of any power loss.
 fn lost(fault: &FaultSpan) -> impl Iterator<Item = (&str, &Value)> {
     let evidence = [&fault.inject_evidence, &fault.heal_evidence].into_iter();
     let nodes = evidence.filter_map(|evidence| match evidence {
@@ -90,7 +90,7 @@ fn lost(fault: &FaultSpan) -> impl Iterator<Item = (&str, &Value)> {
     })
 }
 
-/// Files and folders that are not what they were made or renamed to be, the topmost of each.
+/// Describes lost creates and renames, listing only the topmost paths.
 fn unsynced_names(loss: &Value) -> Option<String> {
     let mut made: Vec<&str> = Vec::new();
     for change in loss
@@ -126,7 +126,7 @@ fn unsynced_names(loss: &Value) -> Option<String> {
     ))
 }
 
-/// Bytes that were written and are gone.
+/// Describes lost unsynced writes.
 fn unsynced_bytes(loss: &Value) -> Option<String> {
     let Value::Map(files) = loss.get("files")? else {
         return None;
@@ -138,7 +138,7 @@ fn unsynced_bytes(loss: &Value) -> Option<String> {
     Some(format!("{told}, written and never synced"))
 }
 
-/// The first few, and how many more.
+/// Lists the first few items and counts the rest.
 fn listed(all: impl ExactSizeIterator<Item = String>) -> Option<String> {
     let count = all.len();
     let first: Vec<String> = all.take(NAMES_MAX).collect();

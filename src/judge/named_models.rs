@@ -1,10 +1,10 @@
-//! Every consistency model that Maelstrom takes by name, in terms of those that the checker decides.
+//! Maps Maelstrom's consistency model names to the models that the checker decides.
 
 use checkers::Consistency::{self, *};
 use checkers::{Check, Verdict};
 
-/// Names, a model that theirs implies, and one that implies theirs. Where the two are the same, it is another name
-/// for that model.
+/// Each row has model names, a weaker bound and a stronger bound. If the bounds are equal, the
+/// names are aliases for that model.
 const OTHERS: [(&str, Consistency, Consistency); 15] = [
     ("PL-1", ReadUncommitted, ReadUncommitted),
     ("PL-2", ReadCommitted, ReadCommitted),
@@ -56,8 +56,8 @@ const OTHERS: [(&str, Consistency, Consistency); 15] = [
     ),
 ];
 
-/// The model of this name lies between these two. A history that violates the first violates it, and one that
-/// satisfies the second satisfies it.
+/// Returns the weaker and stronger bounds of the named model. A history that violates the weaker
+/// bound violates the model. One that satisfies the stronger bound satisfies it.
 pub fn bounds(name: &str) -> Option<(Consistency, Consistency)> {
     let other = OTHERS
         .iter()
@@ -66,7 +66,8 @@ pub fn bounds(name: &str) -> Option<(Consistency, Consistency)> {
     name.parse().ok().map(|model| (model, model)).or(other)
 }
 
-/// Completes a check against the weaker bound of the model of this name. Between the bounds the verdict is unknown.
+/// If `check` passed the weaker bound, checks the stronger one. The verdict is unknown if only the
+/// weaker bound holds.
 pub(super) fn settle(
     check: &mut Check,
     name: &str,

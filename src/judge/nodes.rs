@@ -1,4 +1,4 @@
-//! Whether every node serves again after healing, and was part of the cluster at all.
+//! Checks that every node joined the cluster and serves again after healing.
 
 use std::collections::BTreeMap;
 
@@ -12,11 +12,11 @@ use crate::units::amount;
 
 const NAME: &str = "nodes";
 
-/// From so many operations on it is told that a node acknowledged none.
+/// The minimum number of requests before a node is reported as acknowledging none.
 const ASKED_MIN: u64 = 20;
 
-/// Whether every node served again after healing, and had a leader at some time, where nodes say whom they
-/// follow. One whose disk was damaged need not serve.
+/// Checks that every node serves after healing, unless its disk was corrupted. If nodes report
+/// their leader, also checks that each one led or followed at some point.
 pub(super) fn nodes(
     operations: &Operations<'_>,
     nemesis: &[Event],
@@ -91,7 +91,7 @@ pub(super) fn nodes(
     Some(check.with_details(details))
 }
 
-/// Whether a line of a log looks as if it said why the node does not serve.
+/// Returns whether a log line looks like an error message.
 fn tells_why(line: &str) -> bool {
     let line = line.to_lowercase();
     ["panic", "fatal", "error", "cannot", "failed"]
@@ -99,7 +99,7 @@ fn tells_why(line: &str) -> bool {
         .any(|word| line.contains(word))
 }
 
-/// The nodes that clients asked in earnest and that acknowledged nothing, each with how often.
+/// Returns the request count of each node that got at least `ASKED_MIN` and acknowledged none.
 fn refused(operations: &Operations<'_>) -> BTreeMap<String, u64> {
     let mut asked: BTreeMap<String, (u64, u64)> = BTreeMap::new();
     for operation in operations.iter() {
@@ -114,7 +114,7 @@ fn refused(operations: &Operations<'_>) -> BTreeMap<String, u64> {
     refused.map(|(node, (all, _))| (node, all)).collect()
 }
 
-/// The nodes that answered and never led or followed, where others followed.
+/// Returns the responsive nodes that never led or followed. Empty if no node reports its leader.
 fn strangers(roles: &Roles) -> Vec<String> {
     let mut belongs: BTreeMap<&str, bool> = BTreeMap::new();
     for role in roles.said.iter().filter(|role| role.answers) {
@@ -127,7 +127,7 @@ fn strangers(roles: &Roles) -> Vec<String> {
     strangers.map(|(node, _)| node.to_owned()).collect()
 }
 
-/// Why a cluster that did not recover may not have: what each node answered last, and the end of its log.
+/// Returns each node's last error and log tail, to help explain a failed recovery.
 pub(super) fn last_words(operations: &Operations<'_>, nemesis: &[Event]) -> Vec<String> {
     let mut answers: BTreeMap<String, String> = BTreeMap::new();
     for operation in operations.iter().filter(|it| it.outcome != Outcome::Ok) {
@@ -218,7 +218,7 @@ mod tests {
         };
         assert_eq!(verdict(None), Verdict::Unknown);
         assert_eq!(verdict(Some("n3")), Verdict::Valid);
-        // Where no node says whom it follows, nothing follows from it.
+        // The check does not apply if no node reports its leader.
         let silent = [told(Value::Nil), role("n1", None), role("n2", None)];
         assert_eq!(judged(&silent).expect("told").verdict, Verdict::Valid);
     }

@@ -1,4 +1,4 @@
-//! What a run of Maelstrom's protocol says of itself in its history, and what follows from it.
+//! Reads and checks the metadata that a Maelstrom run records in its history.
 
 use checkers::{Check, Consistency, Verdict};
 use histories::{Event, Operations, Outcome, Value};
@@ -7,17 +7,17 @@ use maelstrom::Availability;
 use super::CUT_SHORT;
 use super::named_models::bounds;
 
-/// The nemesis' event for how many operations are to be acknowledged: value `{wanted}`.
+/// The nemesis event for the required availability: value `{wanted}`.
 pub const AVAILABILITY: &str = "availability";
-/// The nemesis' event for what transactions must be: value `{models, promised_while}`.
+/// The nemesis event for the required consistency models: value `{models, promised_while}`.
 pub const CONSISTENCY: &str = "consistency";
-/// The nemesis' event for how many messages there were, in the end.
+/// The nemesis event for the final message counts.
 pub const MESSAGES: &str = "messages";
 
-/// The nemesis' event for the end of the time in which nodes were left alone.
+/// The nemesis event for the end of the settling period.
 pub const SETTLED: &str = "settled";
 
-/// Whether as many operations were acknowledged as should be, where that was asked for.
+/// Checks that enough operations were acknowledged. Returns `None` if there is no requirement.
 pub fn availability(nemesis: &[Event], operations: &Operations<'_>) -> Option<Check> {
     last(nemesis, AVAILABILITY)?;
     let is_ok = |number: &usize| operations.outcome(*number).0 == Outcome::Ok;
@@ -48,12 +48,12 @@ pub(super) fn availability_of(nemesis: &[Event], ok: u64, count: u64) -> Option<
     })
 }
 
-/// What transactions must be, where that was asked for.
+/// Returns the weaker bound of each requested consistency model.
 pub fn consistency(nemesis: &[Event]) -> Vec<Consistency> {
     models(nemesis).map(|(_, (weaker, _))| weaker).collect()
 }
 
-/// Of the models that were asked for, those that only a stronger one can prove, each with that one.
+/// Returns each requested model that can only be proved through a stronger one, with that model.
 pub(super) fn proved_by_stronger(nemesis: &[Event]) -> Vec<(&str, Consistency)> {
     let between = models(nemesis).filter(|(_, (weaker, stronger))| weaker != stronger);
     between
@@ -64,25 +64,25 @@ pub(super) fn proved_by_stronger(nemesis: &[Event]) -> Vec<(&str, Consistency)> 
 fn models(nemesis: &[Event]) -> impl Iterator<Item = (&str, (Consistency, Consistency))> {
     let models = last(nemesis, CONSISTENCY).and_then(|value| value.get("models"));
     let names = models.and_then(Value::as_list).unwrap_or(&[]).iter();
-    // Written by us, from names that were read before.
+    // The names were validated before they were recorded.
     names
         .filter_map(Value::as_text)
         .filter_map(|name| Some((name, bounds(name)?)))
 }
 
-/// When the system promises that, in words, where it does not always.
+/// Returns the condition on the system's consistency guarantee, if it has one.
 pub fn promised_while(nemesis: &[Event]) -> Option<String> {
     let words = last(nemesis, CONSISTENCY)?.get("promised_while")?;
     words.as_text().map(str::to_owned)
 }
 
-/// From which event on what one node knew had had time to become known to all.
+/// Returns the event index by which the nodes have had time to converge.
 pub fn settled_index(nemesis: &[Event]) -> Option<u64> {
     let settled = nemesis.iter().rev().find(|event| &*event.f == SETTLED);
     settled.map(|event| event.index)
 }
 
-/// How many messages there were.
+/// Returns the message counts.
 pub fn messages(nemesis: &[Event]) -> Option<Value> {
     last(nemesis, MESSAGES).cloned()
 }

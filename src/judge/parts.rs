@@ -34,7 +34,7 @@ pub fn judge_parts(
         let mut part = parts.read(number).map_err(|error| error.to_string())?;
         number += 1;
         let is_last = number == parts.count();
-        // A kind of fault must meet operations in some part, so only the last can miss it.
+        // A fault kind need only be exercised in one part, so require it only in the last.
         if let Some(run) = &mut part.header.run {
             run.faults
                 .retain(|kind| is_last && !total.has_exercised(kind));
@@ -69,8 +69,8 @@ pub fn judge_parts(
     Ok((part, judged))
 }
 
-/// Whether a violation names operations. One that does not, such as a panic in a log, shows in every
-/// part and must not hide the later ones.
+/// Returns whether a violation names operations. Other violations, such as a logged panic, appear
+/// in every part and must not hide later ones.
 fn shows_operations(report: &Report) -> bool {
     let violated = report
         .checks
@@ -82,7 +82,7 @@ fn shows_operations(report: &Report) -> bool {
             .any(|it| !it.anomalies.is_empty())
 }
 
-/// States how the history was split, and the limits of that.
+/// Reports how the history was split and how that limits the results.
 fn account(judged: usize, parts: &Parts, checks: &[Check], operations: u64) -> Check {
     let count = parts.count();
     let mut details = vec![
@@ -118,9 +118,9 @@ impl Total {
         self.keys += judged.report.keys;
         for mut check in judged.report.checks.iter().cloned() {
             match check.name {
-                // A share of all operations, which one part may miss.
+                // Availability applies to the whole history. A single part may fall short.
                 of_maelstrom::AVAILABILITY => continue,
-                // A pause in one part's operations is no pause of the system.
+                // A gap in one part's operations does not mean that the system stalled.
                 "assumptions" => check
                     .details
                     .retain(|line| !line.starts_with("nothing was acknowledged")),

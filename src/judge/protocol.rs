@@ -1,4 +1,4 @@
-//! What is judged differently in a run of Maelstrom's protocol.
+//! Adjusts the checks for Maelstrom runs.
 
 use checkers::{Check, Verdict};
 use faults::Kind;
@@ -10,7 +10,7 @@ use super::{CUT_SHORT, RECOVERY};
 use crate::plan::of_maelstrom::LINK_KINDS;
 use crate::units::amount;
 
-/// The kinds of faults that had nothing to act on, because no node sent a message to another.
+/// Returns the fault kinds that could have no effect because nodes exchanged no messages.
 fn moot_kinds<'a>(run: &'a RunInfo, nemesis: &[Event]) -> Vec<&'a str> {
     let are_silent =
         messages(nemesis).is_some_and(|it| it.get("between_nodes") == Some(&Value::Int(0)));
@@ -29,7 +29,7 @@ pub(super) fn demanded(run: &RunInfo, nemesis: &[Event]) -> RunInfo {
     demanded
 }
 
-/// Adds remarks on how the nodes kept to the protocol, and takes back verdicts that are not theirs to bear.
+/// Adds remarks on protocol errors, and withdraws verdicts that would blame the nodes unfairly.
 pub(super) fn amend(checks: &mut Vec<Check>, run: &RunInfo, nemesis: &[Event]) {
     let counted = messages(nemesis);
     let remark = |sort| {

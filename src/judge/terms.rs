@@ -1,4 +1,4 @@
-//! Whether the terms of leaders only grew, as the nodes themselves said.
+//! Checks that the terms reported by nodes never decrease.
 
 use std::collections::BTreeMap;
 
@@ -11,18 +11,19 @@ use crate::units::{amount, seconds};
 
 const NAME: &str = "terms";
 
-/// How many findings, and how many pairs of leaders, are told.
+/// The maximum number of findings to list, and likewise of concurrent leaders.
 const TOLD_MAX: usize = 5;
 
-/// A node may say a term before it has written it down; after so long it has.
+/// A node may report a term before persisting it. After this long, the term counts as persisted.
 const KEPT_AFTER_NS: u64 = 200_000_000;
 
-/// Whether a node forgot its term, or two led in one; none where no node says its term.
+/// Checks for forgotten terms and for two leaders in one term. Returns `None` if no node reports a
+/// term.
 ///
-/// A definition may name any number that grows with every new leader, such as the term of the last entry
-/// applied, which lags behind. So without more only the last leader is judged: no earlier one may have had a
-/// higher term. Where the terms are those that Raft keeps (`term_is_kept`), no node's may ever go
-/// back, and none has two leaders.
+/// A definition may use any number that grows with each new leader, such as the term of the last
+/// applied entry, which lags. By default, this therefore only checks that no earlier leader had a
+/// higher term than the last one. With persistent Raft terms (`term_is_kept`), no node's term may
+/// decrease and no term may have two leaders.
 pub(super) fn terms(nemesis: &[Event], faults: &[FaultSpan], recovered: bool) -> Option<Check> {
     let roles = Roles::among(nemesis);
     roles.said.iter().find(|role| role.term.is_some())?;
@@ -63,7 +64,7 @@ pub(super) fn terms(nemesis: &[Event], faults: &[FaultSpan], recovered: bool) ->
     Some(check.with_details(findings))
 }
 
-/// Whether a correct node may forget something because of it.
+/// Returns whether this fault can make a correct node lose synced data.
 fn takes_what_was_synced(fault: &FaultSpan) -> bool {
     let kind: Option<Kind> = fault.kind.parse().ok();
     matches!(kind, Some(Kind::BitFlip | Kind::LyingFsync)) && fault.inject.is_some()
@@ -76,9 +77,9 @@ pub(crate) struct Breach {
     pub text: String,
 }
 
-/// Nodes whose own term went back.
+/// Finds nodes whose term decreased.
 pub(crate) fn forgotten(said: &[Role]) -> Vec<Breach> {
-    // Of each node the term that it must keep, and the last that it said, with the time.
+    // Per node: the persisted term, the last reported term, and when that was first reported.
     let mut known: BTreeMap<&str, (u64, u64, u64)> = BTreeMap::new();
     let mut findings = Vec::new();
     for role in said {
@@ -107,7 +108,7 @@ pub(crate) fn forgotten(said: &[Role]) -> Vec<Breach> {
     findings
 }
 
-/// Terms in which two nodes led.
+/// Finds terms with more than one leader.
 pub(crate) fn shared(said: &[Role]) -> Vec<Breach> {
     let mut led: BTreeMap<u64, Vec<&Role>> = BTreeMap::new();
     for role in said.iter().filter(|role| role.leads) {
@@ -130,7 +131,7 @@ pub(crate) fn shared(said: &[Role]) -> Vec<Breach> {
     shared.collect()
 }
 
-/// A leader of a later term than the one in which a majority is led in the end.
+/// Finds an earlier leader with a higher term than the final leader of a majority.
 fn went_back(said: &[Role]) -> Option<String> {
     let mut last: BTreeMap<&str, &Role> = BTreeMap::new();
     for role in said {
@@ -153,7 +154,8 @@ fn went_back(said: &[Role]) -> Option<String> {
     })
 }
 
-/// Which nodes led at once, each as it said: no violation, as a leader may not know that it was deposed.
+/// Describes periods in which several nodes claimed leadership. This is not a violation: a leader
+/// may not know that it was deposed.
 fn rivals(roles: &Roles) -> Vec<String> {
     let mut rivals = roles.rivals();
     rivals.sort_by_key(|it| std::cmp::Reverse(it.to_ns - it.from_ns));
@@ -190,7 +192,7 @@ mod tests {
     fn a_term_that_is_kept_never_goes_back_and_has_one_leader() {
         let forgot = "n2 forgot its term: it was in term 7, and in term 3 at 0.30 s";
         check("n1 7*; n2 7; n3 7; n2 3; n2 7", true, Some(forgot));
-        // Killed before it had written the term down.
+        // Killed before it persisted the term.
         check("n1 7*; n2 7; n2 8; n2 7", true, None);
         check(
             "n1 7*; n2 7; n1 -; n2 7*",
@@ -198,7 +200,7 @@ mod tests {
             Some("2 leaders in term 7: n1, n2"),
         );
         check("n1 7*; n2 7; n1 8; n2 8*; n1 9*; n2 9", true, None);
-        // A term that lags behind says neither.
+        // A lagging term proves neither violation.
         check("n1 7*; n2 7; n2 3; n2 7", false, None);
         check("n1 7*; n2 7*; n1 8; n2 8*", false, None);
     }

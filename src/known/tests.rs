@@ -46,7 +46,7 @@ fn every_behaviour_is_a_run_of_a_system_that_comes_along() {
     }
 }
 
-/// What a check counts, by its name.
+/// Returns the counter names of a check.
 fn counts_of(check: &str) -> Vec<String> {
     let Ok(analysis) = check.parse::<Analysis>() else {
         return Vec::new();
@@ -66,7 +66,7 @@ fn counts_of(check: &str) -> Vec<String> {
     names.collect()
 }
 
-/// What the row's runs must show is told apart by its numbers, whatever the reason says.
+/// The status depends on the counters, not on the text of the reason.
 #[test]
 fn a_behaviour_is_judged_by_the_numbers_it_names() {
     let check = |counts: &[(&'static str, u64)], check: Check| {

@@ -1,4 +1,4 @@
-//! The check beside a run, on histories that are written by hand.
+//! Tests of the live check on fixed histories.
 
 use std::io::Write;
 
@@ -6,7 +6,7 @@ use super::*;
 
 const HEADER: &str = r#"{"format":"whitewater-history","version":1}"#;
 
-/// A write of 1, and a read of this after it.
+/// Returns a history with a write of 1, then a read that returns `read`.
 fn lines(read: i64) -> String {
     format!(
         r#"{HEADER}
@@ -92,7 +92,7 @@ fn what_cannot_be_read_is_said() {
     }
 }
 
-/// Goal: transactions are judged while they are recorded too. Method: one reads what another appended after it.
+/// The live check covers transactions. Here two transactions read each other's appends.
 #[test]
 fn a_violation_by_transactions_ends_the_run() {
     let mut plan = Plan::default();
@@ -118,7 +118,7 @@ fn a_violation_by_transactions_ends_the_run() {
     assert_eq!(through, Some(3));
 }
 
-/// Goal: a violation is never passed over. Method: the verdict on the whole history is what it is.
+/// A live violation is never ignored, whichever verdict the final check gives.
 #[test]
 fn a_violation_that_is_not_confirmed_leaves_the_verdict_open() {
     let judged = |check: Check| Judged {

@@ -1,4 +1,4 @@
-//! Transactions while they are recorded: all so far are judged together, again and again.
+//! The live check for transactions. Each pass rechecks all transactions recorded so far.
 
 use checkers::{Analysis, AnalysisContext, Cancel, Limits, Verdict};
 use histories::{Event, History, Point};
@@ -6,8 +6,8 @@ use histories::{Event, History, Point};
 use crate::criteria::Criteria;
 use crate::judge;
 
-/// A check by the graph of all transactions so far. Those under way may be committed or not, so a violation
-/// stays one, whatever comes after.
+/// Checks the dependency graph of all transactions so far. Pending transactions count as
+/// indeterminate, so later events cannot undo a violation.
 #[derive(Debug)]
 pub(super) struct Transactions {
     criteria: Criteria,
@@ -19,7 +19,7 @@ pub(super) struct Transactions {
 }
 
 impl Transactions {
-    /// The check of a plan; none where it is not about transactions.
+    /// Returns `None` if the criteria have no transaction check.
     pub fn of(criteria: Criteria) -> Option<Self> {
         let analysis = criteria
             .analyses
@@ -34,12 +34,12 @@ impl Transactions {
         })
     }
 
-    /// Takes the next event.
+    /// Appends the next event.
     pub fn push(&mut self, event: Event) {
         self.history.events.push(event);
     }
 
-    /// Judges everything that has come so far.
+    /// Checks all events received so far.
     pub fn catch_up(&mut self) {
         let events = self.history.events.len();
         if self.violation.is_some() || self.judged == events {
@@ -71,7 +71,7 @@ impl Transactions {
         })
     }
 
-    /// What is wrong, in a sentence.
+    /// Returns a description of the violation, if any.
     pub fn violation(&self) -> Option<&str> {
         self.violation.as_deref()
     }
@@ -81,7 +81,7 @@ impl Transactions {
         self.analysis.as_str()
     }
 
-    /// About how many bytes it holds.
+    /// Returns the approximate memory use in bytes.
     pub fn bytes(&self) -> usize {
         self.history.events.heap_bytes()
     }

@@ -1,4 +1,4 @@
-//! From what was typed to what it means.
+//! Builds a plan from command-line options.
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
@@ -16,10 +16,10 @@ use super::{
 };
 use crate::cli::args::{Cli, Command, PlanArgs, RunArgs};
 
-/// The plan that the options describe, with every default filled in and the schedule drawn.
+/// Builds a plan from the options, filling in defaults and generating the schedule.
 ///
 /// `fresh_seed` is used when no seed is given. A schedule from `--plan FILE` is kept unless an
-/// option changes what it was drawn for.
+/// option changes its inputs.
 pub fn make(args: &PlanArgs, time_ms: Option<u64>, fresh_seed: u64) -> Result<Plan, PlanError> {
     let mut plan = match &args.plan {
         Some(file) => Plan::read(file)?,
@@ -71,7 +71,7 @@ pub fn make(args: &PlanArgs, time_ms: Option<u64>, fresh_seed: u64) -> Result<Pl
         scenarios::overlay(&mut plan, args)?;
     }
     if !written_by_hand && (!from_file || drawn_for != self::drawn_for(&plan)) {
-        // What it was drawn for is gone; what remains must be sound before anything is drawn.
+        // Discard the stale schedule and validate the rest before generating a new one.
         plan.schedule = Schedule::default();
         plan.validate()?;
         draw(&mut plan)?;
@@ -79,7 +79,7 @@ pub fn make(args: &PlanArgs, time_ms: Option<u64>, fresh_seed: u64) -> Result<Pl
     if !plan.disk_faults && plan.faults.kinds.keys().any(|kind| kind.needs_disk()) {
         plan.disk_faults = true;
         if plan.faults.profile == Profile::Explore && !plan.faults.required {
-            // Disks that were not asked for are no harsher than a common file system.
+            // Implicitly enabled disks are no stricter than a common file system.
             plan.disk = args.disk.unwrap_or(DiskKind::Ordered);
         }
     }
@@ -91,10 +91,10 @@ pub fn make(args: &PlanArgs, time_ms: Option<u64>, fresh_seed: u64) -> Result<Pl
     Ok(plan)
 }
 
-/// Finds the system that a plan's file names, and fills in what the file leaves to it.
+/// Resolves the system that a plan file names and applies its defaults.
 pub(super) fn follow_system(plan: &mut Plan, text: &str, file: &Path) -> Result<(), PlanError> {
     if plan.maelstrom.is_some() {
-        // Any program is the system.
+        // Maelstrom programs have no system definition.
         return Ok(());
     }
     if plan.system.definition.is_none() {
@@ -103,7 +103,7 @@ pub(super) fn follow_system(plan: &mut Plan, text: &str, file: &Path) -> Result<
         plan.system.choose(&name, base)?;
     }
     let Ok(definition) = plan.system.definition() else {
-        // `validate` says so.
+        // `validate` reports the unknown system.
         return Ok(());
     };
     if !parse::has_field(text, "system.nodes") {
@@ -128,7 +128,7 @@ pub(super) fn draw_for_file(plan: &mut Plan, text: &str) -> Result<(), PlanError
     draw(plan)
 }
 
-/// Fills in what a schedule written by hand leaves open, and what kinds of faults it has.
+/// Fills in the unspecified parts of an explicit schedule and records its fault kinds.
 pub(super) fn complete(plan: &mut Plan) {
     plan.schedule.complete(plan.seed, &plan.system.nodes);
     if plan.faults.explicit && !plan.schedule.faults.is_empty() {
@@ -145,10 +145,10 @@ struct ScheduleFile {
     schedule: Schedule,
 }
 
-/// Gives a plan a schedule written by hand, in place of the one it has.
+/// Replaces the plan's schedule with an explicit one, given as TOML.
 ///
 /// # Errors
-/// What is wrong with it.
+/// Fails if the schedule is malformed or the resulting plan is invalid.
 pub fn set_schedule(plan: &mut Plan, text: &str) -> Result<(), PlanError> {
     let read: ScheduleFile = parse::toml(text)?;
     plan.schedule = read.schedule;
@@ -159,11 +159,11 @@ pub fn set_schedule(plan: &mut Plan, text: &str) -> Result<(), PlanError> {
     plan.validate()
 }
 
-/// The plan of a recipe: as if these options of `run` were typed, with a schedule written by hand
-/// unless it is empty, and for another time than they say if one is given.
+/// Builds a recipe's plan from options of `run`. A non-empty `schedule` replaces the generated one,
+/// and `time_ms` overrides the duration.
 ///
 /// # Errors
-/// In words: what is wrong with them.
+/// Fails if the options or the schedule are invalid.
 pub(crate) fn of_options(
     options: &[&str],
     schedule: &str,
@@ -179,7 +179,7 @@ pub(crate) fn of_options(
     Ok(plan)
 }
 
-/// These options of `run`, as if they were typed.
+/// Parses options of `run`.
 pub(crate) fn parse_options(options: &[&str]) -> Result<RunArgs, String> {
     let typed = ["whitewater", "run"].iter().chain(options);
     let cli = Cli::try_parse_from(typed).map_err(|error| error.to_string())?;
@@ -189,7 +189,7 @@ pub(crate) fn parse_options(options: &[&str]) -> Result<RunArgs, String> {
     Ok(args)
 }
 
-/// A file with `[[schedule]]` tables.
+/// Reads a file of `[[schedule]]` tables.
 fn read_schedule(file: &Path) -> Result<Schedule, PlanError> {
     let text = std::fs::read_to_string(file).map_err(|error| {
         PlanError::new(format!("failed to read the schedule: {error}")).in_file(file, None)
@@ -201,7 +201,7 @@ fn read_schedule(file: &Path) -> Result<Schedule, PlanError> {
     Ok(read.schedule)
 }
 
-/// Options that say how faults are drawn mean nothing beside a schedule written by hand.
+/// Rejects fault generation options, which have no effect on an explicit schedule.
 fn refuse_rhythm(args: &PlanArgs) -> Result<(), PlanError> {
     let typed = [
         ("--profile", args.profile.is_some()),
@@ -227,7 +227,7 @@ fn refuse_rhythm(args: &PlanArgs) -> Result<(), PlanError> {
     }
 }
 
-/// The same plan for another seed: its schedule is drawn anew, unless it was written by hand.
+/// Copies the plan with a new seed. Regenerates the schedule unless it is explicit.
 pub fn reseed(plan: &Plan, seed: u64) -> Result<Plan, PlanError> {
     let mut plan = Plan {
         seed,
@@ -239,7 +239,7 @@ pub fn reseed(plan: &Plan, seed: u64) -> Result<Plan, PlanError> {
     Ok(plan)
 }
 
-/// What the schedule depends on.
+/// Returns the inputs of schedule generation.
 fn drawn_for(plan: &Plan) -> impl PartialEq + use<> {
     (
         plan.seed,
@@ -250,8 +250,8 @@ fn drawn_for(plan: &Plan) -> impl PartialEq + use<> {
     )
 }
 
-/// Draws the schedule that the plan asks for. Kinds that nobody asked for, and that so few nodes
-/// cannot have, are left out.
+/// Generates the plan's schedule. Skips fault kinds that need more nodes, unless the user requested
+/// them.
 pub(crate) fn draw(plan: &mut Plan) -> Result<(), PlanError> {
     plan.schedule = loop {
         let mut kinds = plan.faults.kinds.clone();
@@ -268,7 +268,7 @@ pub(crate) fn draw(plan: &mut Plan) -> Result<(), PlanError> {
             None => Schedule::draw(&draw),
         };
         if let (Ok(schedule), true) = (&mut drawn, is_upgraded) {
-            // As many as there are versions to go to.
+            // One upgrade for each later version.
             let upgrades = plan.system.versions.len().saturating_sub(1);
             schedule
                 .add_upgrades(&draw, upgrades as u64)
@@ -297,7 +297,7 @@ fn set<T>(field: &mut T, typed: Option<T>) {
 fn overlay_system(plan: &mut Plan, args: &PlanArgs) -> Result<(), PlanError> {
     if let Some(system) = &args.system {
         plan.system.choose(system, Path::new(""))?;
-        // Where there is none of this name, `validate` says so.
+        // `validate` reports an unknown system.
         if let Ok(definition) = plan.system.definition() {
             plan.system.nodes = node_names(definition.nodes);
             if !definition.workloads.contains(&plan.workload.name) {
@@ -305,7 +305,7 @@ fn overlay_system(plan: &mut Plan, args: &PlanArgs) -> Result<(), PlanError> {
             }
         }
     }
-    // More than the plan allows is refused by `validate`, after at most this many names.
+    // Bound the allocation. `validate` rejects a count that is too high.
     if let Some(count) = args.nodes {
         plan.system.nodes = node_names(count.min(1_000));
     }
@@ -338,7 +338,7 @@ fn overlay_system(plan: &mut Plan, args: &PlanArgs) -> Result<(), PlanError> {
     Ok(())
 }
 
-/// NAME=VALUE, each.
+/// Parses `NAME=VALUE` pairs.
 fn named_values(
     option: &str,
     typed: &[String],
@@ -408,7 +408,7 @@ fn overlay_faults(plan: &mut Plan, args: &PlanArgs) -> Result<(), PlanError> {
         faults.must_have = kinds_of(kinds)?.into_keys().collect();
     }
     if args.disk_faults && faults.profile == Profile::Explore && !faults.required {
-        // That profile alone would go on without disks where the machine has none.
+        // Otherwise this profile would skip disk faults if they are unavailable.
         faults.must_have.insert(Kind::PowerLoss);
     }
     set(&mut faults.interval_ms, args.fault_interval);
@@ -418,11 +418,10 @@ fn overlay_faults(plan: &mut Plan, args: &PlanArgs) -> Result<(), PlanError> {
     Ok(())
 }
 
-/// Leaves out the kinds of faults that the system cannot stand; those that were asked for by name are
-/// refused.
+/// Removes the fault kinds that the system definition excludes. Fails if one was requested by name.
 fn exclude_kinds(plan: &mut Plan) -> Result<(), PlanError> {
     let Ok(definition) = plan.system.definition() else {
-        // `validate` says so.
+        // `validate` reports the unknown system.
         return Ok(());
     };
     for (kind, reason) in &definition.faults.exclude {
@@ -443,8 +442,8 @@ fn exclude_kinds(plan: &mut Plan) -> Result<(), PlanError> {
     }
 }
 
-/// `kill,partition:2`: kinds with their weights (where none is said, that of the default profile),
-/// or `none`.
+/// Parses weighted fault kinds such as `kill,partition:2`, or `none`. A missing weight comes from
+/// the default profile.
 fn kinds_of(text: &str) -> Result<BTreeMap<Kind, u32>, PlanError> {
     let usual = Profile::default().kinds();
     let mut kinds = BTreeMap::new();

@@ -1,4 +1,4 @@
-//! Whether the names in a plan are known, and fit together.
+//! Checks that the names in a plan are known and compatible.
 
 use std::str::FromStr;
 
@@ -11,7 +11,7 @@ use workloads::{TransactionOptions, Values, by_name};
 use super::{Plan, PlanError, of_maelstrom, scenarios, versions};
 use crate::criteria::Criteria;
 
-/// Refuses a mix that the workload does not follow.
+/// Rejects mix options that the workload does not support.
 fn validate_mix(plan: &Plan) -> Result<(), PlanError> {
     let (mix, name) = (plan.workload.mix, &plan.workload.name);
     let (option, workloads) = match by_name(name) {
@@ -28,8 +28,8 @@ fn validate_mix(plan: &Plan) -> Result<(), PlanError> {
     )))
 }
 
-/// Refuses consistency models that are none, transactions that cannot be drawn, and either where there are no
-/// transactions.
+/// Rejects unknown consistency models and invalid transaction options. Also rejects either setting
+/// for a workload without transactions.
 fn validate_transactions(plan: &Plan) -> Result<(), PlanError> {
     let (models, drawn) = (&plan.check.consistency, &plan.workload.transactions);
     for model in models {
@@ -53,7 +53,7 @@ fn validate_transactions(plan: &Plan) -> Result<(), PlanError> {
     }
 }
 
-/// Refuses names that nothing is known by, suggesting the nearest one.
+/// Rejects unknown names and suggests the closest match.
 pub(super) fn validate_names(plan: &Plan) -> Result<(), PlanError> {
     match &plan.maelstrom {
         Some(options) => of_maelstrom::validate(plan, options)?,

@@ -1,4 +1,4 @@
-//! What a plan of Maelstrom's protocol must be, and what is drawn for it.
+//! Validates Maelstrom plans and adjusts their schedules.
 
 use checkers::Consistency;
 use faults::{Action, Direction, Kind, Peers, Schedule};
@@ -11,7 +11,7 @@ use crate::judge::named_models;
 /// The system's name in plans and histories.
 pub const SYSTEM: &str = "maelstrom";
 
-/// The kinds of faults that nodes which speak by messages can have.
+/// The fault kinds available in Maelstrom runs.
 pub const KINDS: [Kind; 10] = [
     Kind::Partition,
     Kind::Kill,
@@ -25,7 +25,7 @@ pub const KINDS: [Kind; 10] = [
     Kind::KillAtStart,
 ];
 
-/// Those of them that act on the messages between nodes.
+/// The fault kinds that act on messages between nodes.
 pub(crate) const LINK_KINDS: [Kind; 5] = [
     Kind::Partition,
     Kind::Loss,
@@ -34,7 +34,7 @@ pub(crate) const LINK_KINDS: [Kind; 5] = [
     Kind::Delay,
 ];
 
-/// Refuses what such a run cannot have.
+/// Rejects settings that a Maelstrom run does not support.
 pub(super) fn validate(plan: &Plan, options: &MaelstromOptions) -> Result<(), PlanError> {
     if plan.system.name != SYSTEM {
         let name = &plan.system.name;
@@ -95,8 +95,7 @@ fn is_taken(name: &str) -> bool {
     name.starts_with('c') || maelstrom::SERVICES.contains(&name)
 }
 
-/// Makes the partitions of a drawn schedule such as were asked for: between nodes, of the
-/// directions that the options name.
+/// Restricts generated partitions to links between nodes, in the requested directions.
 pub(super) fn shape_partitions(schedule: &mut Schedule, partitions: Partitions) {
     let mut number = 0;
     for planned in &mut schedule.faults {

@@ -1,4 +1,4 @@
-//! The part of a plan that says which scenarios are drawn, and for what speed of the system.
+//! The scenarios of a plan and the system timing they assume.
 
 use std::collections::BTreeSet;
 
@@ -12,11 +12,11 @@ use crate::cli::args::PlanArgs;
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct ScenarioPlan {
-    /// Those that the schedule is drawn from.
+    /// The scenarios to choose from.
     pub among: BTreeSet<Scenario>,
-    /// How fast the system is taken to be.
+    /// The assumed timing of the system.
     pub timing: Timing,
-    /// Those that were drawn, in order.
+    /// The chosen scenarios, in order.
     #[serde(default)]
     pub scenes: Vec<Scene>,
 }
@@ -55,13 +55,13 @@ impl Plan {
             .map_or(&[], |plan| &plan.scenes)
     }
 
-    /// The scenarios that its kinds of faults and its nodes allow.
+    /// Returns the scenarios that the plan's fault kinds and cluster size allow.
     pub(crate) fn fitting_scenarios(&self) -> BTreeSet<Scenario> {
         let fits = |it: &Scenario| it.fits(&self.faults.kinds, self.system.nodes.len());
         Scenario::ALL.iter().copied().filter(fits).collect()
     }
 
-    /// Why it can have no scenarios, whatever the system's speed.
+    /// Returns why the plan cannot have scenarios, regardless of timing.
     pub(crate) fn why_no_scenarios(&self) -> Option<&'static str> {
         if !self.system.definition().is_ok_and(|it| it.roles.is_some()) {
             Some("the system's definition has no [roles]")
@@ -90,7 +90,7 @@ pub(crate) fn named(text: &str) -> Result<Option<BTreeSet<Scenario>>, PlanError>
     }
 }
 
-/// Refuses scenarios that were asked for and cannot be played on any of these numbers of nodes.
+/// Rejects requested scenarios that cannot run at any of these cluster sizes.
 pub(crate) fn refuse_unplayable(
     plan: &Plan,
     args: &PlanArgs,
@@ -155,7 +155,8 @@ pub(super) fn overlay(plan: &mut Plan, args: &PlanArgs) -> Result<(), PlanError>
     Ok(())
 }
 
-/// Leaves out of the profile `explore` what the system has no means for, and disks where there is no sandbox.
+/// Removes fault kinds that the system does not support from the `explore` profile. Also removes
+/// disk faults if there is no sandbox.
 pub(super) fn narrow_explored(plan: &mut Plan) {
     let is_explored = plan.faults.profile == Profile::Explore && !plan.faults.required;
     let (true, Ok(definition)) = (is_explored, plan.system.definition()) else {
@@ -169,7 +170,7 @@ pub(super) fn narrow_explored(plan: &mut Plan) {
     });
 }
 
-/// Refuses times from which no schedule can be drawn.
+/// Rejects timings outside the range that schedule generation supports.
 pub(crate) fn validate(timing: Option<Timing>) -> Result<(), PlanError> {
     let Some(timing) = timing else {
         return Ok(());

@@ -1,4 +1,4 @@
-//! Plans made, read, refused.
+//! Tests of building, parsing and validating plans.
 
 use super::*;
 use crate::cli::args::{PlanArgs, TransactionArgs};
@@ -157,7 +157,7 @@ fn no_faults_is_a_plan_with_an_empty_schedule() {
     );
 }
 
-/// A file of this text in a folder of its own.
+/// Writes `text` to a file in a new temporary folder.
 fn file(text: &str) -> (tempfile::TempDir, PathBuf) {
     let folder = tempfile::tempdir().expect("a folder");
     let path = folder.path().join("file.toml");

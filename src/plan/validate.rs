@@ -1,9 +1,9 @@
-//! What a plan may say.
+//! Plan validation.
 
 use super::{NetworkBackend, PLAN_VERSION, Plan, PlanError, SandboxMode, names};
 
 impl Plan {
-    /// Refuses what cannot be run, naming the field.
+    /// Checks that the plan can run. The error names the invalid field.
     pub fn validate(&self) -> Result<(), PlanError> {
         if self.version != PLAN_VERSION {
             let found = self.version;
@@ -106,8 +106,8 @@ impl Plan {
         names::validate_names(self)
     }
 
-    /// What runs on hosts has a host for each node, what runs in containers no hosts, and neither has
-    /// anything that only a sandbox has.
+    /// Checks that a remote run has one host per node, that a container run has no hosts, and that
+    /// neither uses sandbox-only features.
     fn validate_hosts(&self) -> Result<(), PlanError> {
         let (hosts, nodes) = (self.system.hosts.len(), self.system.nodes.len());
         match &self.system.data_dir {

@@ -1,4 +1,4 @@
-//! The versions of the system's program that a run has: what upgrades and rollbacks need.
+//! The program versions that a run uses for upgrades and rollbacks.
 
 use std::path::{Path, PathBuf};
 
@@ -14,21 +14,21 @@ use super::{Plan, PlanError, SystemPlan};
 pub struct VersionPlan {
     /// Its name.
     pub name: String,
-    /// Its program; none for the one that the system's definition finds.
+    /// The binary. Defaults to the one in the system definition.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub binary: Option<PathBuf>,
 }
 
-/// What `--binary` says: a program, or `VERSION=FILE` for each of several versions.
+/// Applies `--binary`: one program, or `VERSION=FILE` for each version.
 pub(super) fn set_binaries(system: &mut SystemPlan, typed: &[&PathBuf]) -> Result<(), PlanError> {
-    // Elsewhere our working directory means nothing, and a name is looked for.
+    // Remote nodes do not share our working directory, and look up bare names themselves.
     let placed = |path: &Path| match system.is_here() {
         true => std::path::absolute(path).unwrap_or_else(|_| path.to_owned()),
         false => path.to_owned(),
     };
     let version = |typed: &Path| -> Option<VersionPlan> {
         let (name, path) = typed.to_str()?.split_once('=')?;
-        // A file may have such a name.
+        // An existing file may have `=` in its name.
         let is_version = is_version_name(name) && !path.is_empty() && !typed.exists();
         is_version.then(|| VersionPlan {
             name: name.to_owned(),
@@ -58,7 +58,7 @@ pub(super) fn set_binaries(system: &mut SystemPlan, typed: &[&PathBuf]) -> Resul
     Ok(())
 }
 
-/// What `--versions` says: those of the definition, by name.
+/// Applies `--versions`, which selects versions from the definition by name.
 pub(super) fn set_versions(system: &mut SystemPlan, names: &[String]) {
     if !names.is_empty() {
         system.versions = named(names.iter().map(String::as_str));
@@ -74,14 +74,15 @@ fn named<'a>(names: impl Iterator<Item = &'a str>) -> Vec<VersionPlan> {
     names.map(version).collect()
 }
 
-/// Gives a plan that asks for upgrades the versions that its system's definition has, unless it names
-/// some; and a plan of versions upgrades, unless the kinds of its faults were asked for by name.
+/// Reconciles versions and upgrade faults. A plan with upgrades but no versions gets the
+/// definition's versions. A plan with versions gets upgrades, unless its fault kinds were requested
+/// by name.
 ///
 /// # Errors
-/// There are no two versions.
+/// Fails if a fault needs two versions and the plan has fewer.
 pub(super) fn settle(plan: &mut Plan) -> Result<(), PlanError> {
     let Ok(definition) = plan.system.definition() else {
-        // `validate` says so.
+        // `validate` reports the unknown system.
         return Ok(());
     };
     let kinds = &mut plan.faults.kinds;
@@ -102,7 +103,7 @@ pub(super) fn settle(plan: &mut Plan) -> Result<(), PlanError> {
                  the system's definition (docs/systems.md)",
             ))
         }
-        // What was not upgraded cannot be rolled back.
+        // A rollback needs an earlier upgrade.
         Some(_) if !plan.faults.explicit || plan.schedule.faults.is_empty() => {
             kinds.entry(Kind::Upgrade).or_insert(1);
             Ok(())

@@ -1,4 +1,4 @@
-//! The zoo without recipes: a campaign for each bug, as a user would run it on a system with unknown bugs.
+//! Searches without recipes: runs a campaign for each bug, as a user would for unknown bugs.
 
 use checkers::Verdict;
 use raft_kv::Bug;
@@ -9,7 +9,7 @@ use crate::interrupt::Interrupt;
 use crate::plan::{self, PlanError};
 use crate::store::StoreError;
 
-/// Looks for a bug until a run is invalid or the budget is spent. With `is_fixed`, as `campaign --fixed` does.
+/// Searches until a run is invalid or the budget is spent. `is_fixed` acts as `campaign --fixed`.
 pub(super) fn look_for(
     zoo: &Zoo<'_>,
     bug: Bug,
@@ -17,7 +17,7 @@ pub(super) fn look_for(
     interrupt: &Interrupt,
 ) -> Result<Row, StoreError> {
     let mut row = Row::new(bug, bug.topic());
-    // With one seed for all bugs, they would all have the same luck.
+    // Give each bug its own seed, so that the results are not correlated.
     let seed = (zoo.first_seed % 1_000_000_000) * 100 + bug as u64;
     match campaign_for(zoo, bug, seed, is_fixed, interrupt) {
         Ok(summary) => take_in(&mut row, summary, zoo.correct, interrupt),
