@@ -1,5 +1,4 @@
-//! The command line: one command per file. Only this module prints, and only it decides how the
-//! program ends.
+//! The command line, with one command per file. Only this module prints and chooses the exit code.
 
 pub mod args;
 pub mod exit;
@@ -37,12 +36,12 @@ use crate::reports::terminal::harmless;
 use args::{Cli, Command};
 use exit::Exit;
 
-/// What a program that ends by a command returns from `main`.
+/// The exit status to return from `main`.
 #[derive(Debug)]
 pub enum End {
-    /// One of our own commands.
+    /// The exit code of a command.
     Command(Exit),
-    /// A stage of the sandbox, or a node: whatever that stage says.
+    /// The exit code of a sandbox stage or a node.
     Stage(ExitCode),
 }
 
@@ -55,10 +54,10 @@ impl From<End> for ExitCode {
     }
 }
 
-/// Runs the command that these arguments (program name first) ask for.
+/// Parses `args`, which start with the program name, and runs the command.
 pub fn run(args: impl IntoIterator<Item = OsString>) -> End {
     let mut args: Vec<OsString> = args.into_iter().collect();
-    // First thing, while there is no thread yet: this program may be a stage of its own sandbox.
+    // This process may be a sandbox stage. Check before any thread starts.
     if let Some(code) = cluster::hidden::run(args.iter().cloned()) {
         return End::Stage(code);
     }
@@ -70,7 +69,7 @@ pub fn run(args: impl IntoIterator<Item = OsString>) -> End {
     if let Some(problem) = pasted_dash(&args) {
         return End::Command(fail(Exit::Usage, problem));
     }
-    // Maelstrom's users type these after its name.
+    // Accept `maelstrom serve` and `maelstrom demo`, which Maelstrom users expect.
     if matches!(&args[..], [_, first, second, ..] if first == "maelstrom" && (second == "serve" || second == "demo"))
     {
         args.remove(1);
@@ -78,7 +77,7 @@ pub fn run(args: impl IntoIterator<Item = OsString>) -> End {
     let cli = match Cli::try_parse_from(args) {
         Ok(cli) => cli,
         Err(error) => {
-            // Help and version are printed the same way, and are no mistakes.
+            // clap returns help and version output as errors, but they are not failures.
             let _ = error.print();
             return End::Command(if error.use_stderr() {
                 Exit::Usage
@@ -128,14 +127,14 @@ fn pasted_dash(args: &[OsString]) -> Option<String> {
     })
 }
 
-/// Tells a person that the command cannot go on.
+/// Prints an error message and returns `exit`.
 fn fail(exit: Exit, problem: impl std::fmt::Display) -> Exit {
     say(format_args!("whitewater: {problem}"));
     exit
 }
 
-/// Writes the JUnit XML of a command that ends so, if it was asked for. A job that finds none must not
-/// be told that all is well.
+/// Writes JUnit XML if requested. A write failure worsens `exit`, so that a CI job does not pass
+/// without its report.
 fn write_junit<E: std::fmt::Display>(
     path: Option<&std::path::Path>,
     exit: Exit,
@@ -156,8 +155,8 @@ fn write_junit<E: std::fmt::Display>(
     }
 }
 
-/// Prints to standard output, nothing that a terminal would obey; a reader that went away (as in
-/// `| head`) is no error.
+/// Prints to standard output with control characters escaped. Ignores write errors, such as a pipe
+/// closed by `head`.
 fn print(text: &str) {
     use std::io::Write;
     let text = harmless(text);

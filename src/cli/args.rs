@@ -1,4 +1,4 @@
-//! What was typed: every option optional, nothing computed. `crate::plan` says what it means.
+//! The raw command-line options. `crate::plan` interprets them and fills in defaults.
 
 mod searches;
 mod transactions;
@@ -13,12 +13,12 @@ use crate::store::DEFAULT_STORE;
 pub use searches::{CampaignArgs, MixArgs, ScenarioArgs, ZooArgs};
 pub use transactions::TransactionArgs;
 
-/// Starts a real cluster of real node processes, breaks it on purpose, and decides whether what
-/// its clients saw could have come from a correct system.
+/// Starts a real cluster, injects faults, and checks whether a correct system could have produced
+/// the results that its clients saw.
 #[derive(Debug, Parser)]
 #[command(name = "whitewater", version, about, max_term_width = 100, after_help = EXIT_CODES)]
 pub struct Cli {
-    /// What to do.
+    /// The command to run.
     #[command(subcommand)]
     pub command: Command,
     /// Show no progress; run, replay, maelstrom and check print only the verdict's line
@@ -33,35 +33,35 @@ not be made.";
 /// The commands.
 #[derive(Debug, Subcommand)]
 pub enum Command {
-    /// Start a cluster, drive it under faults, judge what its clients saw
+    /// Start a cluster, run a workload under faults, and check the history
     Run(RunArgs),
-    /// Judge a recorded history: ours or another tool's
+    /// Check a history recorded by Whitewater or another tool
     Check(CheckArgs),
-    /// Write a history in another format: ours, or another tool's
+    /// Convert a history between Whitewater's and other tools' formats
     Convert(ConvertArgs),
     /// Run the stored plan of an earlier run again
     Replay(ReplayArgs),
     /// List the stored runs with their verdicts
     Runs(RunsArgs),
-    /// Look for bugs within a time, with other faults and settings in each run: what a nightly job calls
+    /// Search for bugs within a time budget, varying faults and settings, e.g. in a nightly job
     Campaign(CampaignArgs),
-    /// Run node programs written for Maelstrom, which speak JSON messages on standard input and output
+    /// Run Maelstrom node programs, which exchange JSON messages on standard input and output
     Maelstrom(Box<super::maelstrom::MaelstromArgs>),
     /// Run the example nodes for Maelstrom's workloads; needs python3
     Demo(super::demo::DemoArgs),
     /// Show the stored runs in a browser
     Serve(super::serve::ServeArgs),
-    /// Look for every bug of raft-kv, and say which were found and how soon
+    /// Search for every raft-kv bug, and report which were found and how quickly
     Zoo(ZooArgs),
-    /// List what is known of real systems; run what must show it (docs/known.md)
+    /// List or reproduce known behaviours of real systems (docs/known.md)
     Known(super::known::KnownArgs),
-    /// List the systems there are definitions of, and say which can run here
+    /// List the defined systems and whether they can run here
     Systems(SystemsArgs),
-    /// Write a definition of a new system, with comments
+    /// Create a commented definition for a new system
     Init(InitArgs),
-    /// Say what this machine allows, what not, why, and how to change it
+    /// Check this machine's capabilities and explain how to enable missing ones
     Doctor(DoctorArgs),
-    /// Remove what killed runs have left on this machine, on hosts, or in a Docker engine
+    /// Clean up after killed runs on this machine, on hosts, or in a Docker engine
     Heal(HealArgs),
     /// Print a completion script for a shell
     Completions(super::manual::CompletionsArgs),
@@ -90,10 +90,10 @@ pub struct StoreArgs {
 /// `run`.
 #[derive(Debug, Clone, Args)]
 pub struct RunArgs {
-    /// How long to drive the cluster, e.g. 30s or 5m [default: 30s]
+    /// How long to run the workload, e.g. 30s or 5m [default: 30s]
     #[arg(long, value_name = "TIME", value_parser = time_ms)]
     pub time: Option<u64>,
-    /// How many runs to make, with one seed after another; the first that is not valid is the last
+    /// Number of runs, with consecutive seeds; stops at the first that is not valid
     #[arg(long, value_name = "N", default_value_t = 1, value_parser = clap::value_parser!(u64).range(1..))]
     pub test_count: u64,
     /// The run.
@@ -107,21 +107,21 @@ pub struct RunArgs {
     pub output: OutputArgs,
 }
 
-/// What a run is made of; all optional.
+/// The options that define a run. All are optional.
 #[derive(Debug, Clone, Default, Args)]
 pub struct PlanArgs {
-    /// The run as a file (TOML, as in a run folder); other options change what it says
+    /// Read the plan from a TOML file, as found in a run folder; other options override it
     #[arg(long, value_name = "FILE")]
     pub plan: Option<PathBuf>,
-    /// The system under test: one of those that `whitewater systems` lists, or the file of a
-    /// definition (docs/systems.md), such as ./mine.toml [default: raft-kv]
+    /// The system under test: a name from `whitewater systems`, or a definition file such as
+    /// ./mine.toml (docs/systems.md) [default: raft-kv]
     #[arg(long, value_name = "NAME|FILE")]
     pub system: Option<String>,
-    /// How many nodes [default: the system's usual number, 5 for raft-kv]
+    /// Number of nodes [default: set by the system, 5 for raft-kv]
     #[arg(long, value_name = "N")]
     pub nodes: Option<u64>,
-    /// Run a node on each of these hosts, by ssh, instead of all on this machine: HOST as ssh knows it,
-    /// HOST=ADDRESS or sudo:HOST, separated by commas (docs/hosts.md)
+    /// Run one node on each of these hosts over ssh: HOST, HOST=ADDRESS or sudo:HOST, separated by
+    /// commas (docs/hosts.md)
     #[arg(long, value_name = "HOSTS", value_delimiter = ',')]
     pub hosts: Vec<cluster::remote::Host>,
     /// Keep each node's data below this folder of its host [default: a temporary one]
@@ -130,66 +130,66 @@ pub struct PlanArgs {
     /// Leave the data in --data-dir after the run
     #[arg(long)]
     pub keep_data: bool,
-    /// How much of each node's output is kept, in MiB: its first and its last part [default: 64]
+    /// Limit on each node's stored output, in MiB; the start and the end are kept [default: 64]
     #[arg(long, value_name = "MIB")]
     pub log_limit: Option<u64>,
-    /// Run each node in a container of this image, by the program `docker` (docs/docker.md)
+    /// Run each node in a container of this image, using `docker` (docs/docker.md)
     #[arg(long, value_name = "IMAGE", conflicts_with = "hosts")]
     pub docker: Option<String>,
-    /// What the clients do, e.g. register, kv, set, queue, lock, bank (docs/workloads.md lists them)
-    /// [default: the first that the system's definition names, register for raft-kv]
+    /// The workload, e.g. register, kv, set, queue, lock, bank (docs/workloads.md) [default: the
+    /// first in the system definition, register for raft-kv]
     #[arg(long, value_name = "NAME")]
     pub workload: Option<String>,
-    /// How many clients at once [default: 10]
+    /// Number of concurrent clients [default: 10]
     #[arg(long, value_name = "N")]
     pub clients: Option<u64>,
-    /// Operations per second that arrive on schedule, over all clients [default: as fast as the
-    /// clients get answers]
+    /// Scheduled arrival rate over all clients, in operations per second [default: as fast as the
+    /// cluster responds]
     #[arg(long, value_name = "N")]
     pub rate: Option<u64>,
-    /// The number that everything random is drawn from [default: a fresh one, printed]
+    /// Seed for all random choices [default: a new seed, which is printed]
     #[arg(long, value_name = "N")]
     pub seed: Option<u64>,
-    /// What drawn faults are for: gentle, default, hostile, disk, clock or explore [default: default; in a
+    /// The fault profile: gentle, default, hostile, disk, clock or explore [default: default; in a
     /// campaign, explore]
     #[arg(long, value_name = "NAME")]
     pub profile: Option<String>,
-    /// Kinds of faults (docs/faults.md says what there is), separated by commas, with a weight where
-    /// one is to come more often (kill,partition:3), or none [default: the profile's]
+    /// Fault kinds, separated by commas and optionally weighted (kill,partition:3), or none
+    /// (docs/faults.md) [default: the profile's]
     #[arg(long, value_name = "KINDS")]
     pub faults: Option<String>,
-    /// Kinds of faults without which the run proves too little: it ends with exit code 4 before it begins
-    /// where this machine does not allow one of them
+    /// Exit with code 4 before the run starts if any of these fault kinds is unavailable on this
+    /// machine
     #[arg(long, value_name = "KINDS")]
     pub require: Option<String>,
     /// Which scenarios are drawn.
     #[command(flatten)]
     pub scenarios: ScenarioArgs,
-    /// Faults written by hand, in a TOML file of `schedule` tables (docs/faults.md), instead of
-    /// drawn ones
+    /// Read faults from a TOML file of `schedule` tables instead of generating them
+    /// (docs/faults.md)
     #[arg(long, value_name = "FILE")]
     pub schedule: Option<PathBuf>,
-    /// Mean time between the beginnings of faults [default: the profile's]
+    /// Mean time between fault starts [default: the profile's]
     #[arg(long, value_name = "TIME", value_parser = time_ms)]
     pub fault_interval: Option<u64>,
     /// Mean time that a fault lasts [default: the profile's]
     #[arg(long, value_name = "TIME", value_parser = time_ms)]
     pub fault_duration: Option<u64>,
-    /// How many faults may be in force at once [default: the profile's]
+    /// Maximum number of faults active at once [default: the profile's]
     #[arg(long, value_name = "N")]
     pub fault_overlap: Option<u32>,
-    /// Switch on a bug of raft-kv (repeatable; `whitewater raft-kv --list-bugs` names them)
+    /// Enable a raft-kv bug (repeatable; see `whitewater raft-kv --list-bugs`)
     #[arg(long = "bug", value_name = "NAME")]
     pub bugs: Vec<String>,
-    /// The program to run as a node instead of the one that the system's definition finds. For upgrades,
-    /// one for each version, the oldest first: --binary 3.4.23=/usr/bin/etcd --binary 3.5.1=./etcd
+    /// Run this node program instead of the one in the system definition. For upgrades, give one
+    /// per version, oldest first: --binary 3.4.23=/usr/bin/etcd --binary 3.5.1=./etcd
     #[arg(long = "binary", value_name = "[VERSION=]FILE")]
     pub binaries: Vec<PathBuf>,
-    /// The same, for programs that fill in these options themselves.
+    /// A single `--binary` value, for callers that build these options in code.
     #[arg(skip)]
     pub binary: Option<PathBuf>,
-    /// Which versions of the system's definition the run has, the oldest first, separated by commas
-    /// [default: all, where an upgrade or a rollback is asked for; else none]
+    /// Versions from the system definition, oldest first, separated by commas [default: all if an
+    /// upgrade or rollback is requested, otherwise none]
     #[arg(
         long,
         value_name = "VERSIONS",
@@ -197,22 +197,21 @@ pub struct PlanArgs {
         conflicts_with = "binaries"
     )]
     pub versions: Vec<String>,
-    /// An option of the system's own, for every node (repeatable), e.g. transport=udp, reads=lease
-    /// or snapshot-entries=100; `whitewater raft-kv --help` lists them
+    /// Set a system option on every node (repeatable), e.g. transport=udp, reads=lease or
+    /// snapshot-entries=100; `whitewater raft-kv --help` lists them
     #[arg(long = "system-option", value_name = "NAME=VALUE")]
     pub system_options: Vec<String>,
-    /// An option of the client that speaks to the system (repeatable): a field of `[client.NAME]` of
-    /// its definition
+    /// Set a client option (repeatable): a field of `[client.NAME]` in the system definition
     #[arg(long = "client-option", value_name = "NAME=VALUE")]
     pub client_options: Vec<String>,
     /// How many keys are in use at once [default: the workload's own]
     #[arg(long, value_name = "N")]
     pub keys: Option<u64>,
-    /// After how many operations (in transactions, writes) a key is retired for a fresh one [default: the
-    /// workload's own]
+    /// Replace a key with a new one after this many operations (for transactions, writes) [default:
+    /// the workload's own]
     #[arg(long, value_name = "N")]
     pub ops_per_key: Option<u64>,
-    /// Values written: `unique`, so that a read names its write, or `few:N` [default: unique]
+    /// Values to write: `unique`, so that a read identifies its write, or `few:N` [default: unique]
     #[arg(long, value_name = "MODE")]
     pub values: Option<String>,
     /// How its operations are mixed.
@@ -221,44 +220,44 @@ pub struct PlanArgs {
     /// How its transactions are drawn.
     #[command(flatten)]
     pub transactions: TransactionArgs,
-    /// After how long an operation's outcome counts as unknown [default: 1s]
+    /// Time after which an operation's outcome counts as unknown [default: 1s]
     #[arg(long, value_name = "TIME", value_parser = time_ms)]
     pub timeout: Option<u64>,
-    /// Within how long the healed cluster must serve again [default: what the system's definition says, else
-    /// three times as long as the cluster took to start, and 10s at least]
+    /// Time limit for the cluster to serve again after healing [default: set by the system
+    /// definition, otherwise three times the start-up time and at least 10s]
     #[arg(long, value_name = "TIME", value_parser = time_ms)]
     pub recovery_limit: Option<u64>,
     /// How many operations must be acknowledged: `total`, or a share such as 0.9
     #[arg(long, value_name = "SHARE")]
     pub availability: Option<maelstrom::Availability>,
-    /// How long the healed nodes are left alone before the final reads [default: not at all]
+    /// Idle time between healing and the final reads [default: none]
     #[arg(long, value_name = "TIME", value_parser = time_ms)]
     pub settle: Option<u64>,
-    /// Go on after the first violation that is found while the run goes on [default: heal the
-    /// cluster, judge what there is, and end]
+    /// Continue after the live check finds a violation [default: heal the cluster, check the
+    /// history and stop]
     #[arg(long)]
     pub keep_going: bool,
-    /// What the transactions of list-append and rw-register must be, e.g. serializable (may be given again) [default:
-    /// what the system promises for the isolation it is asked for, else strict-serializable]
+    /// Consistency model for list-append and rw-register, e.g. serializable (repeatable) [default:
+    /// the system's guarantee for the requested isolation level, otherwise strict-serializable]
     #[arg(long = "consistency-model", value_name = "MODEL")]
     pub consistency_models: Vec<String>,
-    /// Give every node a disk of its own that can fail, and draw its faults too: power-loss,
-    /// crash-point, torn-write, io-error, disk-full, slow-fsync (docs/faults.md). --faults with one of
-    /// these, or bit-flip or lying-fsync, needs no --disk-faults
+    /// Give each node a fault-injecting disk and add the faults power-loss, crash-point,
+    /// torn-write, io-error, disk-full and slow-fsync (docs/faults.md). Not needed if --faults
+    /// names one of these, bit-flip or lying-fsync
     #[arg(long)]
     pub disk_faults: bool,
-    /// What the fsync of a file makes durable on those disks: only the file, or also the names that were given
-    /// before it, as ext4 does [default: strict]
+    /// Whether fsync on those disks persists only the file, or also earlier directory entries as
+    /// ext4 does [default: strict]
     #[arg(long, value_name = "KIND")]
     pub disk: Option<DiskKind>,
-    /// Without namespaces, on loopback addresses: process faults only
+    /// Run on loopback addresses without namespaces; supports process faults only
     #[arg(long)]
     pub plain: bool,
-    /// How the history is recorded: for people, or in a tenth of the bytes [default: jsonl]
+    /// History format: readable JSON lines, or binary at a tenth of the size [default: jsonl]
     #[arg(long, value_name = "FORMAT")]
     pub history_format: Option<HistoryFormat>,
-    /// Who forwards packets between nodes: `switch`, ours, for every fault; `bridge`, the kernel's
-    /// with nf_tables, for partitions and resets at nearly bare speed [default: switch]
+    /// Packet forwarding: `switch` is Whitewater's and supports every fault; `bridge` is the
+    /// kernel's with nf_tables, for partitions and resets at near-native speed [default: switch]
     #[arg(long, value_name = "WHO")]
     pub network: Option<NetworkBackend>,
     /// Capture every frame between nodes and clients into packets.pcapng of the run folder; dropped
@@ -284,62 +283,60 @@ pub struct LimitArgs {
 /// `check`.
 #[derive(Debug, Clone, Args)]
 pub struct CheckArgs {
-    /// A history's file, a run folder, one of Jepsen's store, or - for standard input
+    /// A history file, a run folder, a Jepsen store folder, or - for standard input
     #[arg(value_name = "FILE")]
     pub file: PathBuf,
     /// The consistency model, e.g. register, cas-register, kv, append-list, fifo-queue, mutex
-    /// (docs/histories.md lists them) [default: the one that a history of ours names]
+    /// (docs/histories.md) [default: the model named in a Whitewater history]
     #[arg(long, value_name = "MODEL")]
     pub model: Option<String>,
     /// A workload whose model and checks judge the history, e.g. set, queue, lock, bank
     /// (docs/workloads.md lists them)
     #[arg(long, value_name = "WORKLOAD", conflicts_with_all = ["model", "checks"])]
     pub workload: Option<String>,
-    /// A check of its own, with or without a model: set, log, queue, unordered-queue, lock,
-    /// leader-election, counter, final-counter, unique-ids, watch, bank, echo,
-    /// eventual-set, kafka, list-append, rw-register or positions; may be given again
+    /// A specialised check, with or without a model (repeatable): set, log, queue, unordered-queue,
+    /// lock, leader-election, counter, final-counter, unique-ids, watch, bank, echo, eventual-set,
+    /// kafka, list-append, rw-register or positions
     #[arg(long = "check", value_name = "CHECK")]
     pub checks: Vec<String>,
-    /// What the checks list-append and rw-register hold transactions to (may be given again):
-    /// read-uncommitted, read-committed, snapshot-isolation, repeatable-read, serializable,
-    /// strict-serializable, strong-session-serializable, strong-session-snapshot-isolation,
-    /// strong-snapshot-isolation, read-atomic, causal, pram, monotonic-reads, monotonic-writes,
-    /// read-your-writes or writes-follow-reads [default: what the run was made for, else strict-serializable]
+    /// Consistency model for the list-append and rw-register checks (repeatable): read-uncommitted,
+    /// read-committed, snapshot-isolation, repeatable-read, serializable, strict-serializable,
+    /// strong-session-serializable, strong-session-snapshot-isolation, strong-snapshot-isolation,
+    /// read-atomic, causal, pram, monotonic-reads, monotonic-writes, read-your-writes or
+    /// writes-follow-reads [default: the run's model, otherwise strict-serializable]
     #[arg(long = "consistency-model", value_name = "MODEL")]
     pub consistency_models: Vec<String>,
-    /// Go on after the first key that is not linearizable, and name every one
+    /// Report every key that is not linearizable instead of stopping at the first
     #[arg(long, conflicts_with = "verify")]
     pub all: bool,
     /// The file's format: auto, jsonl, binary, jepsen-log, edn, elle-json or porcupine-kv
     #[arg(long, value_name = "FORMAT", default_value = "auto")]
     pub format: String,
-    /// Where keys are: `tuple`, in the values, as Jepsen's independent tests write them: [key
-    /// value]; `field`, only where there is a key; `auto`, in the values where they can be taken
-    /// for nothing else
+    /// Where to find keys: `tuple` reads values as `[key value]`, as in Jepsen's independent tests;
+    /// `field` uses only the key field; `auto` uses tuples if they are unambiguous
     #[arg(long, value_name = "PLACE", default_value = "auto")]
     pub keys: KeysArg,
     /// The value before the first operation, as EDN, e.g. 0, nil or {:x 0, :y 0}
     #[arg(long, value_name = "VALUE")]
     pub initial: Option<String>,
-    /// What a read of nil means: `observe`, nothing was there; `any`, the value is unknown
+    /// Meaning of a nil read: `observe` (there was no value) or `any` (the value is unknown)
     #[arg(long, value_name = "MEANING", default_value = "observe")]
     pub nil_reads: NilReadsArg,
-    /// What a failed compare-and-set means: `observed`, another value was there; `no-effect`,
-    /// nothing is known but that it did not happen [default: observed for jepsen-log, else
-    /// no-effect]
+    /// Meaning of a failed compare-and-set: `observed` (it saw another value) or `no-effect` (only
+    /// that it did not happen) [default: observed for jepsen-log, otherwise no-effect]
     #[arg(long, value_name = "MEANING")]
     pub failed_cas: Option<FailedCasArg>,
-    /// Take numbers that say the same for equal, however they are written: 17, 17.0 and "17"
+    /// Compare numbers by value, so that 17, 17.0 and "17" are equal
     #[arg(long)]
     pub numbers_by_value: bool,
-    /// Where the verdict is valid, write the proof: an order of the operations of each key
+    /// If the verdict is valid, write a proof: the linearization order of each key
     #[arg(long, value_name = "CERT", conflicts_with = "verify")]
     pub certificate: Option<PathBuf>,
     /// Write the report into this HTML file
     #[arg(long, value_name = "FILE", conflicts_with = "verify")]
     pub report: Option<PathBuf>,
-    /// Instead of judging the history, check a proof written by --certificate (give the same other
-    /// options as then)
+    /// Verify a proof written by --certificate instead of checking the history; the other options
+    /// must be the same
     #[arg(long, value_name = "CERT", conflicts_with_all = ["check_time", "check_memory"])]
     pub verify: Option<PathBuf>,
     /// Limits.
@@ -353,17 +350,17 @@ pub struct CheckArgs {
 /// `convert`.
 #[derive(Debug, Clone, Args)]
 pub struct ConvertArgs {
-    /// A history's file, a run folder, or - for standard input
+    /// A history file, a run folder, or - for standard input
     #[arg(value_name = "IN")]
     pub input: PathBuf,
-    /// The file to write; never written over without --force
+    /// The output file; an existing file is overwritten only with --force
     #[arg(value_name = "OUT")]
     pub output: PathBuf,
     /// The format of IN, as `check --format` takes it
     #[arg(long, value_name = "FORMAT", default_value = "auto")]
     pub from: String,
-    /// The format of OUT: jsonl, binary, jepsen-log, edn, elle-json or porcupine-kv; auto tells by
-    /// its ending: .jsonl, .bin, .log, .edn or .json
+    /// The format of OUT: jsonl, binary, jepsen-log, edn, elle-json or porcupine-kv; auto uses the
+    /// extension: .jsonl, .bin, .log, .edn or .json
     #[arg(long, value_name = "FORMAT", default_value = "auto")]
     pub to: String,
     /// Where keys are in IN, as `check --keys` takes it
@@ -372,7 +369,7 @@ pub struct ConvertArgs {
     /// What a failed compare-and-set means in IN, as `check --failed-cas` takes it
     #[arg(long, value_name = "MEANING")]
     pub failed_cas: Option<FailedCasArg>,
-    /// Write over OUT if it exists
+    /// Overwrite OUT if it exists
     #[arg(long)]
     pub force: bool,
 }
@@ -380,15 +377,15 @@ pub struct ConvertArgs {
 /// Where the keys of operations are.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
 pub enum KeysArg {
-    /// In the values where these can be taken for nothing else, and else in a field.
+    /// In the values if they are unambiguously tuples, otherwise in a field.
     Auto,
     /// In the values: [key value].
     Tuple,
-    /// In a field of their own.
+    /// In a separate field.
     Field,
 }
 
-/// What a read of nil means.
+/// The meaning of a nil read.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
 pub enum NilReadsArg {
     /// Nothing was there.
@@ -397,7 +394,7 @@ pub enum NilReadsArg {
     Any,
 }
 
-/// What a failed compare-and-set means.
+/// The meaning of a failed compare-and-set.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
 pub enum FailedCasArg {
     /// It found another value.
@@ -409,7 +406,7 @@ pub enum FailedCasArg {
 /// `replay`.
 #[derive(Debug, Clone, Args)]
 pub struct ReplayArgs {
-    /// The folder of the run to do again
+    /// The folder of the run to replay
     #[arg(value_name = "RUN-FOLDER")]
     pub run: PathBuf,
     /// Where the new run is kept.
@@ -434,7 +431,7 @@ pub struct RunsArgs {
 /// `systems`.
 #[derive(Debug, Clone, Args)]
 pub struct SystemsArgs {
-    /// Names, or files of definitions [default: all that come with Whitewater]
+    /// System names or definition files [default: all built-in systems]
     #[arg(value_name = "NAME|FILE")]
     pub systems: Vec<String>,
     /// Print the findings as JSON
@@ -442,42 +439,42 @@ pub struct SystemsArgs {
     pub json: bool,
 }
 
-/// `init`. On a terminal, what is not said is asked for.
+/// `init`. On a terminal, it prompts for missing options.
 #[derive(Debug, Clone, Args)]
 pub struct InitArgs {
     /// The system's name [default: mine]
     #[arg(value_name = "NAME")]
     pub name: Option<String>,
-    /// How a node is started, e.g. "python3 server.py --listen {node.ip}:{port.client}"
+    /// The command that starts a node, e.g. "python3 server.py --listen {node.ip}:{port.client}"
     #[arg(long, value_name = "COMMAND")]
     pub command: Option<String>,
     /// The port where clients are served [default: 8080]
     #[arg(long, value_name = "PORT", value_parser = clap::value_parser!(u16).range(1..))]
     pub port: Option<u16>,
-    /// How many nodes it usually has [default: 3]
+    /// The system's usual number of nodes [default: 3]
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u64).range(1..=31))]
     pub nodes: Option<u64>,
-    /// What the clients do
+    /// The workload
     #[arg(long, value_name = "NAME", default_value = "register")]
     pub workload: String,
-    /// What speaks to the system: its HTTP interface as the definition says, or a program of yours in any
-    /// language, of which a skeleton in Python is written [default: http]
+    /// The client: HTTP requests described in the definition, or your own program in any language,
+    /// starting from a generated Python skeleton [default: http]
     #[arg(long, value_name = "CLIENT")]
     pub client: Option<InitClient>,
     /// The folder to write into
     #[arg(long, value_name = "DIR", default_value = ".")]
     pub dir: PathBuf,
-    /// Write over files that are there
+    /// Overwrite existing files
     #[arg(long)]
     pub force: bool,
 }
 
-/// The clients that `init` knows how to begin.
+/// The clients that `init` can generate.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, clap::ValueEnum)]
 pub enum InitClient {
-    /// Requests over HTTP, by what the definition says
+    /// HTTP requests described in the definition
     Http,
-    /// A program in any language, by JSON lines
+    /// A program in any language that exchanges JSON lines
     Program,
 }
 
@@ -504,14 +501,14 @@ pub struct DoctorArgs {
     /// Print the findings as JSON
     #[arg(long)]
     pub json: bool,
-    /// Try these hosts instead of this machine, by ssh: HOST or HOST=ADDRESS, separated by commas
+    /// Check these hosts over ssh instead: HOST or HOST=ADDRESS, separated by commas
     #[arg(long, value_name = "HOSTS", value_delimiter = ',')]
     pub hosts: Vec<cluster::remote::Host>,
-    /// Try the Docker engine instead, with a container of this program's own
+    /// Check the Docker engine instead, using Whitewater's own container
     #[arg(long, conflicts_with = "hosts")]
     pub docker: bool,
-    /// Only try these kinds of faults, separated by commas, on a cluster that is started for it: exit code 4
-    /// where this machine does not allow one
+    /// Check only these fault kinds, separated by commas, on a temporary cluster; exit with code 4
+    /// if one is unavailable
     #[arg(long, value_name = "KINDS", conflicts_with_all = ["json", "hosts", "docker"])]
     pub require: Option<String>,
 }
@@ -519,27 +516,27 @@ pub struct DoctorArgs {
 /// `heal`.
 #[derive(Debug, Clone, Args)]
 pub struct HealArgs {
-    /// Where.
+    /// Where to clean up.
     #[command(flatten)]
     pub place: HealPlace,
-    /// Print what was done as JSON
+    /// Print the cleanup actions as JSON
     #[arg(long)]
     pub json: bool,
 }
 
-/// Where runs may have left something.
+/// Where to clean up.
 #[derive(Debug, Clone, Args)]
 #[group(multiple = false)]
 pub struct HealPlace {
-    /// The hosts as ssh knows them, separated by commas
+    /// Clean up these ssh hosts, separated by commas
     #[arg(long, value_name = "HOSTS", value_delimiter = ',')]
     pub hosts: Vec<cluster::remote::Host>,
-    /// The Docker engine
+    /// Clean up the Docker engine
     #[arg(long)]
     pub docker: bool,
 }
 
-/// A time such as `30s`, `1500ms` or `15m`, in milliseconds.
+/// Parses a duration such as `30s`, `1500ms` or `15m` into milliseconds.
 pub(super) fn time_ms(text: &str) -> Result<u64, String> {
     let time = humantime::parse_duration(text).map_err(|error| {
         format!("{error} (hint: a number with a unit, e.g. 30s, 1500ms or 15m)")

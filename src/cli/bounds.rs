@@ -1,5 +1,5 @@
-//! Keeps the limits of a check where its engines cannot: while a history is read, and where a step takes
-//! longer than the engines look at the clock. Memory that the system refuses ends the check the same way.
+//! Enforces a check's limits when its engines cannot: while the history is read, and during long
+//! steps between the engines' deadline checks. A failed allocation stops the check in the same way.
 
 use std::fs;
 use std::process;
@@ -16,13 +16,13 @@ use crate::judge::Judged;
 use crate::reports::json::{self, Document};
 use crate::reports::text;
 
-/// Between two looks at the clock and at the memory.
+/// The interval for polling the clock and memory use.
 const PERIOD: Duration = Duration::from_millis(20);
-/// What engines may take beyond the time limit before the check is ended, at least. A violation that is
-/// known by then is explained in that time.
+/// The minimum grace period after the time limit. It lets engines explain a violation that they
+/// have already found.
 const GRACE: Duration = Duration::from_secs(2);
 
-/// The limits that were asked for. Without any, a history may take as long to read as it takes.
+/// The requested limits. Without them, reading a history is unbounded.
 #[derive(Debug)]
 pub struct Bounds {
     begin: Instant,
@@ -31,17 +31,17 @@ pub struct Bounds {
     watch: Arc<Mutex<Watch>>,
 }
 
-/// What the watching thread goes by.
+/// State shared with the watchdog thread.
 #[derive(Debug)]
 struct Watch {
-    /// When the check is ended.
+    /// When to abort the check.
     deadline: Option<Instant>,
     doing: &'static str,
     is_over: bool,
 }
 
 impl Bounds {
-    /// Watches over the limits from now on.
+    /// Starts enforcing the limits.
     pub fn new(args: &CheckArgs) -> Self {
         let json = args.output.json;
         let refused =
@@ -58,7 +58,7 @@ impl Bounds {
         if time.is_some() || memory_kib.is_some() {
             let watch = Arc::clone(&watch);
             let look = move || watch_over(&watch, memory_kib, json);
-            // Without a thread the engines still keep the limits.
+            // If the thread fails to start, the engines still enforce their limits.
             let _ = thread::Builder::new().name("limits".to_owned()).spawn(look);
         }
         Bounds {
@@ -69,7 +69,7 @@ impl Bounds {
         }
     }
 
-    /// What is left for the engines once the history is read.
+    /// Returns the budget left for the engines after reading the history.
     pub fn left(&self, limits: Limits) -> Limits {
         let mut watch = lock(&self.watch);
         watch.doing = "judging the history";
@@ -91,7 +91,7 @@ impl Bounds {
         }
     }
 
-    /// Stops watching: the check has come to its verdict.
+    /// Stops the watchdog once the check has a verdict.
     pub fn end(&self) {
         lock(&self.watch).is_over = true;
     }
@@ -101,11 +101,11 @@ fn lock(watch: &Mutex<Watch>) -> MutexGuard<'_, Watch> {
     watch.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
-/// Ends the program if a limit is passed before the check is over.
+/// Exits the process if the check exceeds a limit.
 fn watch_over(watch: &Mutex<Watch>, memory_kib: Option<u64>, json: bool) {
     loop {
         thread::sleep(PERIOD);
-        // Held while the program ends, so that nothing else is printed.
+        // Hold the lock until exit, so that nothing else is printed.
         let watch = lock(watch);
         if watch.is_over {
             return;
@@ -126,7 +126,7 @@ fn watch_over(watch: &Mutex<Watch>, memory_kib: Option<u64>, json: bool) {
     }
 }
 
-/// The memory that this program takes; 0 where the system does not tell.
+/// Returns this process's resident memory, or 0 if it is unavailable.
 fn resident_kib() -> u64 {
     let status = fs::read_to_string("/proc/self/status").unwrap_or_default();
     let line = status.lines().find_map(|line| line.strip_prefix("VmRSS:"));
@@ -134,7 +134,7 @@ fn resident_kib() -> u64 {
     kib.unwrap_or(0)
 }
 
-/// What a check prints that came to no verdict for this reason.
+/// Formats an `unknown` verdict with this reason.
 fn unknown(why: &str, json: bool) -> String {
     let judged = Judged {
         report: Report::new(0, 0, vec![Check::unknown("limits", why)], None),

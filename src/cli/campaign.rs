@@ -1,4 +1,4 @@
-//! `whitewater campaign`: one seed after another within a time.
+//! `whitewater campaign`: a series of runs within a time budget.
 
 use super::args::CampaignArgs;
 use super::exit::Exit;
@@ -10,7 +10,7 @@ use crate::reports::json;
 use crate::reports::progress::{Display, inform, say};
 use crate::store;
 
-/// Makes the runs, tells of each, writes the summary.
+/// Runs the campaign, reports each run and writes the summary.
 pub fn campaign(args: &CampaignArgs) -> Exit {
     let planned = Experiments::or_fixed(&args.plan, args.run_time, fresh_seed(), args.fixed);
     let (plan, experiments) = match planned {
@@ -56,7 +56,8 @@ pub fn campaign(args: &CampaignArgs) -> Exit {
         &interrupt,
         &mut show(),
         &mut |so_far| {
-            // If this process is killed, only the run under way is lost. A pipe can take just one document.
+            // Save after each run, so that a kill loses only the current one. Skip this for a pipe,
+            // which can take only one document.
             if !junit.symlink_metadata().is_ok_and(|file| !file.is_file()) {
                 campaign::write(so_far, &folder, &junit);
             }
@@ -80,7 +81,7 @@ pub fn campaign(args: &CampaignArgs) -> Exit {
     for complaint in &complaints {
         say(format_args!("whitewater: {complaint}"));
     }
-    // A nightly job that finds no report must not be told that all is well.
+    // A nightly job must not pass without its report.
     if complaints.is_empty() {
         summary.exit
     } else {

@@ -28,10 +28,10 @@ use crate::reports::{html, text};
 use crate::units::amount;
 use crate::violations::Violations;
 
-/// What to do about what must not happen.
+/// The hint for internal checker errors.
 const DEFECT: &str = "(hint: this is a defect of the checker: please report it)";
 
-/// Judges the history that was named.
+/// Checks the given history.
 pub fn check(args: &CheckArgs) -> Exit {
     let bounds = Bounds::new(args);
     if let Some(judged) = in_parts(args, &bounds).transpose() {
@@ -42,7 +42,7 @@ pub fn check(args: &CheckArgs) -> Exit {
         };
     }
     let (history, criteria) = match prepare(args) {
-        // The program ends after this check: giving back millions of values takes a tenth of its time.
+        // The process exits next. Freeing millions of values would take a tenth of its time.
         Ok((history, criteria)) => (ManuallyDrop::new(history), criteria),
         Err(problem) => {
             bounds.end();
@@ -197,8 +197,8 @@ fn write_report(
     std::fs::write(file, page.render())
 }
 
-/// Says so where a verdict may depend on the form of a number: a value was found that was written in
-/// another form, or what asks for numbers was given texts.
+/// Adds a note if the verdict may depend on number formats: a value was read in a different format
+/// than it was written, or a numeric check was given strings.
 fn name_other_form(history: &History, criteria: &Criteria, report: &mut Report) {
     let text = match report.verdict {
         Verdict::Valid => None,
@@ -219,7 +219,7 @@ fn name_other_form(history: &History, criteria: &Criteria, report: &mut Report) 
     }
 }
 
-/// What to do about a number that is none to a judge of sums.
+/// Returns a hint if a check that sums values meets a number not written as an integer.
 fn odd_number(history: &History, criteria: &Criteria) -> Option<String> {
     let (found, plain) = history.odd_number().filter(|_| criteria.needs_numbers())?;
     Some(format!(
@@ -227,8 +227,7 @@ fn odd_number(history: &History, criteria: &Criteria) -> Option<String> {
     ))
 }
 
-/// Writes the proof of a valid verdict. Without it the command has not done what was asked, and
-/// says so with its exit code.
+/// Writes the certificate for a valid verdict. Returns a failing exit code if none is written.
 fn certify(
     args: &CheckArgs,
     file: &Path,
@@ -303,15 +302,15 @@ fn verify(args: &CheckArgs, file: &Path, history: &History, model: &ModelOptions
     }
 }
 
-/// What is said of a certificate.
+/// The result of verifying a certificate.
 #[derive(Debug, Serialize)]
 struct Verified {
     accepted: bool,
-    /// Why not.
+    /// Why the certificate was rejected.
     reason: Option<String>,
-    /// Where.
+    /// The line at which it was rejected.
     line: Option<u64>,
-    /// How many operations have a place in an order.
+    /// The number of operations in the orders.
     placed: Option<u64>,
     keys: Option<u64>,
 }
@@ -336,7 +335,7 @@ fn print_json(document: &impl Serialize) {
     print(&format!("{}\n", json::to_text(document)));
 }
 
-/// The limits that were asked for.
+/// Returns the requested limits, with defaults filled in.
 fn limits(args: &LimitArgs) -> Limits {
     let defaults = Limits::default();
     Limits {
@@ -356,7 +355,7 @@ fn model_of(criteria: &Criteria) -> Result<&ModelOptions, String> {
     })
 }
 
-/// Reads the history and finds out what it is held against.
+/// Reads the history and determines its criteria.
 fn prepare(args: &CheckArgs) -> Result<(History, Criteria), String> {
     let source = Source {
         file: &args.file,
@@ -372,7 +371,7 @@ fn prepare(args: &CheckArgs) -> Result<(History, Criteria), String> {
     Ok((history, criteria))
 }
 
-/// Completes the criteria by the options, and adapts the history to them.
+/// Applies the options to the criteria, and adapts the history to them.
 fn settle_criteria(
     args: &CheckArgs,
     history: &mut History,
@@ -396,7 +395,7 @@ fn settle_criteria(
     if let Some(initial) = args.initial.as_deref().map(initial_value).transpose()? {
         criteria.initial = Some(initial);
     }
-    // Only banks of ours begin as the workload's do.
+    // Only Whitewater's own histories start with the bank workload's balances.
     if args.initial.is_none() && history.header.run.is_none() && criteria.is_of_bank() {
         open_accounts(args, history, &mut criteria);
     }
@@ -417,7 +416,7 @@ fn settle_criteria(
     Ok(criteria)
 }
 
-/// What was asked for; where nothing was, what the history's header says.
+/// Returns the requested criteria, or else infers them from the header or the Jepsen store.
 fn criteria(args: &CheckArgs, history: &History) -> Result<Criteria, String> {
     if let Some(name) = &args.workload {
         let workload = workloads::by_name(name)
@@ -455,8 +454,8 @@ fn criteria(args: &CheckArgs, history: &History) -> Result<Criteria, String> {
     }
 }
 
-/// Takes what is on a bank's accounts at the start from the first read. Where that does not tell, a
-/// workload is left to its checks: the model needs to know.
+/// Infers a bank's initial balances from the first read. If that fails, a workload uses only its
+/// checks, because the model needs the balances.
 fn open_accounts(args: &CheckArgs, history: &History, criteria: &mut Criteria) {
     let file = args.file.display();
     criteria.initial = checkers::starting_balances(&history.operations());

@@ -15,7 +15,7 @@ use super::input::{Source, format_named};
 use crate::interrupt::{ENDED_BY_SIGNAL, Interrupt};
 use crate::reports::progress::say;
 
-/// The endings by which a format is told.
+/// The file extension of each format.
 const ENDINGS: [(&str, Format); 5] = [
     ("jsonl", Format::Jsonl),
     ("bin", Format::Binary),
@@ -64,7 +64,7 @@ fn try_convert(args: &ConvertArgs) -> Result<(), String> {
     Ok(())
 }
 
-/// The format that a file's ending tells.
+/// Infers the format from a file's extension.
 fn format_of_ending(file: &Path) -> Result<Format, String> {
     let ending = file.extension().and_then(|ending| ending.to_str());
     let known = ENDINGS.iter().find(|(known, _)| Some(*known) == ending);
@@ -77,8 +77,8 @@ fn format_of_ending(file: &Path) -> Result<Format, String> {
     })
 }
 
-/// Writes the history beside its place, reads it again, and only if that is the same history moves
-/// it there: whatever happens, OUT is the old file or the whole new one.
+/// Writes the history to a temporary file, verifies that it reads back unchanged, and moves it into
+/// place. OUT is always either the old file or the complete new one.
 fn write(history: &History, format: Format, output: &Path, force: bool) -> Result<(), String> {
     let beside = beside(output);
     remove_on_signal(beside.clone());
@@ -86,12 +86,12 @@ fn write(history: &History, format: Format, output: &Path, force: bool) -> Resul
         .map_err(|why| format!("{}: {why}", output.display()))
         .and_then(|()| read_again(history, format, &beside, output))
         .and_then(|()| put_in_place(&beside, output, force));
-    // Best effort: it is gone already where all went well.
+    // Best effort: a successful rename has already removed it.
     let _ = fs::remove_file(&beside);
     written
 }
 
-/// From now on a signal removes this partial file before it ends the program.
+/// Installs a signal handler that removes the partial file and exits.
 fn remove_on_signal(partial: PathBuf) {
     let Ok(interrupt) = Interrupt::listen() else {
         return;
@@ -105,7 +105,7 @@ fn remove_on_signal(partial: PathBuf) {
     });
 }
 
-/// A name beside a file that nothing else has.
+/// Returns a temporary path in the same folder, unique to this process.
 fn beside(output: &Path) -> PathBuf {
     let name = output.file_name().unwrap_or_default().to_string_lossy();
     output.with_file_name(format!(".{name}.{}.new", std::process::id()))
@@ -120,7 +120,7 @@ fn write_new(history: &History, format: Format, path: &Path) -> Result<(), Strin
         .map_err(|error| format!("cannot be written: {error}"))
 }
 
-/// What cannot be expressed is found out by reading what was written.
+/// Reads the output back to detect data that the format cannot express.
 fn read_again(history: &History, format: Format, path: &Path, output: &Path) -> Result<(), String> {
     let name = output.display();
     let again = histories::read_file(path, Some(format)).map_err(|error| {
@@ -130,13 +130,13 @@ fn read_again(history: &History, format: Format, path: &Path, output: &Path) -> 
     histories::compare(history, &again, format).map_err(|error| format!("{name}: {error}"))
 }
 
-/// Gives the new file its name.
+/// Moves the temporary file to `output`.
 fn put_in_place(beside: &Path, output: &Path, force: bool) -> Result<(), String> {
     let cannot = |error: io::Error| format!("{}: cannot be written: {error}", output.display());
     if force {
         return fs::rename(beside, output).map_err(cannot);
     }
-    // Unlike a renaming, a link never takes the place of a file that appeared meanwhile.
+    // Unlike a rename, a hard link never replaces a file created in the meantime.
     match fs::hard_link(beside, output) {
         Ok(()) => Ok(()),
         Err(error) if error.kind() == io::ErrorKind::AlreadyExists => Err(exists(output)),

@@ -1,4 +1,4 @@
-//! `whitewater demo`: the example nodes, each with its workload of Maelstrom.
+//! `whitewater demo`: runs the example nodes with their Maelstrom workloads.
 
 use std::io;
 use std::path::{Path, PathBuf};
@@ -95,7 +95,8 @@ pub fn demo(args: &DemoArgs) -> Exit {
     exit
 }
 
-/// They stay in the store, so that the runs can be replayed. A file that is there may have been edited, and is kept.
+/// Writes the programs into the store, so that the runs can be replayed. Keeps existing files,
+/// which the user may have edited.
 fn write_programs(store: &Path) -> io::Result<PathBuf> {
     let folder = std::path::absolute(store)?.join("demo-programs");
     std::fs::create_dir_all(&folder)?;

@@ -1,4 +1,4 @@
-//! `whitewater doctor`: what this machine allows, what not, why, and how to change it.
+//! `whitewater doctor`: checks this machine's capabilities and explains how to enable missing ones.
 
 use cluster::remote::HostFacts;
 use faults::Unavailable;
@@ -10,8 +10,8 @@ use super::{fail, print};
 use crate::plan;
 use crate::reports::json;
 
-/// Tries every ability for real and tells what came of it. Always succeeds: what is missing is no
-/// failure of this command.
+/// Tests each capability and prints the results. A missing capability is not an error unless it was
+/// explicitly requested.
 pub fn doctor(args: &DoctorArgs) -> Exit {
     if !args.hosts.is_empty() {
         return hosts(args);
@@ -58,7 +58,7 @@ pub fn doctor(args: &DoctorArgs) -> Exit {
     Exit::Valid
 }
 
-/// Makes a run of a moment, which is refused where one of these kinds cannot be injected.
+/// Starts a very short run, which fails if any of these fault kinds is unavailable.
 fn require(kinds: &str) -> Exit {
     let args = PlanArgs {
         faults: Some(kinds.to_owned()),
@@ -90,7 +90,7 @@ fn require(kinds: &str) -> Exit {
     }
 }
 
-/// Tries the Docker engine. One that cannot be used at all is a failure: it was asked for.
+/// Checks the Docker engine. An unusable engine is an error, because the user requested it.
 fn docker(args: &DoctorArgs) -> Exit {
     let found = match cluster::remote::docker::examine() {
         Ok(found) => found,
@@ -110,7 +110,7 @@ fn docker(args: &DoctorArgs) -> Exit {
     Exit::Valid
 }
 
-/// Tries each host. One that cannot be used at all is a failure: it was named.
+/// Checks each host. An unusable host is an error, because the user named it.
 fn hosts(args: &DoctorArgs) -> Exit {
     let mut exit = Exit::Valid;
     let mut told = Vec::new();

@@ -1,10 +1,10 @@
-//! Exit codes: what a script or a nightly job learns without reading a word.
+//! Exit codes, for scripts and CI jobs.
 
 use std::process::ExitCode;
 
 use checkers::Verdict;
 
-/// How the command ended. The numbers are part of the interface and never change.
+/// The result of a command. The exit codes are part of the interface and never change.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, serde::Serialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Exit {
@@ -14,9 +14,9 @@ pub enum Exit {
     Violation,
     /// The command line or an input file cannot be understood; nothing was run.
     Usage,
-    /// Neither: the reason was printed.
+    /// The verdict is unknown. The reason was printed.
     Undecided,
-    /// The run could not be made, or not to its end.
+    /// The run failed to start or finish.
     NotRun,
 }
 
@@ -32,8 +32,8 @@ impl Exit {
         }
     }
 
-    /// The worse of the two, for a campaign: a violation is never hidden behind a run that could
-    /// not be made, nor that behind one that came to no decision.
+    /// Returns the more severe result. A violation outranks a failed run, which outranks an
+    /// undecided one.
     pub fn worse(self, other: Exit) -> Exit {
         let rank = |exit| match exit {
             Exit::Valid => 0,

@@ -1,4 +1,4 @@
-//! `whitewater heal`: removes what killed runs have left here, on hosts, or in a Docker engine.
+//! `whitewater heal`: cleans up after killed runs, locally, on hosts or in a Docker engine.
 
 use cluster::remote::{self, Healed, RemoteError};
 
@@ -7,7 +7,7 @@ use super::exit::Exit;
 use super::{fail, print};
 use crate::reports::json;
 
-/// Undoes it and says what was done. Harmless where nothing was left, and twice.
+/// Cleans up and prints the actions taken. Safe to repeat, or to run with nothing to clean up.
 pub fn heal(args: &HealArgs) -> Exit {
     let mut exit = Exit::Valid;
     let mut told = Vec::new();
@@ -44,7 +44,7 @@ pub fn heal(args: &HealArgs) -> Exit {
     exit
 }
 
-/// What was done of each run at each place.
+/// Cleans up each location and returns the actions taken per run.
 fn healed(place: &HealPlace) -> Vec<(&str, Result<Vec<Healed>, RemoteError>)> {
     if place.docker {
         return vec![("docker", remote::docker::heal())];

@@ -1,5 +1,4 @@
-//! `whitewater init`: a definition of a new system, with comments, and where it is wanted a program that is
-//! its client.
+//! `whitewater init`: creates a commented system definition and, optionally, a client program.
 
 use std::fs::File;
 use std::io::{BufRead, ErrorKind, IsTerminal, Write};
@@ -22,10 +21,10 @@ const HTTP: &str = include_str!("init/http.toml");
 const PROGRAM: &str = include_str!("init/program.toml");
 const CLIENT: &str = include_str!("init/client.py");
 
-/// A server as it could be, where nobody says how it is started.
+/// The placeholder command used if the user gives none.
 const USUAL_COMMAND: &str = "./server --listen {node.ip}:{port.client} --data {data}";
 
-/// What the files are made of.
+/// The values for the templates.
 struct Answers {
     name: String,
     command: String,
@@ -35,7 +34,7 @@ struct Answers {
     client: InitClient,
 }
 
-/// Writes the files; asks on a terminal for what no option says.
+/// Writes the files. On a terminal, prompts for missing options.
 pub fn init(args: &InitArgs) -> Exit {
     let answers = match ask(args) {
         Ok(answers) => answers,
@@ -69,7 +68,7 @@ pub fn init(args: &InitArgs) -> Exit {
     Exit::Valid
 }
 
-/// Writes these files, none of them if one is there already that is not to be written over.
+/// Writes the files. Unless `over` is set, writes none if any already exists.
 fn write(files: &[(PathBuf, String)], over: bool) -> Result<(), String> {
     let there = |path: &Path| {
         let path = path.display();
@@ -127,7 +126,7 @@ fn ask(args: &InitArgs) -> std::io::Result<Answers> {
     })
 }
 
-/// What is typed at a question; without a terminal, or for an empty line, what is usual.
+/// Prompts for a line. Returns `usual` if the line is empty or there is no terminal.
 fn question(text: &str, usual: &str) -> std::io::Result<String> {
     if !std::io::stdin().is_terminal() {
         return Ok(usual.to_owned());
@@ -141,7 +140,7 @@ fn question(text: &str, usual: &str) -> std::io::Result<String> {
     })
 }
 
-/// The same for something that not every text is; asked again until it is one.
+/// Prompts until the answer parses as `T`.
 fn typed<T: std::str::FromStr + ToString + Copy>(text: &str, usual: T) -> std::io::Result<T> {
     loop {
         match question(text, &usual.to_string())?.parse() {
@@ -163,7 +162,7 @@ fn definition(answers: &Answers, words: &[String], dir: &Path) -> String {
         .replace("ARGS", &quoted(words[1..].iter(), dir))
 }
 
-/// A line for each port that the command names besides that of the clients; an example where there is none.
+/// Returns a TOML line for each non-client port in the command, or an example if there are none.
 fn more_ports(answers: &Answers) -> String {
     let pieces = answers.command.split("{port.").skip(1);
     let named = pieces.filter_map(|piece| Some(piece.split_once('}')?.0));
@@ -186,13 +185,13 @@ fn filled(text: &str, answers: &Answers) -> String {
         .replace("PORT", &answers.port.to_string())
 }
 
-/// Strings of TOML, separated by commas.
+/// Formats words as comma-separated TOML strings.
 fn quoted<'a>(words: impl Iterator<Item = &'a String>, dir: &Path) -> String {
     let quoted = words.map(|word| toml::Value::String(placed(word, dir)).to_string());
     quoted.collect::<Vec<_>>().join(", ")
 }
 
-/// A word that names a file beside the definition is made independent of where Whitewater is started.
+/// Prefixes a file next to the definition with `{here}`, so that any working directory works.
 fn placed(word: &str, dir: &Path) -> String {
     let path = word.strip_prefix("./").unwrap_or(word);
     let is_beside = !word.starts_with(['/', '-', '{']) && dir.join(path).is_file();

@@ -1,5 +1,4 @@
-//! Histories as commands read them: a file or a run folder, in a format that is named or found
-//! out, with keys where they are.
+//! Reads histories for commands: locates the file, determines its format and extracts the keys.
 
 use std::path::{Path, PathBuf};
 use std::str::FromStr;
@@ -12,24 +11,24 @@ use crate::reports::progress::say;
 use crate::store::history_in;
 use systems::parse::nearest;
 
-/// What was said of the history to be read.
+/// The options for reading a history.
 pub struct Source<'a> {
-    /// A history's file, a run folder, or one of Jepsen's store.
+    /// A history file, a run folder or a Jepsen store folder.
     pub file: &'a Path,
     /// A format's name, or `auto`.
     pub format: &'a str,
     /// Where keys are.
     pub keys: KeysArg,
-    /// What a failed compare-and-set means.
+    /// The meaning of a failed compare-and-set.
     pub failed_cas: Option<FailedCasArg>,
 }
 
 impl Source<'_> {
-    /// Reads the history, and says which format it is in.
+    /// Reads the history and returns it with its format.
     ///
     /// # Errors
     ///
-    /// In words, with file and line.
+    /// Fails if the history is unreadable or malformed. The message names the file and line.
     pub fn read(&self) -> Result<(History, Format), String> {
         let file = history_file(self.file)?;
         let named = match self.format {
@@ -57,13 +56,13 @@ impl Source<'_> {
         Ok((history, format))
     }
 
-    /// Takes keys out of the values where they are there.
+    /// Extracts the keys from the values if they are tuples.
     fn place_keys(&self, history: &mut History) -> Result<(), String> {
         let name = self.file.display();
         match self.keys {
             KeysArg::Field => return Ok(()),
             KeysArg::Tuple => {}
-            // Ours never has tuples: its keys are in a field.
+            // Whitewater histories always have a key field instead of tuples.
             KeysArg::Auto if history.header.run.is_some() => return Ok(()),
             KeysArg::Auto => match history.tuples() {
                 Tuples::No => return Ok(()),
@@ -89,16 +88,16 @@ impl Source<'_> {
     }
 }
 
-/// The format of this name.
+/// Parses a format name.
 ///
 /// # Errors
 ///
-/// In words, with the nearest name there is.
+/// Fails if the name is unknown, suggesting the closest match.
 pub fn format_named(name: &str) -> Result<Format, String> {
     Format::from_str(name).map_err(|error| suggest(&error, name, Format::ALL.map(Format::name)))
 }
 
-/// An error about a name, with the nearest one there is.
+/// Formats an unknown-name error with the closest match as a hint.
 pub fn suggest<'a>(
     error: &impl std::fmt::Display,
     name: &str,
@@ -110,11 +109,11 @@ pub fn suggest<'a>(
     }
 }
 
-/// A run folder, or one of Jepsen's store, stands for the history in it, `-` for standard input.
+/// Resolves a run folder or Jepsen store folder to its history file, and `-` to standard input.
 ///
 /// # Errors
 ///
-/// In words: there is none in the folder.
+/// Fails if the folder contains no history.
 pub fn history_file(file: &Path) -> Result<PathBuf, String> {
     if file == Path::new("-") {
         return Ok(PathBuf::from("/dev/stdin"));

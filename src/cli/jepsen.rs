@@ -1,4 +1,4 @@
-//! A folder of Jepsen's store: which file is the history, and what judges it.
+//! Finds the history in a Jepsen store folder and infers its criteria.
 //!
 //! ```text
 //! store/latest -> etcd-register/20260102T030405
@@ -15,13 +15,13 @@ use histories::{EventType, History, Process, Value};
 
 use crate::criteria::Criteria;
 
-/// What a history is called there, the one that says most first.
+/// Jepsen's history file names, most detailed first.
 pub const FILES: [&str; 3] = ["history.edn", "history.txt", "jepsen.log"];
 
 /// The link to the test that ran last.
 const LATEST: &str = "latest";
 
-/// Words in the names of tests whose operations look like those of others, and mean something else.
+/// Words that identify tests whose operations look familiar but have different semantics.
 const OTHER_TESTS: [&str; 8] = [
     "adya",
     "causal",
@@ -33,7 +33,7 @@ const OTHER_TESTS: [&str; 8] = [
     "multitable",
 ];
 
-/// What judges a history.
+/// A model or check for a history.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Judge {
     Model(ModelKind),
@@ -49,7 +49,7 @@ impl fmt::Display for Judge {
     }
 }
 
-/// The history in a folder of the store: that of one test, or of the last test of a name, or of all.
+/// Finds the history in a test's folder, or follows the `latest` link of a test name or the store.
 pub fn history_in(folder: &Path) -> Option<PathBuf> {
     let latest = folder.join(LATEST);
     let folders = [folder.to_owned(), latest];
@@ -59,12 +59,12 @@ pub fn history_in(folder: &Path) -> Option<PathBuf> {
     files.into_iter().find(|file| file.is_file())
 }
 
-/// What judges the history in a file of the store, by the name of its test and by what its
-/// operations are; and how to say so.
+/// Infers the criteria from the test's name and operations. Also returns a message that explains
+/// the choice.
 ///
 /// # Errors
 ///
-/// In words, with the options that could be meant: none fits, or several do.
+/// Fails unless exactly one choice fits. The message suggests options.
 pub fn criteria(file: &Path, history: &History) -> Result<(Criteria, String), String> {
     let test = test_name(file);
     let named = |words: &[&str]| words.iter().any(|word| test.contains(word));
@@ -107,24 +107,24 @@ fn of(judge: Judge) -> Criteria {
     }
 }
 
-/// What the name of a test says that its transactions must be.
+/// Infers the consistency model from a test's name.
 fn consistency(test: &str) -> Option<Consistency> {
-    // Stronger models first: their names hold those of weaker ones.
+    // Try stronger models first: their names contain those of weaker ones.
     let mut models = Consistency::ALL.into_iter().rev();
     let named = models.find(|model| test.contains(model.as_str()));
-    // Such a fork is what snapshot isolation forbids first.
+    // Snapshot isolation is the weakest model that forbids a long fork.
     let is_fork = test.contains("long-fork") || test.contains("long fork");
     named.or(is_fork.then_some(Consistency::SnapshotIsolation))
 }
 
-/// The name of the test that a file is of: that of the folder around that of the run.
+/// Returns the test's name, which is the name of the run folder's parent.
 fn test_name(file: &Path) -> String {
     let file = fs::canonicalize(file).unwrap_or_else(|_| file.to_owned());
     let name = file.ancestors().nth(2).and_then(Path::file_name);
     name.unwrap_or_default().to_string_lossy().to_lowercase()
 }
 
-/// What could judge the operations, and what they are.
+/// Returns a description of the operations, and the models and checks that fit them.
 fn fitting(history: &History) -> (String, Vec<Judge>) {
     let events = &history.events;
     let clients = || (0..events.len()).filter(|at| events.process(*at) != Process::Nemesis);
@@ -176,13 +176,13 @@ fn fitting(history: &History) -> (String, Vec<Judge>) {
     (format!("the operations {}", names.join(", ")), judges)
 }
 
-/// What transactions do besides reading.
+/// The kind of update in transactions.
 enum Steps {
     Appends,
     Writes,
 }
 
-/// What the steps of transactions are, if the values are lists of them.
+/// Returns the kind of update, if the values are lists of transaction steps.
 fn steps(values: impl Iterator<Item = Value>) -> Option<Steps> {
     let mut writes = None;
     for value in values {

@@ -1,4 +1,4 @@
-//! `whitewater known`: what is known of real systems, and whether runs show it.
+//! `whitewater known`: lists and reproduces known behaviours of real systems.
 
 use std::path::PathBuf;
 
@@ -22,18 +22,18 @@ pub struct KnownArgs {
     /// Run all of them
     #[arg(long, conflicts_with = "behaviours")]
     pub all: bool,
-    /// Get the programs of the versions that these behaviours need, instead of running them: by micromamba,
-    /// mamba or conda, or by pip, into ~/.cache/whitewater
+    /// Instead of running the behaviours, download the versions they need into ~/.cache/whitewater,
+    /// using micromamba, mamba, conda or pip
     #[arg(long, conflicts_with_all = ["runs", "time", "junit", "json"])]
     pub fetch: bool,
-    /// How many runs: of an anomaly at most, until one shows it; of a control all of them [default:
+    /// Number of runs: an anomaly stops once it is reproduced, a control uses all of them [default:
     /// each behaviour's own]
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u64).range(1..=1_000_000))]
     pub runs: Option<u64>,
-    /// How long to drive the cluster in each run, e.g. 5m [default: each behaviour's own]
+    /// Workload duration of each run, e.g. 5m [default: each behaviour's own]
     #[arg(long, value_name = "TIME", value_parser = time_ms)]
     pub time: Option<u64>,
-    /// The seed of each behaviour's first run; the next is one more
+    /// Seed of each behaviour's first run; each further run adds one
     #[arg(long, value_name = "N", default_value_t = 1)]
     pub seed: u64,
     /// Where to write JUnit XML [default: nowhere]
@@ -47,7 +47,7 @@ pub struct KnownArgs {
     pub output: OutputArgs,
 }
 
-/// Lists what is known; or looks for it, tells of each, prints the table.
+/// Lists the known behaviours, or runs the selected ones and prints the results.
 pub fn known(args: &KnownArgs) -> Exit {
     let table = match Table::builtin() {
         Ok(table) => table,
@@ -106,7 +106,7 @@ pub fn known(args: &KnownArgs) -> Exit {
     write_junit(args.junit.as_deref(), exit, || junit::render_known(&rows))
 }
 
-/// Gets the programs that these behaviours need, and says where each is.
+/// Downloads the programs that these behaviours need and prints their paths.
 fn fetch(behaviours: &[&Behaviour]) -> Exit {
     let mut exit = Exit::Valid;
     for known in behaviours {

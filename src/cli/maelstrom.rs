@@ -20,12 +20,12 @@ use crate::reports::progress::say;
 pub use args::MaelstromArgs;
 use systems::parse::nearest;
 
-/// How long an answer is waited for unless something else is asked for, in milliseconds.
+/// The default response timeout, in milliseconds.
 const TIMEOUT_MS: u64 = 5_000;
-/// The same with `lin-kv`, at least.
+/// The lower bound of the default timeout for `lin-kv`.
 const LIN_KV_TIMEOUT_MS: u64 = 1_000;
 
-/// Makes the runs that were asked for, up to the first that is not valid.
+/// Executes the requested runs, stopping at the first that is not valid.
 pub fn maelstrom(args: &MaelstromArgs) -> Exit {
     for remark in remarks(args) {
         say(format_args!("whitewater: {remark}"));
@@ -35,7 +35,7 @@ pub fn maelstrom(args: &MaelstromArgs) -> Exit {
     run::make_each(plans, &args.store.store, &args.output)
 }
 
-/// The plan that the options describe for the run of this number, from 0, with the schedule drawn.
+/// Builds the plan and schedule for run `number`, counted from 0.
 pub(super) fn plan_of(
     args: &MaelstromArgs,
     fresh_seed: u64,
@@ -91,7 +91,8 @@ fn workload(name: &str) -> Result<&'static Challenge, PlanError> {
     })
 }
 
-/// What was typed and may not do what was meant. It is not refused: a course's script gives all workloads the same.
+/// Returns warnings about options that may not have the intended effect. They are not errors,
+/// because course scripts pass the same options to every workload.
 fn remarks(args: &MaelstromArgs) -> Vec<String> {
     let name = args.workload.as_str();
     let of_txns = ["txn-list-append", "txn-rw-register"];
@@ -151,7 +152,7 @@ fn is_of_links(fault: &str) -> bool {
 fn nodes(args: &MaelstromArgs) -> Result<Vec<Name>, PlanError> {
     match (args.node_count, &args.nodes[..]) {
         (Some(0), _) => Err(PlanError::new("--node-count is 0, expected at least 1")),
-        // More than a plan allows is refused by its own check, after at most this many names.
+        // Bound the allocation. Plan validation rejects a count that is too high.
         (Some(count), _) => Ok((0..count.min(1_000))
             .map(|n| format!("n{n}").into())
             .collect()),
@@ -181,7 +182,7 @@ fn program(bin: &std::path::Path) -> Result<PathBuf, PlanError> {
     std::path::absolute(bin).map_err(|error| problem(error.to_string(), "another path"))
 }
 
-/// `7`, or `4n` for four for each node.
+/// Parses a client count: `7`, or `4n` for four per node.
 fn concurrency(text: &str, nodes: u64) -> Result<u64, PlanError> {
     let each = text.strip_suffix('n');
     let number: Option<u64> = each.unwrap_or(text).parse().ok();
@@ -197,7 +198,7 @@ fn concurrency(text: &str, nodes: u64) -> Result<u64, PlanError> {
     })
 }
 
-/// Fills in which faults there are and how often; returns which directions partitions cut.
+/// Sets the plan's fault kinds and timing. Returns the partition directions.
 fn faults(args: &MaelstromArgs, plan: &mut Plan) -> Result<Partitions, PlanError> {
     let (mut kinds, mut one_way, mut both_ways) = (BTreeMap::new(), false, false);
     for name in args.nemesis.iter().map(|name| name.trim()) {
@@ -218,7 +219,7 @@ fn faults(args: &MaelstromArgs, plan: &mut Plan) -> Result<Partitions, PlanError
     plan.faults.explicit = false;
     plan.faults.overlap_max = u32::try_from(kinds.len()).unwrap_or(1).clamp(1, 2);
     plan.faults.kinds = kinds;
-    // A fault, then as long without one.
+    // Each fault is followed by an equally long quiet period.
     plan.faults.interval_ms = interval_ms.saturating_mul(2);
     plan.faults.duration_ms = interval_ms;
     plan.faults.quiet_start_ms = 500;

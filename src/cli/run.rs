@@ -1,4 +1,4 @@
-//! `whitewater run`: make a run, print its verdict.
+//! `whitewater run`: executes a run and prints its verdict.
 
 use super::args::{OutputArgs, RunArgs};
 use super::exit::Exit;
@@ -10,7 +10,7 @@ use crate::reports::json::{self, Document};
 use crate::reports::progress::{Display, inform, say};
 use crate::units::amount;
 
-/// Makes the run that was asked for.
+/// Executes the requested runs.
 pub fn run(args: &RunArgs) -> Exit {
     let first = match plan::make(&args.plan, args.time, fresh_seed()) {
         Ok(plan) => plan,
@@ -23,7 +23,7 @@ pub fn run(args: &RunArgs) -> Exit {
     make_each(plans, &args.store.store, &args.output)
 }
 
-/// Makes the runs of these plans, up to the first that is not valid.
+/// Runs each plan, stopping at the first run that is not valid.
 pub fn make_each(
     plans: impl IntoIterator<Item = Result<Plan, plan::PlanError>>,
     store: &std::path::Path,
@@ -42,7 +42,7 @@ pub fn make_each(
         .unwrap_or(Exit::Valid)
 }
 
-/// Makes the run of this plan, shows how it goes, and prints the verdict.
+/// Runs a plan, shows its progress and prints the verdict.
 fn make(plan: &Plan, store: &std::path::Path, output: &OutputArgs, interrupt: &Interrupt) -> Exit {
     announce(plan);
     let mut display = Display::new(plan.duration_ms);
@@ -54,7 +54,7 @@ fn make(plan: &Plan, store: &std::path::Path, output: &OutputArgs, interrupt: &I
     }
 }
 
-/// Begins to listen for Ctrl-C; where that fails it is said, with the exit code to end with.
+/// Starts listening for Ctrl-C. On failure, prints the error and returns the exit code.
 pub fn listen() -> Result<Interrupt, Exit> {
     Interrupt::listen().map_err(|error| {
         fail(
@@ -64,8 +64,8 @@ pub fn listen() -> Result<Interrupt, Exit> {
     })
 }
 
-/// A seed for a run that was given none: it is printed and stored, so any will do. Short enough to
-/// be typed.
+/// Returns a new seed that is short enough to type. Any value works, since it is printed and
+/// stored.
 pub fn fresh_seed() -> u64 {
     let now = std::time::SystemTime::now().duration_since(std::time::UNIX_EPOCH);
     let nanos = now.map_or(0, |since| since.as_nanos() as u64);

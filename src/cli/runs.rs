@@ -32,7 +32,7 @@ pub struct RunFilter {
     seed: Option<String>,
 }
 
-/// Lists them, newest first.
+/// Lists the stored runs, newest first.
 pub fn runs(args: &RunsArgs) -> Exit {
     let store = &args.store.store;
     let folders = match RunFolder::list(store) {

@@ -12,10 +12,10 @@ use crate::reports::progress::say;
 /// `serve`.
 #[derive(Debug, Clone, Args)]
 pub struct ServeArgs {
-    /// The address to listen on; with any but loopback, all who reach it can read the store
+    /// The address to listen on; a non-loopback address exposes the store to the network
     #[arg(short = 'b', long, value_name = "IP", default_value = "127.0.0.1")]
     pub host: IpAddr,
-    /// The port to listen on; 0 for any that is free
+    /// The port to listen on; 0 picks a free port
     #[arg(short, long, value_name = "PORT", default_value_t = 8080)]
     pub port: u16,
     /// Where the runs are.
@@ -23,7 +23,7 @@ pub struct ServeArgs {
     pub store: StoreArgs,
 }
 
-/// Serves until the process is ended.
+/// Serves the store until the process is terminated.
 pub fn serve(args: &ServeArgs) -> Exit {
     let store = &args.store.store;
     if !store.is_dir() {

@@ -1,4 +1,4 @@
-//! `whitewater systems`: which systems there are definitions of, and which can run here.
+//! `whitewater systems`: lists the defined systems and whether they can run here.
 
 use std::path::Path;
 use std::sync::Arc;
@@ -13,7 +13,7 @@ use crate::plan::{PlanError, SystemPlan};
 use crate::programs;
 use crate::reports::json;
 
-/// A system, as this command tells of it.
+/// One entry of the listing.
 #[derive(Debug, Serialize)]
 struct Listed {
     name: String,
@@ -25,14 +25,14 @@ struct Listed {
     available: bool,
     program: Option<String>,
     version: Option<String>,
-    /// Those that a run can upgrade it to and roll it back from, the oldest first.
+    /// The versions available for upgrades and rollbacks, oldest first.
     versions: Vec<String>,
-    /// What is missing, and what to do about it.
+    /// The missing prerequisite. `remedy` suggests a fix.
     cause: Option<String>,
     remedy: Option<String>,
 }
 
-/// Looks for the program of every system. What is missing is no failure of this command.
+/// Locates each system's program. A missing program is reported but is not an error.
 pub fn systems(args: &SystemsArgs) -> Exit {
     let names: Vec<String> = match &args.systems[..] {
         [] => BUILTIN.iter().map(|(name, _)| (*name).to_owned()).collect(),

@@ -13,7 +13,7 @@ use crate::reports::{json, junit};
 use crate::units::amount;
 use crate::zoo::{self, Method, Row, Zoo};
 
-/// Looks for the bugs, tells of each, prints the table.
+/// Searches for the bugs, reports each result and prints the table.
 pub fn zoo(args: &ZooArgs) -> Exit {
     let named: Result<Vec<Bug>, _> = args.bugs.iter().map(|name| Bug::from_str(name)).collect();
     let bugs = match named {

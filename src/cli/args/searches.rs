@@ -10,12 +10,13 @@ use super::{OutputArgs, PlanArgs, StoreArgs, time_ms};
 /// Which scenarios are drawn.
 #[derive(Debug, Clone, Default, Args)]
 pub struct ScenarioArgs {
-    /// Draw scenarios, such as a leader that is cut off and comes back (docs/scenarios.md): all, none, or names
-    /// separated by commas [default: all in a campaign and with --profile explore, else none]
+    /// Fault scenarios, such as isolating and reconnecting the leader (docs/scenarios.md): all,
+    /// none, or names separated by commas [default: all in a campaign and with --profile explore,
+    /// otherwise none]
     #[arg(long, value_name = "NAMES")]
     pub scenarios: Option<String>,
-    /// The system's shortest election timeout, from which scenarios take their times [default: what its definition
-    /// says; else a campaign measures it]
+    /// The system's shortest election timeout, used to time scenarios [default: set by the system
+    /// definition, otherwise measured by a campaign]
     #[arg(long, value_name = "TIME", value_parser = time_ms)]
     pub election_timeout: Option<u64>,
 }
@@ -23,16 +24,16 @@ pub struct ScenarioArgs {
 /// The mix of operations of `register` and `kv`.
 #[derive(Debug, Clone, Default, Args)]
 pub struct MixArgs {
-    /// How many of 100 operations of register and kv are drawn as reads [default: 45]
+    /// Percentage of register and kv operations that are reads [default: 45]
     #[arg(long, value_name = "PERCENT")]
     pub reads: Option<u64>,
-    /// Pad the values of kv to so many bytes [default: no padding]
+    /// Pad kv values to this many bytes [default: no padding]
     #[arg(long, value_name = "N")]
     pub value_bytes: Option<u64>,
 }
 
 impl PlanArgs {
-    /// Whether an option says when single faults come.
+    /// Returns whether any option sets the timing of single faults.
     pub(crate) fn has_rhythm(&self) -> bool {
         self.fault_interval.is_some()
             || self.fault_duration.is_some()
@@ -43,7 +44,7 @@ impl PlanArgs {
 /// `campaign`.
 #[derive(Debug, Clone, Args)]
 pub struct CampaignArgs {
-    /// How many runs at most; with --time alone, as many as fit
+    /// Maximum number of runs; with --time alone, as many as fit
     #[arg(
         long,
         value_name = "N",
@@ -51,16 +52,16 @@ pub struct CampaignArgs {
         default_value_if("total_time", IsPresent, "1000000")
     )]
     pub runs: u64,
-    /// How long all runs may take together, e.g. 15m
+    /// Time budget for all runs, e.g. 15m
     #[arg(long = "time", value_name = "TIME", value_parser = time_ms, default_value = "15m")]
     pub total_time: u64,
-    /// How long to drive the cluster in each run [default: mostly short runs, and a few long ones]
+    /// Workload duration of each run [default: mostly short runs, and a few long ones]
     #[arg(long, value_name = "TIME", value_parser = time_ms)]
     pub run_time: Option<u64>,
     /// Change only the seed from run to run, and keep the defaults of `run` (docs/campaigns.md)
     #[arg(long)]
     pub fixed: bool,
-    /// End after the first run with a violation
+    /// Stop after the first run with a violation
     #[arg(long)]
     pub fail_fast: bool,
     /// Keep the folders of valid runs too
@@ -69,7 +70,7 @@ pub struct CampaignArgs {
     /// Where to write the JUnit XML [default: junit.xml in the campaign's folder]
     #[arg(long, value_name = "FILE")]
     pub junit: Option<PathBuf>,
-    /// What each run is made of.
+    /// The options of each run.
     #[command(flatten)]
     pub plan: PlanArgs,
     /// Where the campaign's folder is made.
@@ -86,26 +87,26 @@ pub struct ZooArgs {
     /// The bugs to look for (`whitewater raft-kv --list-bugs` names them) [default: all]
     #[arg(value_name = "BUG")]
     pub bugs: Vec<String>,
-    /// How many runs each bug gets at most; with --drawn alone, as many as fit
+    /// Maximum number of runs per bug; with --drawn alone, as many as fit
     #[arg(long, value_name = "N", default_value_t = 20, default_value_if("drawn", "true", "1000000"),
         value_parser = clap::value_parser!(u64).range(1..=1_000_000))]
     pub runs: u64,
-    /// How long the runs for one bug may take together, e.g. 5m
+    /// Time budget per bug, e.g. 5m
     #[arg(long = "time", visible_alias = "budget", value_name = "TIME", value_parser = time_ms, default_value = "5m")]
     pub total_time: u64,
-    /// The seed of each bug's first run; the next is one more
+    /// Seed of each bug's first run; each further run adds one
     #[arg(long, value_name = "N", default_value_t = 1)]
     pub seed: u64,
-    /// Use no recipes: run a campaign for each bug, with only the options that the bug is about
+    /// Run a campaign for each bug instead of its recipe, with only the options relevant to the bug
     #[arg(long)]
     pub drawn: bool,
-    /// Make those campaigns as `campaign --fixed` does: single faults, and nothing varied
+    /// Run those campaigns like `campaign --fixed`: single faults and fixed settings
     #[arg(long, requires = "drawn")]
     pub fixed: bool,
-    /// How many bugs are looked for side by side
+    /// Number of bugs to search for in parallel
     #[arg(long, value_name = "N", default_value_t = 1, value_parser = clap::value_parser!(u64).range(1..=64))]
     pub jobs: u64,
-    /// Make one run of each recipe (with --drawn, each campaign) without the bug: no run may be blamed
+    /// Run each recipe (with --drawn, each campaign) once without the bug and expect no violation
     #[arg(long)]
     pub correct: bool,
     /// Where to write JUnit XML [default: nowhere]

@@ -1,19 +1,19 @@
-//! How transactions are drawn, as it was typed.
+//! Command-line options for generating transactions.
 
 use clap::{Args, ValueEnum};
 use workloads::KeyChoice;
 
-/// How transactions are drawn.
+/// Options for generating transactions.
 #[derive(Debug, Clone, Default, Args)]
 pub struct TransactionArgs {
-    /// How many steps a transaction of list-append or rw-register has: N, or FROM-TO [default: 1-4]
+    /// Steps per list-append or rw-register transaction: N or FROM-TO [default: 1-4]
     #[arg(long, value_name = "STEPS", value_parser = steps)]
     pub txn_steps: Option<(u64, u64)>,
-    /// How many of 100 such transactions only read [default: those all of whose steps happen to, some 23]
+    /// Percentage of read-only transactions [default: left to chance, about 23]
     #[arg(long, value_name = "PERCENT", value_parser = clap::value_parser!(u64).range(0..100))]
     pub txn_read_only: Option<u64>,
-    /// Which of the keys in use they are on: `skewed`, half of all steps on one key, a quarter on the next, and so on;
-    /// or `uniform` [default: skewed]
+    /// Distribution over the active keys: `uniform`, or `skewed` (half of all steps on one key, a
+    /// quarter on the next, and so on) [default: skewed]
     #[arg(long, value_name = "CHOICE")]
     pub txn_keys: Option<KeyChoiceArg>,
 }
@@ -21,9 +21,9 @@ pub struct TransactionArgs {
 /// How transactions choose keys.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
 pub enum KeyChoiceArg {
-    /// Some more often than others.
+    /// Some keys are more likely than others.
     Skewed,
-    /// All alike.
+    /// All keys are equally likely.
     Uniform,
 }
 
@@ -36,7 +36,7 @@ impl From<KeyChoiceArg> for KeyChoice {
     }
 }
 
-/// How many steps a transaction has: `3`, or `2-6`.
+/// Parses a step count or range: `3` or `2-6`.
 fn steps(text: &str) -> Result<(u64, u64), String> {
     let (min, max) = text.split_once('-').unwrap_or((text, text));
     match (min.parse(), max.parse()) {

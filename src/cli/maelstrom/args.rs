@@ -9,20 +9,20 @@ use crate::cli::args::{LimitArgs, OutputArgs, StoreArgs, time_ms};
 /// `maelstrom`.
 #[derive(Debug, Clone, Args)]
 pub struct MaelstromArgs {
-    /// As in Maelstrom's own command line; may be left out. `serve` and `demo` are the commands of those names
+    /// Optional, for compatibility with Maelstrom. `serve` and `demo` run those commands
     #[arg(value_name = "test")]
     pub command: Option<String>,
     /// The program's arguments
     #[arg(value_name = "ARG")]
     pub words: Vec<String>,
-    /// What the clients do: echo, broadcast, g-set, g-counter, pn-counter, unique-ids, lin-kv,
+    /// The workload: echo, broadcast, g-set, g-counter, pn-counter, unique-ids, lin-kv,
     /// txn-list-append, txn-rw-register or kafka
     #[arg(short, long, value_name = "NAME", default_value = "lin-kv")]
     pub workload: String,
     /// The program that runs as each node
     #[arg(long, value_name = "FILE")]
     pub bin: PathBuf,
-    /// More of them, which may begin with a hyphen
+    /// More arguments for the program, which may begin with a hyphen
     #[arg(last = true, value_name = "ARGS")]
     pub args: Vec<String>,
     /// How many nodes: n0, n1, … [default: n1 to n5]
@@ -37,47 +37,45 @@ pub struct MaelstromArgs {
         value_delimiter = ','
     )]
     pub nodes: Vec<String>,
-    /// How long to drive the nodes, in seconds or with a unit
+    /// How long to run the workload, in seconds or with a unit
     #[arg(long, value_name = "TIME", value_parser = seconds, default_value = "60")]
     pub time_limit: u64,
-    /// How many runs to make, with one seed after another; the first that is not valid is the last
+    /// Number of runs, with consecutive seeds; stops at the first that is not valid
     #[arg(long, value_name = "N", default_value_t = 1, value_parser = clap::value_parser!(u64).range(1..))]
     pub test_count: u64,
-    /// How many operations begin each second, over all clients; 0 for as many as the clients get
-    /// answers to [default: 5]
+    /// Operations per second over all clients; 0 for as fast as the nodes respond [default: 5]
     #[arg(long = "rate", value_name = "RATE", value_parser = thousandths)]
     pub rate_thousandths: Option<u64>,
-    /// The rate where none is typed.
+    /// The rate to use without `--rate`.
     #[arg(skip = 5u64)]
     pub rate: u64,
-    /// How many clients at once; 4n is four for each node
+    /// Number of concurrent clients; 4n means four per node
     #[arg(long, value_name = "N", default_value = "1n")]
     pub concurrency: String,
-    /// How long messages between nodes and services take on average, in milliseconds or with a
-    /// unit; those of clients take no time
+    /// Mean latency between nodes and services, in milliseconds or with a unit; client messages
+    /// have no latency
     #[arg(long, value_name = "TIME", value_parser = milliseconds, default_value = "0")]
     pub latency: u64,
-    /// How latencies are spread: constant, uniform (from 0 to twice the mean) or exponential
+    /// Latency distribution: constant, uniform (from 0 to twice the mean) or exponential
     #[arg(long, value_name = "DIST", default_value = "constant",
         value_parser = ["constant", "uniform", "exponential"])]
     pub latency_dist: String,
-    /// What share of the messages between nodes and services is lost, e.g. 0.05
+    /// Fraction of messages between nodes and services to drop, e.g. 0.05
     #[arg(long, value_name = "P", default_value = "0")]
     pub p_loss: String,
     /// Faults, separated by commas: partition, one-way, kill, pause, loss, duplicate, reorder, delay,
     /// restart, crash-loop, kill-at-start (docs/faults.md)
     #[arg(long, value_name = "FAULTS", value_delimiter = ',')]
     pub nemesis: Vec<String>,
-    /// How long a fault lasts on average, and how long it is until the next, in seconds or with a
-    /// unit
+    /// Mean duration of a fault and of the gap before the next, in seconds or with a unit
     #[arg(long, value_name = "TIME", value_parser = seconds, default_value = "10")]
     pub nemesis_interval: u64,
-    /// Which nodes `broadcast` makes neighbours: line, grid, tree, tree2, tree3, tree4 or total
-    /// [default: grid]
+    /// Topology for `broadcast`: line, grid, tree, tree2, tree3, tree4 or total [default: grid]
     #[arg(long, value_name = "NAME")]
     pub topology: Option<String>,
-    /// What transactions must be, e.g. read-uncommitted, read-committed, snapshot-isolation,
-    /// serializable, strict-serializable, separated by commas [default: strict-serializable]
+    /// Consistency models for transactions, separated by commas, e.g. read-uncommitted,
+    /// read-committed, snapshot-isolation, serializable, strict-serializable [default:
+    /// strict-serializable]
     #[arg(long, value_name = "MODELS", value_delimiter = ',')]
     pub consistency_models: Vec<String>,
     /// How many operations must be acknowledged: `total`, or a share such as 0.9
@@ -86,13 +84,13 @@ pub struct MaelstromArgs {
     /// How many keys are in use at once [default: the workload's own]
     #[arg(long, value_name = "N")]
     pub key_count: Option<u64>,
-    /// How many operations a transaction has at most [default: 4]
+    /// Maximum number of operations per transaction [default: 4]
     #[arg(long, value_name = "N")]
     pub max_txn_length: Option<u64>,
-    /// After how many writes a key of transactions is retired for a fresh one [default: 16]
+    /// Replace a transaction key with a new one after this many writes [default: 16]
     #[arg(long, value_name = "N")]
     pub max_writes_per_key: Option<u64>,
-    /// Also show what nodes write on standard error
+    /// Also show the nodes' standard error
     #[arg(long)]
     pub log_stderr: bool,
     /// Also show messages as they are sent
@@ -101,25 +99,23 @@ pub struct MaelstromArgs {
     /// Also show messages as they are received
     #[arg(long)]
     pub log_net_recv: bool,
-    /// The number that everything random is drawn from, the fates of messages too [default: a fresh
-    /// one, printed]
+    /// Seed for all random choices, including message delivery [default: a new seed, which is
+    /// printed]
     #[arg(long, value_name = "N")]
     pub seed: Option<u64>,
-    /// How long an answer is waited for [default: 5s; with lin-kv ten times the latency, and at
-    /// least 1s]
+    /// Response timeout [default: 5s; with lin-kv ten times the latency, and at least 1s]
     #[arg(long, value_name = "TIME", value_parser = time_ms)]
     pub timeout: Option<u64>,
-    /// How long nodes are left alone after everything is healed, before the last reads, where what
-    /// one knows is to become known to all
+    /// Idle time between healing and the final reads, for workloads in which nodes must converge
     #[arg(long, value_name = "TIME", value_parser = seconds, default_value = "10")]
     pub settle: u64,
-    /// Within how long a node must answer `init`
+    /// Time limit for a node to answer `init`
     #[arg(long, value_name = "TIME", value_parser = seconds, default_value = "10")]
     pub init_timeout: u64,
-    /// Within how long the healed nodes must serve again [default: it is only reported]
+    /// Time limit for the nodes to serve again after healing [default: recovery is only reported]
     #[arg(long, value_name = "TIME", value_parser = time_ms)]
     pub recovery_limit: Option<u64>,
-    /// Go on after the first violation that is found while the run goes on
+    /// Continue after the live check finds a violation
     #[arg(long)]
     pub keep_going: bool,
     /// Limits of the check.
@@ -134,14 +130,14 @@ pub struct MaelstromArgs {
 }
 
 impl MaelstromArgs {
-    /// The program's arguments that stand before any `--`.
+    /// Returns the node program's arguments that precede `--`.
     pub(super) fn loose_words(&self) -> Vec<String> {
         let first = self.command.iter().filter(|word| *word != "test");
         first.chain(&self.words).cloned().collect()
     }
 }
 
-/// A time in seconds, as Maelstrom takes it, or with a unit; in milliseconds.
+/// Parses a duration into milliseconds. A bare number means seconds, as in Maelstrom.
 fn seconds(text: &str) -> Result<u64, String> {
     match text.parse::<f64>() {
         Ok(seconds) if (0.0..=604_800.0).contains(&seconds) => Ok((seconds * 1e3).round() as u64),
@@ -150,7 +146,7 @@ fn seconds(text: &str) -> Result<u64, String> {
     }
 }
 
-/// A rate such as 0.5, in thousandths.
+/// Parses a rate such as 0.5 into thousandths.
 fn thousandths(text: &str) -> Result<u64, String> {
     let rate = text
         .parse()
@@ -160,7 +156,7 @@ fn thousandths(text: &str) -> Result<u64, String> {
         .ok_or_else(|| "expected 0, or 0.001 to 1000000".to_owned())
 }
 
-/// A time in milliseconds, as Maelstrom takes it, or with a unit.
+/// Parses a duration into milliseconds. A bare number means milliseconds, as in Maelstrom.
 fn milliseconds(text: &str) -> Result<u64, String> {
     text.parse().or_else(|_| time_ms(text))
 }
