@@ -1,5 +1,5 @@
-//! Reports: the same verdict for a terminal, for a program, for a CI server, for a browser. Each
-//! is a pure function of what is in the run folder.
+//! Renders a verdict as text, JSON, JUnit XML or HTML. Each report is a pure function of the run
+//! folder's contents.
 
 pub(crate) mod colour;
 pub mod context;
@@ -19,7 +19,8 @@ use std::io::BufReader;
 
 use crate::Outcome;
 
-/// Writes `verdict.json`, `report.html` and `messages.svg` into the run folder; returns what could not be written.
+/// Writes `verdict.json`, `report.html` and `messages.svg` into the run folder. Returns any error
+/// messages.
 pub fn write(outcome: &Outcome) -> Vec<String> {
     let mut complaints = Vec::from_iter(write_verdict(outcome).err());
     let mut write = |name: &str, text: String| {
@@ -74,7 +75,7 @@ impl Outcome {
         format!("whitewater replay {}", self.shown_path())
     }
 
-    /// The verdict as text; `None` where nothing was judged.
+    /// Returns the text report, or `None` if nothing was checked.
     pub fn text(&self) -> Option<String> {
         let (history, judged) = self.judged.as_ref()?;
         let run = self.shown_path();
@@ -99,7 +100,7 @@ impl Outcome {
         ))
     }
 
-    /// The run folder as people see it: relative to the working directory where it is below.
+    /// Returns the run folder for display, relative to the working directory if it is inside it.
     pub fn shown_path(&self) -> String {
         let path = self.folder.path();
         let here = std::env::current_dir().ok();

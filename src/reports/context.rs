@@ -1,10 +1,10 @@
-//! What went on around an operation, in words.
+//! Describes operations and the faults around them.
 
 use histories::{FaultSpan, Operation, Value};
 
 use crate::units::seconds;
 
-/// The faults in force at some moment between two indexes of the history.
+/// Returns the faults active at any point between two history indexes.
 pub fn faults_between(faults: &[FaultSpan], from_index: u64, to_index: u64) -> Vec<&FaultSpan> {
     faults
         .iter()
@@ -15,7 +15,7 @@ pub fn faults_between(faults: &[FaultSpan], from_index: u64, to_index: u64) -> V
         .collect()
 }
 
-/// A fault in words: `partition leader-alone on n3, 4.20 s to 6.01 s`.
+/// Describes a fault: `partition leader-alone on n3, 4.20 s to 6.01 s`.
 pub fn describe_fault(fault: &FaultSpan) -> String {
     let shape = fault.parameters.get("shape").and_then(Value::as_text);
     let shape = shape.map_or_else(String::new, |shape| format!(" {shape}"));
@@ -33,8 +33,8 @@ pub fn describe_fault(fault: &FaultSpan) -> String {
     )
 }
 
-/// An operation in words: `read → 5`, `write 5`, `cas 5 to 6 → true`, `pop → nil`, `acquire → 7`. Of what only
-/// says that it was done the answer is left out.
+/// Describes an operation: `read → 5`, `write 5`, `cas 5 to 6 → true`, `pop → nil`, `acquire → 7`.
+/// Omits a result that is only an acknowledgement.
 pub fn describe_operation(operation: &Operation) -> String {
     let input = match (&*operation.f, &operation.input) {
         ("cas", Value::List(pair)) if pair.len() == 2 => format!(" {} to {}", pair[0], pair[1]),

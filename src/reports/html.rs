@@ -33,14 +33,14 @@ use scale::duration;
 
 pub(crate) const STYLE: &str = include_str!("html/style.css");
 
-/// What a page is made of.
+/// The inputs of an HTML report.
 #[derive(Debug, Clone, Copy)]
 pub struct Input<'a> {
-    /// What was to be done.
+    /// The plan of the run.
     pub plan: &'a Plan,
-    /// What happened.
+    /// The recorded history.
     pub history: &'a History,
-    /// What it means.
+    /// The results of the checks.
     pub report: &'a Report,
     /// The name of the run's folder, as shown.
     pub folder: &'a str,
@@ -52,7 +52,7 @@ pub struct Input<'a> {
     pub unavailable: &'a [UnavailableFault],
 }
 
-/// The page. The same input always gives the same page.
+/// Renders the page. The output is deterministic.
 pub fn render(run: &Input<'_>) -> String {
     let page = Page {
         title: run.folder,
@@ -159,7 +159,7 @@ impl Page<'_> {
         }
     }
 
-    /// What was run.
+    /// Renders the run's settings and totals.
     fn summary(&self, facts: &Facts) -> Markup {
         let [ok, fail, info] =
             [Outcome::Ok, Outcome::Fail, Outcome::Info].map(|it| facts.count(it));
@@ -241,7 +241,7 @@ fn times(plan: &Plan, facts: &Facts) -> String {
     format!("{} / {}", duration(facts.end_ns), duration(planned_ns))
 }
 
-/// Why no correct system could have produced the history.
+/// Renders the counterexample and its explanation.
 fn counterexample(facts: &Facts, found: &Counterexample) -> Markup {
     let confirmed = if found.confirmed {
         "An exhaustive search of its own confirmed that no order explains them."
@@ -276,7 +276,7 @@ fn counterexample(facts: &Facts, found: &Counterexample) -> Markup {
 
 /// Patterns and gradients the pictures refer to.
 fn definitions() -> Markup {
-    // One texture for each style of fault, so that colour is not all that tells them apart.
+    // Give each fault style a texture, so that styles do not differ by colour alone.
     const TEXTURES: [&str; 6] = [
         "M0 8L8 0",
         "M0 0L8 8",

@@ -19,14 +19,14 @@ use crate::versions::{VersionSpan, versions};
 pub struct Document<'a> {
     /// `valid`, `unknown` or `invalid`.
     pub verdict: Verdict,
-    /// Why, unless valid.
+    /// The reason for the verdict, unless it is valid.
     pub reason: Option<&'a str>,
-    /// What happened inside the cluster, the most specific cause first.
+    /// The diagnosed causes in the cluster, most specific first.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub causes: Vec<Cause>,
     /// How many operations there were, failed ones included.
     pub operations: u64,
-    /// How many keys were judged on their own.
+    /// The number of keys checked independently.
     pub keys: u64,
     /// How long the checks took, in milliseconds.
     pub elapsed_ms: u64,
@@ -35,12 +35,12 @@ pub struct Document<'a> {
     /// The operations by type, for the history of a run.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub operation_types: Vec<OperationType>,
-    /// What each kind of fault exercised.
+    /// The coverage of each fault kind.
     pub faults: &'a [KindCoverage],
-    /// Which version each node ran when, where there were several.
+    /// Each node's versions over time, if the run had several.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub versions: Vec<VersionSpan>,
-    /// How many messages there were, for a run of Maelstrom's protocol.
+    /// The message counts of a Maelstrom run.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub messages: Option<serde_json::Value>,
     /// The operations that contradict each other.
@@ -48,25 +48,25 @@ pub struct Document<'a> {
     /// The transactions of the first violation that a check of transactions found.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub transactions: Vec<Transaction>,
-    /// What is known of the run, for a run.
+    /// The run's metadata, if this is the verdict of a run.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub run: Option<RunDocument<'a>>,
 }
 
-/// What there is to say of a run besides its verdict.
+/// The metadata of a run.
 #[derive(Debug, Serialize)]
 pub struct RunDocument<'a> {
     /// The run folder.
     pub folder: String,
     /// The seed.
     pub seed: u64,
-    /// The command that does it again.
+    /// The replay command.
     pub replay: String,
     /// Why the run stopped early, if so.
     pub failure: Option<&'a str>,
-    /// Whether it was ended early: by request, or at the first violation.
+    /// Whether the run stopped early, on request or at the first violation.
     pub stopped: bool,
-    /// The violation found while it went on, in one line.
+    /// A one-line description of the live check's violation.
     pub online_violation: Option<&'a str>,
     /// The fault kinds that could not be injected on this machine.
     pub unavailable: &'a [UnavailableFault],
@@ -94,7 +94,7 @@ impl<'a> Document<'a> {
         }
     }
 
-    /// The same with what only the history itself tells.
+    /// Adds the fields that are derived from the history.
     pub fn with_history(self, history: &History) -> Self {
         let violation = Violation::first(self.checks, history);
         let report = Report::new(
@@ -155,8 +155,8 @@ impl<'a> Document<'a> {
     }
 }
 
-/// Any of our documents as text. They are plain data with text keys, so that cannot fail; were it
-/// ever to, the reader gets the reason instead of nothing.
+/// Serializes a document. This cannot fail for plain data with string keys. If it ever does, the
+/// output holds the error.
 pub fn to_text(document: &impl Serialize) -> String {
     let text = serde_json::to_string_pretty(document)
         .unwrap_or_else(|error| format!("{{\"error\": {:?}}}", error.to_string()));

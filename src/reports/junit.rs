@@ -1,4 +1,4 @@
-//! A campaign for a CI server: JUnit XML, one test case a run.
+//! JUnit XML reports for CI servers.
 
 use std::time::Duration;
 
@@ -9,8 +9,8 @@ use crate::campaign::RunSummary;
 use crate::known;
 use crate::zoo::{Row, Status};
 
-/// The XML. A violation is a failure; a run that could not be made or came to no decision is an
-/// error, for it has shown nothing.
+/// Renders one test case per run. A violation is a failure. A failed or undecided run is an error,
+/// because it proves nothing.
 pub fn render(runs: &[RunSummary]) -> Result<String, quick_junit::SerializeError> {
     let mut suite = TestSuite::new("whitewater");
     for run in runs {
@@ -34,8 +34,8 @@ pub fn render(runs: &[RunSummary]) -> Result<String, quick_junit::SerializeError
     report.to_string()
 }
 
-/// The bug zoo: one test case a bug. One that was missed is a failure; one that could not be
-/// looked for is skipped, with the reason.
+/// Renders one test case per zoo bug. A missed bug is a failure. A bug that could not be tested is
+/// skipped, with the reason.
 pub fn render_zoo(rows: &[Row]) -> Result<String, quick_junit::SerializeError> {
     let mut suite = TestSuite::new("whitewater");
     for row in rows {
@@ -62,8 +62,8 @@ pub fn render_zoo(rows: &[Row]) -> Result<String, quick_junit::SerializeError> {
     report.add_test_suite(suite);
     report.to_string()
 }
-/// What is known of real systems: one test case a behaviour. One that is not as known is a failure;
-/// one that could not be looked for is skipped, with the reason.
+/// Renders one test case per known behaviour. An unexpected result is a failure. A behaviour that
+/// could not be tested is skipped, with the reason.
 pub fn render_known(rows: &[known::Row]) -> Result<String, quick_junit::SerializeError> {
     let mut suite = TestSuite::new("whitewater");
     for row in rows {

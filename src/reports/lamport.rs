@@ -1,4 +1,4 @@
-//! The Lamport diagram of a run of Maelstrom's protocol: a line for each process, an arrow for each message.
+//! The Lamport diagram of a Maelstrom run, with a line per process and an arrow per message.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::io::BufRead;
@@ -10,7 +10,7 @@ use serde_json::value::RawValue;
 
 use super::terminal::{harmless, shortened};
 
-/// Rows of a diagram, at most: two for a message.
+/// The maximum number of rows. Each message takes two.
 const ROWS_MAX: usize = 600;
 /// Rows after the violation.
 const ROWS_AFTER: usize = 20;
@@ -18,7 +18,7 @@ const ROW_PX: usize = 14;
 /// Room for the times on the left, and for the names on top.
 const LEFT_PX: usize = 150;
 const TOP_PX: usize = 44;
-/// The names of the lines are repeated every so many rows.
+/// The number of rows after which the process names are repeated.
 const NAMES_EVERY: usize = 50;
 
 const STYLE: &str = "\
@@ -46,7 +46,7 @@ impl Row {
         self.sender.as_deref().unwrap_or(&self.src)
     }
 
-    /// The type, then the other fields but for the ids.
+    /// Formats the message type, followed by all other fields except the IDs.
     fn label(&self) -> String {
         let Ok(mut fields) = serde_json::from_str::<BTreeMap<String, &RawValue>>(self.body.get())
         else {
@@ -70,7 +70,7 @@ pub struct Diagram {
 }
 
 impl Diagram {
-    /// Reads as much of the log of messages as it shows; `None` where that has none.
+    /// Reads the part of the message log to draw. Returns `None` if it has no messages.
     pub fn read(log: impl BufRead, report: Option<&Report>) -> Option<Self> {
         Diagram::around(log, report.and_then(violation_ns).map(u64::cast_signed))
     }
@@ -79,7 +79,7 @@ impl Diagram {
         let (mut rows, mut after) = (VecDeque::new(), 0);
         let lines = log.lines().map_while(Result::ok);
         for row in lines.filter_map(|line| serde_json::from_str::<Row>(&line).ok()) {
-            // Client c0 only starts the nodes, and c1 tells them their neighbours.
+            // Client c0 only initialises the nodes, and c1 only sends the topology.
             if [row.sender(), &row.dest]
                 .iter()
                 .any(|name| ["c0", "c1"].contains(name))
@@ -98,7 +98,7 @@ impl Diagram {
         (!rows.is_empty()).then_some(Diagram { rows, violation_ns })
     }
 
-    /// What it shows.
+    /// Returns the diagram's title.
     pub fn title(&self) -> &'static str {
         match self.violation_ns {
             Some(_) => "Messages up to the violation",
@@ -106,12 +106,12 @@ impl Diagram {
         }
     }
 
-    /// Whether its last rows matter most.
+    /// Returns whether the diagram leads up to a violation.
     pub fn ends_in_violation(&self) -> bool {
         self.violation_ns.is_some()
     }
 
-    /// The picture, for a file of its own or a page.
+    /// Renders the diagram as SVG, for a standalone file or a page.
     pub fn svg(&self) -> Markup {
         let names = self.rows.iter().flat_map(|row| [row.sender(), &row.dest]);
         // Clients, then nodes by number, then services.
@@ -167,7 +167,7 @@ impl Diagram {
     }
 }
 
-/// Where a row is, below the names that stand above it.
+/// Returns a row's y coordinate, allowing for the process names above it.
 fn y(row: usize) -> usize {
     TOP_PX + (row + row / NAMES_EVERY * 2) * ROW_PX
 }
@@ -189,7 +189,7 @@ fn arrow(row: &Row, (x1, y1): (usize, usize), (x2, y2): (usize, usize)) -> Marku
     }
 }
 
-/// When the last of the operations ended that show the first violation.
+/// Returns the completion time of the operation that reveals the first violation.
 fn violation_ns(report: &Report) -> Option<u64> {
     if let Some(found) = &report.counterexample {
         let culprit = &found.core.get(found.culprit)?.operation;

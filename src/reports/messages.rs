@@ -1,11 +1,12 @@
-//! How many messages there were, for people and for programs.
+//! Message counts as text and JSON.
 
 use std::fmt::Write;
 
 use histories::Value;
 use serde_json::{Map, Value as Json};
 
-/// How many messages were sent and received, in all and for each operation; then what became of the others.
+/// Formats the sent and received counts, in total and per operation, then the dropped, duplicated
+/// and reordered counts.
 pub fn lines(messages: Option<&Value>) -> String {
     let Some(messages) = messages else {
         return String::new();
@@ -48,7 +49,7 @@ pub fn lines(messages: Option<&Value>) -> String {
     text
 }
 
-/// The same as JSON, as the history has it.
+/// Converts the recorded message counts to JSON.
 pub fn json(value: &Value) -> Json {
     match value {
         Value::Int(number) => (*number).into(),

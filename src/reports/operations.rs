@@ -1,4 +1,4 @@
-//! A run's operations by type: how they ended, and how long they took.
+//! Outcome counts and latencies per operation type.
 
 use std::fmt::Write;
 
@@ -23,8 +23,8 @@ pub struct OperationType {
     pub latency: Option<Latency>,
 }
 
-/// The types in the order of their first operation; none for a history that is not of a run, whose times may mean
-/// anything.
+/// Returns statistics per type, in order of first use. Empty for a foreign history, whose time unit
+/// is unknown.
 pub fn by_type(history: &History) -> Vec<OperationType> {
     if history.header.run.is_none() {
         return Vec::new();

@@ -1,5 +1,5 @@
-//! A run while it happens: a line that is kept up to date on a terminal, plain lines elsewhere.
-//! Everything goes to standard error, so that standard output has the verdict alone.
+//! Shows a run's progress: one updating line on a terminal, plain lines elsewhere. Progress goes to
+//! standard error, so that standard output has only the verdict.
 
 use std::fmt;
 use std::io::Write;
@@ -13,7 +13,7 @@ use crate::units::amount;
 
 use super::terminal::{harmless, one_line, shortened, width};
 
-/// Where there is no terminal, every so many milliseconds a line says where the run stands.
+/// The interval between progress lines without a terminal.
 const PLAIN_LINE_MS: u64 = 5_000;
 
 /// Whether `--quiet` was given. Like standard error itself, it belongs to the process.
@@ -27,7 +27,7 @@ pub(crate) fn is_quiet() -> bool {
     IS_QUIET.load(Ordering::Relaxed)
 }
 
-/// Says a line of progress, unless `--quiet` was given.
+/// Prints a progress line, unless `--quiet` was given.
 pub(crate) fn inform(line: impl fmt::Display) {
     if !is_quiet() {
         say(line);
@@ -51,7 +51,7 @@ impl Display {
             ProgressDrawTarget::stderr()
         };
         let bar = ProgressBar::with_draw_target(Some(duration_ms), target);
-        // A template without placeholders that do not exist is always accepted.
+        // This constant template is valid.
         if let Ok(style) = ProgressStyle::with_template("{spinner} {msg}") {
             bar.set_style(style);
         }
@@ -108,12 +108,12 @@ impl Display {
                 self.line(&format!("{early}{events} events recorded"));
                 self.bar.set_message("checking");
             }
-            // The outcome says it, with everything else.
+            // The failure is reported with the outcome.
             Notice::Failed(_) => {}
         }
     }
 
-    /// Takes the line away: what follows is the verdict.
+    /// Clears the progress line before the verdict is printed.
     pub fn finish(&self) {
         self.bar.finish_and_clear();
     }
@@ -142,8 +142,7 @@ impl Display {
     }
 }
 
-/// Says a line on standard error. That nobody reads it any more, as after `2>&1 | head`, is no reason
-/// to end a run.
+/// Prints a line to standard error. Ignores write errors, so that `2>&1 | head` cannot stop a run.
 pub fn say(line: impl fmt::Display) {
     let line = line.to_string();
     let _ = writeln!(

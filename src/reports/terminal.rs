@@ -1,26 +1,25 @@
-//! Text as a terminal of 100 columns shows it, whatever histories, logs and names hold.
+//! Escapes, shortens and wraps untrusted text for a 100-column terminal.
 
 use std::borrow::Cow;
 
-/// How wide a terminal is taken to be.
+/// The assumed terminal width.
 pub const COLUMNS: usize = 100;
 
-/// The text with nothing in it that a terminal would obey or hide: control characters (but for the end
-/// of a line), and those that turn the direction of writing, as `\u{1b}`.
+/// Escapes control characters other than newline, and bidirectional controls, e.g. as `\u{1b}`.
 ///
-/// A value, a node's name or a line of its log may hold any.
+/// Values, node names and log lines may contain any of them.
 pub fn harmless(text: &str) -> Cow<'_, str> {
     shown(text, |character| {
         format!("\\u{{{:x}}}", u32::from(character))
     })
 }
 
-/// The same on one line, so that a name or a value cannot forge a line of the output.
+/// Like `harmless`, but also escapes newlines, so that a name or value cannot forge an output line.
 pub fn one_line(text: &str) -> String {
     harmless(text).replace('\n', "\\n")
 }
 
-/// The same for a message that may quote lines, each indented: no other line break is kept.
+/// Like `one_line`, but keeps the newlines before indented lines, which messages use for quotes.
 pub fn one_message(text: &str) -> String {
     text.split("\n ")
         .map(one_line)
@@ -28,7 +27,7 @@ pub fn one_message(text: &str) -> String {
         .join("\n ")
 }
 
-/// The same for a JSON document, which says the same then.
+/// Like `harmless`, but uses JSON escapes, which preserve the document's meaning.
 pub fn harmless_json(text: &str) -> Cow<'_, str> {
     shown(text, |character| format!("\\u{:04x}", u32::from(character)))
 }
@@ -47,7 +46,7 @@ fn shown(text: &str, escape: impl Fn(char) -> String) -> Cow<'_, str> {
     Cow::Owned(shown)
 }
 
-/// Whether a terminal does not show it, but does something else. All are below U+10000.
+/// Returns whether a terminal interprets this character. All such characters are below U+10000.
 fn is_obeyed(character: char) -> bool {
     let turns = matches!(
         character,
@@ -56,13 +55,13 @@ fn is_obeyed(character: char) -> bool {
     turns || character.is_control() && character != '\n'
 }
 
-/// How many columns a text takes.
+/// Returns the display width in columns.
 pub fn width(text: &str) -> usize {
     textwrap::core::display_width(text)
 }
 
-/// Beginning and end of a text that is wider than so many columns, for what was read stands at its
-/// end.
+/// Shortens text to `columns` by removing its middle. The end is kept because it holds a read's
+/// result.
 pub fn shortened(text: &str, columns: usize) -> Cow<'_, str> {
     if width(text) <= columns {
         return Cow::Borrowed(text);
@@ -88,7 +87,7 @@ pub fn shortened(text: &str, columns: usize) -> Cow<'_, str> {
     Cow::Owned(shown)
 }
 
-/// A text in lines no wider than the terminal, the first after `before`, the others below it.
+/// Wraps text to the terminal width, with a hanging indent after the prefix `before`.
 pub fn hanging(before: &str, text: &str) -> String {
     let below = " ".repeat(width(before));
     let options = textwrap::Options::new(COLUMNS)

@@ -1,4 +1,4 @@
-//! The verdict for people, on a terminal of 100 columns.
+//! The text report, for a 100-column terminal.
 
 use std::borrow::Cow;
 use std::fmt::Write;
@@ -19,9 +19,9 @@ use crate::roles::{Leader, Roles};
 use crate::units::amount;
 use crate::versions::{VersionSpan, told, told_at, versions};
 
-/// Columns for the picture of an operation's place in time.
+/// The maximum width of an operation's timeline.
 const LANE_COLUMNS_MAX: usize = 22;
-/// The same where times, processes and nodes leave little room.
+/// The minimum width of the timeline, used if the other columns leave little room.
 const LANE_COLUMNS_MIN: usize = 8;
 /// Columns for a client, and for a node.
 const NAME_COLUMNS_MAX: usize = 16;
@@ -29,7 +29,7 @@ const NAME_COLUMNS_MAX: usize = 16;
 const SPACE: usize = 2;
 /// Columns for a key.
 const KEY_COLUMNS_MAX: usize = 50;
-/// Rows of a counterexample, at most: those nearest to the operation that cannot be placed.
+/// The maximum number of counterexample rows. Those nearest to the culprit are shown.
 const ROWS_MAX: usize = 40;
 /// Columns for an operation in words.
 const OPERATION_COLUMNS_MAX: usize = 32;
@@ -37,31 +37,31 @@ const OPERATION_COLUMNS_MAX: usize = 32;
 /// Columns for a statement with its result, over several lines.
 const STATEMENT_COLUMNS_MAX: usize = 270;
 
-/// What the text says besides the verdict; nothing of it where a history was only checked.
+/// Run metadata for the report. Empty if a history was checked without a run.
 #[derive(Debug, Default)]
 pub struct Context<'a> {
     /// The run folder, for a run.
     pub run: Option<String>,
-    /// The report's file, where it could be written.
+    /// The path of the HTML report, if it was written.
     pub report: Option<String>,
-    /// The command that does it again, for a run.
+    /// The replay command.
     pub again: Option<String>,
-    /// Whether the run was ended early.
+    /// Whether the run stopped early.
     pub stopped: bool,
-    /// Whether that was because of a violation found while it went on.
+    /// Whether it stopped because the live check found a violation.
     pub at_violation: bool,
-    /// Why the run stopped early, if so: then nothing is said to be valid.
+    /// The failure that stopped the run, if any. A failed run is never reported as valid.
     pub failure: Option<&'a str>,
     /// The kinds of faults that could not be injected on this machine.
     pub unavailable: &'a [UnavailableFault],
 }
 
-/// The whole text, ending with a newline.
+/// Renders the report, with a trailing newline.
 pub fn render(judged: &Judged, history: &History, context: &Context<'_>) -> String {
     render_with_keys(judged, history, context, None)
 }
 
-/// The whole text, with a sentence on all keys in violation.
+/// Renders the report with a summary of all violated keys.
 pub(crate) fn render_with_keys(
     judged: &Judged,
     history: &History,
@@ -135,7 +135,7 @@ pub(crate) fn proof(report: &Report, history: &History) -> String {
     operations.into_iter().chain(transactions).collect()
 }
 
-/// The kinds of faults that this machine does not allow, with the first cause; `None` where it allows all.
+/// Lists the unavailable fault kinds with the first cause. Returns `None` if there are none.
 pub fn not_tried(unavailable: &[UnavailableFault]) -> Option<String> {
     let first = unavailable.first()?;
     let kinds = unavailable.iter().map(|fault| fault.kind.as_str());
@@ -147,7 +147,7 @@ pub fn not_tried(unavailable: &[UnavailableFault]) -> Option<String> {
     ))
 }
 
-/// The kinds of faults of a valid run that had no occasion to take effect.
+/// Lists the fault kinds that a valid run did not exercise.
 fn idle(judged: &Judged) -> Option<String> {
     let idle = judged.coverage.iter().filter(|kind| !kind.is_exercised());
     let idle: Vec<&str> = idle.map(|kind| kind.kind.as_str()).collect();
@@ -193,8 +193,7 @@ fn check_lines(check: &Check, stated: Option<&str>) -> String {
     text
 }
 
-/// What each kind of fault exercised, a row each, and which there could not be; nothing where there
-/// were none.
+/// Renders a row per injected or unavailable fault kind. Empty if there are none.
 fn coverage_lines(coverage: &[KindCoverage], unavailable: &[UnavailableFault]) -> String {
     let mut text = String::new();
     if coverage.is_empty() && unavailable.is_empty() {
@@ -232,7 +231,7 @@ fn coverage_lines(coverage: &[KindCoverage], unavailable: &[UnavailableFault]) -
     format!("\n{text}")
 }
 
-/// What the nodes' own disks made durable, where they had some.
+/// Describes the durability mode of the fault-injecting disks, if any.
 fn disk_line(history: &History) -> &'static str {
     let event = history.events.nemesis().find(|event| &*event.f == DISK);
     match event.as_ref().and_then(|event| event.value.as_text()) {
@@ -242,7 +241,7 @@ fn disk_line(history: &History) -> &'static str {
     }
 }
 
-/// Which version each node ran when, a line each; nothing where there was one.
+/// Renders a line per node with its versions over time. Empty for a single-version run.
 fn version_lines(versions: &[VersionSpan]) -> String {
     let nodes = told(versions);
     let wide = nodes.iter().map(|(node, _)| node.len()).max().unwrap_or(0);
@@ -257,7 +256,7 @@ fn version_lines(versions: &[VersionSpan]) -> String {
     }
 }
 
-/// The counterexample: its operations, why they contradict each other, what went on around them.
+/// Renders a counterexample with its explanation and the cluster state around it.
 fn explain(counterexample: &Counterexample, history: &History) -> String {
     let operations: Vec<&Operation> = counterexample
         .core
@@ -328,7 +327,7 @@ fn explain(counterexample: &Counterexample, history: &History) -> String {
     text
 }
 
-/// The transactions of a violation, why they contradict each other, and what went on around them.
+/// Renders a violation's transactions with their explanation and the cluster state around them.
 fn explain_transactions(violation: &Violation<'_>, history: &History) -> String {
     let count = amount(violation.transactions.len() as u64, "transaction");
     let mut text = format!("\n{}, shown by {count}:\n", violation.title());
@@ -348,14 +347,14 @@ fn explain_transactions(violation: &Violation<'_>, history: &History) -> String 
     text + &around(&operations, operations.len().saturating_sub(1), history)
 }
 
-/// The places of the operations that are shown of so many: all, or those nearest to the culprit.
+/// Returns the range of operations to show: all of them, or those nearest to the culprit.
 fn shown_rows(count: usize, culprit: usize) -> Range<usize> {
     let from = culprit.saturating_sub(ROWS_MAX / 2);
     let from = from.min(count.saturating_sub(ROWS_MAX));
     from..count.min(from + ROWS_MAX)
 }
 
-/// What is known of weaker guarantees, one sentence a line.
+/// Returns the findings on weaker guarantees, one sentence each.
 pub fn still_holds(counterexample: &Counterexample) -> Vec<String> {
     match &counterexample.guarantees {
         Some(guarantees) => guarantees.lines(),
@@ -363,7 +362,7 @@ pub fn still_holds(counterexample: &Counterexample) -> Vec<String> {
     }
 }
 
-/// The cells of an operation, all but the picture of its place in time.
+/// Returns an operation's table cells, except for its timeline.
 fn row(operation: &Operation, times: bool, run: Option<&RunInfo>, mark: &str) -> [String; 6] {
     let at = |point: Point| match times {
         true => format!("{:.3}", point.time_ns as f64 / 1e6),
@@ -383,8 +382,8 @@ fn row(operation: &Operation, times: bool, run: Option<&RunInfo>, mark: &str) ->
     ]
 }
 
-/// Shortens operations so that a row with its picture, for which so many columns are wanted, fits the
-/// terminal, and says how many the picture may take.
+/// Shortens the operations so that each row fits the terminal with its timeline, ideally `wanted`
+/// columns wide. Returns the width available for the timeline.
 fn fit(rows: &mut [[String; 6]], wanted: usize) -> usize {
     let widths = widths(rows);
     let others: usize = widths[..5].iter().map(|width| width + SPACE).sum();
@@ -398,7 +397,7 @@ fn fit(rows: &mut [[String; 6]], wanted: usize) -> usize {
     lane.clamp(LANE_COLUMNS_MIN, LANE_COLUMNS_MAX)
 }
 
-/// A process as its client: after an unknown outcome a client goes on under a new number.
+/// Labels a process with its client. A client gets a new process number after an unknown outcome.
 fn client(process: u64, run: Option<&RunInfo>) -> String {
     match run.map(|run| run.clients) {
         Some(clients) if clients > 0 && process >= clients => {
@@ -408,7 +407,7 @@ fn client(process: u64, run: Option<&RunInfo>) -> String {
     }
 }
 
-/// Columns as wide as their widest cell; numbers to the right.
+/// Renders a table with each column as wide as its widest cell. Times are right-aligned.
 fn table(rows: &[[String; 6]], pictures: &[[String; 2]]) -> String {
     let widths = [&widths(rows)[..], &widths(pictures)[..]].concat();
     let mut text = String::new();
@@ -437,7 +436,7 @@ fn bullet(sentence: &str) -> String {
     hanging("  - ", &one_line(sentence))
 }
 
-/// The faults in force from the first of the operations to the end of the culprit, and who led.
+/// Describes the leader, and the faults active from the first operation to the culprit's end.
 fn around(operations: &[&Operation], culprit: usize, history: &History) -> String {
     let Some(culprit) = operations.get(culprit) else {
         return String::new();

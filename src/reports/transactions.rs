@@ -1,4 +1,5 @@
-//! The transactions of an anomaly, statement by statement: as SQL where the history has it, else as steps.
+//! Lists the statements of an anomaly's transactions: as SQL if it was recorded, otherwise as
+//! steps.
 
 use checkers::{Analysis, Anomaly, Check};
 use histories::{History, Operation, Outcome, Value};
@@ -10,18 +11,18 @@ use crate::judge::SQL;
 /// The first violation that a check of transactions found.
 #[derive(Debug)]
 pub struct Violation<'a> {
-    /// What the check says.
+    /// The anomaly that the check reported.
     pub anomaly: &'a Anomaly,
-    /// The transactions that it names, in its order.
+    /// The transactions involved, in the anomaly's order.
     pub transactions: Vec<Transaction>,
 }
 
-/// A transaction as people read it.
+/// A transaction formatted for display.
 #[derive(Debug, Serialize)]
 pub struct Transaction {
     /// The index of its invocation.
     pub index: u64,
-    /// Its statements or steps, with what each read found.
+    /// Its statements or steps, with the result of each read.
     pub statements: Vec<String>,
     /// The recorded operation.
     #[serde(skip)]
@@ -51,7 +52,7 @@ impl<'a> Violation<'a> {
         })
     }
 
-    /// The anomaly's name, with what it means.
+    /// Returns the anomaly's name and meaning.
     pub fn title(&self) -> String {
         let kind = self.anomaly.kind;
         let meaning = match kind {
@@ -101,7 +102,7 @@ impl Transaction {
         }
     }
 
-    /// Who made it, and how it ended.
+    /// Returns a heading with the transaction's process, node and outcome.
     pub fn title(&self) -> String {
         let Operation {
             process,

@@ -1,4 +1,4 @@
-//! A cycle of dependencies between transactions: who is before whom, and why.
+//! Draws dependency cycles between transactions, with the reason for each edge.
 
 use std::f64::consts::TAU;
 
@@ -8,15 +8,15 @@ use maud::{Markup, html};
 use super::scale::Px;
 use crate::reports::transactions::Violation;
 
-/// Cycles that are drawn for one check, at most.
+/// The maximum number of cycles drawn per check.
 const CYCLES_MAX: usize = 5;
 const WIDTH: f64 = 420.0;
 const HEIGHT: f64 = 300.0;
-/// Of the circle that the operations are on.
+/// The radius of the circle of operations.
 const RADIUS: f64 = 100.0;
 /// How far an arrow bends outwards.
 const BEND: f64 = 34.0;
-/// An arrow ends so far before the operation, as part of the circle.
+/// The gap between an arrow and its operation, as a fraction of the circle.
 const GAP: f64 = 0.16;
 
 /// A violation with the statements of its transactions.
@@ -31,7 +31,7 @@ pub(super) fn transactions(violation: &Violation<'_>) -> Markup {
     }
 }
 
-/// The first cycles of those that no correct system has, as pictures with their reasons.
+/// Draws the first few forbidden cycles with their explanations.
 pub(super) fn pictures(found: &[Anomaly]) -> Markup {
     let violations = found.iter().filter(|anomaly| anomaly.is_violation);
     let cycles = violations.filter_map(|anomaly| Some((anomaly, steps(anomaly)?)));
@@ -55,7 +55,7 @@ fn steps(anomaly: &Anomaly) -> Option<Vec<&str>> {
     (count > 1 && steps.len() == count).then_some(steps)
 }
 
-/// A point on the circle, or so far outside of it.
+/// Returns the point at fraction `turn` of the circle, moved outwards by `outside`.
 fn point(turn: f64, outside: f64) -> (f64, f64) {
     let angle = TAU * (turn - 0.25);
     let radius = RADIUS + outside;
@@ -90,7 +90,7 @@ fn picture(anomaly: &Anomaly) -> Markup {
     }
 }
 
-/// The head of an arrow that comes from there.
+/// Draws the head of an arrow that runs from `from` to `to`.
 fn head(from: (f64, f64), to: (f64, f64)) -> Markup {
     let (x, y) = (to.0 - from.0, to.1 - from.1);
     let length = x.hypot(y).max(1.0);

@@ -181,7 +181,7 @@ fn written(operation: &Operation) -> Option<&Value> {
     }
 }
 
-/// Shortens a text from outside and escapes its control characters.
+/// Shortens untrusted text and escapes its control characters.
 fn text(raw: &str, columns: usize) -> String {
     match raw.len() <= columns {
         true => harmless(raw).into_owned(),

@@ -1,4 +1,4 @@
-//! What the page shows of a history, put together once.
+//! Data that the page derives once from a history.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -9,25 +9,25 @@ use super::scale::in_ms;
 use crate::judge::NODE_EXIT;
 use crate::roles::{Leader, Roles};
 
-/// There are so many styles for kinds of faults; further kinds share them.
+/// The number of fault styles. Further fault kinds reuse them.
 const FAULT_STYLES: usize = 6;
 
-/// What the page shows of a history.
+/// The history data shown on the page.
 pub(super) struct Facts {
     pub operations: Vec<Operation>,
     pub faults: Vec<FaultSpan>,
-    /// The times at which a fault was in force; a fault that never was has none.
+    /// The active period of each injected fault.
     pub bands: Vec<Band>,
-    /// Kinds of faults that were in force, each with the number of its style.
+    /// The style number of each injected fault kind.
     pub kinds: BTreeMap<Arc<str>, usize>,
     pub leaders: Vec<Leader>,
     pub exits: Vec<Exit>,
     pub end_ns: u64,
-    /// How many clients there were, where the history says so.
+    /// The number of clients, if the history records it.
     pub clients: Option<u64>,
 }
 
-/// A fault in force.
+/// The period in which a fault was active.
 pub(super) struct Band {
     pub id: u64,
     pub targets: String,
@@ -37,11 +37,11 @@ pub(super) struct Band {
     pub label: String,
     pub from_ns: u64,
     pub to_ns: Option<u64>,
-    /// Everything there is to say of it in one line.
+    /// A full one-line description.
     pub title: String,
 }
 
-/// When a node's process ended.
+/// A node exit.
 pub(super) struct Exit {
     pub at_ns: u64,
     pub node: String,
@@ -78,7 +78,7 @@ impl Facts {
         }
     }
 
-    /// How many operations ended so.
+    /// Counts the operations with this outcome.
     pub(super) fn count(&self, outcome: Outcome) -> usize {
         self.operations
             .iter()
@@ -145,7 +145,7 @@ fn styles(faults: &[FaultSpan]) -> BTreeMap<Arc<str>, usize> {
 fn exit(event: &Event) -> Exit {
     let node = event.value.get("node").map(plain);
     let node = node.or_else(|| event.node.as_deref().map(str::to_owned));
-    // The controller's own words, with the last lines of the node's log; else whatever there is.
+    // Prefer the controller's message, which includes the tail of the node's log.
     let details = match event.value.get("text").and_then(Value::as_text) {
         Some(text) => text.to_owned(),
         None => readable(&event.value),
@@ -157,15 +157,15 @@ fn exit(event: &Event) -> Exit {
     }
 }
 
-/// A name without quotation marks, any other value as it is.
+/// Formats a value, without quotes if it is a string.
 pub(super) fn plain(value: &Value) -> String {
     value
         .as_text()
         .map_or_else(|| value.to_string(), str::to_owned)
 }
 
-/// A value for reading, not for parsing: `shape: one, cut: [[n1 n2] [n2 n1]]`. Texts have quotation
-/// marks only where they are more than a name.
+/// Formats a value for display: `shape: one, cut: [[n1 n2] [n2 n1]]`. Strings are quoted unless
+/// they are simple names. The output is not meant to be parsed.
 pub(super) fn readable(value: &Value) -> String {
     let name = |text: &str| {
         let usual = |c: char| c.is_alphanumeric() || "-_.:/→".contains(c);
@@ -201,7 +201,7 @@ pub(super) fn outcome_name(outcome: Outcome) -> &'static str {
     }
 }
 
-/// An operation as people write it: `read k1-0 → 7`, `write k1-0 8`, `cas k1-0 7 to 8 → ?`.
+/// Describes an operation: `read k1-0 → 7`, `write k1-0 8`, `cas k1-0 7 to 8 → ?`.
 pub(super) fn describe(operation: &Operation) -> String {
     let mut text = operation.f.to_string();
     if let Some(key) = &operation.key {
@@ -225,7 +225,7 @@ pub(super) fn describe(operation: &Operation) -> String {
     }
 }
 
-/// Everything there is to say of an operation, for a hover.
+/// Returns an operation's full description for a tooltip.
 pub(super) fn details(facts: &Facts, operation: &Operation) -> String {
     let ms = |ns| in_ms(ns, 6);
     let mut lines = vec![
@@ -261,7 +261,7 @@ pub(super) fn details(facts: &Facts, operation: &Operation) -> String {
     lines.join("\n")
 }
 
-/// The text, cut with an ellipsis to so many characters.
+/// Truncates text to `characters`, ending with an ellipsis.
 pub(super) fn shorten(text: &str, characters: usize) -> String {
     if text.chars().count() <= characters {
         return text.to_owned();

@@ -1,4 +1,4 @@
-//! What every picture over time shares: the time axis, the faults in force, leaders, node exits.
+//! The shared parts of timelines: the time axis, active faults, leaders and node exits.
 
 use std::collections::BTreeMap;
 use std::ops::Range;
@@ -10,16 +10,16 @@ use super::scale::{CHARACTER_PX, Px, TimeAxis, duration};
 
 /// The width of every picture.
 pub(super) const WIDTH: f64 = 1_160.0;
-/// What is kept free at the right of a plot.
+/// The right margin of a plot.
 pub(super) const RIGHT: f64 = 14.0;
 /// The height of one strip.
 const STRIP: f64 = 20.0;
-/// A hover shows at most so many characters of what a node last said.
+/// The maximum number of characters of a node's last output in a tooltip.
 const TITLE_CHARACTERS_MAX: usize = 600;
 /// With more faults than this in one picture they share a strip per kind.
 const STRIPS_OF_ONE_FAULT_MAX: usize = 8;
 
-/// The strips above a plot: which fault was in force when, who led, which process ended.
+/// The strips above a plot that show active faults, leaders and node exits.
 pub(super) struct Strips<'a> {
     facts: &'a Facts,
     axis: &'a TimeAxis,
@@ -76,7 +76,7 @@ impl<'a> Strips<'a> {
         strips as f64 * STRIP + if strips == 0 { 0.0 } else { 8.0 }
     }
 
-    /// The strips themselves, from `top` down.
+    /// Draws the strips from `top` down.
     pub(super) fn draw(&self, top: f64) -> Markup {
         let row = |i: usize| top + i as f64 * STRIP;
         let leaders_at = self.faults.len();
@@ -129,7 +129,7 @@ impl<'a> Strips<'a> {
         }
     }
 
-    /// What the colours of the faults mean, of those in this picture.
+    /// Renders the legend for the faults in this picture.
     pub(super) fn legend(&self) -> Markup {
         let kinds: BTreeMap<&str, usize> =
             self.bands().map(|band| (&*band.kind, band.style)).collect();
@@ -242,7 +242,7 @@ impl<'a> Strips<'a> {
     }
 }
 
-/// Where a fault was in force, if it was at all within the axis.
+/// Returns a fault's x range, or `None` if it is outside the axis.
 fn visible(band: &Band, axis: &TimeAxis) -> Option<Range<f64>> {
     axis.span(band.from_ns, band.to_ns)
 }
@@ -288,7 +288,7 @@ pub(super) fn time_axis(axis: &TimeAxis, y: &Range<f64>) -> Markup {
     }
 }
 
-/// A small sample of how something is drawn.
+/// Draws a legend swatch.
 pub(super) fn swatch(class: &str) -> Markup {
     html! {
         svg.swatch viewBox="0 0 22 12" aria-hidden="true" {

@@ -10,9 +10,9 @@ use super::facts::{Facts, describe, details, shorten};
 use super::frame::{RIGHT, Strips, WIDTH, axis_height, swatch, time_axis};
 use super::scale::{CHARACTER_PX, Px, TimeAxis, in_ms};
 
-/// The counterexample's picture shows at most so many operations (its table shows all).
+/// The maximum number of operations drawn. The table lists all of them.
 const CORE_LANES_MAX: usize = 40;
-/// Lines to compare the ends of operations are drawn for at most so many.
+/// Guide lines are drawn only for up to this many operations.
 const GUIDED_MAX: usize = 14;
 /// Where the counterexample's lanes begin.
 const CORE_LEFT: f64 = 300.0;
@@ -57,8 +57,8 @@ pub(super) fn counterexample(facts: &Facts, found: &Counterexample) -> Markup {
     }
 }
 
-/// The operations that are drawn: all, or the last ones up to the one that cannot be placed; with
-/// its place among them.
+/// Returns the operations to draw and the culprit's index among them. If there are too many, keeps
+/// those leading up to the culprit.
 fn shown(found: &Counterexample) -> (&[CoreOperation], usize) {
     let end = if found.core.len() <= CORE_LANES_MAX {
         found.core.len()
@@ -72,7 +72,7 @@ fn shown(found: &Counterexample) -> (&[CoreOperation], usize) {
     (&found.core[begin..end], found.culprit.wrapping_sub(begin))
 }
 
-/// The axis of a counterexample: its moments are the ends that count.
+/// Builds the time axis from the invocations and the completions that constrain the order.
 fn core_axis(core: &[CoreOperation]) -> TimeAxis {
     let end_ns = |one: &CoreOperation| {
         one.operation
@@ -96,7 +96,7 @@ fn core_axis(core: &[CoreOperation]) -> TimeAxis {
     TimeAxis::broken(moments, &spans, CORE_LEFT..WIDTH - RIGHT, margin)
 }
 
-/// Thin lines at the ends of operations, to compare lanes by.
+/// Draws a guide line at each completion, for comparing lanes.
 fn guides(core: &[CoreOperation], axis: &TimeAxis, y: &Range<f64>) -> Markup {
     let bounded = core.iter().filter(|one| one.is_bounded());
     let ends = bounded
@@ -170,7 +170,7 @@ fn core_class(one: &CoreOperation, culprit: bool) -> &'static str {
     }
 }
 
-/// What is to be said of an operation that is not simply ordered by its ends.
+/// Returns the annotation for the culprit or an unbounded operation.
 fn note(one: &CoreOperation, culprit: bool) -> Option<String> {
     let operation = &one.operation;
     if culprit {
@@ -188,7 +188,6 @@ fn note(one: &CoreOperation, culprit: bool) -> Option<String> {
     })
 }
 
-/// What the counterexample's drawing means.
 fn core_legend(strips: &Strips<'_>) -> Markup {
     html! {
         p.legend {

@@ -1,17 +1,17 @@
-//! Scales: from nanoseconds, rates and latencies to places in a picture, and the labels on them.
+//! Maps times to picture coordinates and generates axis labels.
 
 use std::fmt;
 use std::ops::Range;
 
 /// How wide a compressed stretch of time is drawn, in pixels.
 const BREAK_PX: f64 = 66.0;
-/// At most so many stretches of an axis are compressed.
+/// The maximum number of compressed intervals per axis.
 const BREAKS_MAX: usize = 8;
-/// A distance between two moments is drawn at least so wide where there is room, in pixels.
+/// The minimum distance between two timestamps if space allows, in pixels.
 const DISTANCE_PX_MIN: f64 = 8.0;
 /// The usual distance between two labels of a time axis, in pixels.
 const TICK_PX: f64 = 100.0;
-/// The width of one character of a label, in pixels, on the safe side.
+/// A conservative estimate of a label character's width, in pixels.
 pub(super) const CHARACTER_PX: f64 = 6.8;
 
 /// A coordinate of a picture, printed to a tenth of a pixel.
@@ -27,7 +27,7 @@ impl fmt::Display for Px {
 
 const NS_PER_MS: u64 = 1_000_000;
 
-/// Formats a time in milliseconds, rounded to so many decimals.
+/// Formats a time in milliseconds, rounded to `decimals` places.
 pub(super) fn in_ms(time_ns: u64, decimals: u32) -> String {
     let digits = 10_u128.pow(decimals);
     let scaled = (u128::from(time_ns) * digits + u128::from(NS_PER_MS / 2)) / u128::from(NS_PER_MS);
@@ -42,7 +42,7 @@ fn decimals(step_ns: u64) -> u32 {
     NS_PER_MS.ilog10().saturating_sub(step_ns.max(1).ilog10())
 }
 
-/// A duration as people say it: `850 µs`, `12.5 ms`, `3.20 s`, `4.5 min`, `2.0 h`.
+/// Formats a duration: `850 µs`, `12.5 ms`, `3.20 s`, `4.5 min`, `2.0 h`.
 pub(super) fn duration(ns: u64) -> String {
     let n = ns as f64;
     match ns {
@@ -56,7 +56,7 @@ pub(super) fn duration(ns: u64) -> String {
     }
 }
 
-/// A label at a place of an axis.
+/// An axis label and its position.
 #[derive(Debug, Clone, PartialEq)]
 pub(super) struct Tick {
     pub at: f64,
@@ -70,20 +70,19 @@ pub(super) struct Break {
     pub skipped_ns: u64,
 }
 
-/// Time from left to right: straight, or with its empty stretches compressed. Later moments are
-/// never to the left of earlier ones.
+/// A monotonic time axis, either linear or with its empty intervals compressed.
 #[derive(Debug, Clone)]
 pub(super) struct TimeAxis {
     /// The whole width; moments beyond the axis are at its edges.
     pub plot: Range<f64>,
-    /// Moments and their places, both ascending; at least one.
+    /// Timestamps and their x coordinates, both ascending. Never empty.
     knots: Vec<(u64, f64)>,
     /// Which knots begin a compressed stretch.
     broken: Vec<usize>,
 }
 
 impl TimeAxis {
-    /// Every nanosecond as wide as every other.
+    /// Creates a linear axis.
     pub(super) fn linear(time_ns: Range<u64>, plot: Range<f64>) -> Self {
         let end_ns = time_ns.end.max(time_ns.start.saturating_add(1));
         let knots = vec![(time_ns.start, plot.start), (end_ns, plot.end)];
@@ -94,11 +93,11 @@ impl TimeAxis {
         }
     }
 
-    /// From the first of `moments` to the last, with `margin_px` kept free on both sides.
+    /// Creates an axis that covers `moments`, with a margin of `margin_px` on both sides.
     ///
-    /// The largest distances between neighbouring moments are compressed as long as that makes
-    /// `spans` (what is to be seen) wider: each span counts up to a comfortable width, each break
-    /// costs. Distances too short to see are widened, so the order of the moments always shows.
+    /// The largest gaps are compressed as long as that makes `spans` more legible. Each span scores
+    /// its width up to a cap, and each break has a cost. Gaps too short to see are widened, so the
+    /// order of the moments is always visible.
     pub(super) fn broken(
         mut moments: Vec<u64>,
         spans: &[Range<u64>],
@@ -143,7 +142,7 @@ impl TimeAxis {
         )
     }
 
-    /// How well `spans` can be seen, less what the breaks cost.
+    /// Scores the visibility of `spans`, minus a penalty per break.
     fn legibility(&self, spans: &[Range<u64>]) -> f64 {
         const COMFORTABLE_PX: f64 = 60.0;
         const BREAK_COST_PX: f64 = 25.0;
@@ -167,7 +166,7 @@ impl TimeAxis {
         self.knots.last().map_or(0, |knot| knot.0)
     }
 
-    /// Where a moment is; the first or last place of the axis when it is beyond that.
+    /// Returns the x coordinate of a time, clamped to the axis.
     pub(super) fn x(&self, time_ns: u64) -> f64 {
         let after = self.knots.partition_point(|knot| knot.0 <= time_ns);
         if after == 0 {
@@ -183,8 +182,8 @@ impl TimeAxis {
         }
     }
 
-    /// Where a stretch of time is, to the plot's edges where it goes on beyond the axis (an end of
-    /// `None` always does); `None` when it does not touch the axis.
+    /// Returns the x range of an interval, or `None` if it is outside the axis. An interval that is
+    /// open-ended or exceeds the axis extends to the plot's edge.
     pub(super) fn span(&self, from_ns: u64, to_ns: Option<u64>) -> Option<Range<f64>> {
         if from_ns > self.end_ns() || to_ns.is_some_and(|to_ns| to_ns < self.begin_ns()) {
             return None;
@@ -201,7 +200,7 @@ impl TimeAxis {
         Some(start..end)
     }
 
-    /// Where a moment is, if it is on the axis.
+    /// Returns the x coordinate of a time, if it is on the axis.
     pub(super) fn point(&self, time_ns: u64) -> Option<f64> {
         (self.begin_ns()..=self.end_ns())
             .contains(&time_ns)
@@ -218,8 +217,8 @@ impl TimeAxis {
         })
     }
 
-    /// Labels at round moments, or at the beginning of a part too short to have one; never so
-    /// close that they would touch.
+    /// Returns non-overlapping labels at round times. A segment too short to have one is labelled
+    /// at its start.
     pub(super) fn ticks(&self) -> Vec<Tick> {
         let mut ticks: Vec<Tick> = Vec::new();
         let mut free = f64::NEG_INFINITY;
@@ -250,7 +249,7 @@ impl TimeAxis {
     }
 }
 
-/// Gives each moment its place.
+/// Assigns an x coordinate to each timestamp.
 fn place(
     moments: &[u64],
     distances: &[u64],
@@ -281,7 +280,7 @@ fn place(
     knots
 }
 
-/// The distance of labels in a part of an axis: a round one that gives each label its room.
+/// Returns a round tick interval that leaves room for each label in a segment.
 fn step(part: &[(u64, f64)]) -> u64 {
     let (Some(first), Some(last)) = (part.first(), part.last()) else {
         return 1;
@@ -290,7 +289,7 @@ fn step(part: &[(u64, f64)]) -> u64 {
     round_up((last.0 - first.0) as f64 / labels).max(1.0) as u64
 }
 
-/// The round moments within a part of an axis; none in a part of a single moment.
+/// Returns the round times in a segment, or none if the segment is a single point.
 fn round_moments(part: &[(u64, f64)]) -> Vec<u64> {
     const TICKS_MAX: usize = 100;
     let [first, .., last] = part else {

@@ -13,10 +13,10 @@ use crate::versions::VersionSpan;
 
 /// Longer values are folded away.
 const SHOWN_CHARACTERS_MAX: usize = 160;
-/// A table has at most so many rows.
+/// The maximum number of rows per table.
 const ROWS_MAX: usize = 500;
 
-/// What each check says.
+/// Renders the result of each check.
 pub(super) fn checks(report: &Report) -> Markup {
     html! {
         table.checks {
@@ -32,7 +32,7 @@ pub(super) fn checks(report: &Report) -> Markup {
     }
 }
 
-/// What a check of the workload's own found out of the ordinary, with where to look.
+/// Renders a check's anomalies with links to their operations.
 fn anomalies(check: &str, found: &[Anomaly]) -> Markup {
     html! {
         h3 { "What the check " (check) " found" }
@@ -108,7 +108,7 @@ pub(super) fn core(facts: &Facts, found: &Counterexample) -> Markup {
     }
 }
 
-/// What each kind of fault exercised, and which there could not be.
+/// Renders the fault coverage and the unavailable fault kinds.
 pub(super) fn coverage(kinds: &[KindCoverage], unavailable: &[UnavailableFault]) -> Markup {
     html! {
         @if !kinds.is_empty() || !unavailable.is_empty() {
@@ -141,7 +141,7 @@ pub(super) fn coverage(kinds: &[KindCoverage], unavailable: &[UnavailableFault])
     }
 }
 
-/// What was done to the cluster, and what shows it.
+/// Renders the faults and their evidence.
 pub(super) fn faults(facts: &Facts) -> Markup {
     if facts.faults.is_empty() {
         return html! { p.muted { "No faults were injected." } };
@@ -218,7 +218,7 @@ pub(super) fn versions(spans: &[VersionSpan]) -> Markup {
     }
 }
 
-/// Who led from when on, and which processes ended.
+/// Renders the leader changes and node exits.
 pub(super) fn leaders(facts: &Facts) -> Markup {
     html! {
         @if facts.leaders.is_empty() {

@@ -1,4 +1,4 @@
-//! Goal: the page shows what it must, of any input, and nothing in it escapes from its text.
+//! Tests that the page has the required content for any input and escapes all text.
 
 use std::ops::Range;
 
@@ -91,7 +91,7 @@ impl Story {
     }
 }
 
-/// A counterexample of these operations, the last of which cannot be placed.
+/// Builds a counterexample whose last operation is the culprit.
 fn found(core: Vec<CoreOperation>) -> Counterexample {
     Counterexample {
         key: Some(Value::from("k1")),
@@ -139,8 +139,7 @@ fn page_of(history: &History, counterexample: Option<Counterexample>) -> String 
     page
 }
 
-/// What holds of every page: it is whole, refers to nothing outside, and every number in its
-/// pictures is one.
+/// Asserts that the page is complete, has no external references and has only valid coordinates.
 fn check_page(page: &str) {
     assert!(page.starts_with("<!DOCTYPE html>") && page.ends_with("</html>"));
     for outside in [
@@ -503,7 +502,7 @@ fn a_cycle_of_transactions_is_drawn_with_its_reasons() {
     ] {
         assert!(page.contains(text), "{text}: {page}");
     }
-    // One that overwrote nothing new is no cycle.
+    // A read of a value that was never appended forms no cycle.
     let lost = CIRCLE.replace("[:r x [1]]", "[:r x [7]]");
     let history = histories::read("lost", lost.as_bytes(), Some(histories::Format::Edn)).unwrap();
     let check = checkers::Analysis::ListAppend.check(&history.operations(), &context);

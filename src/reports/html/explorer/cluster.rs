@@ -13,9 +13,9 @@ use crate::log_times::{self, Line};
 use crate::reports::html::facts::Facts;
 
 const LOG_MARGIN_MS: u64 = 500;
-/// The lines before each range of time that are shown too: a quiet node's last words matter.
+/// Context lines shown before each time range, because a silent node's last output matters.
 const LINES_BEFORE: usize = 2;
-/// The lines of all logs together; those nearest to the first violation are kept.
+/// The line limit over all logs. The lines nearest to the first violation are kept.
 const LINES_MAX: usize = 1_200;
 
 /// Returns each node with its roles, `[from, role, term]`, and its exits.

@@ -1,4 +1,4 @@
-//! The operations as data for the script: columns of single ones, and a summary of all.
+//! The script's operation data: individual operations in columns, and an overall summary.
 
 use std::collections::{HashMap, HashSet};
 
@@ -11,20 +11,20 @@ use super::{text, us};
 use crate::reports::context::describe_operation;
 use crate::reports::html::facts::{Facts, plain};
 
-/// Of a longer history, the page has this many operations around the violation.
+/// A longer history is cut to this many operations around the violation.
 const OPERATIONS_MAX: usize = 100_000;
 /// The descriptions of all operations share this many characters.
 const CHARACTERS: usize = 1_800_000;
-/// So many operations of the violated key are described at length.
+/// The number of operations on the violated key that get a long description.
 const AT_LENGTH_MAX: usize = 2_000;
 const AT_LENGTH_CHARACTERS: usize = 200;
 const BUCKETS: u64 = 600;
 
-/// Operations in order of invocation. `index` and `from` are differences to the operation before.
+/// Operations in invocation order. `index` and `from` are delta-encoded.
 #[derive(Default, Serialize)]
 pub(super) struct Columns {
     total: usize,
-    /// The range of time, in microseconds, of which no operation is left out.
+    /// The time range in which all operations are included, in microseconds.
     complete: [f64; 2],
     /// The unit of `from` and `took`. Histories without times count events in nanoseconds.
     unit_ns: u64,

@@ -1,4 +1,4 @@
-//! Goal: places and labels are right at every size, and in order.
+//! Tests that coordinates and labels are correct and ordered at every scale.
 
 use super::*;
 
@@ -40,8 +40,7 @@ fn an_axis_without_empty_stretches_is_whole() {
     assert_eq!(axis.breaks().count(), 0);
 }
 
-/// Axes of many shapes: later is never further left, the whole is within the plot, and labels
-/// never touch.
+/// Random axes are monotonic, stay within the plot and have no overlapping labels.
 #[test]
 fn time_axes_are_monotone_and_their_labels_apart() {
     for seed in 1..=200_u64 {
