@@ -366,7 +366,7 @@ pub struct ConvertArgs {
     /// Where keys are in IN, as `check --keys` takes it
     #[arg(long, value_name = "PLACE", default_value = "auto")]
     pub keys: KeysArg,
-    /// What a failed compare-and-set means in IN, as `check --failed-cas` takes it
+    /// Meaning of a failed compare-and-set in IN, as for `check --failed-cas`
     #[arg(long, value_name = "MEANING")]
     pub failed_cas: Option<FailedCasArg>,
     /// Overwrite OUT if it exists

@@ -1,4 +1,4 @@
-//! Lists what disturbed a run besides its faults: lost packets, silent hosts, shortened logs.
+//! Lists disturbances other than injected faults: lost packets, silent hosts, truncated logs.
 //!
 //! A correct system survives all of these, so they explain a verdict and do not change it.
 

@@ -22,7 +22,7 @@ fn the_same_seed_makes_the_same_plan() {
     assert_eq!(plan, reseed(&plan, 7).expect("a plan"));
 }
 
-/// One row: a plan's text, and what the message must name.
+/// Each row has a plan's text and the expected line, message and hint.
 #[test]
 fn mistakes_in_a_plan_are_named_with_their_line() {
     for (text, line, message, hint) in [

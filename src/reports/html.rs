@@ -1,7 +1,7 @@
 //! The report as one HTML page that needs no network.
 //!
-//! From the top: the verdict and its cause, the cluster and its logs around the violation, the clients'
-//! operations, the proof, and all checks and faults. Only the middle part needs the page's script.
+//! The page shows the verdict and its cause, the cluster and its logs around the violation, the
+//! clients' operations, the proof, and all checks and faults. Only the middle part needs a script.
 
 mod cycle;
 mod explorer;

@@ -63,8 +63,8 @@ pub struct MaelstromArgs {
     /// Fraction of messages between nodes and services to drop, e.g. 0.05
     #[arg(long, value_name = "P", default_value = "0")]
     pub p_loss: String,
-    /// Faults, separated by commas: partition, one-way, kill, pause, loss, duplicate, reorder, delay,
-    /// restart, crash-loop, kill-at-start (docs/faults.md)
+    /// Faults, separated by commas: partition, one-way, kill, pause, loss, duplicate, reorder,
+    /// delay, restart, crash-loop, kill-at-start (docs/faults.md)
     #[arg(long, value_name = "FAULTS", value_delimiter = ',')]
     pub nemesis: Vec<String>,
     /// Mean duration of a fault and of the gap before the next, in seconds or with a unit
