@@ -1,10 +1,9 @@
-//! The controller: what makes a plan happen.
+//! The controller, which executes a plan.
 //!
-//! Outside is the command the user started, with the terminal. It starts itself again inside a
-//! sandbox ([`cluster::Sandbox`]), where the conductor starts the nodes, the clients and the walker of
-//! the faults, and tells outside what happens by [`notice`]s. In plain mode there is no sandbox, and
-//! the conductor runs in the command's own process; so it does for Maelstrom's protocol,
-//! whose nodes have no network but ours.
+//! The user's command keeps the terminal and re-executes itself inside a sandbox
+//! ([`cluster::Sandbox`]). There the conductor starts the nodes, the clients and the fault walker,
+//! and reports back with [`notice`]s. Plain mode has no sandbox, so the conductor runs in the
+//! command's own process. The same holds for Maelstrom nodes, whose only network is our router.
 
 pub mod notice;
 
@@ -46,24 +45,24 @@ use crate::store::RunFolder;
 use notice::{Failure, Notice, UnavailableFault};
 use watchdog::{PULSE, Watchdog};
 
-/// The first argument by which this program is told to be the conductor inside a sandbox.
+/// The first argument that makes this program run as the conductor inside a sandbox.
 pub const CONDUCTOR: &str = "__conductor";
 
-/// How much of what the conductor says on standard error is kept.
+/// How much of the conductor's standard error is kept.
 const STDERR_BYTES_MAX: u64 = 64 * 1024;
 
-/// What became of conducting a run.
+/// The outcome of conducting a run.
 #[derive(Debug, Default)]
 pub struct Conducted {
-    /// Why the run could not be made, or not to its end.
+    /// Why the run failed to start or to finish.
     pub failure: Option<Failure>,
     /// The fault kinds that could not be injected.
     pub unavailable: Vec<UnavailableFault>,
-    /// Whether it was ended early, by request.
+    /// Whether the run stopped early on request.
     pub stopped: bool,
 }
 
-/// Makes a run, from the start of the first node to the end of the last, recording into the folder.
+/// Executes a run, from starting the nodes to stopping them, and records it in `folder`.
 pub fn conduct(
     plan: &Plan,
     folder: &RunFolder,
@@ -85,7 +84,8 @@ pub fn conduct(
         watch(notice);
     };
     interrupt.set_run(Some(folder.path()));
-    // Nodes on hosts, in containers or on pipes are in no sandbox, and this machine's network is not touched.
+    // Nodes on hosts, in containers or on pipes need no sandbox: their faults do not touch this
+    // machine's network.
     let wants_sandbox =
         plan.sandbox == SandboxMode::Auto && plan.system.is_here() && plan.maelstrom.is_none();
     let (mode, refused) = if wants_sandbox {
@@ -117,8 +117,8 @@ pub fn conduct(
     conducted
 }
 
-/// Starts this program again inside a sandbox and passes on its notices until it ends. Returns its
-/// exit status, to be told when it gave no last notice, and what it said on standard error.
+/// Re-executes this program in a sandbox and forwards its notices until it exits. Returns its exit
+/// status, which is reported if it sent no final notice, and its standard error.
 fn conduct_in_sandbox(
     plan: &Plan,
     folder: &RunFolder,
@@ -137,7 +137,7 @@ fn conduct_in_sandbox(
             let mut text = Vec::new();
             let mut stderr = stderr.take(STDERR_BYTES_MAX);
             let _ = stderr.read_to_end(&mut text);
-            // Whatever comes after is drained, so that the writer is never blocked.
+            // Drain the rest so that the writer never blocks.
             let _ = std::io::copy(&mut stderr.into_inner(), &mut std::io::sink());
             String::from_utf8_lossy(&text).trim().to_owned()
         })
@@ -147,7 +147,7 @@ fn conduct_in_sandbox(
         .take()
         .and_then(|stdout| pass_on(stdout, Watchdog::new(plan), watch))
     {
-        // A process that hangs in the kernel may outlast even this, so nothing is waited for.
+        // Do not wait: a process that hangs in the kernel may survive the kill.
         let _ = child.kill();
         watch(&Notice::Failed(
             format!("{why}, so everything was killed").into(),
@@ -161,7 +161,7 @@ fn conduct_in_sandbox(
     Some((format!(" ({status})"), said))
 }
 
-/// Passes on the controller's notices until it ends, or until the watchdog says why it must be killed.
+/// Forwards the controller's notices until it exits. Returns the reason if the watchdog fires.
 fn pass_on(
     stdout: impl Read + Send + 'static,
     mut watchdog: Watchdog,
@@ -182,7 +182,7 @@ fn pass_on(
         }
         match line {
             Err(RecvTimeoutError::Disconnected) => return None,
-            // What is no notice was written by something else inside.
+            // A line that is not a notice came from something else in the sandbox.
             Ok(text) if !text.is_empty() => {
                 watch(&serde_json::from_str(&text).unwrap_or(Notice::Phase { text }))
             }
@@ -197,17 +197,17 @@ pub fn conduct_inside(folder: &Path) -> ExitCode {
     let print = &mut |notice: &Notice| {
         let mut line = serde_json::to_vec(notice).unwrap_or_default();
         line.push(b'\n');
-        // When nobody listens any more, everything here is about to end anyway.
+        // If the reader is gone, the sandbox is about to be killed anyway.
         let _ = std::io::stdout().lock().write_all(&line);
     };
-    // Ctrl-C on a terminal reaches this process too. The command outside answers it, by the stop
-    // file; if this process died of it, nobody would be left to heal.
+    // Ctrl-C reaches this process too, which must survive to heal the faults. The outer command
+    // handles the signal by creating the stop file.
     if let Err(error) = Interrupt::listen() {
         let text = format!("failed to listen for signals: {error}");
         print(&Notice::Failed(text.into()));
         return ExitCode::FAILURE;
     }
-    // An empty line is a sign of life for the watchdog.
+    // An empty line is a heartbeat for the watchdog.
     thread::spawn(|| {
         while std::io::stdout().write_all(b"\n").is_ok() {
             thread::sleep(PULSE);

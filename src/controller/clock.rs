@@ -1,5 +1,4 @@
-//! The run's clock: it starts when every client is ready, so that no time of the run is spent on waiting for
-//! slow ones.
+//! The run's clock. It starts when every client is ready, so slow clients use up no run time.
 
 use std::sync::{Arc, OnceLock};
 use std::time::{Duration, Instant};
@@ -9,17 +8,17 @@ use std::time::{Duration, Instant};
 pub(super) struct Clock(Arc<OnceLock<Instant>>);
 
 impl Clock {
-    /// Starts it, unless it has started.
+    /// Starts the clock. Later calls have no effect.
     pub fn start(&self) {
         self.0.get_or_init(Instant::now);
     }
 
-    /// When it started; now if it has not.
+    /// Returns the start time, or the current time if the clock has not started.
     pub fn beginning(&self) -> Instant {
         self.0.get().copied().unwrap_or_else(Instant::now)
     }
 
-    /// How long ago that was.
+    /// Returns the time since the start.
     pub fn elapsed(&self) -> Duration {
         self.beginning().elapsed()
     }

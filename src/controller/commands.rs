@@ -1,4 +1,4 @@
-//! What the system under test does when it is told to, by the commands of its definition.
+//! Runs the named commands of a system's definition.
 
 use std::collections::BTreeMap;
 
@@ -10,19 +10,19 @@ use systems::Probe;
 use super::probe::Asker;
 use super::system::System;
 
-/// How much of what a command says is kept, in characters.
+/// How many characters of a command's output are kept.
 const SAID_CHARS_MAX: usize = 200;
 
 /// The commands, filled in for every node.
 pub(super) struct SystemCommands {
-    /// By the command's name, for each node by name.
+    /// Maps a command's name to pairs of node name and command.
     commands: BTreeMap<String, Vec<(String, Asker)>>,
-    /// The way to a host from which every node can be reached.
+    /// Enters a network that reaches every node.
     entrance: Entrance,
 }
 
 impl SystemCommands {
-    /// Those of this system; none where it has none.
+    /// Returns the system's commands, or `None` if it has none.
     pub fn of(system: &System, entrance: Entrance) -> Result<Option<Self>, String> {
         let mut commands = BTreeMap::new();
         for (name, command) in &system.definition.commands {

@@ -1,4 +1,4 @@
-//! The conductor: one run, from the start of the first node to the end of the last.
+//! The conductor executes one run, from starting the nodes to stopping them.
 
 mod ending;
 mod notes;
@@ -33,14 +33,15 @@ use crate::plan::Plan;
 use crate::store::RunFolder;
 use crate::units::ms;
 
-/// How often the run looks for a request to stop.
+/// The polling interval for a stop request.
 const LOOK_MS: u64 = 100;
-/// Clients that take longer to get ready are told of.
+/// A client startup that takes this long is reported.
 const CLIENTS_SLOW_MS: u64 = 1_000;
-/// How often it tells where it stands.
+/// The interval between progress notices.
 const PROGRESS_MS: u64 = 500;
 
-/// Makes the run on a thread of its own and tells what happens; the last notice is `Finished` or `Failed`.
+/// Executes the run on its own thread and passes notices to `watch`. The last notice is `Finished`
+/// or `Failed`.
 pub fn conduct(plan: &Plan, folder: &RunFolder, mode: Mode, watch: &mut dyn FnMut(&Notice)) {
     let (tell, notices) = mpsc::channel();
     let failed = thread::scope(|scope| {
@@ -61,7 +62,7 @@ pub fn conduct(plan: &Plan, folder: &RunFolder, mode: Mode, watch: &mut dyn FnMu
     }
 }
 
-/// The run in named steps. Errors are for people.
+/// Executes the steps of a run. Errors are messages for the user.
 fn conduct_run(
     plan: &Plan,
     folder: &RunFolder,
@@ -117,9 +118,9 @@ fn conduct_run(
     run.note_beginning(leader.as_ref())?;
     let conducted = run.conduct(started.workload);
     run.note_end();
-    // What failed after a loss failed because of it.
+    // A lost cluster is the cause of any later error, so report the loss.
     let stopped = cluster.lost().map_or(conducted, Err).inspect_err(|_| {
-        // What was recorded until then is still judged.
+        // The partial history is still checked.
         let _ = run.recorder.finish();
     })?;
     let (recorder, zero) = (run.recorder.clone(), run.clock.beginning());
@@ -147,20 +148,20 @@ struct Run<'a> {
     system: Option<&'a System>,
     cluster: &'a Driven,
     clients: Box<dyn Factory>,
-    /// What is wrong with the clients themselves.
+    /// Errors in the clients themselves.
     complaints: Complaints,
-    /// How each node is asked who leads.
+    /// The role probe of each node.
     askers: Vec<RoleAsker>,
     nodes: Arc<[Node]>,
     available: Vec<Kind>,
     signal: Signal,
     view: View,
-    /// The faults in force, in words, by number.
+    /// The ID and kind of each active fault.
     active: Mutex<Vec<(u64, String)>>,
-    /// Whether there are any.
+    /// Whether any fault is active.
     disturbed: Arc<AtomicBool>,
     tally: Arc<Tally>,
-    /// What in the logs is explained by faults.
+    /// The log ranges in which a fault explains failures.
     excuses: Arc<Excuses>,
     recorder: Arc<Recorder>,
     /// How long the cluster took to start.
@@ -170,8 +171,8 @@ struct Run<'a> {
 }
 
 impl Run<'_> {
-    /// Clients and faults side by side, then healing, recovery, final reads. Tells whether the run
-    /// was ended early.
+    /// Runs clients and faults concurrently, then heals, awaits recovery and makes the final reads.
+    /// Returns whether the run stopped early.
     fn conduct(&self, workload: &'static dyn Workload) -> Result<bool, String> {
         let options = self.options(workload)?;
         let lacking = self.lacking(workload)?;
@@ -214,7 +215,7 @@ impl Run<'_> {
             ready,
         };
         thread::scope(|scope| {
-            // Whatever happens below, the other threads end.
+            // Stop the other threads on every path out of this scope.
             let _over = OverOnDrop(&self.signal);
             let clients = self.spawn_clients(scope, &driving)?;
             let lacking = self.await_clients(&clients_ready, &clients);
@@ -240,12 +241,12 @@ impl Run<'_> {
             }
             self.signal.advance(Phase::Over);
             clients.join().map_err(|_| bug("a client"))??;
-            // What a broken client saw says nothing about the system.
+            // A broken client's results are no evidence about the system.
             self.complaints.first().map_or(Ok(stopped), Err)
         })
     }
 
-    /// Whether the run cannot go on, for a reason of the clients or the cluster.
+    /// Returns whether a broken client or a lost cluster keeps the run from continuing.
     fn is_broken(&self) -> bool {
         self.complaints.first().is_some() || self.cluster.lost().is_some()
     }
@@ -254,7 +255,8 @@ impl Run<'_> {
         self.system?.definition.roles.as_ref()
     }
 
-    /// Waits until every client is ready, and the clock runs; gives the operations that they do not have.
+    /// Waits until every client is ready and starts the clock. Returns the operations that the
+    /// clients do not support.
     fn await_clients(
         &self,
         ready: &mpsc::Receiver<Vec<&'static str>>,
@@ -262,7 +264,7 @@ impl Run<'_> {
     ) -> Vec<&'static str> {
         let begun = Instant::now();
         let look = Duration::from_millis(LOOK_MS);
-        // Clients that cannot run say why when they are joined.
+        // If the clients fail to start, joining their thread returns the error.
         let lacking = loop {
             match ready.recv_timeout(look) {
                 Ok(lacking) => break lacking,
@@ -281,10 +283,10 @@ impl Run<'_> {
         lacking
     }
 
-    /// Says which operations the workload goes without.
+    /// Reports the operations that are left out of the workload.
     ///
     /// # Errors
-    /// It cannot go without one of them.
+    /// Fails if the workload requires one of them.
     fn leave_out(&self, workload: &dyn Workload, lacking: &[&str]) -> Result<(), String> {
         let optional = workload.optional();
         if let Some(needed) = lacking.iter().find(|f| !optional.contains(f)) {
@@ -302,7 +304,7 @@ impl Run<'_> {
         Ok(())
     }
 
-    /// The operations of the workload that the client does not have.
+    /// Returns the workload's optional operations that the client does not support.
     fn lacking(&self, workload: &dyn Workload) -> Result<Vec<&'static str>, String> {
         if self.system.is_none() {
             return Ok(Vec::new());
@@ -357,10 +359,10 @@ impl Run<'_> {
                 nodes: &self.nodes,
                 askers: &self.askers,
             };
-            // Without a view of who leads, the schedule's own order decides whom faults hit.
+            // If the leader is unknown, the schedule's node order picks the fault targets.
             if entrance.enter().is_ok() {
                 watch.watch(&self.view, &self.signal, self.election_ms(), &|news| {
-                    // A history that cannot be written ends the run by way of the clients.
+                    // If the history cannot be written, the clients stop the run.
                     let _ = match news {
                         News::Leader(leader) => self.note_leader(leader),
                         News::Role(node, answer) => self.note_role(node, answer),
@@ -395,9 +397,10 @@ impl Run<'_> {
             record: &|fault| self.record(&fault),
         };
         let never_begun = walker::walk(&walk, injector);
-        // Scenarios always go on. Only an early end keeps their faults from beginning, as it does timed ones.
+        // Scenarios always advance. Like timed faults, theirs are skipped only if the run stops
+        // early.
         if let Some(time_ms) = self.election_ms() {
-            // Clients get some time to see what the last scenario did.
+            // Give the clients time to observe the effects of the last scenario.
             self.signal.wait_until(
                 Instant::now() + Duration::from_millis(time_ms),
                 Phase::Drive,
@@ -420,7 +423,7 @@ impl Run<'_> {
         match fault.phase {
             FaultPhase::Begin => {}
             FaultPhase::Inject | FaultPhase::Error => {
-                // One that could not be healed, or whose beats fail, is told of more than once.
+                // A fault is reported more than once if healing it or one of its beats fails.
                 active.retain(|(id, _)| *id != fault.id);
                 active.push((fault.id, fault.kind.to_string()));
             }
@@ -428,7 +431,7 @@ impl Run<'_> {
         }
         self.disturbed.store(!active.is_empty(), Ordering::Relaxed);
         drop(active);
-        // A history that cannot be written ends the run by way of the clients.
+        // If the history cannot be written, the clients stop the run.
         let _ = self.recorder.fault(fault);
         let text = match fault.phase {
             FaultPhase::Begin => {
@@ -449,8 +452,8 @@ impl Run<'_> {
         }
     }
 
-    /// Waits for the end of the first phase: its time and its scenarios are over, a stop is asked for (then `true`),
-    /// a host is lost, or the history cannot be written.
+    /// Waits until the first phase's duration and scenarios are over, a stop is requested, the run
+    /// is broken, or the history cannot be written. Returns whether a stop was requested.
     fn await_end(&self, is_playing: &dyn Fn() -> bool) -> bool {
         let start = self.clock.beginning();
         let end = start + Duration::from_millis(self.plan.duration_ms);
@@ -493,7 +496,7 @@ impl Run<'_> {
         }
     }
 
-    /// Who leads, in words; nothing for a system without leaders.
+    /// Describes the leader. Returns `None` for a leaderless system.
     fn leader(&self) -> Option<String> {
         self.roles()?;
         let leader = self.view.leader();
@@ -507,7 +510,7 @@ impl Run<'_> {
     }
 }
 
-/// Ends every thread of a run when the conductor leaves early.
+/// Stops every thread of a run if the conductor returns early.
 struct OverOnDrop<'a>(&'a Signal);
 
 impl Drop for OverOnDrop<'_> {
@@ -516,9 +519,9 @@ impl Drop for OverOnDrop<'_> {
     }
 }
 
-/// Operations per second since the last look.
+/// Measures operations per second between samples.
 struct Rate {
-    /// When that was, and how many there had been.
+    /// The time and operation count of the last sample.
     last: (Instant, u64),
 }
 

@@ -1,4 +1,4 @@
-//! The cluster that a run drives: on this machine, on hosts beyond it, in containers, or on pipes.
+//! The cluster that a run drives: local, on remote hosts, in containers or on pipes.
 
 use std::time::Instant;
 
@@ -18,7 +18,7 @@ pub(super) enum Driven {
 }
 
 impl Driven {
-    /// What faults may do to it.
+    /// Returns the cluster as a fault target.
     pub fn target(&self) -> &dyn Target {
         match self {
             Driven::Here(cluster) => &**cluster,
@@ -27,7 +27,7 @@ impl Driven {
         }
     }
 
-    /// From now on members can be changed, by the interface of the system that the nodes run.
+    /// Enables membership changes through the system's own interface.
     pub fn set_membership(&mut self, membership: Box<dyn Membership + Send + Sync>) {
         match self {
             Driven::Here(cluster) => cluster.set_membership(membership),
@@ -36,7 +36,7 @@ impl Driven {
         }
     }
 
-    /// The way to where clients are to run.
+    /// Returns the entrance to the clients' network.
     pub fn clients_entrance(&self) -> Entrance {
         match self {
             Driven::Here(cluster) => cluster.clients_entrance(),
@@ -44,7 +44,8 @@ impl Driven {
         }
     }
 
-    /// The way to where the controller asks nodes. There it is cut off from them as clients are.
+    /// Returns the entrance to the network from which the controller probes nodes. In a remote
+    /// cluster, cuts that affect the clients affect the probes too.
     pub fn control_entrance(&self) -> Entrance {
         match self {
             Driven::Here(cluster) => cluster.control_entrance(),
@@ -75,7 +76,7 @@ impl Driven {
         }
     }
 
-    /// The cluster of Maelstrom's protocol, if it is one.
+    /// Returns the Maelstrom cluster, if this is one.
     pub fn piped(&self) -> Option<&maelstrom::Cluster> {
         match self {
             Driven::Piped(cluster) => Some(cluster),
@@ -83,7 +84,8 @@ impl Driven {
         }
     }
 
-    /// Why the run cannot go on, if a host was lost, or a program on pipes ended or broke the protocol.
+    /// Returns why the run cannot continue: a host was lost, or a piped program exited or violated
+    /// the protocol.
     pub fn lost(&self) -> Option<String> {
         match self {
             Driven::Here(_) => None,
@@ -92,7 +94,7 @@ impl Driven {
         }
     }
 
-    /// Ends every node.
+    /// Stops every node.
     pub fn stop(self) -> Result<(), String> {
         match self {
             Driven::Here(cluster) => cluster.stop().map_err(|error| error.to_string()),

@@ -1,4 +1,4 @@
-//! The driver: clients side by side on one thread, each with one operation in flight.
+//! Runs the clients concurrently on one thread, each with one operation in flight.
 
 use std::cell::{Cell, RefCell};
 use std::rc::Rc;
@@ -16,18 +16,19 @@ use super::clock::Clock;
 use super::final_reads::{ATTEMPTS_MAX, Doubt, Doubts, FinalReads};
 use super::signal::{Phase, Signal};
 
-/// How often a waiting client looks whether the run goes on.
+/// How often a waiting client checks the phase.
 const LOOK_MS: u64 = 50;
-/// How often a client at rest looks whether there is something to read.
+/// How often an idle client checks for final reads.
 const REST_LOOK_MS: u64 = 5;
 
-/// At a low rate, a cluster that has recovered might else not be asked within its limit.
+/// The longest gap between operations during recovery. Without it, a low rate could leave a
+/// recovered cluster without a request until the limit.
 const RECOVERY_GAP_MAX: Duration = Duration::from_millis(500);
 
-/// How many operations in a row may be ones that the client does not have.
+/// The maximum number of consecutive draws of unsupported operations.
 const DRAWS_MAX: u32 = 10_000;
 
-/// What the clients do, and what they share.
+/// The clients' configuration and shared state.
 pub struct Drive {
     /// The workload.
     pub workload: &'static dyn Workload,
@@ -35,79 +36,79 @@ pub struct Drive {
     pub options: Options,
     /// How its operations are mixed.
     pub mix: Mix,
-    /// How its transactions are drawn, where it has some.
+    /// How transactions are generated, if the workload has any.
     pub transactions: TransactionOptions,
-    /// The operations that the client does not have: left out of the workload.
+    /// The operations that the client does not support. They are skipped.
     pub lacking: Vec<&'static str>,
     /// The seed of every client's streams.
     pub seed: u64,
-    /// How many clients.
+    /// The number of clients.
     pub clients: u32,
-    /// Operations in 1000 seconds over all clients; 0 for as fast as they get answers.
+    /// Operations per 1000 seconds across all clients, or 0 for no limit.
     pub rate_per_1000_s: u64,
     /// The keys in use.
     pub keys: Arc<KeyRing>,
-    /// Where the run stands.
+    /// The run's current phase.
     pub signal: Signal,
-    /// Where everything is recorded.
+    /// Records the history.
     pub recorder: Arc<Recorder>,
-    /// What came of the operations so far.
+    /// The outcome counts so far.
     pub tally: Arc<Tally>,
-    /// How many clients have ended the last operation that they drew.
+    /// How many clients have completed their last generated operation.
     pub done_driving: AtomicU64,
     /// How many clients have made their own final reads.
     pub done_reading: AtomicU64,
-    /// Whether a fault is in force.
+    /// Whether a fault is active.
     pub disturbed: Arc<AtomicBool>,
     /// The keys whose state may differ between nodes.
     pub doubts: Doubts,
     /// The reads of the last phase.
     pub final_reads: FinalReads,
-    /// Told in the phase `Recover` when an update that began in that phase took effect.
+    /// Signalled when an update invoked in the `Recover` phase succeeds.
     pub recovered: mpsc::Sender<()>,
     /// Started when every client is ready.
     pub clock: Clock,
-    /// Told then, with the operations that clients said they do not have.
+    /// Signalled when every client is ready, with the operations that they do not support.
     pub ready: mpsc::Sender<Vec<&'static str>>,
 }
 
 impl Drive {
-    /// Whether all final reads are made: those that any client can make, and each client's own.
+    /// Returns whether all final reads are done, both shared and per client.
     pub fn has_read(&self) -> bool {
         self.done_reading.load(Ordering::Relaxed) >= u64::from(self.clients)
             && self.final_reads.are_over()
     }
 
-    /// Whether no client is busy any more with an operation that it drew: what such an operation
-    /// changes, a final read made meanwhile would not see.
+    /// Returns whether every client has completed its last generated operation. An earlier final
+    /// read could miss that operation's effect.
     pub fn is_at_rest(&self) -> bool {
         self.done_driving.load(Ordering::Relaxed) >= u64::from(self.clients)
     }
 }
 
-/// What came of the operations so far.
+/// Counts of operations by outcome.
 #[derive(Debug, Default)]
 pub struct Tally {
     /// Reads that were answered.
     pub ok_reads: AtomicU64,
     /// Updates that took effect.
     pub ok_writes: AtomicU64,
-    /// They certainly did not.
+    /// Operations that definitely did not take effect.
     pub fail: AtomicU64,
-    /// Nobody knows.
+    /// Operations with an unknown outcome.
     pub info: AtomicU64,
 }
 
 impl Tally {
-    /// Reads and updates that were acknowledged, failures, and unknown outcomes.
+    /// Returns the counts of successful reads, successful updates, failures and unknown outcomes.
     pub fn counts(&self) -> [u64; 4] {
         [&self.ok_reads, &self.ok_writes, &self.fail, &self.info]
             .map(|count| count.load(Ordering::Relaxed))
     }
 }
 
-/// Runs every client until the run is over, on the calling thread; returns why recording failed,
-/// if it did.
+/// Runs every client on the calling thread until the run is over. The inner error is a failure to
+/// record the history.
 pub fn drive(
     drive: &Drive,
     mut new_client: impl FnMut(u32) -> Box<dyn Client>,
@@ -126,7 +127,7 @@ pub fn drive(
         drive.clock.start();
         let lacks = |f: &&'static str| clients.iter().any(|client| !client.client.has(f));
         let operations = drive.workload.operations().into_iter();
-        // Whoever does not wait any more need not be told.
+        // The receiver may have stopped waiting.
         let _ = drive.ready.send(operations.filter(lacks).collect());
         let loops = clients.into_iter().map(|client| {
             let failure = failure.clone();
@@ -149,7 +150,7 @@ struct ClientLoop {
     generator: Box<dyn Generator>,
     context: Context,
     arrivals: Option<Arrivals>,
-    /// Whether it has ended the last operation that it drew.
+    /// Whether it has completed its last generated operation.
     is_done_driving: bool,
     /// Whether it has made its own final reads.
     is_done_reading: bool,
@@ -178,7 +179,7 @@ impl ClientLoop {
         }
     }
 
-    /// Opens, and waits until the first operation can be asked.
+    /// Opens the client and waits until it can take its first operation.
     async fn get_ready(&mut self) {
         self.client.open(self.process.get());
         self.client.get_ready().await;
@@ -201,7 +202,7 @@ impl ClientLoop {
                     let outcome = self.operate(drive, &invocation).await?;
                     let update = !drive.workload.is_read(&invocation);
                     if recovering && update && matches!(outcome, workloads::Outcome::Ok(_)) {
-                        // When nobody waits any more, it was not the first.
+                        // Only the first success is awaited.
                         let _ = drive.recovered.send(());
                     }
                 }
@@ -216,15 +217,15 @@ impl ClientLoop {
         }
     }
 
-    /// Has ended the last operation that it drew, and draws no more.
+    /// Counts this client as idle, once. It generates no more operations.
     fn rest(&mut self, drive: &Drive) {
         if !std::mem::replace(&mut self.is_done_driving, true) {
-            // Only a count: no other memory depends on its order.
+            // Relaxed is enough: this counter orders no other memory.
             drive.done_driving.fetch_add(1, Ordering::Relaxed);
         }
     }
 
-    /// Makes the next final read that is this client's own. One that is never answered is the last.
+    /// Makes this client's next own final read. If every attempt fails, skips the rest.
     async fn read_own(&mut self, drive: &Drive) -> Result<(), RecordError> {
         if let Some(read) = self.generator.next_final(&self.context) {
             for _ in (0..ATTEMPTS_MAX).take_while(|_| drive.signal.phase() < Phase::Over) {
@@ -238,7 +239,7 @@ impl ClientLoop {
         Ok(())
     }
 
-    /// Makes the next of the final reads, or waits a moment where there is none.
+    /// Makes the next shared final read, or sleeps briefly if none is queued.
     async fn read_finally(&mut self, drive: &Drive) -> Result<(), RecordError> {
         let Some(read) = drive.final_reads.take() else {
             tokio::time::sleep(Duration::from_millis(REST_LOOK_MS)).await;
@@ -254,7 +255,7 @@ impl ClientLoop {
         Ok(())
     }
 
-    /// The next operation that the client has; none if there never is one.
+    /// Draws the next supported operation. Gives up after `DRAWS_MAX` draws.
     fn draw(&mut self, drive: &Drive) -> Option<workloads::Invocation> {
         let drawn = (0..DRAWS_MAX).map(|_| self.generator.next(&self.context));
         let has = |f: &str| !drive.lacking.contains(&f) && self.client.has(f);
@@ -262,8 +263,8 @@ impl ClientLoop {
         drawn.next()
     }
 
-    /// One operation, recorded before and after. A process whose operation has an unknown outcome is
-    /// retired: its client goes on under a new number.
+    /// Runs one operation and records its invocation and completion. An unknown outcome retires the
+    /// process, and the client continues under a new process number.
     async fn operate(
         &mut self,
         drive: &Drive,
@@ -328,7 +329,7 @@ impl ClientLoop {
     }
 }
 
-/// When one client's operations arrive, at an open-loop rate: a Poisson process of its own.
+/// One client's open-loop arrival times, an independent Poisson process.
 struct Arrivals {
     stream: Stream,
     next: Instant,
@@ -349,8 +350,8 @@ impl Arrivals {
         })
     }
 
-    /// Waits for the next arrival; an arrival that is overdue is at once. False when the clients
-    /// are to do something else by now.
+    /// Waits for the next arrival, unless it is overdue. Returns `false` if the run reaches a phase
+    /// without generated operations first.
     async fn wait(&mut self, signal: &Signal, client: &mut dyn Client) -> bool {
         while Instant::now() < self.next {
             match signal.phase() {

@@ -1,4 +1,4 @@
-//! Nodes that end by themselves.
+//! Unexpected node exits.
 
 use std::sync::{Arc, Mutex, OnceLock, PoisonError, mpsc};
 
@@ -11,14 +11,14 @@ use super::versions::Versions;
 use crate::judge::NODE_EXIT;
 use crate::units::ms;
 
-/// What nodes ended by themselves: told to the history once there is one.
+/// Records unexpected node exits once the history exists.
 #[derive(Clone, Default)]
 pub(super) struct Exits {
     target: Arc<OnceLock<ExitTarget>>,
     versions: Versions,
 }
 
-/// Where exits are recorded and told.
+/// Where exits are recorded and reported.
 struct ExitTarget {
     recorder: Arc<Recorder>,
     clock: Clock,
@@ -26,7 +26,7 @@ struct ExitTarget {
 }
 
 impl Exits {
-    /// From now on there is a history, and somebody who listens.
+    /// Starts recording and reporting exits.
     pub(super) fn record_from_now(
         &self,
         recorder: Arc<Recorder>,
@@ -34,7 +34,7 @@ impl Exits {
         tell: mpsc::Sender<Notice>,
     ) {
         self.versions.record_from_now(recorder.clone());
-        // Set once, by the one conductor.
+        // The conductor calls this only once.
         let _ = self.target.set(ExitTarget {
             recorder,
             clock,
@@ -47,9 +47,9 @@ impl Exits {
         &self.versions
     }
 
-    /// Records and tells that a node ended.
+    /// Records and reports a node's exit.
     pub(super) fn tell(&self, exit: &NodeExit) {
-        // Before the run has started, the start itself fails and says so.
+        // An exit during startup is reported as a startup failure instead.
         let Some(ExitTarget {
             recorder,
             clock,

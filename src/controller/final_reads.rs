@@ -1,4 +1,4 @@
-//! The reads at the end of a run: first each key once, then through every node, while time is left.
+//! The final reads of a run: each key once, then through every node while time remains.
 
 use std::collections::{HashMap, VecDeque};
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -7,16 +7,16 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use histories::Value;
 use workloads::{Client, Invocation, Outcome, Workload};
 
-/// How often a final read is tried before it is given up.
+/// The maximum number of attempts for a final read.
 pub const ATTEMPTS_MAX: u32 = 5;
-/// The same of a read through one node.
+/// The maximum number of attempts for a read pinned to one node.
 const ATTEMPTS_THROUGH_MAX: u32 = 2;
 
-/// One of the reads at the end.
+/// One final read.
 #[derive(Debug, Clone)]
 pub struct FinalRead {
     invocation: Invocation,
-    /// The node it goes to; none for the one that the client chooses.
+    /// The node to read from, or `None` to let the client choose.
     through: Option<Arc<str>>,
     /// Whether that node answers from its own state.
     stale: bool,
@@ -24,7 +24,7 @@ pub struct FinalRead {
 }
 
 impl FinalRead {
-    /// The read for `invocation`, at whatever node the client chooses.
+    /// Creates a read for which the client chooses the node.
     pub fn anywhere(invocation: Invocation) -> Self {
         FinalRead {
             invocation,
@@ -34,7 +34,7 @@ impl FinalRead {
         }
     }
 
-    /// The same read at one node.
+    /// Creates a read pinned to `node`.
     pub fn through(invocation: &Invocation, node: &Arc<str>, stale: bool) -> Self {
         FinalRead {
             through: Some(node.clone()),
@@ -43,12 +43,12 @@ impl FinalRead {
         }
     }
 
-    /// What is to be invoked.
+    /// Returns the operation to invoke.
     pub fn invocation(&self) -> &Invocation {
         &self.invocation
     }
 
-    /// Turns the client to the node that is to be asked; false where the client cannot.
+    /// Pins the client to this read's node, if any. Returns `false` if the client cannot do that.
     pub fn prepare(&self, client: &mut dyn Client) -> bool {
         match &self.through {
             Some(node) => client.keep_to(Some(node), self.stale),
@@ -56,7 +56,7 @@ impl FinalRead {
         }
     }
 
-    /// The read to be made after this one ended so, if it is to be made again.
+    /// Returns the read to queue again after `outcome`, if any.
     fn again(self, workload: &dyn Workload, outcome: &Outcome) -> Option<Self> {
         let attempts_max = match self.through {
             Some(_) => ATTEMPTS_THROUGH_MAX,
@@ -79,7 +79,7 @@ impl FinalRead {
 #[derive(Debug, Default)]
 pub struct FinalReads {
     waiting: Mutex<VecDeque<FinalRead>>,
-    /// How many are waiting or under way.
+    /// The number of reads queued or in flight.
     open: AtomicU64,
 }
 
@@ -93,12 +93,12 @@ impl FinalReads {
         self.open.fetch_add(added as u64, Ordering::Relaxed);
     }
 
-    /// The next read; [`FinalReads::done`] or [`FinalReads::refused`] must follow.
+    /// Takes the next read. [`FinalReads::done`] or [`FinalReads::refused`] must follow.
     pub fn take(&self) -> Option<FinalRead> {
         locked(&self.waiting).pop_front()
     }
 
-    /// A read ended so; it may be put back.
+    /// Completes a read, or queues it again if `outcome` calls for that.
     pub fn done(&self, read: FinalRead, workload: &dyn Workload, outcome: &Outcome) {
         match read.again(workload, outcome) {
             Some(again) => locked(&self.waiting).push_back(again),
@@ -106,17 +106,17 @@ impl FinalReads {
         }
     }
 
-    /// A client cannot make a read, since it cannot choose the node.
+    /// Drops a read because the client cannot choose its node.
     pub fn refused(&self) {
         self.open.fetch_sub(1, Ordering::Relaxed);
     }
 
-    /// Whether all that were added have been made, or given up.
+    /// Returns whether every read has completed or been abandoned.
     pub fn are_over(&self) -> bool {
         self.open.load(Ordering::Relaxed) == 0
     }
 
-    /// Gives up the reads that no client has begun.
+    /// Abandons the reads that are still queued.
     pub fn give_up(&self) {
         let mut waiting = locked(&self.waiting);
         self.open.fetch_sub(waiting.len() as u64, Ordering::Relaxed);
@@ -124,12 +124,12 @@ impl FinalReads {
     }
 }
 
-/// Why a key's state may differ between nodes: the greater, the more likely.
+/// Why a key's state may differ between nodes, in increasing order of likelihood.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Doubt {
-    /// It was changed while a fault was in force.
+    /// The key was updated during a fault.
     Disturbed,
-    /// A change of it has an unknown outcome.
+    /// An update of the key has an unknown outcome.
     Unknown,
 }
 

@@ -1,4 +1,4 @@
-//! What in the nodes' logs is a failure of the system, by its definition, and what they ended with.
+//! Finds the failures that a system's definition names in the nodes' logs, and reads log tails.
 
 mod keeper;
 mod search;
@@ -16,14 +16,14 @@ use super::system::System;
 use crate::store::RunFolder;
 pub(super) use keeper::Keeper;
 
-/// How much of a line is told, in characters.
+/// How many characters of a line are reported.
 const LINE_CHARS_MAX: usize = 300;
-/// How many lines are told of the end of a log, and how many bytes are read for them.
+/// How many lines of a log's tail are reported, and how many bytes are read to find them.
 const LAST_LINES: usize = 3;
 const LAST_BYTES: u64 = 16 * 1024;
 
-/// The parts of logs that were written under a fault of which a node may end: a failure there says nothing
-/// against the system, as an exit then says nothing.
+/// The log ranges written during a fault that may crash a node. A failure logged there does not
+/// count against the system, just as an exit would not.
 #[derive(Debug, Default)]
 pub(super) struct Excuses(Mutex<Vec<Excuse>>);
 
@@ -36,7 +36,7 @@ struct Excuse {
 }
 
 impl Excuses {
-    /// Takes in what happens to a fault.
+    /// Opens or closes log ranges for a fault event.
     pub fn note(&self, fault: &Fault, system: &System, folder: &RunFolder) {
         let kind = fault.kind.parse().ok();
         let Some(kind) = kind.filter(|kind: &Kind| kind.may_end_nodes()) else {
@@ -69,7 +69,7 @@ impl Excuses {
         }
     }
 
-    /// The fault under which this place of a log was written: `fault 3 (io-error)`.
+    /// Returns the fault that covers this log offset, such as `fault 3 (io-error)`.
     fn of(&self, log: &Path, offset: u64) -> Option<String> {
         let excuses = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         let covers = |excuse: &&Excuse| {
@@ -85,8 +85,8 @@ fn size(log: &Path) -> u64 {
     std::fs::metadata(log).map_or(0, |facts| facts.len())
 }
 
-/// The last lines that the programs of the node at this place wrote on standard error, or else on standard
-/// output, or the last panic with what follows it; nothing where they wrote nothing, or elsewhere.
+/// Returns the tail or last panic of node `at`'s standard error, or else of its standard output.
+/// Returns `None` if both are empty or missing.
 pub(super) fn last_lines(system: &System, folder: &RunFolder, at: usize) -> Option<String> {
     let node = folder.node_path(&system.place(at).name);
     let mut logs = ["stderr.log", "stdout.log"].into_iter();
@@ -107,7 +107,7 @@ pub(super) fn last_lines(system: &System, folder: &RunFolder, at: usize) -> Opti
     })
 }
 
-/// The last few lines, or the last panic with what follows it, before its stack.
+/// Returns the first few lines of the last panic, or else the last few lines.
 fn last_of<'a>(lines: &'a [&'a str]) -> &'a [&'a str] {
     let is_panic = |line: &&str| line.contains("panic") || line.contains("fatal error");
     let last = lines.len().saturating_sub(LAST_LINES);
@@ -115,10 +115,10 @@ fn last_of<'a>(lines: &'a [&'a str]) -> &'a [&'a str] {
     &lines[from..lines.len().min(from + LAST_LINES)]
 }
 
-/// The logs of a node, each once.
+/// Returns the paths of a node's logs.
 fn files(system: &System, folder: &RunFolder, at: usize) -> BTreeSet<PathBuf> {
     let mut files = BTreeSet::new();
-    // Those that could not be told of have been refused before the nodes were started.
+    // Paths with invalid placeholders were rejected before the nodes started.
     let own = system.own_logs(at).unwrap_or_default();
     files.extend(own.iter().map(|log| system.kept(folder, at, log)));
     let node = folder.node_path(&system.place(at).name);
@@ -126,7 +126,7 @@ fn files(system: &System, folder: &RunFolder, at: usize) -> BTreeSet<PathBuf> {
     files
 }
 
-/// `n1/stderr.log`, below the folder of all nodes.
+/// Returns the path relative to the `nodes` folder, such as `n1/stderr.log`.
 fn shown(folder: &RunFolder, path: &Path) -> String {
     let nodes = folder.path().join("nodes");
     path.strip_prefix(nodes)

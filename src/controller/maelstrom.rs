@@ -1,4 +1,4 @@
-//! Starting a cluster of Maelstrom's protocol: programs on pipes, with our router as their network.
+//! Starts a Maelstrom cluster: programs on pipes, with our router as their network.
 
 use std::ffi::OsString;
 use std::sync::Arc;
@@ -15,7 +15,7 @@ use crate::plan::Plan;
 use crate::reports::progress::say;
 use crate::store::RunFolder;
 
-/// Descriptors that each node and its start take, with room to spare.
+/// A generous bound on the file descriptors needed to start and run one node.
 const DESCRIPTORS_PER_NODE: u64 = 16;
 
 /// Starts every node, and waits until each has answered `init`.
@@ -35,7 +35,7 @@ pub(super) fn start(
     let net = cluster.net().clone();
     let introduced = challenge.introduce(&nodes, options.topology, &mut Client::new(&net));
     introduced.map_err(|why| net.failure().map_or(why, str::to_owned))?;
-    // The first requests may be sent before the conductor gives the exact beginning.
+    // Clients may send requests before the conductor sets the exact start time.
     net.begin(Instant::now());
     let timeout_ms = plan.workload.timeout_ms;
     let clients = move |number: u32| -> Box<dyn workloads::Client> {
@@ -54,8 +54,8 @@ pub(super) fn start(
     })
 }
 
-/// The usual soft limit of 1024 is too low for the pipes of a large cluster. Where it cannot be raised, the start
-/// of a node says so.
+/// Raises the soft descriptor limit, since the usual 1024 is too low for a large cluster's pipes.
+/// If that fails, starting a node reports the error.
 fn allow_descriptors(count: u64) {
     if let Ok((soft, hard)) = getrlimit(Resource::RLIMIT_NOFILE)
         && soft < count

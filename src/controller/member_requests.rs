@@ -1,5 +1,5 @@
-//! Changes of members by the requests of a system's definition, from the controller's host, which
-//! reaches every node whatever is cut.
+//! Changes membership with the requests in a system's definition. They are sent from the
+//! controller's host, which reaches every node during a partition.
 
 use std::time::{Duration, Instant};
 
@@ -12,15 +12,15 @@ use workloads::Pattern;
 use super::probe::Asker;
 use super::system::System;
 
-/// Between two attempts, and two looks at the members.
+/// The pause between attempts, and between polls of the member list.
 const RETRY_PAUSE: Duration = Duration::from_millis(50);
-/// A node that does not answer may keep at most this part of the time from the others.
+/// Divides the time limit, so that an unresponsive node leaves time to ask the others.
 const ATTEMPTS_MIN: u64 = 3;
 
-/// The members of a cluster, as requests change and show them.
+/// Changes and lists a cluster's members by requests.
 pub(super) struct RequestedMembers {
     nodes: Vec<Member>,
-    /// The way to a host from which every node can be reached.
+    /// Enters a network that reaches every node.
     entrance: Entrance,
 }
 
@@ -31,7 +31,7 @@ struct Member {
     is_learner: Option<Pattern>,
     /// Asks this node for the members.
     list: Asker,
-    /// What changes this node's part, asked of each node in order.
+    /// The requests that change this node's role, indexed by the node that receives them.
     changes: Vec<Changes>,
 }
 
@@ -66,7 +66,7 @@ impl Member {
         })
     }
 
-    /// The part that it plays, as an answer to `list` says.
+    /// Returns this node's role according to a `list` response.
     fn part_in(&self, answer: &str) -> Part {
         let found = |pattern: &Pattern| pattern.regex().is_match(answer);
         match (found(&self.is_member), &self.is_learner) {
@@ -78,7 +78,7 @@ impl Member {
 }
 
 impl RequestedMembers {
-    /// Those of this system, by these requests.
+    /// Fills in `requests` for every node of `system`.
     pub fn new(
         requests: &MemberRequests,
         system: &System,
@@ -91,7 +91,7 @@ impl RequestedMembers {
         })
     }
 
-    /// Asks the leader, then the others, until one says that it is done or the time is over.
+    /// Asks the leader, then the other nodes, until one confirms the change or time runs out.
     async fn ask(
         &self,
         node: &Member,
@@ -126,7 +126,7 @@ impl RequestedMembers {
             }
             tokio::time::sleep(RETRY_PAUSE).await;
         }
-        // It may have come about all the same, or may yet.
+        // The change may have taken effect anyway, or may still do so.
         for asked in once {
             if let Ok(answer) = self.nodes[asked].list.ask().await {
                 return Ok(self.report(asked, &answer, Some(why)));
@@ -135,7 +135,8 @@ impl RequestedMembers {
         Err(why)
     }
 
-    /// The members as the node reports them that made the change, once it has learnt of it itself.
+    /// Polls the node that accepted the change until its member list shows it or the deadline
+    /// passes. Returns that list.
     async fn shown(
         &self,
         asked: usize,
@@ -153,7 +154,7 @@ impl RequestedMembers {
         }
     }
 
-    /// What a node's answer to `list` says of every node; `why` nobody is known to have agreed.
+    /// Converts a `list` response to evidence. `why` is the error if no node confirmed the change.
     fn report(&self, asked: usize, answer: &str, why: Option<String>) -> Value {
         let named = |is: fn(Part) -> bool| {
             let nodes = self.nodes.iter().filter(|node| is(node.part_in(answer)));

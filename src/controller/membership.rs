@@ -1,5 +1,5 @@
-//! Changes of members by raft-kv's own interface, from the controller's host, which reaches every
-//! node whatever is cut.
+//! Changes membership through raft-kv's own interface. Requests are sent from the controller's
+//! host, which reaches every node during a partition.
 
 use std::net::SocketAddr;
 use std::sync::Arc;
@@ -12,14 +12,14 @@ use serde_json::json;
 use workloads::clients::Node;
 use workloads::clients::raft_kv::{ChangeAnswer, Members, change_members, members};
 
-/// Between two attempts while there is no leader, or it cannot make the change yet.
+/// The pause between attempts while there is no leader, or it cannot make the change yet.
 const RETRY_PAUSE: Duration = Duration::from_millis(20);
 
 /// The members of a cluster of raft-kv.
 pub struct RaftKvMembers {
     /// The nodes, members or not.
     pub nodes: Arc<[Node]>,
-    /// The way to a host from which all of them can be reached.
+    /// Enters a network that reaches every node.
     pub entrance: Entrance,
 }
 
@@ -55,9 +55,8 @@ impl Membership for RaftKvMembers {
 }
 
 impl RaftKvMembers {
-    /// Asks whoever leads until the cluster has agreed or the time is over. Once the change may
-    /// have been made, it is asked for again only where it makes no difference: the same change
-    /// twice is one.
+    /// Asks the leader until the cluster agrees or time runs out. A retry after an unknown outcome
+    /// is safe because changes are idempotent.
     async fn ask(
         &self,
         change: &serde_json::Value,
@@ -70,7 +69,7 @@ impl RaftKvMembers {
             .iter()
             .position(|node| Some(&*node.name) == leader);
         let mut place = position.unwrap_or(0);
-        // Who took it up, without having agreed with the others as far as known.
+        // The last node that may have accepted the change without confirming agreement.
         let mut taken_up = None;
         loop {
             let left = deadline.saturating_duration_since(Instant::now());
@@ -90,7 +89,7 @@ impl RaftKvMembers {
                     taken_up = Some(place);
                     why
                 }
-                // The leader may be ready in a moment; who does not lead says where to go.
+                // The leader may be ready soon. Other nodes redirect.
                 ChangeAnswer::Refused(why) => why,
             };
             if Instant::now() + RETRY_PAUSE >= deadline && taken_up.is_none() {
@@ -112,7 +111,7 @@ impl RaftKvMembers {
     }
 }
 
-/// The members as this node reports them.
+/// Returns the members as this node reports them.
 async fn report(node: &Node, agreed: bool) -> Result<Value, String> {
     let Members { members, learners } = members(node.address)
         .await

@@ -1,20 +1,20 @@
-//! What the controller, inside the sandbox, tells the command outside it: one JSON object a line
-//! on the controller's standard output.
+//! Messages from the controller in the sandbox to the command outside. They are JSON lines on the
+//! controller's standard output.
 
 use serde::{Deserialize, Serialize};
 
-/// Something worth telling whoever watches a run. Times are milliseconds since the run's start.
+/// An event to show to the user. Times are milliseconds since the run's start.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 #[serde(tag = "notice", rename_all = "kebab-case")]
 pub enum Notice {
-    /// Where the nodes run, and what cannot be done there.
+    /// Where the nodes run, and which faults are unavailable there.
     Sandbox {
-        /// In namespaces, or plain.
+        /// Whether the nodes run in namespaces.
         namespaces: bool,
-        /// On how many hosts beyond this machine the nodes run; 0 for here.
+        /// The number of remote hosts, or 0 for a local run.
         #[serde(default)]
         hosts: u64,
-        /// The image of the containers in which the nodes run, if that is where they do.
+        /// The container image, if the nodes run in containers.
         #[serde(default)]
         image: Option<String>,
         /// The fault kinds that cannot be injected here.
@@ -22,61 +22,61 @@ pub enum Notice {
     },
     /// The cluster serves.
     Ready {
-        /// How long that took from the start of the first node.
+        /// The startup time of the cluster.
         after_ms: u64,
     },
-    /// Where the run stands.
+    /// A progress update.
     Progress(Progress),
-    /// The check beside the run found a violation; told outside the sandbox.
+    /// The online check found a violation. Emitted outside the sandbox.
     Violation {
-        /// Which, in one line.
+        /// A one-line description.
         text: String,
     },
-    /// How far the check beside the run came, in the end; told outside the sandbox.
+    /// The final progress of the online check. Emitted outside the sandbox.
     Online(OnlineProgress),
     /// A fault was injected or healed, or could not be.
     Fault {
-        /// When.
+        /// The time of the event.
         at_ms: u64,
-        /// What happened, in words.
+        /// A description of the event.
         text: String,
     },
-    /// A node ended by itself.
+    /// A node exited unexpectedly.
     NodeExit {
-        /// When.
+        /// The time of the exit.
         at_ms: u64,
-        /// Which.
+        /// The node's name.
         node: String,
-        /// How, and the last lines of its log.
+        /// Its exit status and the last lines of its log.
         text: String,
     },
     /// The next part of the run begins.
     Phase {
-        /// What it is.
+        /// A description of the phase.
         text: String,
     },
     /// The run is over, and the history complete.
     Finished {
-        /// Whether it was ended early, by a signal or at a violation.
+        /// Whether a signal or a violation stopped the run early.
         stopped: bool,
         /// How many events were recorded.
         events: u64,
     },
-    /// The run could not be made, or not to its end.
+    /// The run failed to start or to finish.
     Failed(Failure),
 }
 
-/// Why a run could not be made, or not to its end.
+/// Why a run failed to start or to finish.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Failure {
-    /// Why, and what to do, in words.
+    /// The cause and the remedy.
     pub text: String,
-    /// Whether it is that something asked for, such as a fault by its name, cannot be had here.
+    /// Whether the cause is that a requested feature, such as a named fault, is unavailable.
     pub is_unavailable: bool,
 }
 
 impl Failure {
-    /// Something that was asked for cannot be had here: what, why, and what to do.
+    /// Creates a failure for an unavailable feature. `text` gives its name, cause and remedy.
     pub fn unavailable(text: String) -> Self {
         Failure {
             text,
@@ -105,41 +105,41 @@ pub struct UnavailableFault {
     pub remedy: String,
 }
 
-/// Where a run stands.
+/// A snapshot of a run's progress.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 pub struct Progress {
-    /// Since the run's start.
+    /// The time since the run's start.
     pub at_ms: u64,
     /// Operations that took effect.
     pub ok: u64,
-    /// Operations that certainly did not.
+    /// Operations that definitely did not take effect.
     pub fail: u64,
     /// Operations of unknown outcome.
     pub info: u64,
-    /// Operations completed per second, lately.
+    /// Operations completed per second since the last snapshot.
     pub rate_per_s: u64,
     /// The leader and its term, where one is known.
     pub leader: Option<String>,
-    /// The faults in force.
+    /// The active faults.
     pub faults: Vec<String>,
-    /// How far the check beside the run came; added outside the sandbox.
+    /// The progress of the online check. Added outside the sandbox.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub online: Option<OnlineProgress>,
 }
 
-/// How far the check beside the run came.
+/// The progress of the online check.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct OnlineProgress {
-    /// Everything up to here is decided, but for what is said below.
+    /// The history is decided up to this time, with the exceptions in the fields below.
     pub through_ms: Option<u64>,
-    /// Whether that is longer ago than the oldest operation can have begun.
+    /// Whether that time is earlier than any operation in flight can have begun.
     pub is_behind: bool,
-    /// Keys in violation.
+    /// The number of keys with a violation.
     pub violations: u64,
-    /// Keys given up, to be judged after the run.
+    /// The number of keys deferred to the check after the run.
     pub undecided_keys: u64,
-    /// Why the first of them was.
+    /// Why the first such key was deferred.
     pub undecided_why: Option<String>,
-    /// Why nothing more is checked, if so.
+    /// Why the online check stopped, if it did.
     pub ended: Option<String>,
 }

@@ -1,4 +1,4 @@
-//! Questions to nodes, asked.
+//! Probes nodes by HTTP, TCP or a command.
 
 use std::net::SocketAddr;
 use std::process::Stdio;
@@ -16,12 +16,13 @@ use super::system::System;
 
 /// How long a node is given to answer, in milliseconds.
 const ANSWER_LIMIT_MS: u64 = 300;
-/// The same for a command, which must be started first.
+/// The time limit for a command, which needs time to start.
 const COMMAND_LIMIT_MS: u64 = 2_000;
 /// How much of an answer is read.
 const ANSWER_BYTES_MAX: u64 = 1 << 20;
 
-/// One question to one node, filled in. Asked on a thread in a network that reaches the node.
+/// A probe of one node, with placeholders filled in. Run it on a thread whose network reaches the
+/// node.
 #[derive(Debug, Clone)]
 pub(super) struct Asker {
     question: Question,
@@ -33,17 +34,17 @@ enum Question {
     Http(SocketAddr, HttpProbe, Request),
     Tcp(SocketAddr, String),
     Command(Vec<String>),
-    /// A command that is run where the node is.
+    /// A command that runs in the node's container.
     There(Shell, Vec<String>),
 }
 
 impl Asker {
-    /// The question to the node at this place; in words what of it cannot be filled in.
+    /// Creates a probe of node `at`. Fails if a placeholder cannot be filled in.
     pub fn new(probe: &Probe, system: &System, at: usize) -> Result<Self, String> {
         Asker::about(probe, system, at, &system.scope(at)?)
     }
 
-    /// A question to the node at this place about whatever the placeholders stand for.
+    /// Creates a probe of node `at`, with placeholders filled in from `scope`.
     pub fn about(probe: &Probe, system: &System, at: usize, scope: &Scope) -> Result<Self, String> {
         let address = |port: &str| {
             let port = system.definition.port(port);
@@ -83,12 +84,12 @@ impl Asker {
         Ok(Asker { question, limit_ms })
     }
 
-    /// The same, with so much time for the answer.
+    /// Sets the time limit for the response.
     pub fn within(self, limit_ms: u64) -> Self {
         Asker { limit_ms, ..self }
     }
 
-    /// Asks, on a runtime of its own.
+    /// Runs the probe on a new runtime and blocks until it completes.
     pub fn ask_blocking(&self) -> Result<String, String> {
         let runtime = tokio::runtime::Builder::new_current_thread()
             .enable_all()
@@ -97,7 +98,7 @@ impl Asker {
         runtime.block_on(self.ask())
     }
 
-    /// What the node answers; in words why it does not.
+    /// Runs the probe and returns the response or an error message.
     pub async fn ask(&self) -> Result<String, String> {
         let limit_ms = self.limit_ms;
         let until = Instant::now() + Duration::from_millis(limit_ms);
@@ -142,7 +143,7 @@ async fn exchange(address: SocketAddr, text: &str) -> Result<String, String> {
     Ok(String::from_utf8_lossy(&answer).into_owned())
 }
 
-/// What a command prints that ends with status 0.
+/// Runs a command and returns its standard output. Fails unless it exits with status 0.
 async fn output(words: &[String]) -> Result<String, String> {
     let (program, args) = words.split_first().ok_or("there is no command")?;
     let mut command = Command::new(program);

@@ -1,4 +1,4 @@
-//! The nodes' digests of their states, asked for when nothing changes any more.
+//! Collects the nodes' state digests once the cluster is quiescent.
 
 use std::collections::hash_map::DefaultHasher;
 use std::hash::{Hash, Hasher};
@@ -15,32 +15,31 @@ use crate::units::ms;
 
 /// How long one node may take for its digest, in milliseconds.
 const ANSWER_LIMIT_MS: u64 = 10_000;
-/// How long after one round of questions the next begins, in milliseconds.
+/// The pause between rounds of probes, in milliseconds.
 const AGAIN_MS: u64 = 50;
 /// A longer answer is kept as a hash of it.
 const DIGEST_BYTES_MAX: usize = 100;
 
-/// What the nodes said of their states when they were asked last.
+/// The results of the last round of digest probes.
 #[derive(Debug, Default)]
 pub(super) struct Digests {
     nodes: Vec<(String, Told)>,
-    /// How long the nodes had without changes until they were asked last.
+    /// How long the cluster had been quiescent before that round.
     quiet_ms: u64,
 }
 
-/// What one node said of its state.
+/// The result of one node's digest probe.
 #[derive(Debug, PartialEq, Eq)]
 enum Told {
     Digest(String),
-    /// It answered, but has no digest to tell: asking again does not help.
+    /// The node answered but has no digest. A retry would not help.
     Nothing,
     /// Why there is no digest.
     Failed(String),
 }
 
 impl Digests {
-    /// Asks every node, again and again, until all digests are the same or the time that nodes may
-    /// take to catch up is over.
+    /// Polls every node until all digests agree or the settle time is over.
     pub fn settled(
         replicas: &Replicas,
         system: &System,
@@ -71,14 +70,14 @@ impl Digests {
         }
     }
 
-    /// Whether asking again would tell nothing new: every node that has a digest gave the same.
+    /// Returns whether no probe failed and all digests agree.
     fn are_settled(&self) -> bool {
         let nodes = self.nodes.iter();
         let failed = |(_, told): &(String, Told)| matches!(told, Told::Failed(_));
         !nodes.clone().any(failed) && !self.differ()
     }
 
-    /// Whether two nodes gave different ones.
+    /// Returns whether any two digests differ.
     pub fn differ(&self) -> bool {
         let mut digests = self.nodes.iter().filter_map(|(_, told)| match told {
             Told::Digest(digest) => Some(digest),
@@ -88,13 +87,13 @@ impl Digests {
         digests.any(|digest| Some(digest) != first)
     }
 
-    /// Whether every node has told one, so that it is known which have caught up.
+    /// Returns whether every node reported a digest, so that it is known which have caught up.
     pub fn are_complete(&self) -> bool {
         let mut nodes = self.nodes.iter();
         nodes.all(|(_, told)| matches!(told, Told::Digest(_)))
     }
 
-    /// As the history has them: `{digests: {n1: …}, unasked: {n2: why}, quiet_ms: …}`.
+    /// Returns the history fields: `{digests: {n1: …}, unasked: {n2: why}, quiet_ms: …}`.
     pub fn to_fields(&self) -> Vec<(Value, Value)> {
         let (mut digests, mut unasked) = (Vec::new(), Vec::new());
         for (node, told) in &self.nodes {
@@ -122,7 +121,7 @@ fn ask_all(askers: &[(String, Asker)]) -> Result<Vec<Result<String, String>>, St
     Ok(runtime.block_on(join_all(askers.iter().map(|(_, asker)| asker.ask()))))
 }
 
-/// The digest in a node's answer.
+/// Extracts the digest from a node's response.
 fn digest(replicas: &Replicas, answer: Result<String, String>) -> Told {
     let answer = match answer {
         Ok(answer) if answer.trim().is_empty() => return Told::Nothing,

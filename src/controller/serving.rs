@@ -1,4 +1,4 @@
-//! Whether every node serves again after healing, by what its definition calls ready.
+//! Checks that every node serves again after healing, using the definition's readiness check.
 
 use std::net::{SocketAddr, TcpStream};
 use std::thread;
@@ -12,14 +12,14 @@ const CONNECT_LIMIT: Duration = Duration::from_millis(300);
 /// How often nodes that do not serve yet are asked.
 const LOOK: Duration = Duration::from_millis(50);
 
-/// A node, and how to find out whether it serves.
+/// The readiness check of one node.
 pub(super) struct Served {
     address: SocketAddr,
     asker: Option<Asker>,
 }
 
 impl Served {
-    /// All nodes of a system.
+    /// Returns the checks for all nodes of a system.
     pub fn all(system: &System) -> Result<Vec<Self>, String> {
         let ready = &system.definition.ready;
         let port = system.definition.port(&ready.port);
@@ -33,7 +33,7 @@ impl Served {
         served.collect()
     }
 
-    /// Why the node does not serve, if so.
+    /// Returns the error if the node does not serve.
     fn problem(&self) -> Option<String> {
         let connected = TcpStream::connect_timeout(&self.address, CONNECT_LIMIT);
         let asked = match connected {
@@ -47,8 +47,8 @@ impl Served {
     }
 }
 
-/// Asks the nodes until all serve, or for so long: for each why it does not, if so. On a thread in a network
-/// that reaches them.
+/// Polls the nodes until all serve, `limit_ms` passes or `is_over` is true. Returns each node's
+/// error, if any. Call it on a thread whose network reaches the nodes.
 pub(super) fn await_all(
     nodes: &[Served],
     limit_ms: u64,

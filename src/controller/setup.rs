@@ -1,4 +1,4 @@
-//! What a run needs before it can start: the nodes, the faults that are possible, the history.
+//! Sets up a run: starts the nodes, finds the available faults and opens the history.
 
 use std::fs::File;
 use std::os::linux::net::SocketAddrExt;
@@ -25,17 +25,17 @@ use super::view::{Leader, RoleAsker, Watch};
 use crate::plan::{DiskKind, NetworkPlan, Plan};
 use crate::store::RunFolder;
 
-/// A cluster whose nodes serve, and what it is driven with.
+/// A serving cluster with its workload and clients.
 pub(super) struct Started {
     pub cluster: Driven,
     pub workload: &'static dyn Workload,
     pub clients: Box<dyn Factory>,
-    /// What is wrong with the clients themselves.
+    /// Errors in the clients themselves.
     pub complaints: Complaints,
     /// The definition, filled in. Programs on pipes have none, and no addresses or roles.
     pub system: Option<System>,
     pub nodes: Arc<[Node]>,
-    /// How each node is asked who leads.
+    /// The role probe of each node.
     pub askers: Vec<RoleAsker>,
     /// Held until the run is over.
     pub _subnet: Option<Subnet>,
@@ -44,7 +44,7 @@ pub(super) struct Started {
 /// Loopback addresses that no other run in plain mode uses.
 pub(super) struct Subnet {
     first_bytes: [u8; 3],
-    /// An abstract socket name is shared by all users, and free again however its process ends.
+    /// An abstract socket name is shared by all users, and is released however its process exits.
     _claim: UnixDatagram,
 }
 
@@ -89,7 +89,8 @@ impl Started {
         })
     }
 
-    /// Who leads before anything goes wrong; none where the system has no leaders, or may lack one.
+    /// Waits for the initial leader. Returns `None` if the system is leaderless, or if none appears
+    /// and the definition allows that.
     pub fn first_leader(&self) -> Result<Option<Leader>, String> {
         let definition = self.system.as_ref().map(|system| &system.definition);
         let Some((Some(roles), ready)) = definition.map(|it| (&it.roles, &it.ready)) else {
@@ -110,7 +111,7 @@ impl Started {
     }
 }
 
-/// Lets members be changed, where the system's definition says how.
+/// Enables membership changes if the system's definition supports them.
 fn set_membership(cluster: &mut Driven, system: &System, nodes: &[Node]) -> Result<(), String> {
     let entrance = cluster.control_entrance();
     match &system.definition.members {
@@ -239,14 +240,14 @@ fn start_remote(
     Ok((system, Driven::Remote(Box::new(remote))))
 }
 
-/// A healed cluster always has so long to serve again, unless it is told to be faster.
+/// The minimum of the default recovery limit. An explicit limit may be lower.
 pub(super) const RECOVERY_LIMIT_MIN_MS: u64 = 10_000;
 
-/// The kinds of faults that can be injected here, and those that cannot.
+/// Splits the plan's fault kinds into available and unavailable ones.
 ///
 /// # Errors
-/// When one that was asked for, by its name, by a profile's, or by disks, cannot: nobody shall
-/// believe that it was tried.
+/// Fails if a fault requested by name, by profile or by enabling disk faults is unavailable.
+/// Skipping it would suggest that it had been tested.
 pub(super) fn sort_kinds(
     plan: &Plan,
     target: &dyn Target,
@@ -287,7 +288,7 @@ pub(super) fn sort_kinds(
     }
 }
 
-/// Starts the history, with the times of this clock.
+/// Starts recording the history, with timestamps from `clock`.
 pub(super) fn start_recorder(
     plan: &Plan,
     folder: &RunFolder,
@@ -298,7 +299,7 @@ pub(super) fn start_recorder(
     let path = folder.history_path(encoding);
     let problem = |why: String| format!("failed to record into {}: {why}", path.display());
     let file = File::create(&path).map_err(|error| problem(error.to_string()))?;
-    // What was scheduled and can happen: the assumptions are checked against this.
+    // Assumptions are checked against the kinds that are both scheduled and available.
     let planned = |kind: &&Kind| {
         plan.schedule
             .faults

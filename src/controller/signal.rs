@@ -1,24 +1,24 @@
-//! How far the run has come, as every thread and client sees it.
+//! The run's current phase, shared by all threads and clients.
 
 use std::sync::atomic::{AtomicU8, Ordering};
 use std::sync::{Arc, Condvar, Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
-/// The parts of a run, in order.
+/// The phases of a run, in order.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 #[repr(u8)]
 pub enum Phase {
     /// Clients drive the cluster while faults come and go.
     Drive,
-    /// Faults are being taken back; clients go on.
+    /// Faults are being healed while clients continue.
     Heal,
-    /// Everything is healed; clients go on until the cluster serves again.
+    /// All faults are healed. Clients continue until the cluster serves again.
     Recover,
-    /// Clients end what they have begun, so that nothing changes any more.
+    /// Clients complete their operations in flight, so that the state stops changing.
     Rest,
     /// Clients read every key once more.
     FinalReads,
-    /// Clients end.
+    /// Clients stop.
     Over,
 }
 
@@ -59,15 +59,15 @@ impl Signal {
         PHASES[usize::from(self.0.phase.load(Ordering::Acquire)).min(PHASES.len() - 1)]
     }
 
-    /// Goes on to a later phase; going back is not possible.
+    /// Advances to `phase`. An earlier phase is ignored.
     pub fn advance(&self, phase: Phase) {
-        // Under the lock, so that no waiter misses the change between its look and its wait.
+        // Hold the lock so that no waiter misses a change between its check and its wait.
         let _guard = self.0.lock.lock().unwrap_or_else(PoisonError::into_inner);
         self.0.phase.fetch_max(phase as u8, Ordering::AcqRel);
         self.0.changed.notify_all();
     }
 
-    /// Waits until `deadline`, or until the phase is no longer `phase`; tells whether it still is.
+    /// Waits until `deadline` or until the run leaves `phase`. Returns whether it is still in it.
     pub fn wait_until(&self, deadline: Instant, phase: Phase) -> bool {
         let mut guard = self.0.lock.lock().unwrap_or_else(PoisonError::into_inner);
         while self.phase() == phase {

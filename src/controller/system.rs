@@ -1,4 +1,4 @@
-//! The system under test as one run has it: its definition, filled in for the run's nodes.
+//! The system under test: its definition, filled in for one run's nodes.
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -18,17 +18,17 @@ use crate::plan::{Plan, SystemPlan};
 use crate::programs::{self, Found, Missing};
 use crate::store::RunFolder;
 
-/// How long one command that starts the cluster as a whole may take, in milliseconds.
+/// The time limit for one bootstrap command, in milliseconds.
 const BOOTSTRAP_LIMIT_MS: u64 = 60_000;
 
 /// The system under test.
 pub(super) struct System {
     pub definition: Arc<Definition>,
     pub program: Found,
-    /// Its versions by name, the oldest first, which is `program`; none where there is one.
+    /// The named versions, oldest first. The first is `program`. Empty if the plan names none.
     versions: Vec<(String, Found)>,
     places: Vec<Place>,
-    /// What runs commands about each node, where that is not done on this machine.
+    /// Each node's shell, if commands for it do not run locally.
     shells: Vec<Option<Shell>>,
     plan: SystemPlan,
 }
@@ -68,8 +68,8 @@ impl System {
         })
     }
 
-    /// The same where every node has its place on a host or in a container. Also what the nodes' program is looked for
-    /// by there; nothing for this very executable.
+    /// Creates the system for nodes on hosts or in containers. Also returns the candidate names of
+    /// the nodes' program there. An empty list means this executable.
     pub fn remote(
         plan: &Plan,
         folder: &RunFolder,
@@ -102,7 +102,7 @@ impl System {
         Ok((system, programs))
     }
 
-    /// What runs, for people.
+    /// Describes the system and its program for the user.
     pub fn told(&self) -> String {
         let mut text = self.definition.name.clone();
         let told = |Found { path, version, .. }: &Found| {
@@ -128,7 +128,7 @@ impl System {
         text
     }
 
-    /// What runs as each node.
+    /// Returns the specification of each node.
     pub fn nodes(&self) -> Result<Vec<NodeSpec>, String> {
         let numbers = 0..self.places.len();
         numbers
@@ -168,7 +168,7 @@ impl System {
         })
     }
 
-    /// What runs as the node at this place, by this program, of a version where it has some.
+    /// Returns the commands of node `at` for this program and optional version.
     fn commands(
         &self,
         at: usize,
@@ -197,7 +197,7 @@ impl System {
         self.as_user(commands)
     }
 
-    /// These, run by the user that the definition names.
+    /// Makes local commands run as the user that the definition names.
     fn as_user(&self, mut commands: Vec<NodeCommand>) -> Result<Vec<NodeCommand>, String> {
         if let Some(user) = &self.definition.node.user
             && self.plan.is_here()
@@ -209,7 +209,7 @@ impl System {
         Ok(commands)
     }
 
-    /// What runs as each node from its second start on, where that is not what runs at its first.
+    /// Returns each node's restart commands, if they differ from those of its first start.
     pub fn restarts(&self) -> Result<BTreeMap<Name, Vec<NodeCommand>>, String> {
         if self.definition.node.args_of_new_cluster.is_empty() {
             return Ok(BTreeMap::new());
@@ -234,7 +234,7 @@ impl System {
         self.places.iter().enumerate().map(of_node).collect()
     }
 
-    /// What runs as each node in each version, the oldest first; nothing where there is one.
+    /// Returns each node's commands per version, oldest first. Empty if the plan names no versions.
     pub fn versions(&self) -> Result<Vec<VersionSpec>, String> {
         let versions = self.versions.iter().map(|(name, program)| {
             let commands = self.places.iter().enumerate().map(|(at, place)| {
@@ -250,7 +250,7 @@ impl System {
         versions.collect()
     }
 
-    /// Those of these commands that are for the node at this place.
+    /// Returns the commands of the steps that apply to node `at`.
     fn steps(&self, steps: &[Step], at: usize) -> Result<Vec<NodeCommand>, String> {
         let scope = self.scope(at)?;
         let steps = steps.iter().filter(|step| step.on.has(at));
@@ -261,7 +261,7 @@ impl System {
             let mut command = NodeCommand::own(args.iter().map(Into::into));
             command.program = match self.plan.is_here() {
                 true => self.program_named(program),
-                // It is looked for where the node runs.
+                // The agent looks up the program.
                 false => Scope::of_folder(self.plan.here()).fill(program)?.into(),
             };
             Ok(command)
@@ -285,7 +285,7 @@ impl System {
         Ok(())
     }
 
-    /// The files that the definition gives the node at this place, and what is in them.
+    /// Returns the path and content of each file that the definition gives node `at`.
     fn files(&self, at: usize) -> Result<Vec<(PathBuf, String)>, String> {
         let scope = self.scope(at)?;
         let files = self.definition.files.iter().filter(|file| file.on.has(at));
@@ -293,7 +293,7 @@ impl System {
         files.collect()
     }
 
-    /// What runs as each node on its host or in its container.
+    /// Returns the specification of each node on a host or in a container.
     pub fn remote_nodes(&self, folder: &RunFolder) -> Result<Vec<RemoteNode>, String> {
         let nodes = self.nodes()?.into_iter().enumerate().map(|(at, spec)| {
             let here = folder.node_path(&spec.name);
@@ -311,14 +311,14 @@ impl System {
         nodes.collect()
     }
 
-    /// The logs that the node at this place writes besides its standard streams, where it writes them.
+    /// Returns node `at`'s logs other than its standard streams, as paths on its host.
     pub fn own_logs(&self, at: usize) -> Result<Vec<PathBuf>, String> {
         let scope = self.scope(at)?;
         let files = self.definition.logs.files.iter();
         files.map(|file| Ok(scope.fill(file)?.into())).collect()
     }
 
-    /// Where a log of the node at this place is on this machine.
+    /// Returns the local path of one of node `at`'s logs.
     pub fn kept(&self, folder: &RunFolder, at: usize, log: &Path) -> PathBuf {
         if self.plan.is_here() {
             return log.to_owned();
@@ -329,7 +329,7 @@ impl System {
         folder.node_path(&place.name).join(below)
     }
 
-    /// Runs what the definition runs once, on a thread in a network that reaches every node.
+    /// Runs the bootstrap commands. Call it on a thread whose network reaches every node.
     pub fn bootstrap(&self) -> Result<(), String> {
         for words in &self.definition.start.bootstrap {
             let asker = Asker::new(&Probe::Command(words.clone()), self, 0)?;
@@ -339,7 +339,7 @@ impl System {
         Ok(())
     }
 
-    /// Where clients reach the nodes.
+    /// Returns the nodes with their client addresses.
     pub fn client_nodes(&self) -> Arc<[Node]> {
         let port = self.definition.client_port();
         let nodes = self.places.iter().map(|place| Node {
@@ -349,7 +349,7 @@ impl System {
         nodes.collect()
     }
 
-    /// What makes the clients, and where they add what is wrong with themselves.
+    /// Returns the client factory and the list in which clients report their own errors.
     pub fn clients(
         &self,
         plan: &Plan,
@@ -386,7 +386,7 @@ impl System {
         Ok((factory, complaints))
     }
 
-    /// The client's options, with the definition's folder where a program's command names it.
+    /// Returns the client's options, with placeholders filled in for a client program.
     fn client(&self) -> Result<ClientOptions, String> {
         let mut client = self.plan.client().map_err(|error| error.to_string())?;
         if let ClientOptions::Program(options) = &mut client {
@@ -402,7 +402,7 @@ impl System {
         Ok(client)
     }
 
-    /// How each node is asked who leads; none where the system has no leaders.
+    /// Returns each node's role probe. Empty for a leaderless system.
     pub fn role_askers(&self) -> Result<Vec<RoleAsker>, String> {
         let Some(roles) = &self.definition.roles else {
             return Ok(Vec::new());
@@ -423,22 +423,22 @@ impl System {
             .collect()
     }
 
-    /// How many nodes there are.
+    /// Returns the number of nodes.
     pub fn nodes_count(&self) -> usize {
         self.places.len()
     }
 
-    /// A node's place.
+    /// Returns the name, address and folders of node `at`.
     pub fn place(&self, at: usize) -> &Place {
         &self.places[at]
     }
 
-    /// What runs commands about the node at this place; none where this machine does.
+    /// Returns the shell of node `at`, or `None` if commands for it run locally.
     pub fn shell(&self, at: usize) -> Option<&Shell> {
         self.shells.get(at)?.as_ref()
     }
 
-    /// What placeholders stand for, for the node at this place.
+    /// Returns the placeholder values for node `at`.
     pub fn scope(&self, at: usize) -> Result<Scope, String> {
         let scope = self.layout().scope(at)?;
         Ok(match self.program_folder() {
@@ -447,8 +447,8 @@ impl System {
         })
     }
 
-    /// The folder of the nodes' program: what comes with it is there. On hosts and in containers it is that of
-    /// the first candidate that has one; none where programs are only named.
+    /// Returns the folder of the nodes' program, which also holds its companion tools. For remote
+    /// nodes, this is the folder of the first candidate that has one. Bare names give `None`.
     fn program_folder(&self) -> Option<PathBuf> {
         let found = self.program.path.iter().chain(&self.plan.binary);
         let candidates = self.definition.program.candidates.iter().map(Path::new);
@@ -459,7 +459,7 @@ impl System {
         })
     }
 
-    /// A program that the definition names, as it is to be started.
+    /// Resolves a program name from the definition to the path to execute.
     pub fn program_named(&self, name: &str) -> PathBuf {
         let here = self.plan.here();
         programs::first_of(&[name.to_owned()], here).unwrap_or_else(|| name.into())
@@ -482,7 +482,7 @@ impl System {
     }
 }
 
-/// The number of a user that is given by name or number.
+/// Resolves a user name or number to a UID.
 fn user_number(user: &str) -> Result<u32, String> {
     if let Ok(number) = user.parse() {
         return Ok(number);

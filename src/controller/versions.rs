@@ -1,4 +1,4 @@
-//! Which version of its program each node runs: told to the history at every change.
+//! Tracks the program version of each node and records every change in the history.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -9,7 +9,7 @@ use histories::{Recorder, Value};
 
 use crate::versions::VERSION;
 
-/// The versions that the nodes run; none where there is one.
+/// The versions that the nodes run. Empty if the plan names none.
 #[derive(Clone, Default)]
 pub(super) struct Versions(Arc<Mutex<State>>);
 
@@ -18,11 +18,11 @@ struct State {
     /// Their names, the oldest first.
     names: Vec<String>,
     nodes: BTreeMap<Name, Runs>,
-    /// Once there is a history.
+    /// Set once the history exists.
     recorder: Option<Arc<Recorder>>,
 }
 
-/// What a node runs, as a place among the names.
+/// A node's version, as an index into the names.
 #[derive(Clone, Copy, Default)]
 struct Runs {
     version: usize,
@@ -31,7 +31,7 @@ struct Runs {
 }
 
 impl Versions {
-    /// The nodes run the first of these. Returns what is to be told of every start.
+    /// Sets every node to the first version. Returns the callback for node starts.
     pub fn begin(&self, versions: &[VersionSpec]) -> StartCallback {
         let mut state = self.lock();
         state.names = versions.iter().map(|one| one.name.clone()).collect();
@@ -42,7 +42,7 @@ impl Versions {
         Arc::new(move |node, version| versions.note(node, version))
     }
 
-    /// From now on there is a history; it begins with what every node runs.
+    /// Starts recording, beginning with every node's current version.
     pub fn record_from_now(&self, recorder: Arc<Recorder>) {
         let mut state = self.lock();
         for (node, runs) in &state.nodes {
@@ -72,7 +72,7 @@ impl Versions {
         }
     }
 
-    /// What a node runs, for a sentence about it; nothing where there is one version.
+    /// Describes a node's version for a message. Returns `None` if the plan names no versions.
     pub fn told_of(&self, node: &str) -> Option<String> {
         let state = self.lock();
         let runs = state.nodes.get(node)?;
@@ -84,7 +84,7 @@ impl Versions {
     }
 
     fn lock(&self) -> MutexGuard<'_, State> {
-        // Each change is one move.
+        // Poisoning is harmless: each change is a single assignment.
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
@@ -94,6 +94,6 @@ fn record(recorder: &Recorder, node: &Name, version: &str) {
         ("node".into(), Value::Text(node.clone())),
         ("version".into(), version.into()),
     ];
-    // A history that cannot be written ends the run by way of the clients.
+    // If the history cannot be written, the clients stop the run.
     let _ = recorder.note(VERSION, Value::Map(value));
 }

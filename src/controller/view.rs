@@ -1,4 +1,4 @@
-//! The controller's own view of the cluster: who leads, as the nodes themselves say.
+//! Tracks the cluster's leader from the roles that the nodes report.
 
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
@@ -11,41 +11,42 @@ use super::signal::{Phase, Signal};
 
 /// How often every node is asked.
 const POLL_MS: u64 = 100;
-/// Scenarios act on a new leader at once: they look so many times in an election timeout, but no more often than this.
+/// Scenarios must react quickly to a new leader, so they poll this many times per election timeout,
+/// at least `POLL_MS_MIN` apart.
 const POLLS_PER_ELECTION: u64 = 8;
 const POLL_MS_MIN: u64 = 20;
-/// A leader that does not say so any more counts as one for so long: an answer may be late, and an election
-/// takes its time.
+/// How long a node still counts as leader after its last claim. Responses can be late, and
+/// elections take time.
 const LEADERLESS_AFTER: Duration = Duration::from_secs(1);
-/// For so many looks a node must say that it leads in a term that is not new, before it is believed.
+/// How many polls a claim to lead must last to be accepted if its term is not new.
 const LOOKS_TO_BELIEVE: u64 = 5;
-/// How often it is told how far a node's log is committed.
+/// The minimum interval between reports that only a node's commit index changed.
 const COMMIT_TOLD_EVERY: Duration = Duration::from_secs(1);
 
-/// What a node says of itself, or why it does not answer.
+/// The role that a node reports, or why it does not answer.
 pub(super) type Answer = Result<Standing, String>;
 
-/// Who leads, as far as known.
+/// The controller's knowledge of the leader.
 #[derive(Debug, Clone, Default)]
 pub struct View(Arc<Mutex<Seen>>);
 
 #[derive(Debug, Default)]
 struct Seen {
-    /// Who leads now.
+    /// The current leader.
     leader: Option<Leader>,
-    /// Who led last, by now or before.
+    /// The most recent leader, kept while there is none.
     newest: Option<Leader>,
-    /// When a node last said so.
+    /// When a leader was last seen.
     led: Option<Instant>,
-    /// How often a newer leader was seen.
+    /// The number of leader changes.
     changes: u64,
-    /// How many nodes said at once, when they were last asked, that they lead.
+    /// How many nodes claimed to lead in the last poll.
     leading: u64,
-    /// Whether all answered then, and agreed on one leader.
+    /// Whether all nodes answered the last poll and agreed on one leader.
     all_follow: bool,
-    /// How often the nodes were asked.
+    /// The number of polls so far.
     looks: u64,
-    /// Since which look each node says that it leads; 0 for one that does not.
+    /// For each node, the poll since which it has claimed to lead, or 0 if it does not.
     claims: Vec<u64>,
 }
 
@@ -68,7 +69,7 @@ impl std::fmt::Display for Leader {
 }
 
 impl View {
-    /// A view in which this node leads, or none is known to.
+    /// Creates a view with this initial leader.
     pub fn of(leader: Option<Leader>) -> Self {
         View(Arc::new(Mutex::new(Seen {
             newest: leader.clone(),
@@ -78,18 +79,18 @@ impl View {
         })))
     }
 
-    /// Who leads now; none while no node says that it does.
+    /// Returns the current leader, if one is known.
     pub fn leader(&self) -> Option<Leader> {
         self.seen().leader.clone()
     }
 
-    /// How often a newer leader was seen since the view was made.
+    /// Returns the number of leader changes since the view was created.
     pub fn changes(&self) -> u64 {
         self.seen().changes
     }
 
-    /// How many nodes said that they lead, when all were last asked: more than one where a leader
-    /// does not know yet that it was deposed, or two were elected.
+    /// Returns how many nodes claimed to lead in the last poll. There are several if a deposed
+    /// leader has not noticed yet, or if two were elected.
     pub fn leading(&self) -> u64 {
         self.seen().leading
     }
@@ -105,7 +106,7 @@ impl View {
 }
 
 impl Seen {
-    /// Takes in what the nodes answered; tells whether another node leads now, or none.
+    /// Applies the answers of one poll. Returns whether the leader changed or was lost.
     fn take_in(&mut self, nodes: &[Node], answers: &[Answer], now: Instant) -> bool {
         self.looks += 1;
         self.claims.resize(nodes.len(), 0);
@@ -113,7 +114,7 @@ impl Seen {
             match answer {
                 Ok(standing) if !standing.leads => *claim = 0,
                 Ok(_) if *claim == 0 => *claim = self.looks,
-                // One that does not answer may lead all the same.
+                // An unresponsive node may still lead.
                 _ => {}
             }
         }
@@ -137,9 +138,8 @@ impl Seen {
         std::mem::replace(&mut self.leader, leader.clone()) != leader
     }
 
-    /// Of the nodes that say they lead, the one of the highest term; among equals, or without terms, the
-    /// one that has said so for the shortest time, since the others may not know better yet. None where
-    /// that one is known to be out of date.
+    /// Returns the claimant with the highest term, unless it is known to be stale. With equal or no
+    /// terms, the most recent claim wins, since older claimants may have been deposed.
     fn newest_leader(&self, nodes: &[Node], answers: &[Answer]) -> Option<Leader> {
         let named = nodes.iter().zip(answers).zip(&self.claims);
         let leading = named.filter_map(|((node, answer), claim)| {
@@ -173,19 +173,19 @@ impl Seen {
     }
 }
 
-/// What is new, as the nodes say.
+/// A change found by polling the nodes.
 pub(super) enum News<'a> {
-    /// Another node leads, or none.
+    /// The leader changed or was lost.
     Leader(Option<&'a Leader>),
-    /// A node says something new of itself, or does not answer any more.
+    /// A node's answer changed, or it stopped answering.
     Role(&'a Node, &'a Answer),
 }
 
-/// What was told last of each node.
+/// The last reported answer of each node, with its time.
 struct Told(Vec<Option<(Answer, Instant)>>);
 
 impl Told {
-    /// Whether this answer of a node says anything new; then it counts as told.
+    /// Returns whether this answer should be reported, and if so remembers it.
     fn is_news(&mut self, at: usize, answer: &Answer, now: Instant) -> bool {
         let told = &mut self.0[at];
         let is_news = match (&*told, answer) {
@@ -207,26 +207,25 @@ impl Told {
     }
 }
 
-/// The nodes, and how each is asked who leads.
+/// The nodes and their role probes.
 pub struct Watch<'a> {
     /// The nodes.
     pub nodes: &'a [Node],
-    /// How each is asked.
+    /// The role probe of each node.
     pub(super) askers: &'a [RoleAsker],
 }
 
-/// How one node is asked who leads.
+/// The role probe of one node.
 #[derive(Debug, Clone)]
 pub(super) struct RoleAsker {
-    /// The question.
+    /// The request.
     pub asker: Asker,
-    /// What the answer says.
+    /// How to interpret the response.
     pub roles: Roles,
 }
 
 impl Watch<'_> {
-    /// Asks every node again and again, on the calling thread, until the run is over; `tell` hears of
-    /// everything new.
+    /// Polls every node on the calling thread until the run is over. Calls `tell` for each change.
     pub(super) fn watch(
         &self,
         view: &View,
@@ -257,11 +256,10 @@ impl Watch<'_> {
         }
     }
 
-    /// Waits until a node leads whom a majority follows. Called before the run starts, where
-    /// everything is quiet.
+    /// Waits for a leader that a majority follows. Called before clients and faults start.
     ///
     /// # Errors
-    /// What each node says, when that does not come about within the limit.
+    /// Fails with each node's answer if there is no such leader within the limit.
     pub fn await_leader(&self, limit_ms: u64) -> Result<Leader, String> {
         let runtime = runtime()?;
         let deadline = Instant::now() + Duration::from_millis(limit_ms);
@@ -298,7 +296,7 @@ impl Watch<'_> {
         futures_util::future::join_all(asked).await
     }
 
-    /// Whether a majority of the nodes says of the leader what it says of itself.
+    /// Returns whether a majority reports the same leader and term as the leader itself.
     fn is_followed(&self, leader: &Leader, answers: &[Answer]) -> bool {
         if self.askers.iter().all(|one| one.roles.follows.is_none()) {
             return true;
@@ -315,7 +313,7 @@ impl Watch<'_> {
     }
 }
 
-/// What a node says of itself, for people.
+/// Describes a node's answer for the user.
 fn told(answer: &Answer) -> String {
     match answer {
         Err(why) => format!("does not answer ({why})"),
@@ -349,8 +347,8 @@ fn runtime() -> Result<tokio::runtime::Runtime, String> {
 mod tests {
     use super::*;
 
-    /// What nodes said look by look, 100 ms apart: `n1` leads where its term has a star, is silent for
-    /// `-`; and who led after each look.
+    /// Checks polls 100 ms apart. Each has the nodes' terms and the expected leader. `*` marks a
+    /// claim to lead, and `-` a silent node.
     fn check(looks: &[(&str, &str)]) {
         let (mut seen, begun) = (Seen::default(), Instant::now());
         for (number, (said, expected)) in looks.iter().enumerate() {
@@ -383,7 +381,7 @@ mod tests {
     fn a_newer_term_has_the_newer_leader() {
         check(&[
             ("4* 4 4", "n1 (term 4)"),
-            // Cut off, n1 does not know better.
+            // n1 is partitioned and does not know that it was deposed.
             ("4* 5* 5", "n2 (term 5)"),
             ("4* - 5", "n2 (term 5)"),
             ("5 5* 5", "n2 (term 5)"),

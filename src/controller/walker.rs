@@ -1,4 +1,4 @@
-//! The walker: takes the schedule's faults through their lives, when their time has come.
+//! The walker injects and heals the schedule's faults when they are due.
 
 use std::time::{Duration, Instant};
 
@@ -8,16 +8,16 @@ use histories::{Fault, FaultPhase, Value};
 use super::signal::{Phase, Signal};
 use crate::units::ms;
 
-/// How often a fault that could not be taken back is tried again at the end.
+/// The maximum number of attempts to heal a fault at the end of a run.
 const HEAL_ATTEMPTS_MAX: u32 = 3;
-/// How often is looked whether something that a fault waits for has come.
+/// The polling interval for the conditions that faults wait for.
 const LOOK_MS: u64 = 5;
 
-/// What the walker needs to know and to tell.
+/// The walker's inputs and callbacks.
 pub struct Walk<'a> {
     /// The faults.
     pub schedule: &'a Schedule,
-    /// The kinds that can be injected here; faults of others are passed over.
+    /// The kinds that can be injected here. Other faults are skipped.
     pub available: &'a [Kind],
     /// The cluster.
     pub target: &'a dyn Target,
@@ -27,16 +27,16 @@ pub struct Walk<'a> {
     pub signal: &'a Signal,
     /// The leader at this moment, as far as known.
     pub leader: &'a dyn Fn() -> Option<String>,
-    /// What has been seen so far of leaders and operations; the walker adds the faults itself.
+    /// Returns the leaders and operations observed so far. The walker adds the faults.
     pub observed: &'a dyn Fn() -> Observed,
     /// Whether every node answers and all agree on one leader.
     pub all_follow: &'a dyn Fn() -> bool,
-    /// Records what happened.
+    /// Records a fault event.
     pub record: &'a dyn Fn(Fault),
 }
 
-/// Walks the schedule until it ends or the run leaves its first phase. What is in force then stays
-/// in force, for [`heal`]. Returns an error event for each fault whose conditions never came.
+/// Walks the schedule until it ends or the run leaves its first phase. Active faults are left for
+/// [`heal`]. Returns an error event for each fault whose conditions were never met.
 pub fn walk(walk: &Walk<'_>, injector: &mut Injector) -> Vec<Fault> {
     let mut agenda = Agenda::new(walk.schedule, walk.available);
     let mut faults_seen = Observed::default();
@@ -92,7 +92,7 @@ pub fn walk(walk: &Walk<'_>, injector: &mut Injector) -> Vec<Fault> {
         .collect()
 }
 
-/// Takes a fault through its beginning; tells whether it was injected.
+/// Begins and injects a fault. Returns whether it was injected.
 fn inject(walk: &Walk<'_>, injector: &mut Injector, planned: &Planned) -> bool {
     let leader = (walk.leader)();
     let begun = injector.begin(planned, leader.as_deref());
@@ -122,7 +122,7 @@ fn never_begun(planned: &Planned, condition: &str) -> Fault {
     }
 }
 
-/// Takes back everything still in force; tells whether all of it could be.
+/// Heals all active faults. Returns whether that succeeded.
 pub fn heal(injector: &mut Injector, target: &dyn Target, record: &dyn Fn(Fault)) -> bool {
     for _ in 0..HEAL_ATTEMPTS_MAX {
         injector.heal_all(target).into_iter().for_each(record);
@@ -133,7 +133,7 @@ pub fn heal(injector: &mut Injector, target: &dyn Target, record: &dyn Fn(Fault)
     false
 }
 
-/// A fault event in words, for whoever watches.
+/// Describes a fault event for the user.
 pub fn describe(fault: &Fault) -> String {
     let what = match fault.phase {
         FaultPhase::Begin => "begin",

@@ -1,15 +1,15 @@
-//! The watchdog of a run in a sandbox: it notices a controller that stands still, or never comes to its end.
+//! Detects a sandboxed controller that hangs or never finishes.
 
 use std::time::Duration;
 
 use crate::plan::Plan;
 
-/// How often the controller gives a sign of life, and the watchdog looks.
+/// The interval of the controller's heartbeats and the watchdog's checks.
 pub(super) const PULSE: Duration = Duration::from_secs(1);
 const SILENCE_MAX: Duration = Duration::from_secs(20);
-/// For what has no limit in the plan: preparing nodes, healing, final reads.
+/// The allowance for steps with no limit in the plan: preparing nodes, healing and final reads.
 const GRACE_MS: u64 = 300_000;
-/// On a dead cluster every wait of a scenario takes its limit.
+/// Multiplies the duration of scenarios, because on a dead cluster each of their waits times out.
 const SCENARIO_STRETCH: u64 = 20;
 
 #[derive(Debug)]
@@ -20,7 +20,7 @@ pub(super) struct Watchdog {
 }
 
 impl Watchdog {
-    /// For a run that may use up every limit of its plan.
+    /// Creates a watchdog that lets the run use up every limit in its plan.
     pub fn new(plan: &Plan) -> Self {
         let stretch = if plan.scenes().is_empty() {
             1
@@ -60,9 +60,9 @@ impl Watchdog {
         }
     }
 
-    /// Takes in one wait for the controller; says why the run must be killed, if it must.
+    /// Accounts for one wait for the controller. Returns the reason if the run must be killed.
     pub fn waited(&mut self, time: Duration, has_heard: bool) -> Option<String> {
-        // A longer wait means that this process stood still too, as after Ctrl-Z.
+        // A longer wait means that this process was suspended too, as after Ctrl-Z.
         let time = time.min(PULSE);
         self.age += time;
         self.silence = if has_heard {

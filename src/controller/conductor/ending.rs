@@ -1,4 +1,4 @@
-//! The end of a run: faults are taken back, the cluster serves again, and every node is read.
+//! The end of a run: heals the faults, waits for recovery and reads from every node.
 
 use std::path::Path;
 use std::sync::mpsc;
@@ -21,19 +21,19 @@ use crate::judge::of_maelstrom::SETTLED;
 use crate::judge::{NODES, RECOVERY, REPLICAS};
 use crate::units::{amount, ms};
 
-/// A cluster may take so many times as long to recover as it took to start.
+/// The default recovery limit, as a multiple of the cluster's startup time.
 const RECOVERY_PER_START: u64 = 3;
-/// How long the reads of every key at the end may take.
+/// The time limit for the final reads of all keys.
 const FINAL_READS_LIMIT_MS: u64 = 20_000;
-/// How long keys are read through every node besides.
+/// The time limit for the extra reads through every node.
 const REPLICA_READS_LIMIT_MS: u64 = 800;
-/// The same where the nodes' states differ and a key that shows it is wanted.
+/// The limit for those reads if the digests differ, to find a key that shows the difference.
 const DIFFERENCE_LIMIT_MS: u64 = 5_000;
-/// How often the conductor looks whether the clients are done.
+/// The polling interval while waiting for the clients.
 const CLIENTS_LOOK_MS: u64 = 5;
 
 impl Run<'_> {
-    /// Takes back every fault, and starts again what ended by itself.
+    /// Heals every fault and restarts the nodes that exited.
     pub(super) fn heal(&self, injector: &mut Injector) -> Result<(), String> {
         self.phase("healing");
         let target = self.cluster.target();
@@ -55,7 +55,8 @@ impl Run<'_> {
         }
     }
 
-    /// Within how long the cluster must serve again: as typed, else as its definition says, else by its start.
+    /// Returns the recovery limit: the user's, else the definition's, else one derived from the
+    /// startup time.
     fn recovery_limit_ms(&self) -> u64 {
         let by_start = RECOVERY_LIMIT_MIN_MS.max(self.start_took_ms * RECOVERY_PER_START);
         match self.plan.faults.recovery_limit_ms {
@@ -67,8 +68,8 @@ impl Run<'_> {
         }
     }
 
-    /// Waits until an update that began after healing takes effect, and records how long it took; tells
-    /// whether one did, and nothing where the clients are broken.
+    /// Waits until an update invoked after healing succeeds, and records the delay. Returns whether
+    /// one succeeded within the limit, or `None` if the run is broken.
     pub(super) fn await_recovery(&self, recoveries: &mpsc::Receiver<()>) -> Option<bool> {
         let limit_ms = self.recovery_limit_ms();
         let healed = Instant::now();
@@ -78,7 +79,7 @@ impl Run<'_> {
             let look = left.min(Duration::from_millis(LOOK_MS));
             match recoveries.recv_timeout(look) {
                 Ok(()) => break true,
-                // Clients that are broken do not see whether the cluster serves.
+                // Broken clients cannot observe a recovery.
                 Err(_) if self.is_broken() => return None,
                 Err(mpsc::RecvTimeoutError::Timeout) if look < left => {}
                 Err(_) => break false,
@@ -94,7 +95,7 @@ impl Run<'_> {
             ("limit_ms".into(), Value::Int(limit_ms.cast_signed())),
             ("took_ms".into(), took),
         ];
-        // Maelstrom asks for no recovery.
+        // Maelstrom does not require recovery.
         if self.plan.maelstrom.is_some() && self.plan.faults.recovery_limit_ms == 0 {
             fields.push(("decides".into(), false.into()));
         }
@@ -107,8 +108,8 @@ impl Run<'_> {
         Some(came)
     }
 
-    /// Waits until every node serves, and records which do not, with the end of their logs: one update shows
-    /// only that a majority does. Where not even that came, the logs of all are of interest.
+    /// Waits until every node serves, since one update shows only that a majority does. Records the
+    /// nodes that do not, with their log tails. If no update succeeded, records all log tails.
     pub(super) fn await_nodes(&self, has_recovered: bool) -> Result<(), String> {
         let Some(system) = self.system else {
             return Ok(());
@@ -140,13 +141,13 @@ impl Run<'_> {
             ("logs".into(), Value::Map(logs)),
             ("without_data".into(), Value::List(without_data)),
         ]);
-        // A history that cannot be written ends the run by way of the clients.
+        // If the history cannot be written, the clients stop the run.
         let _ = self.recorder.note(NODES, value);
         Ok(())
     }
 
-    /// Lets the clients rest, compares the nodes' digests, and reads every key once more; then
-    /// through every node, the keys most in doubt first, while time is left.
+    /// Quiesces the clients, compares the nodes' digests and reads every key once more. While time
+    /// remains, reads the keys through every node, starting with those most likely to differ.
     pub(super) fn read_finally(
         &self,
         driving: &Drive,
@@ -191,7 +192,7 @@ impl Run<'_> {
             return Ok(());
         }
         driving.doubts.sort(&mut reads);
-        // The own state of a node without a digest may rightly be an older one.
+        // A node without a digest may legitimately lag, so stale reads need all digests.
         let kinds = match digests.as_ref().is_some_and(Digests::are_complete) {
             true => &[true, false][..],
             false => &[false],
@@ -214,8 +215,8 @@ impl Run<'_> {
         Ok(())
     }
 
-    /// The nodes' digests of their states, once they are equal or had their time to become so; none
-    /// where the definition knows no digest.
+    /// Returns the nodes' state digests once they agree or the settle time is over. Returns `None`
+    /// if the definition has no digest probe.
     fn compare_digests(&self) -> Result<Option<Digests>, String> {
         let Some((system, Some(replicas))) = self.system.map(|it| (it, &it.definition.replicas))
         else {
@@ -226,7 +227,7 @@ impl Run<'_> {
         Digests::settled(replicas, system, &entrance).map(Some)
     }
 
-    /// Records that nothing changes from now on, and what the nodes said of their states.
+    /// Records that the cluster is quiescent, along with the digests.
     fn note_rest(&self, keys: usize, digests: Option<&Digests>) {
         let nodes = self.nodes.iter().map(|node| Value::Text(node.name.clone()));
         let mut fields = vec![
@@ -234,13 +235,13 @@ impl Run<'_> {
             ("nodes".into(), Value::List(nodes.collect())),
         ];
         fields.extend(digests.into_iter().flat_map(Digests::to_fields));
-        // A history that cannot be written ends the run by way of the clients.
+        // If the history cannot be written, the clients stop the run.
         let _ = self.recorder.note(REPLICAS, Value::Map(fields));
     }
 }
 
-/// Whether there is a file with anything in it below a node's folder, besides what it printed, or it cannot
-/// be told.
+/// Returns whether `folder` contains a non-empty file other than the standard stream logs. Returns
+/// `true` if it cannot be read.
 fn holds_data(folder: &Path) -> bool {
     let Ok(entries) = std::fs::read_dir(folder) else {
         return true;

@@ -1,4 +1,4 @@
-//! What the conductor adds to the history besides faults: the disks, what transactions must be, and who leads.
+//! History notes that the conductor records, such as the disk kind, consistency models and roles.
 
 use std::time::UNIX_EPOCH;
 
@@ -14,9 +14,9 @@ use crate::plan::DiskKind;
 use crate::roles::{LEADER, ROLE};
 
 impl Run<'_> {
-    /// Records what is known before the first operation.
+    /// Records the notes that precede the first operation.
     pub(super) fn note_beginning(&self, leader: Option<&Leader>) -> Result<(), String> {
-        // A history that cannot be written ends the run by way of the clients.
+        // If the history cannot be written, the clients stop the run.
         if self.plan.disk_faults && self.cluster.target().disks().is_ok() {
             let kind = match self.plan.disk {
                 DiskKind::Strict => "strict",
@@ -40,7 +40,7 @@ impl Run<'_> {
         }
     }
 
-    /// Records how many messages there were, what disturbed the run, and why it was cut short.
+    /// Records message counts, the capture's time origin, disturbances and any loss of the cluster.
     pub(super) fn note_end(&self) {
         if let Some(cluster) = self.cluster.piped() {
             let operations = self.tally.counts().iter().sum();
@@ -66,7 +66,8 @@ impl Run<'_> {
         }
     }
 
-    /// Records the SQL of transactions, and what they must be: as typed, else as the system promises.
+    /// Records the transactions' SQL and consistency models: the user's, else those that the system
+    /// promises.
     fn note_transactions(&self) -> Result<(), String> {
         let client = self.plan.system.client();
         let client = client.map_err(|error| error.to_string())?;
@@ -105,7 +106,7 @@ impl Run<'_> {
         self.recorder.note(LEADER, Value::Map(value)).map(drop)
     }
 
-    /// Records what a node says of its part in the cluster, or why it does not answer.
+    /// Records the role that a node reports, or why it does not answer.
     pub(super) fn note_role(&self, node: &Node, answer: &Answer) -> Result<(), RecordError> {
         let mut value = vec![("node".into(), Value::Text(node.name.clone()))];
         match answer {
@@ -125,7 +126,7 @@ impl Run<'_> {
     }
 }
 
-/// A field of an event, where the number is known.
+/// Returns an event field if the number is known.
 fn number(name: &str, number: Option<u64>) -> Option<(Value, Value)> {
     let number = i64::try_from(number?).unwrap_or(i64::MAX);
     Some((name.into(), number.into()))

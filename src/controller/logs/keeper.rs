@@ -22,23 +22,23 @@ use crate::log_times;
 use crate::plan::Plan;
 use crate::store::RunFolder;
 
-/// Between two looks at the logs, and so the precision of their times.
+/// The polling interval, and so the precision of log times.
 const PERIOD: Duration = Duration::from_millis(10);
-/// How much of a log is searched for failures at one look. A flood must not hold up the limit.
+/// How much of a log is searched per poll, so that a flood cannot delay enforcing the size limit.
 const SEARCH_BYTES_MAX: u64 = 1 << 20;
 
-/// The watch over all logs of a run.
+/// Watches all logs of a run.
 pub(in crate::controller) struct Keeper {
     logs: Arc<Mutex<Vec<Log>>>,
     excuses: Arc<Excuses>,
     _stop: Sender<()>,
 }
 
-/// What the logs held in the end.
+/// The findings from the complete logs.
 pub(in crate::controller) struct Kept {
     /// The value of the history's event about failures, if the definition names any.
     pub failures: Option<Value>,
-    /// The logs that were cut, in words.
+    /// A message for each log that was shortened.
     pub cuts: Vec<String>,
 }
 
@@ -47,7 +47,7 @@ struct Log {
     /// How much is kept of each end. None for a file that the system manages itself.
     end_bytes: Option<u64>,
     dropped: Range<u64>,
-    /// Each length that it was seen to have, and when.
+    /// Each observed length, with its time.
     lengths: Vec<(u64, Instant)>,
     search: Search,
 }
@@ -126,7 +126,7 @@ impl Keeper {
                     }
                 });
             }
-            // Only in the run folder. Without the times, the report shows no lines of this log.
+            // Write only inside the run folder. The report shows no lines of a log without times.
             if !log.lengths.is_empty() && !log.search.name.starts_with('/') {
                 let times = log
                     .lengths

@@ -15,18 +15,18 @@ const LISTED_MAX: usize = 20;
 /// A longer line is searched in pieces.
 const LINE_BYTES_MAX: u64 = 64 * 1024;
 
-/// A search that can go on as the log grows.
+/// A search that can resume as the log grows.
 #[derive(Debug, Default)]
 pub(super) struct Search {
-    /// The log's name for people, such as `n1/stderr.log`.
+    /// The log's display name, such as `n1/stderr.log`.
     pub name: String,
     /// None if there is nothing to search for.
     definition: Option<Arc<Definition>>,
     offset: u64,
-    /// The whole lines before the offset.
+    /// The number of complete lines before the offset.
     lines: u64,
     failures: Failures,
-    /// The failures that no fault explains.
+    /// The number of failures that no fault explains.
     count: u64,
     /// Why a part of the log was not searched.
     unread: Option<String>,
@@ -50,7 +50,7 @@ impl Search {
         (self.offset, self.lines) = (0, 0);
     }
 
-    /// Gives up the part before `offset`.
+    /// Skips to `offset`, and notes any part left unsearched.
     pub fn skip_to(&mut self, offset: u64) {
         if self.offset < offset {
             self.offset = offset;
@@ -96,7 +96,7 @@ impl Search {
         Ok(())
     }
 
-    /// Returns the value of the history's event for these searches; none if nothing was searched for.
+    /// Returns the history event's value for these searches, or `None` if they had no patterns.
     pub fn to_value<'a>(all: impl Iterator<Item = &'a Search>) -> Option<Value> {
         let all: Vec<&Search> = all.filter(|it| it.definition.is_some()).collect();
         let count = all.iter().map(|it| it.count).reduce(u64::saturating_add)?;
@@ -115,12 +115,12 @@ impl Search {
     }
 }
 
-/// A failure that a log tells of, and others like it.
+/// A group of similar logged failures.
 #[derive(Debug, Clone, PartialEq, Eq)]
 struct Failure {
-    /// Where it stands, the line, and the line after it: that has the message of many a panic.
+    /// The first one's location, its line, and the next line, which often has a panic's message.
     text: String,
-    /// What it has in common with others: the line without its numbers, and the excuse.
+    /// The grouping key: the line without digits, and the fault that explains it.
     common: (String, Option<String>),
     count: u64,
 }
@@ -137,16 +137,16 @@ impl Failure {
     }
 }
 
-/// The failures of one log, those that are alike together.
+/// The failures of one log, grouped by similarity.
 #[derive(Debug, Default)]
 struct Failures {
     all: Vec<Failure>,
-    /// Whether the line before this one told of the last of them.
+    /// Whether the previous line started a new group.
     goes_on: bool,
 }
 
 impl Failures {
-    /// Takes in a line that tells of a failure.
+    /// Adds a line that matches a failure pattern.
     fn add(&mut self, place: &str, line: &str, under: Option<String>) {
         let common = (line.replace(|c: char| c.is_ascii_digit(), ""), under);
         let like = self.all.iter().position(|failure| failure.common == common);
@@ -162,7 +162,7 @@ impl Failures {
         }
     }
 
-    /// Takes in any other line.
+    /// Appends a non-matching line to the group that the previous line started, if any.
     fn pass(&mut self, line: &str) {
         if let (true, Some(last)) = (self.goes_on && !line.is_empty(), self.all.last_mut()) {
             last.text.push_str(" | ");
