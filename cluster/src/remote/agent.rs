@@ -1,9 +1,9 @@
-//! The agent: this program on a host, on the other end of an ssh connection, or the first process of a
-//! container. It owns one node, does what it is asked on standard input, and answers on standard output.
+//! The agent: this program, run on a host over ssh or as the first process of a container. It owns
+//! one node, reads requests from standard input and answers on standard output.
 //!
-//! When its input ends, whatever the reason, or nobody has asked anything for a while, it undoes
-//! everything and removes its folder. A guardian, the same program in a session of its own, does so
-//! when the agent is killed.
+//! When its input closes for any reason, or no request arrives for a while, it undoes all its
+//! changes and removes its folder. If the agent is killed, its guardian cleans up instead. The
+//! guardian is the same program in a separate session.
 
 mod capture;
 mod network;
@@ -40,10 +40,10 @@ use crate::{disk, doctor};
 /// How much of a log is sent at once.
 pub(super) const PIECE_BYTES_MAX: u64 = 256 << 10;
 
-/// How many requests may be under way at once; a controller has one for each thread of its own.
+/// The maximum number of concurrent requests. A controller has at most one per thread.
 const REQUESTS_MAX: usize = 64;
 
-/// Runs the agent in this folder, which is its own.
+/// Runs the agent in the folder given as the argument, which it owns.
 pub(crate) fn run(args: &[OsString]) -> Result<u8, StageError> {
     let [folder] = args else {
         return Err(StageError::usage("a folder"));
@@ -58,10 +58,10 @@ pub(crate) fn run(args: &[OsString]) -> Result<u8, StageError> {
     let leaving = agent.serve(&requests());
     let problems = match Arc::into_inner(agent) {
         Some(agent) => agent.end(),
-        // A request is still under way; the guardian ends what it does.
+        // A request is still running. The guardian cleans up after it.
         None => vec!["a request is still under way".to_owned()],
     };
-    // Its work is done, or it does it now.
+    // The guardian now cleans up anything that is left.
     drop(guardian);
     if let Some(id) = leaving {
         answer(id, Ok(problems));
@@ -69,19 +69,19 @@ pub(crate) fn run(args: &[OsString]) -> Result<u8, StageError> {
     Ok(0)
 }
 
-/// The guardian of the agent in this folder: waits until the agent is gone, and undoes what it left.
+/// Runs the guardian, which waits for the agent to exit and then applies its ledger.
 pub(crate) fn run_guardian(args: &[OsString]) -> Result<u8, StageError> {
     let [folder] = args else {
         return Err(StageError::usage("a folder"));
     };
     setsid().call("begin a session")?;
-    // Whatever ends the waiting ends the agent.
+    // Both end of input and a read error mean that the agent is gone.
     let _ = io::copy(&mut io::stdin().lock(), &mut io::sink());
     ledger::apply_when_free(Path::new(folder));
     Ok(0)
 }
 
-/// Starts the guardian. It goes when the end that is returned is closed.
+/// Starts the guardian. It cleans up and exits when the returned pipe is closed.
 fn guard(folder: &Path) -> io::Result<ChildStdin> {
     let mut child = stage_command("guardian")?
         .arg(folder)
@@ -98,16 +98,16 @@ struct Agent {
     folder: PathBuf,
     token: String,
     hello: Hello,
-    /// The port of this host by which it is controlled; a container is by none.
+    /// The local port of the ssh connection. `None` in a container.
     ssh_port: Option<u16>,
     ledger: Mutex<Ledger>,
-    /// The node's logs, known before it is there: what prepares it writes too.
+    /// The node's logs. Set before the node exists, because its prepare steps write to them too.
     logs: OnceLock<Vec<PathBuf>>,
-    /// Set by the one request that launches it.
+    /// Set by the launch request.
     node: OnceLock<Launched>,
     network: Mutex<network::Network>,
     capture: Mutex<Option<capture::Capture>>,
-    /// Held while this run has the host.
+    /// Reserves the host for this run while held.
     claim: OnceLock<UnixDatagram>,
 }
 
@@ -118,13 +118,14 @@ struct Launched {
 
 impl Agent {
     fn begin(folder: &Path) -> io::Result<Self> {
-        // On a host a shell has made it, for this user only. In a container others may run the node.
+        // On a host, the shell script has already created the folder as private. In a container,
+        // the node may run as another user.
         DirBuilder::new()
             .recursive(true)
             .mode(0o711)
             .create(folder)?;
         let mut ledger = Ledger::create(folder)?;
-        // `client-address client-port server-address server-port`, as sshd tells it.
+        // sshd sets this to `client-address client-port server-address server-port`.
         let connection = std::env::var("SSH_CONNECTION").unwrap_or_default();
         let words: Vec<&str> = connection.split(' ').collect();
         let address = |at: usize| match words.get(at)?.parse() {
@@ -134,7 +135,7 @@ impl Agent {
         };
         let name = folder.file_name().unwrap_or_default().to_string_lossy();
         let token = name.into_owned();
-        // Only for messages. `heal` must work on a full disk.
+        // This note is only for messages. Ignore errors, since `heal` must work on a full disk.
         let _ = ledger.note(&Note::Agent {
             pid: std::process::id().cast_signed(),
             from: words[0].to_owned(),
@@ -159,11 +160,11 @@ impl Agent {
         })
     }
 
-    /// Answers requests until they end; the number of the one that asked to leave, if one did.
+    /// Answers requests until they stop. Returns the ID of the `Leave` request, if there was one.
     fn serve(self: &Arc<Self>, requests: &Receiver<Request>) -> Option<u64> {
         let mut under_way: Vec<thread::JoinHandle<()>> = Vec::new();
         let leaving = loop {
-            // Nobody asks any more, or the connection stands, and nobody may be there.
+            // The input closed, or the controller has been silent too long and may be gone.
             let Ok(Request { id, ask }) = requests.recv_timeout(SILENCE_LIMIT) else {
                 break None;
             };
@@ -185,7 +186,7 @@ impl Agent {
             }
         };
         for thread in under_way {
-            // What a request did is undone even where it panicked.
+            // Cleanup must go ahead even if a request panicked.
             let _ = thread.join();
         }
         leaving
@@ -257,7 +258,7 @@ impl Agent {
                     healed.map_err(|error| format!("{}: {error}", area.display())),
                 );
             }
-            // Served by whoever gave it to us.
+            // Handled in `serve`.
             Ask::Leave => {}
         }
     }
@@ -268,7 +269,7 @@ impl Agent {
             .ok_or_else(|| "there is no node yet".to_owned())
     }
 
-    /// Does something to the node and gives evidence of it.
+    /// Applies `act` to the node and returns its evidence.
     fn on(
         &self,
         act: impl FnOnce(&Cluster, &str) -> Result<histories::Value, faults::TargetError>,
@@ -280,7 +281,7 @@ impl Agent {
 
     /// Reserves the host. Clients of two runs would reach each other's nodes, and cuts would hit both.
     fn claim(&self) -> Result<(), String> {
-        // An abstract name is shared by all users, and is free again however its process ends.
+        // An abstract socket name is shared by all users and released however its process exits.
         let claim = SocketAddr::from_abstract_name("whitewater-host")
             .and_then(|name| UnixDatagram::bind_addr(&name));
         let _ = self.claim.set(claim.map_err(|error| match error.kind() {
@@ -307,7 +308,7 @@ impl Agent {
             false => Err(needs_root()),
         };
         Examined {
-            // First, before this agent has a table of its own.
+            // Check this first, before this agent creates its own table.
             clean: match leftovers::find().len() {
                 0 => Ok(()),
                 count => Err(Unavailable {
@@ -339,7 +340,7 @@ impl Agent {
         Ok(Tail { pieces: pieces? })
     }
 
-    /// Ends the node, takes back everything else, and removes the folder. Returns what went wrong.
+    /// Stops the node, undoes all other changes and removes the folder. Returns any errors.
     fn end(self) -> Vec<String> {
         let mut problems = Vec::new();
         if let Some(node) = self.node.into_inner()
@@ -358,7 +359,7 @@ impl Agent {
 }
 
 fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    // Everything behind these is replaced in one move, or appended to.
+    // Poisoning is harmless: the values are only replaced whole or appended to.
     mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
@@ -371,11 +372,11 @@ fn needs_root() -> Unavailable {
     }
 }
 
-/// Listens on a port of its own for one connection, which gets this text.
+/// Listens on a free port and sends `text` to the first connection. Returns the port.
 fn meet(text: String) -> io::Result<u16> {
     let listener = TcpListener::bind((Ipv4Addr::UNSPECIFIED, 0))?;
     let port = listener.local_addr()?.port();
-    // Where nobody comes it ends with the agent.
+    // If no connection arrives, the thread exits with the agent.
     let tell = move || {
         listener
             .accept()
@@ -385,7 +386,7 @@ fn meet(text: String) -> io::Result<u16> {
     Ok(port)
 }
 
-/// From which address packets go to each of these. Nothing is sent.
+/// Returns the source address used to reach each peer. Sends no packets.
 fn sources(peers: &[Ipv4Addr]) -> Result<Vec<Ipv4Addr>, String> {
     let source = |peer: &Ipv4Addr| {
         super::source_towards(*peer).map_err(|error| format!("there is no way to {peer}: {error}"))
@@ -406,12 +407,12 @@ fn read_from(path: &Path, from: u64) -> io::Result<Bytes> {
     }
 }
 
-/// What comes in on standard input, until it ends.
+/// Reads requests from standard input on a new thread until it closes.
 fn requests() -> Receiver<Request> {
     let (tell, requests): (Sender<Request>, _) = channel();
     let read = move || {
         for line in io::stdin().lock().lines().map_while(Result::ok) {
-            // A line that is none of ours: what sent it cannot be trusted with a host.
+            // Stop at a malformed line: its sender cannot be trusted with the host.
             let Ok(request) = serde_json::from_str(&line) else {
                 return;
             };
@@ -420,7 +421,7 @@ fn requests() -> Receiver<Request> {
             }
         }
     };
-    // Without it there are no requests, which ends the agent.
+    // If the thread fails to start, the channel closes and the agent exits.
     let _ = thread::Builder::new().name("requests".into()).spawn(read);
     requests
 }
@@ -436,7 +437,7 @@ fn say(said: &Said) {
     if let Ok(mut line) = serde_json::to_vec(said) {
         line.push(b'\n');
         let mut stdout = io::stdout().lock();
-        // When nobody listens any more, the input ends too.
+        // If the reader is gone, the input closes too.
         let _ = stdout.write_all(&line).and_then(|()| stdout.flush());
     }
 }

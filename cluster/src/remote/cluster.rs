@@ -24,21 +24,21 @@ use super::wire::{Ask, Examined, Exit, HostRules, from_json};
 use super::{source_towards, ssh};
 use crate::node::{ExitCallback, NodeExit, PREPARE_LIMIT};
 
-/// Hosts, or containers, with an agent on each, and a node on each once it is started. Dropping it ends every agent,
-/// which undoes everything first.
+/// A set of hosts or containers, each with an agent and, once started, a node. On drop, every agent
+/// undoes its changes and exits.
 ///
-/// Evidence is that of [`Cluster`](crate::Cluster); pids are those of the node's host.
+/// Fault evidence is the same as for [`Cluster`](crate::Cluster), with the PIDs of the node's host.
 pub struct Remote {
     nodes: Vec<Placed>,
     map: Map,
-    /// What is in force, by node, so that a change that fails can be taken back.
+    /// The active rules of each node's host, kept to roll back a failed change.
     rules: Mutex<Vec<HostRules>>,
     options: OnceLock<HostOptions>,
     examined: OnceLock<Result<Vec<Examined>, String>>,
     membership: Option<Box<dyn Membership + Send + Sync>>,
     commands: Option<Box<dyn Commands + Send + Sync>>,
     on_exit: Arc<OnceLock<ExitCallback>>,
-    /// What the containers are part of, if that is where the nodes are. The last to go.
+    /// The Docker resources, if the nodes run in containers. Must be dropped last.
     lease: Option<Lease>,
 }
 
@@ -56,21 +56,22 @@ pub struct NodePlace {
     pub name: Name,
     /// The address by which nodes and clients reach it.
     pub address: Ipv4Addr,
-    /// The folder there that is the node's own.
+    /// The node's folder on its host.
     pub folder: PathBuf,
-    /// What runs commands about the node in its container; none on a host, where they are run on this
-    /// machine.
+    /// Runs commands in the node's container. `None` for a node on a host, whose commands run on
+    /// this machine.
     pub shell: Option<Shell>,
 }
 
-/// Runs commands where a node is.
+/// Runs commands through a node's agent.
 #[derive(Debug, Clone)]
 pub struct Shell {
     session: Arc<Session>,
 }
 
 impl Shell {
-    /// What a command prints that ends within the limit, with status 0; in words why there is none.
+    /// Runs a command and returns its standard output. Fails with a message unless it exits with
+    /// status 0 within the limit.
     pub fn run(&self, words: &[String], limit_ms: u64) -> Result<String, String> {
         let ask = Ask::Run {
             words: words.to_vec(),
@@ -82,7 +83,7 @@ impl Shell {
     }
 }
 
-/// Does something for each, side by side, and returns what came of it in order.
+/// Runs `work` on each item in parallel and returns the results in order.
 fn for_each<T: Send, R: Send>(
     all: impl IntoIterator<Item = T>,
     work: impl Fn(T) -> R + Sync,
@@ -102,12 +103,12 @@ fn for_each<T: Send, R: Send>(
 }
 
 impl Remote {
-    /// Connects to each host, in order for the nodes of these names, and puts an agent there.
+    /// Connects to each host and starts an agent there. Hosts are paired with `names` in order.
     ///
     /// Also returns where each node will run.
     ///
     /// # Errors
-    /// A host cannot be used, or not as one among these. Then no agent is left.
+    /// Fails if a host is unusable or conflicts with another. No agent is left running.
     pub fn connect(hosts: &[Host], names: &[Name]) -> Result<(Self, Vec<NodePlace>), RemoteError> {
         let addresses: Vec<Ipv4Addr> = hosts.iter().map(Host::resolve).collect::<Result<_, _>>()?;
         check_apart(hosts, &addresses)?;
@@ -123,12 +124,12 @@ impl Remote {
         Self::of(names, sessions, &addresses, on_exit, None)
     }
 
-    /// Makes a container of this image for each node, in order for these names, with an agent in each.
+    /// Creates a container from `image` for each node in `names`, with an agent in each.
     ///
     /// Also returns where each node will run.
     ///
     /// # Errors
-    /// There is no engine, or no container to be had of it. Then nothing of it is left.
+    /// Fails if there is no engine or it cannot provide a container. Nothing is left behind.
     pub fn contain(image: &str, names: &[Name]) -> Result<(Self, Vec<NodePlace>), RemoteError> {
         let nodes: Vec<&str> = names.iter().map(|name| &**name).collect();
         let lease = Lease::take(image, &nodes)?;
@@ -181,10 +182,10 @@ impl Remote {
         Ok((remote, places))
     }
 
-    /// Starts every node and waits until each is ready, and reached from this machine.
+    /// Starts every node and waits until each is ready and reachable from this machine.
     ///
     /// # Errors
-    /// The first node that did not come up says why.
+    /// Returns the error of the first node that failed to start.
     pub fn start(&self, spec: RemoteNodes) -> Result<(), RemoteError> {
         self.start_with(spec, HostOptions::default())
     }
@@ -226,23 +227,23 @@ impl Remote {
         }
     }
 
-    /// From now on members can be changed, by the interface of the system that the nodes run.
+    /// Enables membership changes through the system's own interface.
     pub fn set_membership(&mut self, membership: Box<dyn Membership + Send + Sync>) {
         self.membership = Some(membership);
     }
 
-    /// From now on the system can be told to do what these commands do.
+    /// Makes the system's commands available to faults.
     pub fn set_commands(&mut self, commands: Box<dyn Commands + Send + Sync>) {
         self.commands = Some(commands);
     }
 
-    /// The first host that does not answer any more, if one does not. What clients see is not to be
-    /// trusted then: what became of its node is not known.
+    /// Returns the error of the first host that stopped answering, if any. Its node's state is then
+    /// unknown, so the clients' results cannot be trusted.
     pub fn lost(&self) -> Option<RemoteError> {
         self.nodes.iter().find_map(|node| node.session.lost())
     }
 
-    /// Returns what disturbed the hosts besides faults, in order of time.
+    /// Returns the hosts' disturbances other than faults, sorted by time.
     pub fn disturbances(&self) -> Vec<(Instant, String)> {
         let mut all: Vec<_> = self
             .nodes
@@ -253,10 +254,10 @@ impl Remote {
         all
     }
 
-    /// Ends every node, fetches what is left of its logs, and lets the agents undo everything and leave.
+    /// Stops every node, fetches the rest of its logs, and has the agents clean up and exit.
     ///
     /// # Errors
-    /// A host was lost, or something could not be undone. Every host is tried; the first is returned.
+    /// Fails if a host was lost or cleanup failed. Tries every host and returns the first error.
     pub fn stop(mut self) -> Result<(), RemoteError> {
         let stop = |node: &Placed| {
             let steps = self
@@ -297,7 +298,7 @@ impl Remote {
         Ok(from_json(&json))
     }
 
-    /// What each host allows, asked once.
+    /// Returns each host's capabilities. They are queried once.
     fn examined(&self) -> Result<&[Examined], Unavailable> {
         let examine = || {
             let ask = |node: &Placed| node.session.ask(Ask::Examine, Duration::ZERO);
@@ -314,7 +315,7 @@ impl Remote {
         })
     }
 
-    /// Whether every host allows it; the first that does not says why.
+    /// Checks that every host has a capability. The error names the first that does not.
     fn all_allow(
         &self,
         what: impl Fn(&Examined) -> &Result<(), Unavailable>,
@@ -342,7 +343,8 @@ impl Remote {
     }
 }
 
-/// Two nodes on one host would share its address, and a cut between them could not be.
+/// Checks that hosts have distinct addresses that the others can reach. A link between two nodes
+/// with the same address could not be cut.
 fn check_apart(hosts: &[Host], addresses: &[Ipv4Addr]) -> Result<(), RemoteError> {
     for (at, (host, address)) in hosts.iter().zip(addresses).enumerate() {
         let same = addresses[..at].iter().position(|other| other == address);
@@ -362,7 +364,7 @@ fn check_apart(hosts: &[Host], addresses: &[Ipv4Addr]) -> Result<(), RemoteError
     Ok(())
 }
 
-/// All addresses that packets of nodes and clients have, as each end of each way says.
+/// Collects the addresses of nodes and clients, as seen from both ends of each route.
 fn map(names: &[Name], addresses: &[Ipv4Addr], sessions: &[Session]) -> Result<Map, RemoteError> {
     let sources = for_each(0..sessions.len(), |at| {
         let others = addresses
@@ -402,14 +404,14 @@ fn map(names: &[Name], addresses: &[Ipv4Addr], sessions: &[Session]) -> Result<M
             });
         }
         map.clients.add([ours]);
-        // By the way over another of the hosts, it is that host's.
+        // If ssh jumps through another node's host, the source address belongs to that node.
         map.clients
             .add(session.hello.from.filter(|from| !is_nodes(from, &map)));
     }
     Ok(map)
 }
 
-/// What passes on that this node ended by itself.
+/// Returns a callback that forwards this node's unexpected exits.
 fn exit_teller(on_exit: &Arc<OnceLock<ExitCallback>>, node: &Name) -> OnExit {
     let (node, on_exit) = (Arc::clone(node), Arc::clone(on_exit));
     Box::new(move |exit| tell_exit(&on_exit, &node, exit))
@@ -427,6 +429,6 @@ fn tell_exit(on_exit: &OnceLock<ExitCallback>, node: &Name, exit: Exit) {
 }
 
 fn lock<T>(mutex: &Mutex<T>) -> std::sync::MutexGuard<'_, T> {
-    // Everything behind these is replaced in one move.
+    // Poisoning is harmless: the values are only replaced whole.
     mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }

@@ -1,4 +1,4 @@
-//! A command about a node, run where the node is.
+//! Runs a command next to the node, on behalf of the controller.
 
 use std::io::Read;
 use std::os::unix::process::CommandExt;
@@ -11,14 +11,14 @@ use nix::sys::signal::{Signal, killpg};
 use crate::init::pid_of;
 use crate::programs;
 
-/// How much of what it prints is read.
+/// How much of each output stream is read.
 const OUTPUT_BYTES_MAX: u64 = 1 << 20;
 
-/// Between two looks whether it has ended.
+/// The polling interval while waiting for the command to exit.
 const LOOK: Duration = Duration::from_millis(2);
 
-/// What a command prints that ends within the limit, with status 0, with this besides in its
-/// environment. In words why there is none.
+/// Runs a command with one extra environment variable and returns its standard output. Fails with a
+/// message unless it exits with status 0 within the limit.
 pub(super) fn output(
     words: &[String],
     limit: Duration,
@@ -43,7 +43,7 @@ pub(super) fn output(
             Ok(Some(status)) => break status,
             Ok(None) if Instant::now() < deadline => thread::sleep(LOOK),
             outcome => {
-                // What it has started goes with it.
+                // Kill its children too.
                 let _ = killpg(pid_of(&child), Signal::SIGKILL);
                 let _ = child.wait();
                 return Err(match outcome {
@@ -65,7 +65,7 @@ fn reader(stream: Option<impl Read + Send + 'static>) -> JoinHandle<String> {
     thread::spawn(move || {
         let mut bytes = Vec::new();
         if let Some(stream) = stream {
-            // What was read before an error is what there is.
+            // On an error, keep the bytes read so far.
             let _ = stream.take(OUTPUT_BYTES_MAX).read_to_end(&mut bytes);
         }
         String::from_utf8_lossy(&bytes).into_owned()

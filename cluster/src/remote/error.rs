@@ -1,61 +1,61 @@
-//! Why a host cannot be used, in words for people.
+//! Errors of remote hosts and containers.
 
-/// What went wrong with a host.
+/// An error from a remote host or container.
 #[derive(Debug, Clone, thiserror::Error)]
 pub enum RemoteError {
-    /// What was given is no host.
+    /// A host argument is invalid.
     #[error("{given:?} is no host: {why}")]
     NoHost {
-        /// What was given.
+        /// The argument.
         given: String,
         /// What is wrong with it.
         why: String,
     },
-    /// Its address could not be found out.
+    /// A host's address could not be resolved.
     #[error(
         "failed to find the address of host {host}: {why} (hint: give it as {host}=ADDRESS, the \
          IPv4 address by which nodes and clients reach it)"
     )]
     NoAddress {
-        /// Which.
+        /// The host's name.
         host: String,
-        /// Why.
+        /// The cause.
         why: String,
     },
-    /// ssh could not be started, or did not come through.
+    /// ssh failed to start or to connect.
     #[error("failed to connect to host {host} by ssh: {why} (hint: {hint})")]
     NoConnection {
-        /// Which.
+        /// The host's name.
         host: String,
-        /// What ssh said.
+        /// The error from ssh.
         why: String,
         /// What to do about it.
         hint: &'static str,
     },
-    /// The agent could not be put there or begun.
+    /// The agent could not be copied or started.
     #[error("failed to start an agent on {place}: {why} (hint: {hint})")]
     NoAgent {
-        /// Where: `host a`, `container n1`.
+        /// The host or container, such as `host a` or `container n1`.
         place: String,
-        /// Why.
+        /// The cause.
         why: String,
         /// What to do about it.
         hint: &'static str,
     },
-    /// The agent said that what it was asked for failed.
+    /// The agent reported that a request failed.
     #[error("on {place}: {why}")]
     Refused {
-        /// Where.
+        /// The host or container.
         place: String,
-        /// Why.
+        /// The cause.
         why: String,
     },
     /// The agent does not answer any more.
     #[error("{place} was lost: {why}")]
     Lost {
-        /// Where it was.
+        /// The host or container.
         place: String,
-        /// How that was seen.
+        /// How the loss was detected.
         why: String,
     },
     /// A node serves on its host, and cannot be reached from here.
@@ -63,24 +63,24 @@ pub enum RemoteError {
         "node {node} serves on {place}, but {address} cannot be reached from here: {why} (hint: {hint})"
     )]
     Unreachable {
-        /// Which node.
+        /// The node's name.
         node: String,
         /// Where it runs.
         place: String,
         /// Where it serves.
         address: std::net::SocketAddr,
-        /// What came of the last attempt.
+        /// The error of the last attempt.
         why: String,
         /// What to do about it.
         hint: &'static str,
     },
-    /// A container is not met at its address.
+    /// A container's agent does not answer at the container's address.
     #[error("{0}")]
     NotMet(faults::Unavailable),
-    /// No Docker engine is to be had.
+    /// No Docker engine is available.
     #[error("there is no Docker engine to use: {why} (hint: {hint})")]
     NoEngine {
-        /// Why.
+        /// The cause.
         why: String,
         /// What to do about it.
         hint: &'static str,
@@ -88,19 +88,19 @@ pub enum RemoteError {
     /// An image cannot be used.
     #[error("cannot use the image {image}: {why} (hint: {hint})")]
     NoImage {
-        /// Which.
+        /// The image's name.
         image: String,
-        /// Why.
+        /// The cause.
         why: String,
         /// What to do about it.
         hint: String,
     },
-    /// The Docker engine refused something.
+    /// A `docker` command failed.
     #[error("failed to {action}: docker said: {said}")]
     Docker {
-        /// What it was asked for.
+        /// The attempted action.
         action: String,
-        /// What it said.
+        /// The error message.
         said: String,
     },
     /// Something on this machine failed.

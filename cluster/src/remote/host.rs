@@ -1,4 +1,4 @@
-//! A host: what ssh knows it by, and the address by which nodes and clients reach it.
+//! A host's ssh destination, and the address at which nodes and clients reach it.
 
 use std::fmt;
 use std::io::ErrorKind;
@@ -14,16 +14,16 @@ use super::error::RemoteError;
 #[derive(Debug, Clone, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(try_from = "String", into = "String")]
 pub struct Host {
-    /// What ssh is told: a name from the user's configuration, `name`, `user@name`. With the prefix
-    /// `sudo:`, the agent runs as root through sudo.
+    /// The ssh destination: an alias from the user's configuration, `name` or `user@name`. With the
+    /// prefix `sudo:`, the agent runs as root through sudo.
     pub name: String,
-    /// The address that was given; without one, ssh's configuration says which.
+    /// The explicit address. If `None`, it is resolved through ssh's configuration.
     pub address: Option<Ipv4Addr>,
 }
 
 impl Host {
-    /// The address by which nodes and clients reach it: the one that was given, or that of the name
-    /// which ssh's configuration has for it.
+    /// Returns the address at which nodes and clients reach the host: the explicit one, or else
+    /// that of the host name in ssh's configuration.
     ///
     /// # Errors
     /// There is no ssh, or no such IPv4 address.
@@ -65,7 +65,7 @@ pub(super) fn login(name: &str) -> &str {
     name.strip_prefix("sudo:").unwrap_or(name)
 }
 
-/// Why ssh itself could not be started.
+/// Returns the error for a failure to spawn ssh.
 pub(super) fn no_ssh(host: &str, error: &std::io::Error) -> RemoteError {
     RemoteError::NoConnection {
         host: host.to_owned(),
@@ -92,7 +92,7 @@ impl FromStr for Host {
         if login(name).is_empty() {
             return Err(problem("it has no name"));
         }
-        // It would be an option of ssh.
+        // ssh would parse a leading `-` as an option.
         if login(name).starts_with('-')
             || name.contains(|c: char| c.is_whitespace() || c.is_control())
         {

@@ -1,4 +1,4 @@
-//! The start of a node by an agent.
+//! Launches a node through its agent.
 
 use std::net::{Ipv4Addr, SocketAddr, TcpStream};
 use std::path::PathBuf;
@@ -14,31 +14,31 @@ use super::wire::{self, Ask, Launch};
 use crate::Teardown;
 use crate::node::{ExitCallback, NodeCommand, NodeSpec, PREPARE_LIMIT, Readiness};
 
-/// How long the way to a node that serves may take to be found.
+/// How long a serving node may take to become reachable from this machine.
 const REACH_LIMIT: Duration = Duration::from_secs(5);
 
-/// Between two attempts to reach a node.
+/// The pause between attempts to reach a node.
 const REACH_POLL: Duration = Duration::from_millis(25);
 
 /// How long one attempt to connect to a node may take.
 const CONNECT_LIMIT: Duration = Duration::from_secs(2);
 
-/// What is to run on the hosts.
+/// The nodes to run on the hosts.
 pub struct RemoteNodes {
     /// The nodes, in order.
     pub nodes: Vec<RemoteNode>,
-    /// What the nodes' program is looked for by on each host, in this order: names in its PATH, or
-    /// paths. None for this very executable; what the nodes say of it is not used. All other programs
-    /// of theirs are looked for by what they say.
+    /// Candidates for the nodes' main program, tried in order on each host: names in its PATH, or
+    /// paths. Empty means this executable. This overrides the main program in each node's spec.
+    /// Other programs are looked up as the spec names them.
     pub programs: Vec<String>,
-    /// The user, by name or number, that a node's programs take themselves for, of those there; none for
-    /// whoever starts them, or whom their image names.
+    /// The remote user, by name or number, that a node's programs run as. `None` means the agent's
+    /// user, or the image's default user.
     pub user: Option<String>,
     /// Whether each node must be ready before the next is prepared and started.
     pub one_by_one: bool,
-    /// Within how long every node must be ready after the start.
+    /// The time limit for a node to become ready after its start.
     pub ready_limit_ms: u64,
-    /// Told of every unexpected end of a node, during the start too.
+    /// Called for every unexpected node exit, including during startup.
     pub on_exit: ExitCallback,
 }
 
@@ -60,22 +60,21 @@ pub struct HostOptions {
     pub capture_bytes: Option<u32>,
 }
 
-/// What runs as one node, with the paths of its host.
+/// One node's specification, with paths on its host.
 pub struct RemoteNode {
-    /// A check of readiness is made from this machine. Users of its programs are not looked at.
+    /// The node. Its readiness check runs on this machine, and its commands' users are ignored.
     pub spec: NodeSpec,
-    /// The folder that is the node's own.
+    /// The node's folder.
     pub folder: PathBuf,
-    /// Files that it has before its first start, and what is in them.
+    /// The path and content of each file to write before its first start.
     pub files: Vec<(PathBuf, String)>,
     /// The logs that it writes besides its standard streams.
     pub logs: Vec<PathBuf>,
-    /// The files on this machine into which its standard output, its standard error and those logs are
-    /// fetched.
+    /// The local files that receive its standard output, its standard error and `logs`.
     pub fetched: Vec<PathBuf>,
 }
 
-/// Has an agent start its node, and waits until it is ready, and reached from this machine.
+/// Has an agent start its node, and waits until it is ready and reachable from this machine.
 pub(super) fn launch(
     session: &Session,
     node: &RemoteNode,
@@ -153,7 +152,7 @@ pub(super) fn launch(
     Ok(())
 }
 
-/// A command as the agent is told it.
+/// Converts a command to its wire format.
 fn on_wire(command: &NodeCommand, node: &Name) -> Result<wire::Command, RemoteError> {
     let text = |part: &std::ffi::OsStr| {
         let text = part.to_str().map(str::to_owned);
@@ -169,7 +168,7 @@ fn on_wire(command: &NodeCommand, node: &Name) -> Result<wire::Command, RemoteEr
     })
 }
 
-/// A node that serves must be reached from here too.
+/// Waits until a serving node accepts a connection from this machine.
 fn reach(
     session: &Session,
     node: &Name,

@@ -1,9 +1,9 @@
-//! The ledger of undos on a host: what an agent may leave behind is written down before there is any
-//! of it, so that somebody else can undo it when the agent is gone.
+//! The undo ledger on a host. An agent records each change before making it, so that another
+//! process can undo it if the agent dies.
 //!
-//! It is a file in the agent's folder, a JSON line for each undo. Whoever applies it holds its lock,
-//! as the agent does while it lives; applied, it is gone with the folder, so that nothing is undone
-//! twice.
+//! The ledger is a file in the agent's folder, with one JSON line per undo. Applying it requires
+//! its lock, which the agent holds while it lives. It is then removed with the folder, so nothing
+//! is undone twice.
 
 use std::fs::{self, File, OpenOptions};
 use std::io::{self, BufRead, BufReader, Write};
@@ -23,37 +23,36 @@ use super::netem;
 use super::wire::Healed;
 use crate::network::bridge::Nft;
 
-/// How the folder of every agent begins.
+/// The name prefix of every agent's folder.
 pub(super) const PREFIX: &str = "whitewater-";
 
-/// The variable by which the processes of an agent's node are known, whatever becomes of them. Its
-/// value is the agent's token.
+/// The environment variable that marks a node's processes, even orphaned ones. Its value is the
+/// agent's token.
 pub(super) const TOKEN: &str = "WHITEWATER_AGENT";
 
 const FILE: &str = "ledger.jsonl";
 
-/// How long the init of a node may take to end everything below it.
+/// How long a node's init may take to kill its descendants.
 const INIT_LIMIT: Duration = Duration::from_secs(5);
 
-/// How long processes that were killed may take to be gone.
+/// How long killed processes may take to exit.
 const END_LIMIT: Duration = Duration::from_secs(10);
 
-/// Between two looks at them.
+/// The polling interval while waiting for them.
 const LOOK: Duration = Duration::from_millis(5);
 
-/// The age from which a folder without a ledger is taken for one whose agent never came.
+/// A folder without a ledger that is older than this belongs to an agent that never started.
 const ORPHAN_AGE: Duration = Duration::from_secs(600);
 
-/// An undo, or who it is for.
+/// A ledger entry.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub(super) enum Note {
-    /// Not an undo: the agent, and from where it is controlled.
+    /// Identifies the agent and its controller's address. There is nothing to undo.
     Agent { pid: i32, from: String },
-    /// End the process of a node's init, if it is still the one that began then (in the kernel's
-    /// ticks), and with it what is below it.
+    /// Kill a node's init and its descendants, if the PID still has this start time in clock ticks.
     Init { pid: i32, began: u64 },
-    /// End every process that has this token in its environment, stopped or not.
+    /// Kill every process that has this token in its environment, stopped or not.
     Processes { token: String },
     /// Remove this table of nf_tables.
     Table { name: String },
@@ -71,7 +70,7 @@ pub(super) struct Ledger {
 }
 
 impl Ledger {
-    /// Begins the ledger of the agent in this folder.
+    /// Creates and locks the ledger in an agent's folder.
     pub fn create(folder: &Path) -> io::Result<Self> {
         let mut options = OpenOptions::new();
         let file = options
@@ -85,7 +84,7 @@ impl Ledger {
         })
     }
 
-    /// Writes an undo down, so that even a machine that loses its power knows it.
+    /// Appends an undo and syncs it, so that it survives a power loss.
     pub fn note(&mut self, note: &Note) -> io::Result<()> {
         let mut line = serde_json::to_vec(note)?;
         line.push(b'\n');
@@ -105,19 +104,18 @@ fn lock(file: File) -> io::Result<Flock<File>> {
     Flock::lock(file, FlockArg::LockExclusiveNonblock).map_err(|(_, error)| error.into())
 }
 
-/// Applies the ledger in this folder as soon as nobody holds it, if it is still there.
+/// Waits for the lock of the ledger in this folder, then applies the ledger if it still exists.
 pub(super) fn apply_when_free(folder: &Path) {
     if let Ok(file) = File::open(folder.join(FILE))
         && let Ok(_lock) = Flock::lock(file, FlockArg::LockExclusive)
         && folder.join(FILE).exists()
     {
-        // Nobody is there to be told; `heal` would find what is left.
+        // There is nowhere to report errors. `heal` finds any leftovers.
         apply(folder);
     }
 }
 
-/// Applies the ledgers of all agents of ours that are gone, in the folder in which they are; all
-/// but the one in `own`.
+/// Applies the ledgers of this user's dead agents under `area`. Skips the folder `own`.
 pub(super) fn heal_all(area: &Path, own: &Path) -> io::Result<Vec<Healed>> {
     let mut all = Vec::new();
     let mut folders: Vec<PathBuf> = fs::read_dir(area)?
@@ -166,7 +164,7 @@ fn age(folder: &Path) -> Option<Duration> {
     SystemTime::now().duration_since(changed).ok()
 }
 
-/// Who holds a ledger, in words.
+/// Describes the agent that holds a ledger.
 fn whose(folder: &Path) -> Option<String> {
     let note = read(folder).ok()?.into_iter().next()?;
     match note {
@@ -175,7 +173,7 @@ fn whose(folder: &Path) -> Option<String> {
     }
 }
 
-/// The notes. A last one that is torn was never acted upon.
+/// Reads the notes. A torn last note is skipped, since its change was never made.
 fn read(folder: &Path) -> io::Result<Vec<Note>> {
     let file = BufReader::new(File::open(folder.join(FILE))?);
     let notes = file.lines().map_while(Result::ok);
@@ -184,7 +182,7 @@ fn read(folder: &Path) -> io::Result<Vec<Note>> {
         .collect())
 }
 
-/// Does what the notes say, the latest first, and removes the folder if all could be done.
+/// Applies the undos in reverse order, and removes the folder if all succeed.
 fn apply(folder: &Path) -> Healed {
     let mut healed = Healed {
         folder: folder.display().to_string(),
@@ -236,11 +234,11 @@ pub(super) fn undo(note: &Note, healed: &mut Healed) {
     }
 }
 
-/// When a process began, in the kernel's ticks since the machine's start (proc_pid_stat(5)).
+/// Returns a process's start time in clock ticks since boot (proc_pid_stat(5)).
 pub(super) fn began(pid: Pid) -> Option<u64> {
     let stat = fs::read_to_string(format!("/proc/{pid}/stat")).ok()?;
     let (_, fields) = stat.rsplit_once(')')?;
-    // The state, the third field, comes first here; the beginning is the 22nd.
+    // `fields` begins at field 3, the state. The start time is field 22.
     fields.split_ascii_whitespace().nth(19)?.parse().ok()
 }
 
@@ -248,7 +246,7 @@ fn is_running(pid: Pid) -> bool {
     crate::node::is_alive(pid)
 }
 
-/// Asks the init of a node to end everything below it, as when its agent dies.
+/// Signals a node's init to kill its descendants, as it does when its agent dies.
 fn end_init(pid: Pid, then: u64) -> Result<Option<String>, String> {
     if began(pid) != Some(then) || !is_running(pid) {
         return Ok(None);
@@ -272,7 +270,7 @@ fn send(pid: Pid, signal: Signal) -> Result<(), String> {
     }
 }
 
-/// Ends whatever has the token in its environment, until there is none.
+/// Kills processes that have the token in their environment until none is left.
 fn end_processes(token: &str) -> Result<Option<String>, String> {
     let begin = Instant::now();
     let mut ended: Vec<Pid> = Vec::new();
@@ -298,7 +296,7 @@ fn end_processes(token: &str) -> Result<Option<String>, String> {
     Ok((!pids.is_empty()).then(|| format!("ended the processes {}", pids.join(", "))))
 }
 
-/// The processes that have this token in their environment and have not ended.
+/// Returns the live processes that have this token in their environment.
 fn processes_of(token: &str) -> Vec<Pid> {
     pids()
         .filter(|pid| is_running(*pid) && token_of(*pid).is_some_and(|it| it == token))

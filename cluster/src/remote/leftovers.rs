@@ -14,7 +14,7 @@ use crate::hidden::SUBCOMMAND;
 use crate::network::bridge::Nft;
 use crate::node::limits::cgroup;
 
-/// The random characters of a token.
+/// The number of random characters in a token.
 const TOKEN_CHARS: usize = 10;
 
 /// Returns an undo for each leftover. Runs under way are left alone.
@@ -74,7 +74,7 @@ pub(super) fn remove() -> Option<Healed> {
     (healed.done.len() + healed.problems.len() > 0).then_some(healed)
 }
 
-/// A container on this machine is another host.
+/// Compares network namespaces, so a container on this machine counts as another host.
 fn is_on_this_host(pid: &Pid) -> bool {
     fs::read_link(format!("/proc/{pid}/ns/net")).ok() == fs::read_link("/proc/self/ns/net").ok()
 }

@@ -13,21 +13,20 @@ use super::error::RemoteError;
 use super::session::Session;
 use super::wire::{Ask, Tail};
 
-/// Between two requests for what a node has written; each shows besides that its agent is there.
+/// The interval between log requests.
 const TAIL_PERIOD: Duration = Duration::from_millis(200);
 
-/// How much of a node's logs is fetched after its end.
+/// The maximum number of log pieces fetched after a node stops.
 const TAIL_PIECES_MAX: u32 = 10_000;
 
-/// The logs of a node, fetched while it writes them. The requests show besides that host and agent are
-/// there, and to the agent, that we are.
+/// Fetches a node's logs while it runs. The requests also serve as heartbeats in both directions.
 pub(super) struct Logs {
     stop: Option<Sender<()>>,
     thread: Option<JoinHandle<Result<(), RemoteError>>>,
 }
 
 impl Logs {
-    /// Into these files, one for each log in the agent's order.
+    /// Starts fetching into `files`, one per log in the agent's order.
     pub fn fetch(session: Arc<Session>, files: Vec<PathBuf>) -> Result<Self, RemoteError> {
         let (stop, stopped) = channel();
         let fetch = move || {
@@ -41,7 +40,7 @@ impl Logs {
                     Duration::ZERO
                 };
             }
-            // The node has ended: whatever is left comes at once.
+            // The node has stopped, so fetch the rest without pausing.
             for _ in 0..TAIL_PIECES_MAX {
                 if piece()? == 0 {
                     break;
@@ -76,13 +75,13 @@ impl Drop for Logs {
     fn drop(&mut self) {
         drop(self.stop.take());
         if let Some(thread) = self.thread.take() {
-            // Nobody is there to be told.
+            // `drop` cannot report errors.
             let _ = thread.join();
         }
     }
 }
 
-/// Appends what a node has written since to its logs here; returns how much.
+/// Appends a node's new log output to the local files. Returns the number of bytes.
 fn fetch_piece(session: &Session, files: &[PathBuf], from: &mut [u64]) -> Result<u64, RemoteError> {
     let ask = Ask::Tail {
         from: from.to_vec(),

@@ -1,18 +1,18 @@
-//! Nodes on hosts beyond this machine, by SSH.
+//! Runs nodes on remote hosts over SSH.
 //!
-//! The user's own program `ssh` connects, with their configuration and agent. Nothing is installed on
-//! a host: over each connection comes first this executable, unless the host has it from an
-//! earlier run, and then what it is told as the *agent* of one node. The agent uses what there is for nodes
-//! on this machine ([`Cluster`](crate::Cluster) in plain mode), so processes, limits and clocks are
-//! done to in the same ways; links are cut by a table of its own in the host's nf_tables.
+//! The user's `ssh` command connects, with their configuration and ssh-agent. Nothing is installed
+//! on a host. Each connection first transfers this executable, unless the host has it cached, and
+//! then carries requests to it as the *agent* of one node. The agent reuses the local code
+//! ([`Cluster`](crate::Cluster) in plain mode), so process, limit and clock faults work the same
+//! way. It cuts links with its own table in the host's nf_tables.
 //!
-//! When the connection ends, however it ends, the agent undoes everything and removes its folder.
-//! What it may leave behind is written down before there is any of it, so that its guardian can undo it
-//! when the agent is killed, and [`heal`] when that is killed too.
+//! When the connection closes for any reason, the agent undoes its changes and removes its folder.
+//! It records each change beforehand, so its guardian can clean up if the agent is killed, and
+//! [`heal`] can if the guardian is killed too.
 //!
 //! * [`Host`]: how a host is named, reached and addressed.
 //! * [`Remote`]: a cluster with a node on each of several hosts, as [`faults::Target`].
-//! * [`examine`]: what hosts allow. [`heal`]: what runs that are over have left on hosts.
+//! * [`examine`] checks the hosts' capabilities. [`heal`] removes the leftovers of dead runs.
 //! * [`docker`]: the same in containers of a Docker engine.
 
 pub use cluster::{NodePlace, Remote, Shell};
@@ -46,13 +46,13 @@ mod ssh;
 mod survey;
 mod wire;
 
-/// After so long without a word from its controller, which asks for logs several times a second, an agent takes
-/// it for gone.
+/// An agent assumes that its controller is dead after this long without a request. A live
+/// controller requests logs several times a second.
 const SILENCE_LIMIT: Duration = Duration::from_secs(60);
 
-/// From which of this host's addresses packets go to another host's. Nothing is sent.
+/// Returns the local source address used to reach `peer`. Sends no packets.
 fn source_towards(peer: Ipv4Addr) -> std::io::Result<Ipv4Addr> {
-    // A datagram socket that is connected has its address by the routes. Any port will do.
+    // Connecting a UDP socket picks its address from the routing table. Any port will do.
     let socket = UdpSocket::bind((Ipv4Addr::UNSPECIFIED, 0))?;
     socket.connect((peer, 9))?;
     match socket.local_addr()? {

@@ -1,8 +1,8 @@
-//! The network between hosts: which host drops what, so that a link is cut.
+//! Assigns network rules to the hosts that enforce them.
 //!
-//! What a node is not to get, its own host drops as it comes in; so the sender sees nothing but
-//! silence, as in a real network. What clients are not to get is dropped as it leaves the node's host,
-//! because this machine is not touched.
+//! A cut drops packets for a node on arrival at its host, so the sender sees only silence, as in a
+//! real network. Packets for clients are dropped as they leave the node's host, because this
+//! machine's network is never changed.
 
 use std::net::Ipv4Addr;
 
@@ -15,12 +15,12 @@ use super::wire::{Cut, HostRules, Shaping};
 pub(super) const UNSUPPORTED: &str =
     "reordering, refusals and repaired checksums need the sandbox's packet switch";
 
-/// The addresses from which packets of a node come and to which they go; or of the clients.
+/// The source and destination addresses of one node, or of the clients.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(super) struct Ends(pub Vec<Ipv4Addr>);
 
 impl Ends {
-    /// These too, those that are not among them.
+    /// Adds addresses, skipping duplicates.
     pub fn add(&mut self, addresses: impl IntoIterator<Item = Ipv4Addr>) {
         for address in addresses {
             if !self.0.contains(&address) {
@@ -29,13 +29,13 @@ impl Ends {
         }
     }
 
-    /// The address by which it is reached.
+    /// Returns the primary address, to which peers connect.
     pub fn first(&self) -> Option<Ipv4Addr> {
         self.0.first().copied()
     }
 }
 
-/// All ends of the network.
+/// The addresses of all nodes and of the clients.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(super) struct Map {
     pub nodes: Vec<(Name, Ends)>,
@@ -51,7 +51,7 @@ impl Map {
         self.place(name).map(|at| &self.nodes[at].1)
     }
 
-    /// Where a node stands in the order of nodes.
+    /// Returns a node's index.
     pub fn place(&self, name: &str) -> Result<usize, TargetError> {
         let at = self.nodes.iter().position(|(node, _)| &**node == name);
         at.ok_or_else(|| TargetError(format!("there is no node {name}")))
@@ -117,7 +117,7 @@ impl Map {
             .collect()
     }
 
-    /// The pairs of addresses by which a node's host knows the packets of a link that it is to drop.
+    /// Returns the source and destination pairs that node `at`'s host must drop to cut `link`.
     fn dropped_at(&self, at: usize, link: &Link) -> Result<Vec<(Ipv4Addr, Ipv4Addr)>, TargetError> {
         let host = if &*link.to == CLIENTS {
             self.place(&link.from)?

@@ -57,7 +57,7 @@ impl Netem {
             let device = device_towards(*peer)?;
             if self.devices.insert(device.clone()) {
                 note(&device)?;
-                // `add` fails on a device that has a discipline of the administrator's.
+                // `add` fails if the administrator has set a queueing discipline on the device.
                 run("tc", &["-batch", "-"], &script.replace("DEVICE", &device))?;
             }
         }
@@ -176,7 +176,7 @@ pub(super) fn devices() -> BTreeSet<String> {
         .collect()
 }
 
-/// Removes our queueing discipline from a device, if it has it, and says so.
+/// Removes our queueing discipline from a device. Returns a message if it had one.
 pub(super) fn remove(device: &str) -> Result<Option<String>, String> {
     if !devices().contains(device) {
         return Ok(None);
@@ -312,7 +312,7 @@ fn run(program: &str, args: &[&str], input: &str) -> Result<String, String> {
         .stderr(Stdio::piped())
         .spawn();
     let output = child.and_then(|mut child| {
-        // A program that stops reading says why.
+        // A program that stops reading reports its own error.
         let _ = child
             .stdin
             .take()

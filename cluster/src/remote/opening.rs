@@ -1,4 +1,4 @@
-//! A connection to an agent under way: a program whose standard streams are to be the agent's.
+//! Opens a connection to an agent through a program that relays the agent's standard streams.
 
 use std::io::{self, BufRead, BufReader};
 use std::os::unix::process::CommandExt;
@@ -11,23 +11,23 @@ use std::time::{Duration, Instant};
 use super::session::{LEAVE_LIMIT, LOOK, OnExit, Place, Session, Shared, end};
 use super::wire::{Hello, Said};
 
-/// Dropped, the program is ended, and whatever it reaches sees the end of its input.
+/// A connection being opened. Dropping it kills the program, which closes the remote input.
 pub(super) struct Opening {
     child: Option<Child>,
-    /// What the other side gets to read. Taken by whoever has more to send than requests.
+    /// The remote side's input. Callers take it to send data other than requests.
     pub stdin: Option<ChildStdin>,
     lines: Receiver<String>,
     shared: Arc<Shared>,
 }
 
 impl Opening {
-    /// Starts the program, and threads that read what it says.
+    /// Starts the program, and threads that read its output.
     pub fn start(command: &mut Command, on_exit: OnExit) -> io::Result<Self> {
         let mut child = command
             .stdin(Stdio::piped())
             .stdout(Stdio::piped())
             .stderr(Stdio::piped())
-            // Out of the terminal's reach: Ctrl-C is the controller's business.
+            // Keep Ctrl-C from reaching the program. The controller handles it.
             .process_group(0)
             .spawn()?;
         let (stdin, stdout, stderr) =
@@ -54,13 +54,13 @@ impl Opening {
         Ok(opening)
     }
 
-    /// The next line before the agent serves; its own first one is the last of them.
+    /// Returns the next line of startup output. The agent's hello is the last such line.
     pub fn line(&self, until: Instant) -> Result<String, RecvTimeoutError> {
         let left = until.saturating_duration_since(Instant::now());
         self.lines.recv_timeout(left)
     }
 
-    /// The agent's own first line, whatever comes before it.
+    /// Waits for the agent's hello and skips any earlier lines.
     pub fn hello(&self, until: Instant) -> Result<Hello, RecvTimeoutError> {
         loop {
             if let Ok(Said::Hello(hello)) = serde_json::from_str(&self.line(until)?) {
@@ -69,7 +69,7 @@ impl Opening {
         }
     }
 
-    /// How the program ended, which it is about to, and the last that it said on standard error.
+    /// Waits for the program to exit. Returns its status and its last line of standard error.
     pub fn ended(&mut self) -> (Option<ExitStatus>, String) {
         let deadline = Instant::now() + LEAVE_LIMIT;
         let mut status = None;
@@ -82,7 +82,7 @@ impl Opening {
         (status, self.shared.said())
     }
 
-    /// The connection, now that the agent serves.
+    /// Turns the connection into a session once the agent serves.
     pub fn serve(mut self, place: Place, folder: String, hello: Hello) -> io::Result<Session> {
         let gone = || io::Error::from(io::ErrorKind::BrokenPipe);
         let child = self.child.take().ok_or_else(gone)?;
@@ -100,8 +100,8 @@ impl Drop for Opening {
     }
 }
 
-/// Passes on what comes: the lines until the agent says hello through the channel, and after that
-/// answers to whoever waits for them.
+/// Dispatches the program's output. Lines up to the agent's hello go to `tell`, and answers go to
+/// the waiting callers.
 fn read(
     shared: &Shared,
     stdout: ChildStdout,
@@ -124,7 +124,7 @@ fn read(
     }
 }
 
-/// Starts a thread that ends by itself.
+/// Starts a detached thread.
 pub(super) fn spawn(name: &str, work: impl FnOnce() + Send + 'static) -> io::Result<()> {
     let spawned = thread::Builder::new().name(name.into()).spawn(work);
     spawned.map(drop)

@@ -15,16 +15,16 @@ use serde_json::Value as Json;
 use super::error::RemoteError;
 use super::wire::{Ask, Exit, Hello, Request};
 
-/// How long an agent may take for an answer, besides the time that what it is asked for takes.
+/// The time limit for an answer, on top of the time allowed for the requested work.
 pub(super) const ANSWER_LIMIT: Duration = Duration::from_secs(30);
 
 /// How long an agent may take to undo everything when its connection ends.
 pub(super) const LEAVE_LIMIT: Duration = Duration::from_secs(30);
 
-/// Between two looks whether the program that connects has ended.
+/// The polling interval while waiting for `ssh` or `docker` to exit.
 pub(super) const LOOK: Duration = Duration::from_millis(5);
 
-/// How much of what it says on standard error is kept.
+/// How much of that program's standard error is kept.
 const STDERR_BYTES_MAX: usize = 4 << 10;
 
 /// The shortest silence of a host that is reported.
@@ -33,9 +33,9 @@ const SILENCE_MIN: Duration = Duration::from_secs(2);
 /// Where an agent is.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct Place {
-    /// For people: `host a`, `container n1`.
+    /// The display name, such as `host a` or `container n1`.
     pub name: String,
-    /// What undoes there what could not be undone.
+    /// The command to suggest if cleanup fails.
     pub heal: String,
 }
 
@@ -55,7 +55,7 @@ impl Place {
     }
 }
 
-/// A connection to an agent. Dropping it ends the agent, which undoes everything first.
+/// A connection to an agent. On drop, the agent undoes its changes and exits.
 #[derive(Debug)]
 pub(super) struct Session {
     pub place: Place,
@@ -68,12 +68,12 @@ pub(super) struct Session {
     next_id: AtomicU64,
 }
 
-/// What the threads that read share with those that ask.
+/// The state shared by reader threads and callers.
 #[derive(Debug)]
 pub(super) struct Shared {
-    /// Who waits for which answer; none any more when the connection is over.
+    /// The waiting callers by request ID. `None` once the connection has closed.
     waiting: Mutex<Option<BTreeMap<u64, Waiter>>>,
-    /// Why the host is taken for lost.
+    /// Why the host is considered lost.
     lost: Mutex<Option<String>>,
     stderr: Mutex<Vec<u8>>,
     disturbances: Mutex<Vec<(Instant, String)>>,
@@ -82,7 +82,7 @@ pub(super) struct Shared {
 /// Where an answer goes.
 type Waiter = SyncSender<Result<Json, String>>;
 
-/// Told of a node that ended by itself.
+/// Called when a node exits unexpectedly.
 pub(super) type OnExit = Box<dyn Fn(Exit) + Send>;
 
 impl Session {
@@ -105,8 +105,8 @@ impl Session {
         }
     }
 
-    /// Asks, and waits for the answer, at most so long beyond what agents are given for any. An agent
-    /// that does not answer is lost: what it was asked for might still come about, at any time.
+    /// Sends a request and waits up to `ANSWER_LIMIT` plus `extra` for the answer. A timeout marks
+    /// the agent as lost, because the request could still take effect at any time.
     pub fn ask<T: DeserializeOwned>(&self, ask: Ask, extra: Duration) -> Result<T, RemoteError> {
         let id = self.next_id.fetch_add(1, Ordering::Relaxed);
         let (tell, told) = sync_channel(1);
@@ -180,7 +180,7 @@ impl Session {
         })
     }
 
-    /// Asks the agent to undo everything and to leave. What it could not undo is an error.
+    /// Asks the agent to clean up and exit. Fails if any change could not be undone.
     pub fn leave(&self) -> Result<(), RemoteError> {
         let problems: Vec<String> = self.ask(Ask::Leave, LEAVE_LIMIT)?;
         self.close();
@@ -198,7 +198,7 @@ impl Session {
         })
     }
 
-    /// Ends the connection, which ends the agent.
+    /// Closes the connection, which makes the agent exit.
     fn close(&self) {
         drop(lock(&self.stdin).take());
     }
@@ -211,7 +211,7 @@ impl Session {
 impl Drop for Session {
     fn drop(&mut self) {
         self.close();
-        // One that is lost is not waited for.
+        // Wait only briefly for a lost agent.
         let limit = match self.lost() {
             Some(_) => Duration::from_secs(1),
             None => LEAVE_LIMIT,
@@ -220,12 +220,12 @@ impl Drop for Session {
     }
 }
 
-/// Waits for the end of the program that connects, and ends it when it takes too long.
+/// Waits for `child` to exit, and kills it after `limit`.
 pub(super) fn end(child: &mut Child, limit: Duration) {
     let deadline = Instant::now() + limit;
     while matches!(child.try_wait(), Ok(None)) {
         if Instant::now() >= deadline {
-            // It may end at this very moment, so much the better.
+            // It may have just exited, which is fine.
             let _ = child.kill();
             let _ = child.wait();
             return;
@@ -256,11 +256,11 @@ impl Shared {
             Some(waiting) => waiting.remove(&id),
             None => None,
         };
-        // Who asked may have given up.
+        // The caller may have timed out.
         let _ = waiting.map(|waiting| waiting.send(result));
     }
 
-    /// The connection has ended: nobody will be answered any more.
+    /// Marks the connection as closed and fails all pending requests.
     pub fn over(&self) {
         let said = self.said();
         let why = match &*said {
@@ -271,7 +271,7 @@ impl Shared {
         drop(lock(&self.waiting).take());
     }
 
-    /// The first reason stands.
+    /// Marks the host as lost. Only the first reason is kept.
     fn lose(&self, why: String) {
         lock(&self.lost).get_or_insert(why);
     }
@@ -286,9 +286,9 @@ impl Shared {
         }
     }
 
-    /// The last that was said on standard error.
+    /// Returns the last non-empty line of standard error.
     pub fn said(&self) -> String {
-        // What was said just before the end may still be on its way.
+        // Output written just before the exit may not have been read yet.
         let deadline = Instant::now() + LOOK * 20;
         while lock(&self.stderr).is_empty() && Instant::now() < deadline {
             thread::sleep(LOOK);
@@ -301,6 +301,6 @@ impl Shared {
 }
 
 fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    // Everything behind these is replaced in one move, or appended to.
+    // Poisoning is harmless: the values are only replaced whole or appended to.
     mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }

@@ -1,4 +1,4 @@
-//! An agent on a host, by ssh.
+//! Starts an agent on a host over ssh.
 
 use std::io::Write;
 use std::process::Command;
@@ -13,16 +13,16 @@ use super::session::{OnExit, Place, Session};
 use super::wire::Hello;
 use crate::hidden::SUBCOMMAND;
 
-/// How long a connection may take.
+/// The time limit for connecting.
 const CONNECT_LIMIT: Duration = Duration::from_secs(30);
 
-/// How long this executable may be under way to a host, and how long it may take to begin there.
+/// The time limit for sending this executable to a host and starting it.
 const SEND_LIMIT: Duration = Duration::from_secs(600);
 
-/// How many lines of others, such as a greeting, may come before the first of ours.
+/// How many unrelated lines, such as a login banner, may precede the script's first line.
 const GREETING_LINES_MAX: usize = 1_000;
 
-/// Options that ssh is given, so that it never asks a person and does not wait for ever.
+/// The ssh options. They prevent prompts and unbounded waits.
 const OPTIONS: [&str; 14] = [
     "-C",
     "-T",
@@ -83,7 +83,7 @@ pub(super) fn open(host: &str, on_exit: OnExit) -> Result<Session, RemoteError> 
     served.map_err(|error| RemoteError::Here(format!("ssh is gone: {error}")))
 }
 
-/// A connection under way. Dropped, it is over, and the shell on the host removes what it made.
+/// A connection being opened. Dropping it disconnects, and the host's shell removes its folder.
 struct Ssh<'a> {
     host: &'a str,
     opening: Opening,
@@ -122,7 +122,7 @@ impl Ssh<'_> {
         let stdin = self.opening.stdin.take();
         let sending = spawn("ssh stdin", move || {
             if let Some(mut stdin) = stdin {
-                // What goes wrong shows on the other side, or by the end of ssh.
+                // A failed write shows up as a remote error or as ssh exiting.
                 let _ = stdin.write_all(executable).and_then(|()| stdin.flush());
                 let _ = done.send(stdin);
             }
@@ -142,7 +142,7 @@ impl Ssh<'_> {
         }
     }
 
-    /// ssh ended before the agent was there: what its status and its words mean.
+    /// Builds the error from ssh's status and output after it exited before the agent started.
     fn ended(&mut self) -> RemoteError {
         let (status, said) = self.opening.ended();
         let why = |what: &str| match &*said {
@@ -197,7 +197,7 @@ impl Ssh<'_> {
     }
 }
 
-/// Whether this executable may run there at all; whether it does is tried.
+/// Checks the host's OS and architecture. The script later tests that the executable really runs.
 fn check_machine(host: &str, system: &str, machine: &str) -> Result<(), RemoteError> {
     let ours = std::env::consts::ARCH;
     let is_same = !["x86_64", "aarch64", "riscv64", "s390x"].contains(&ours) || machine == ours;

@@ -1,4 +1,4 @@
-//! Questions to hosts outside a run: what they allow, and what runs that are over have left there.
+//! Examines the hosts' capabilities and removes the leftovers of dead runs.
 
 use std::thread;
 use std::time::Duration;
@@ -11,13 +11,13 @@ use super::session::Session;
 use super::ssh;
 use super::wire::{Ask, Examined, Healed};
 
-/// How long undoing what runs have left may take beyond other requests.
+/// The extra time allowed for a heal request.
 const HEAL_LIMIT: Duration = Duration::from_secs(60);
 
-/// What a host allows: what it is needed for, and whether it is there.
+/// A host's capabilities: each feature's description, and whether it is available.
 pub type HostFacts = Vec<(&'static str, Result<(), Unavailable>)>;
 
-/// Tries each host: whether ssh comes through, this program runs there, and what it may do there.
+/// Checks for each host that ssh connects and this program runs, and returns its capabilities.
 pub fn examine(hosts: &[Host]) -> Vec<Result<HostFacts, RemoteError>> {
     on_each(hosts, |session| {
         let examined: Examined = session.ask(Ask::Examine, Duration::ZERO)?;
@@ -33,7 +33,7 @@ pub fn examine(hosts: &[Host]) -> Vec<Result<HostFacts, RemoteError>> {
     })
 }
 
-/// What an agent says of where it is, with what each is needed for.
+/// Labels the capabilities that apply to both hosts and containers.
 pub(super) fn facts(examined: Examined) -> HostFacts {
     vec![
         (
@@ -52,7 +52,7 @@ pub(super) fn facts(examined: Examined) -> HostFacts {
     ]
 }
 
-/// Undoes on each host what runs that are over have left there. Harmless twice.
+/// Removes the leftovers of dead runs from each host. Idempotent.
 pub fn heal(hosts: &[Host]) -> Vec<Result<Vec<Healed>, RemoteError>> {
     on_each(hosts, |session| session.ask(Ask::Heal, HEAL_LIMIT))
 }

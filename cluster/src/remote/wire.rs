@@ -1,4 +1,4 @@
-//! What the controller and an agent say to each other: JSON, a line each.
+//! The protocol between the controller and an agent: one JSON message per line.
 
 use std::net::Ipv4Addr;
 use std::path::PathBuf;
@@ -10,93 +10,92 @@ use serde_json::Value as Json;
 
 use crate::node::NodeExit;
 
-/// What an agent is asked to do. Each is answered once, in whatever order they are done.
+/// A request to an agent. Each is answered once, in order of completion.
 #[derive(Debug, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub(super) enum Ask {
-    /// What its host allows: [`Examined`].
+    /// Checks the host's capabilities. Returns [`Examined`].
     Examine,
-    /// Reserves the host for this run and removes the leftovers of dead ones: nothing.
+    /// Reserves the host for this run and removes the leftovers of dead runs.
     Claim,
-    /// Acts on the node's disk: evidence.
+    /// Acts on the node's disk. Returns evidence.
     Disk(DiskRequest),
-    /// From which of the host's addresses packets go to each of these: `Vec<Ipv4Addr>`.
+    /// Returns the source address used to reach each peer, as `Vec<Ipv4Addr>`.
     Sources { peers: Vec<Ipv4Addr> },
-    /// Awaits one connection, and says its token there: the port, `u16`.
+    /// Listens for one connection and sends it the agent's token. Returns the port, as `u16`.
     Meet,
-    /// Starts the node for the first time and waits until it serves: nothing.
+    /// Starts the node for the first time and waits until it serves.
     Launch(Box<Launch>),
-    /// Ends every process of the node: evidence.
+    /// Kills every process of the node. Returns evidence.
     Kill,
-    /// Asks the node to end: evidence.
+    /// Asks the node to exit. Returns evidence.
     Terminate { grace_ms: u64 },
-    /// Starts the node again: evidence.
+    /// Restarts the node. Returns evidence.
     Start,
-    /// Stops every process of the node: evidence.
+    /// Suspends every process of the node. Returns evidence.
     Pause,
-    /// Lets them go on: evidence.
+    /// Resumes the node's processes. Returns evidence.
     Resume,
-    /// Limits what the node may use: [`Limited`].
+    /// Limits one of the node's resources. Returns [`Limited`].
     Limit {
         resource: Resource,
         amount: Option<u64>,
     },
-    /// Distorts a clock of the node: evidence.
+    /// Distorts one of the node's clocks. Returns evidence.
     Distort {
         clock: Clock,
         distortions: Vec<(u64, Distortion)>,
     },
-    /// Replaces the host's network rules: nothing.
+    /// Replaces the host's network rules.
     SetRules(HostRules),
-    /// What the rules of this fault have done on this host: [`faults::RuleCounts`].
+    /// Returns this fault's [`faults::RuleCounts`] on this host.
     Counts { fault: u64 },
-    /// Ends the connections to these peers: how many, `u64`.
+    /// Resets the connections to these peers. Returns their number, as `u64`.
     Reset {
         peers: Vec<Ipv4Addr>,
         ports: Vec<u16>,
     },
-    /// What the node has written since each of its logs had so many bytes: [`Tail`].
+    /// Reads each log from its offset in `from`. Returns [`Tail`].
     Tail { from: Vec<u64> },
-    /// Runs a command about the node, to its end with status 0: what it prints, `String`.
+    /// Runs a command, which must exit with status 0. Returns its standard output, as `String`.
     Run { words: Vec<String>, limit_ms: u64 },
-    /// Ends the node for good: nothing.
+    /// Stops the node permanently.
     Stop,
-    /// Undoes what runs that are over have left on this host: [`Healed`], one for each.
+    /// Removes the leftovers of dead runs. Returns one [`Healed`] per run.
     Heal,
-    /// Leaves: everything is undone, and the folder removed. What it could not undo, in words:
-    /// `Vec<String>`. The last answer.
+    /// Undoes all changes, removes the folder and exits. The agent's last answer lists any cleanup
+    /// errors, as `Vec<String>`.
     Leave,
 }
 
-/// A request with its number.
+/// A request with its ID.
 #[derive(Debug, Serialize, Deserialize)]
 pub(super) struct Request {
     pub id: u64,
     pub ask: Ask,
 }
 
-/// What an agent says.
+/// A message from an agent.
 #[derive(Debug, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub(super) enum Said {
-    /// First of all: who it is.
+    /// The first message.
     Hello(Hello),
     /// The answer to a request.
     Answer {
         id: u64,
         result: Result<Json, String>,
     },
-    /// The node ended by itself.
+    /// The node exited unexpectedly.
     Exit(Exit),
     /// Something other than a fault disturbed the host.
     Disturbance(String),
 }
 
-/// Who an agent is.
+/// The agent's view of its connection.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub(super) struct Hello {
-    /// The address from which the controller came, and that of the host that it reached, where they
-    /// are IPv4.
+    /// The controller's source address and the host address that it connected to, if IPv4.
     pub from: Option<Ipv4Addr>,
     pub reached: Option<Ipv4Addr>,
 }
@@ -106,9 +105,9 @@ pub(super) struct Hello {
 pub(super) struct Launch {
     pub name: String,
     pub address: Ipv4Addr,
-    /// Files that it has before its first start.
+    /// Files to write before its first start.
     pub files: Vec<(PathBuf, String)>,
-    /// What is run before its first start, one after the other.
+    /// Commands that run in sequence before its first start.
     pub prepare: Vec<Command>,
     /// Commands that run after its last stop.
     pub teardown: Vec<Command>,
@@ -120,17 +119,17 @@ pub(super) struct Launch {
     pub keep_data: bool,
     /// The bytes to capture of each packet, and the peers whose packets are captured.
     pub capture: Option<(u32, Vec<Ipv4Addr>)>,
-    /// What runs, one beside the other.
+    /// The node's commands, which run concurrently.
     pub commands: Vec<Command>,
-    /// The user, by name or number, that all of these take themselves for.
+    /// The user, by name or number, that all commands run as.
     pub user: Option<String>,
-    /// The folder that is the node's own.
+    /// The node's folder.
     pub folder: PathBuf,
     pub data_dir: PathBuf,
     pub log_dir: PathBuf,
-    /// The logs that it writes besides.
+    /// Its logs other than the standard streams.
     pub logs: Vec<PathBuf>,
-    /// Where it accepts connections when it is ready; none if it is ready at once.
+    /// The port on which it listens once ready. `None` if it is ready as soon as it starts.
     pub port: Option<u16>,
     pub ready_limit_ms: u64,
 }
@@ -138,7 +137,7 @@ pub(super) struct Launch {
 /// A program of a node.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub(super) struct Command {
-    /// What it is looked for by ([`crate::programs::find`]); none for this very executable.
+    /// The candidates for [`crate::programs::find`]. Empty means this executable.
     pub programs: Vec<String>,
     pub args: Vec<String>,
     pub env: Vec<(String, String)>,
@@ -170,17 +169,17 @@ pub(super) struct Shaping {
     pub treatment: Treatment,
 }
 
-/// A cut as one host knows it.
+/// One host's part of a cut.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct Cut {
     pub fault: u64,
     pub ports: Vec<u16>,
     pub flap_period_ms: u64,
-    /// Sources and destinations of what is dropped.
+    /// The source and destination addresses of the packets to drop.
     pub pairs: Vec<(Ipv4Addr, Ipv4Addr)>,
 }
 
-/// What is seen of a limit.
+/// The observed effect of a resource limit.
 #[derive(Debug, Serialize, Deserialize)]
 pub(super) struct Limited {
     pub evidence: Json,
@@ -188,18 +187,18 @@ pub(super) struct Limited {
     pub is_reached: bool,
 }
 
-/// A piece of each log of a node: standard output, standard error, and those that it writes besides.
+/// A piece of each of a node's logs: standard output, standard error, then the others.
 #[derive(Debug, Default, Serialize, Deserialize)]
 pub(super) struct Tail {
     pub pieces: Vec<Bytes>,
 }
 
-/// Bytes as a text in which each character is one: text of ASCII stays as it is.
+/// Bytes serialized as a string with one character per byte. ASCII text is unchanged.
 #[derive(Debug, Default, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(from = "String", into = "String")]
 pub(super) struct Bytes(pub Vec<u8>);
 
-/// How a node ended by itself.
+/// An unexpected node exit.
 #[derive(Debug, Serialize, Deserialize)]
 pub(super) struct Exit {
     /// The wait status.
@@ -207,16 +206,16 @@ pub(super) struct Exit {
     pub last_lines: Vec<String>,
 }
 
-/// What a host allows.
+/// A host's capabilities.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub(super) struct Examined {
     /// Cuts by nf_tables.
     pub cuts: Result<(), Unavailable>,
-    /// Connections ended from outside.
+    /// Connection resets.
     pub resets: Result<(), Unavailable>,
-    /// Clocks of processes changed.
+    /// Clock faults.
     pub clocks: Result<(), Unavailable>,
-    /// Limits by the kernel.
+    /// Resource limits by cgroups.
     pub groups: Result<(), Unavailable>,
     /// Packet faults by netem.
     pub packets: Result<(), Unavailable>,
@@ -226,20 +225,20 @@ pub(super) struct Examined {
     pub clean: Result<(), Unavailable>,
 }
 
-/// What was undone of one run.
+/// The result of cleaning up after one run.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Healed {
     /// Its folder on the host.
     pub folder: String,
-    /// What was done, in words, in order. Nothing where the run is still under way.
+    /// The cleanup steps taken, in order. Empty if the run is still active.
     pub done: Vec<String>,
-    /// What could not be done, and why; or why nothing was.
+    /// The errors of failed steps, or the reason the run was skipped.
     pub problems: Vec<String>,
 }
 
 impl From<String> for Bytes {
     fn from(text: String) -> Self {
-        // No other characters are sent.
+        // The sender uses only characters up to U+00FF.
         Bytes(
             text.chars()
                 .map(|c| u8::try_from(c).unwrap_or(b'?'))
@@ -264,7 +263,7 @@ impl Exit {
     }
 }
 
-/// Evidence on the wire.
+/// Encodes evidence for the wire.
 pub(super) fn to_json(value: &Value) -> Json {
     match value {
         Value::Nil => Json::Null,
@@ -272,7 +271,7 @@ pub(super) fn to_json(value: &Value) -> Json {
         Value::Int(number) => Json::from(*number),
         Value::Text(text) => Json::from(&**text),
         Value::List(values) => values.iter().map(to_json).collect(),
-        // In order, which a JSON object does not keep.
+        // Use a list of pairs, since a JSON object does not keep their order.
         Value::Map(entries) => {
             let pair = |(key, value)| Json::Array(vec![to_json(key), to_json(value)]);
             let pairs: Vec<Json> = entries
@@ -284,7 +283,7 @@ pub(super) fn to_json(value: &Value) -> Json {
     }
 }
 
-/// Evidence from the wire.
+/// Decodes evidence from the wire.
 pub(super) fn from_json(json: &Json) -> Value {
     match json {
         Json::Null => Value::Nil,

@@ -1,4 +1,4 @@
-//! A packet capture on a host, by its `tcpdump`.
+//! Captures packets on a host with its `tcpdump`.
 
 use std::fs::File;
 use std::io::{BufRead, BufReader};
@@ -13,7 +13,7 @@ use crate::remote::ledger::TOKEN;
 /// The capture ends after this many packets.
 const PACKETS_MAX: u32 = 5_000_000;
 
-/// A running capture. Dropping it ends it; every packet is written at once.
+/// A running capture, killed on drop. Packets are written unbuffered.
 pub(super) struct Capture(Child);
 
 impl Capture {

@@ -26,7 +26,7 @@ impl Agent {
         let given = [(Arc::clone(&name), launch.address)];
         let addresses = Addresses::given(&given).map_err(|error| error.to_string())?;
         let user = launch.user.as_deref().map(user_of).transpose()?;
-        // The ledger is applied in reverse: processes end before their folder goes.
+        // The ledger is applied in reverse, so processes are killed before their folder is removed.
         self.create_data_dir(&launch)?;
         self.note(&Note::Processes {
             token: self.token.clone(),
@@ -78,14 +78,14 @@ impl Agent {
             name: launch.name,
             cluster,
         };
-        // A second one is ended where it is dropped.
+        // A second node is dropped here, which stops it.
         let launched = self.node.set(launched);
         launched.map_err(|_| "there is a node already".to_owned())?;
         let init = self.on(|node, name| node.start(name))?;
         self.note_init(&wire::from_json(&init))
     }
 
-    /// A command with its program found, and with what its processes are known by.
+    /// Resolves a command's program and adds the agent's token to its environment.
     fn command(&self, command: wire::Command, user: Option<User>) -> Result<NodeCommand, String> {
         let mut found = NodeCommand::own(command.args.into_iter().map(Into::into));
         let names = &command.programs;
@@ -114,8 +114,8 @@ impl Agent {
         Ok(to_json(&evidence))
     }
 
-    /// What identifies the node's init is known only when it runs. Before that its token does, which
-    /// was noted first of all.
+    /// Records the node's init process, whose PID is known only once it runs. Until then the token,
+    /// which was recorded earlier, identifies it.
     fn note_init(&self, evidence: &histories::Value) -> Result<(), String> {
         let pid = evidence.get("init").and_then(histories::Value::as_int);
         let Some(pid) = pid.and_then(|pid| i32::try_from(pid).ok()) else {
@@ -154,8 +154,8 @@ impl Agent {
     }
 }
 
-/// The user of a name or number, as the node's programs are to take themselves for it: really in a
-/// container, where nobody else is; on a host, whose users are others', by a user namespace.
+/// Resolves the user name or number for the node's programs. In a container, which is private, they
+/// really run as that user. A host's accounts are not ours, so there a user namespace maps it.
 fn user_of(user: &str) -> Result<User, String> {
     let number = user.parse().ok();
     let found = match number {
@@ -164,7 +164,7 @@ fn user_of(user: &str) -> Result<User, String> {
     };
     let (number, group) = match (found, number) {
         (Ok(Some(found)), _) => (found.uid.as_raw(), found.gid.as_raw()),
-        // One that has no name is a user all the same; an image may have no names at all.
+        // A UID needs no account entry, and an image may have none at all.
         (_, Some(number)) => (number, number),
         (Ok(None), None) => return Err(format!("there is no user {user}")),
         (Err(error), None) => return Err(format!("cannot look up the user {user}: {error}")),
@@ -175,7 +175,7 @@ fn user_of(user: &str) -> Result<User, String> {
     })
 }
 
-/// Makes the node's folders and files.
+/// Creates the node's folders and files.
 fn furnish(launch: &Launch, user: Option<User>) -> Result<(), String> {
     let failed =
         |path: &Path, error: io::Error| format!("failed to write {}: {error}", path.display());

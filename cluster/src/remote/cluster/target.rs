@@ -92,7 +92,7 @@ impl Target for Remote {
     }
 }
 
-/// Why a fault cannot be had on hosts or in containers.
+/// Returns the error for a fault that needs the local sandbox.
 fn only_here(cause: &str) -> Unavailable {
     Unavailable {
         cause: cause.into(),
@@ -128,7 +128,8 @@ impl faults::Network for Remote {
                 Ok(())
             }
             Err(error) => {
-                // Some hosts may have taken it. What fails here too is healed with the agent's end.
+                // Roll back the hosts that applied the rules. If that fails too, their agents
+                // remove the rules on exit.
                 let _ = self.send_rules(&standing);
                 Err(TargetError(error.to_string()))
             }

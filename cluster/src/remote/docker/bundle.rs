@@ -1,8 +1,8 @@
-//! What this program needs in a container of whatever image: itself, its loader and libraries, and the
-//! program `nft` with its own, all in one folder.
+//! The files that this program needs to run in any image: its executable, loader and libraries, and
+//! `nft` with its libraries, all in one folder.
 //!
-//! An image may have no libc, or another. So the executable's copy asks for the loader in that folder,
-//! and finds its libraries beside itself (the run path of this program is `$ORIGIN`, see `build.rs`).
+//! An image may have a different libc or none. The copied executable is therefore patched to use
+//! the bundled loader, and finds its libraries through its run path, `$ORIGIN` (see `build.rs`).
 
 use std::ffi::OsString;
 use std::fs::{self, File};
@@ -18,15 +18,15 @@ use super::super::error::RemoteError;
 use super::BUNDLE;
 use crate::hidden::OWN_EXECUTABLE;
 
-/// The names of what is in the folder besides libraries.
+/// The names of the bundle's files other than libraries.
 pub(super) const PROGRAM: &str = "whitewater";
 const LOADER: &str = "ld.so";
 const NFT: &str = "nft";
 
-/// How much of an executable is looked at for its headers.
+/// How much of an executable is read to parse its headers.
 const HEADER_BYTES: u64 = 64 << 10;
 
-/// The command that runs a program of the bundle in which this process is, if it is in one.
+/// Returns the command for a bundled program, if this process runs from a bundle that has it.
 pub(crate) fn bundled(name: &str) -> Option<(PathBuf, Vec<OsString>)> {
     let own = fs::read_link(OWN_EXECUTABLE).ok()?;
     let folder = own.parent().filter(|folder| *folder == Path::new(BUNDLE))?;
@@ -48,16 +48,16 @@ pub(crate) fn is_bundled() -> bool {
     own.is_ok_and(|own| own.parent() == Some(Path::new(BUNDLE)))
 }
 
-/// What is to be in the folder.
+/// The contents of the bundle folder.
 pub(super) struct Bundle {
-    /// This executable, with another loader.
+    /// This executable, patched to use the bundled loader.
     own: Vec<u8>,
-    /// Name and file of everything else.
+    /// The name and local path of every other file.
     files: Vec<(String, PathBuf)>,
 }
 
 impl Bundle {
-    /// Finds it on this machine.
+    /// Collects the files from this machine.
     pub fn find() -> Result<Self, RemoteError> {
         let here = |error: io::Error| {
             RemoteError::Here(format!(
@@ -70,7 +70,7 @@ impl Bundle {
     fn try_find() -> io::Result<Self> {
         let mut own = fs::read(OWN_EXECUTABLE)?;
         let mut files: Vec<(String, PathBuf)> = Vec::new();
-        // As another process sees it.
+        // Use a path that also works from another process.
         let path = PathBuf::from(format!("/proc/{}/exe", std::process::id()));
         if let Some(loader) = loader_of(&path)? {
             let ours = format!("{BUNDLE}/{LOADER}");
@@ -78,7 +78,7 @@ impl Bundle {
             files.extend(libraries_of(&loader, &path)?);
             files.push((LOADER.to_owned(), loader));
         }
-        // Without it links cannot be cut, and the agent says so.
+        // Without `nft`, the agent reports that it cannot cut links.
         if let Some(nft) = crate::programs::find(NFT) {
             if let Some(loader) = loader_of(&nft)? {
                 for (name, path) in libraries_of(&loader, &nft)? {
@@ -95,7 +95,7 @@ impl Bundle {
         Ok(Bundle { own, files })
     }
 
-    /// Writes it as a tar archive whose files have this before their names.
+    /// Writes the bundle as a tar archive, with `prefix` before each file name.
     pub fn write(&self, prefix: &str, out: &mut dyn Write) -> io::Result<()> {
         let mut archive = tar::Builder::new(out);
         let name = |name: &str| format!("{prefix}{name}");
@@ -114,7 +114,7 @@ fn append(archive: &mut tar::Builder<&mut dyn Write>, name: &str, bytes: &[u8]) 
     archive.append_data(&mut header, name, bytes)
 }
 
-/// The loader that an executable asks for; none for one that needs none.
+/// Returns an executable's dynamic loader, or `None` if it is static.
 fn loader_of(path: &Path) -> io::Result<Option<PathBuf>> {
     let mut start = Vec::new();
     File::open(path)?
@@ -123,7 +123,7 @@ fn loader_of(path: &Path) -> io::Result<Option<PathBuf>> {
     Ok(interpreter(&start)?.map(|(_, loader)| PathBuf::from(loader)))
 }
 
-/// Where in an executable the name of its loader is, with its size, and the name.
+/// Returns the offset, size and content of an executable's `PT_INTERP` segment.
 fn interpreter(bytes: &[u8]) -> io::Result<Option<((usize, usize), String)>> {
     let bad = |what: &str| io::Error::new(io::ErrorKind::InvalidData, what.to_owned());
     let header =
@@ -147,7 +147,7 @@ fn interpreter(bytes: &[u8]) -> io::Result<Option<((usize, usize), String)>> {
     Ok(Some(((offset, size), name)))
 }
 
-/// Has an executable ask for another loader.
+/// Patches an executable to use another loader.
 fn replace_loader(bytes: &mut [u8], from: &Path, to: &str) -> io::Result<()> {
     let Some(((offset, size), _)) = interpreter(bytes)? else {
         return Ok(());
@@ -164,7 +164,7 @@ fn replace_loader(bytes: &mut [u8], from: &Path, to: &str) -> io::Result<()> {
     Ok(())
 }
 
-/// The libraries of an executable, by the names by which it asks for them, as its loader finds them.
+/// Returns the name and path of each of an executable's libraries, as its loader resolves them.
 fn libraries_of(loader: &Path, path: &Path) -> io::Result<Vec<(String, PathBuf)>> {
     let mut command = Command::new(loader);
     let output = command
@@ -184,7 +184,7 @@ fn libraries_of(loader: &Path, path: &Path) -> io::Result<Vec<(String, PathBuf)>
     Ok(listed(&String::from_utf8_lossy(&output.stdout)))
 }
 
-/// `libm.so.6 => /lib/x86_64-linux-gnu/libm.so.6 (0x00007f…)`, a line each; others are no files.
+/// Parses lines like `libm.so.6 => /lib/x86_64-linux-gnu/libm.so.6 (0x00007f…)` and skips the rest.
 fn listed(text: &str) -> Vec<(String, PathBuf)> {
     let pair = |line: &str| {
         let (name, rest) = line.trim().split_once(" => ")?;

@@ -1,4 +1,4 @@
-//! The user's own program `docker`.
+//! Runs the user's `docker` command.
 
 use std::io::{ErrorKind, Read, Write};
 use std::process::{Command, Stdio};
@@ -7,21 +7,21 @@ use std::time::{Duration, Instant};
 
 use super::super::error::RemoteError;
 
-/// How long the engine may take for what it is asked.
+/// The time limit for one `docker` command.
 const ANSWER_LIMIT: Duration = Duration::from_secs(120);
 
-/// Between two looks whether it has.
+/// The polling interval while waiting for it to exit.
 const LOOK: Duration = Duration::from_millis(5);
 
-/// What goes into a program as its standard input.
+/// Writes a program's standard input.
 pub(super) type Input<'a> = &'a mut (dyn FnMut(&mut dyn Write) -> std::io::Result<()> + Send);
 
-/// What `docker` prints when it is asked for this; `action` says in words what that is.
+/// Runs `docker` and returns its standard output. `action` describes the call in errors.
 pub(super) fn docker(action: &str, args: &[&str]) -> Result<String, RemoteError> {
     ask(action, args, None)
 }
 
-/// The same with something to read.
+/// Like `docker`, with `input` as standard input.
 pub(super) fn docker_given(
     action: &str,
     args: &[&str],
@@ -48,7 +48,7 @@ fn ask(action: &str, args: &[&str], input: Option<Input<'_>>) -> Result<String, 
     };
     thread::scope(|scope| {
         if let (Some(input), Some(mut stdin)) = (input, stdin) {
-            // What goes wrong shows in what docker says.
+            // A failed write shows up in docker's own error.
             scope.spawn(move || drop(input(&mut stdin).and_then(|()| stdin.flush())));
         }
         let stdout = scope.spawn(|| read(stdout));
@@ -59,7 +59,7 @@ fn ask(action: &str, args: &[&str], input: Option<Input<'_>>) -> Result<String, 
                 Ok(Some(status)) => break Ok(status),
                 Ok(None) if Instant::now() < deadline => thread::sleep(LOOK),
                 _ => {
-                    // It may end at this very moment, so much the better.
+                    // It may have just exited, which is fine.
                     let _ = child.kill();
                     let _ = child.wait();
                     break Err(late());
@@ -77,12 +77,12 @@ fn ask(action: &str, args: &[&str], input: Option<Input<'_>>) -> Result<String, 
 
 fn read(stream: Option<impl Read>) -> String {
     let mut bytes = Vec::new();
-    // What was read before an error is what there is.
+    // On an error, keep the bytes read so far.
     let _ = stream.map(|mut stream| stream.read_to_end(&mut bytes));
     String::from_utf8_lossy(&bytes).trim().to_owned()
 }
 
-/// Why there is no program `docker`.
+/// Returns the error for a failure to spawn `docker`.
 pub(super) fn no_docker(error: &std::io::Error) -> RemoteError {
     RemoteError::NoEngine {
         why: match error.kind() {
@@ -93,7 +93,7 @@ pub(super) fn no_docker(error: &std::io::Error) -> RemoteError {
     }
 }
 
-/// What it means that docker ended with these words.
+/// Classifies a failed `docker` command by its standard error.
 fn refused(action: &str, stderr: &str) -> RemoteError {
     let said = stderr.replace("Error response from daemon: ", "");
     let lines = said.lines().map(str::trim).filter(|line| !line.is_empty());

@@ -1,4 +1,4 @@
-//! What a run makes on a Docker engine, from the first of it to its removal.
+//! Creates and removes a run's Docker resources.
 
 use std::fs;
 use std::io::{Read, Write};
@@ -21,32 +21,32 @@ use super::{BUNDLE, CONTROLLER, RUN};
 use crate::error::For;
 use crate::hidden::{SUBCOMMAND, StageError, stage_command};
 
-/// How long an agent may take to begin in its container.
+/// How long an agent may take to start in its container.
 const BEGIN_LIMIT: Duration = Duration::from_secs(120);
 
-/// How long what a run made may take to be gone: a network goes after the last of its containers.
+/// The time limit for removing resources. A network can be removed only after its last container.
 const REMOVE_LIMIT: Duration = Duration::from_secs(60);
 
-/// Between two attempts to remove it.
+/// The pause between removal attempts.
 const REMOVE_POLL: Duration = Duration::from_millis(200);
 
-/// What a container may do beyond any other's: change its own network, and the clocks of its processes.
+/// Extra capabilities, so that a container can change its network and its processes' clocks.
 const CAPABILITIES: [&str; 2] = ["NET_ADMIN", "SYS_PTRACE"];
 
-/// What a run has on an engine. Dropping it removes all of it.
+/// A run's Docker resources, which are removed on drop.
 #[derive(Debug)]
 pub(in super::super) struct Lease {
     token: String,
-    /// The end of its input tells it that the controller is gone; a byte before that, that all is done.
+    /// Cleans up when its input closes, unless it first receives a byte to say that cleanup is
+    /// done.
     guardian: Child,
     is_over: bool,
-    /// Whom the image says its program runs as, if not root.
+    /// The image's default user, unless it is root.
     pub user: Option<String>,
 }
 
 impl Lease {
-    /// Makes a network and a container of this image for each of these nodes, with an agent in each that
-    /// is not begun yet.
+    /// Creates a network, and a container from `image` for each node. Does not start the agents.
     pub fn take(image: &str, nodes: &[&str]) -> Result<Self, RemoteError> {
         let user = check_image(image)?;
         let bundle = Bundle::find()?;
@@ -55,7 +55,7 @@ impl Lease {
         lease.create_network()?;
         for (at, node) in nodes.iter().enumerate() {
             lease.create_container(image, node)?;
-            // All have the volume.
+            // The containers share the volume, so one copy is enough.
             if at == 0 {
                 let to = format!("{}:{BUNDLE}", lease.name(node));
                 let mut write = |out: &mut dyn Write| bundle.write("", out);
@@ -69,7 +69,7 @@ impl Lease {
         Ok(lease)
     }
 
-    /// The same with one container of an image of this program's own.
+    /// Like `take`, for one container whose image holds only the bundle.
     pub fn take_own(node: &str) -> Result<Self, RemoteError> {
         let bundle = Bundle::find()?;
         let mut lease = Lease::begin()?;
@@ -113,7 +113,7 @@ impl Lease {
         })
     }
 
-    /// The name of everything that is there once.
+    /// Returns the name of the run's network, volume and own image.
     fn all(&self) -> String {
         format!("whitewater-{}", self.token)
     }
@@ -177,7 +177,7 @@ impl Lease {
         for capability in CAPABILITIES {
             args.extend(["--cap-add", capability]);
         }
-        // An image of our own has it.
+        // Our own image already contains the bundle.
         if image != all {
             args.extend(["--volume", &volume]);
         }
@@ -191,7 +191,7 @@ impl Lease {
         format!("/{}", self.name(node))
     }
 
-    /// Begins the agent in a node's container. Also returns the container's address.
+    /// Starts the agent in a node's container. Also returns the container's address.
     pub fn open(&self, node: &str, on_exit: OnExit) -> Result<(Session, Ipv4Addr), RemoteError> {
         let name = self.name(node);
         let mut command = Command::new("docker");
@@ -218,10 +218,10 @@ impl Lease {
         Ok((session?, address))
     }
 
-    /// Removes all of it, after the agents have left.
+    /// Removes all resources. Call it after the agents have exited.
     ///
     /// # Errors
-    /// Something is still there.
+    /// Fails if a resource could not be removed.
     pub fn end(mut self) -> Result<(), RemoteError> {
         self.remove()
     }
@@ -233,7 +233,7 @@ impl Lease {
         let healed = remove(&self.token);
         match healed.problems.first() {
             None => {
-                // It may be gone itself; there is nothing left for it to do.
+                // Dismiss the guardian, which may have exited already.
                 let _ = self
                     .guardian
                     .stdin
@@ -251,7 +251,7 @@ impl Lease {
 
 impl Drop for Lease {
     fn drop(&mut self) {
-        // Where this fails, the guardian tries it again.
+        // If this fails, the guardian retries.
         let _ = self.remove();
     }
 }
@@ -260,18 +260,18 @@ impl Drop for Lease {
 pub(super) fn guard(token: &str) -> Result<u8, StageError> {
     setsid().call("begin a session")?;
     let mut said = Vec::new();
-    // Whatever ends the reading ends the controller.
+    // Both end of input and a read error mean that the controller is gone.
     let _ = std::io::stdin().lock().read_to_end(&mut said);
     if said.is_empty() {
         remove(token);
-        // What the engine was being asked for when the controller died may have come after all.
+        // A request in flight when the controller died may still create a resource.
         thread::sleep(Duration::from_secs(2));
         remove(token);
     }
     Ok(0)
 }
 
-/// Removes whatever has this token, and waits until it is gone.
+/// Removes every resource labelled with this token, and waits until they are gone.
 pub(super) fn remove(token: &str) -> Healed {
     let label = format!("label={RUN}={token}");
     let kinds: [(&str, &[&str], &[&str]); 4] = [
@@ -323,21 +323,21 @@ fn remove_kind(
             }
         }
         match last {
-            // It may be on its way out by itself.
+            // Retry until the deadline: the engine may already be removing it.
             Some(problem) if Instant::now() >= deadline => return Err(problem),
             _ => thread::sleep(REMOVE_POLL),
         }
     }
 }
 
-/// Which process controls a run: where pids are what they are, a pid, and when it began.
+/// Returns this controller's identity: its PID namespace, PID and start time.
 pub(super) fn controller() -> String {
     let pid = std::process::id();
     let began = began(Pid::from_raw(pid.cast_signed())).unwrap_or_default();
     format!("{}.{pid}.{began}", pids_here())
 }
 
-/// Whether the process that this names is there; nothing if it cannot be known here.
+/// Returns whether this controller is alive, or `None` if it is in another PID namespace.
 pub(super) fn is_there(controller: &str) -> Option<bool> {
     let (place, process) = controller.split_once('.')?;
     if place != pids_here() {
@@ -348,7 +348,7 @@ pub(super) fn is_there(controller: &str) -> Option<bool> {
     Some(began(Pid::from_raw(pid)) == Some(then) && crate::node::is_alive(Pid::from_raw(pid)))
 }
 
-/// What tells the pids here from those of another boot, machine or namespace.
+/// Identifies this PID namespace across boots and machines.
 fn pids_here() -> String {
     let boot = fs::read_to_string("/proc/sys/kernel/random/boot_id").unwrap_or_default();
     let namespace = fs::read_link("/proc/self/ns/pid").unwrap_or_default();
@@ -356,8 +356,8 @@ fn pids_here() -> String {
     text.chars().filter(char::is_ascii_alphanumeric).collect()
 }
 
-/// Requires an image that a container here can be made of. Returns whom it says that its program runs
-/// as, if not root.
+/// Checks that the engine has the image for this platform. Returns the image's default user, unless
+/// it is root.
 fn check_image(image: &str) -> Result<Option<String>, RemoteError> {
     let no = |why: String, hint: String| RemoteError::NoImage {
         image: image.to_owned(),
@@ -393,13 +393,13 @@ fn check_image(image: &str) -> Result<Option<String>, RemoteError> {
     }
 }
 
-/// `user`, or `user:group`: the group is that of the user.
+/// Parses `user` or `user:group`. The group is ignored in favour of the user's own.
 fn user_of_image(config: &str) -> Option<String> {
     let (user, _) = config.split_once(':').unwrap_or((config, ""));
     (!["", "0", "root"].contains(&user)).then(|| user.to_owned())
 }
 
-/// The address of a container that runs.
+/// Returns the address of a running container.
 fn address(name: &str, node: &str) -> Result<Ipv4Addr, RemoteError> {
     let format = "{{range .NetworkSettings.Networks}}{{.IPAddress}} {{end}}";
     let action = format!("find the address of the container {node}");

@@ -1,13 +1,13 @@
-//! Nodes in containers, a container of a given image for each.
+//! Runs each node in its own container of a given image.
 //!
-//! The user's own program `docker` asks the engine, with their contexts and credentials. The first
-//! process of a container is the agent, which comes into it in a volume, with the libraries that it
-//! needs and the program `nft`: nothing is expected of the image but the node's program. What the
-//! agent does to a node it does from inside the container's namespaces, as on a host.
+//! The user's `docker` command talks to the engine, with their contexts and credentials. The agent
+//! is a container's first process. A volume provides it, its libraries and `nft`, so the image
+//! needs only the node's program. The agent acts on the node from inside the container's
+//! namespaces, as it does on a host.
 //!
-//! An agent ends with its connection, and its container with it. What else a run makes, a network and
-//! a volume, has its token as a label; a second process of the controller's removes it when the
-//! controller is gone, and [`heal`] when that is gone too.
+//! When its connection closes, an agent exits and its container is removed. The run's network and
+//! volume are labelled with its token. A guardian process removes them if the controller dies, and
+//! [`heal`] does if the guardian dies too.
 
 use std::ffi::OsString;
 use std::io::{self, Read};
@@ -28,13 +28,13 @@ mod survey;
 pub(super) use lease::Lease;
 pub use survey::{EngineFacts, examine, heal};
 
-/// The folder in a container where this program is, with all that it needs.
+/// The folder in a container that holds this program and its dependencies.
 const BUNDLE: &str = "/.whitewater";
 
-/// How long a container may take to be met at its address.
+/// The time limit for reaching a container at its address.
 const MEET_LIMIT: Duration = Duration::from_secs(5);
 
-/// An agent's token is shorter.
+/// An upper bound on the length of an agent's token.
 const TOKEN_BYTES_MAX: u64 = 256;
 
 /// The label whose value is a run's token.
@@ -43,14 +43,14 @@ const RUN: &str = "whitewater.run";
 /// The label that says which process controls a run.
 const CONTROLLER: &str = "whitewater.controller";
 
-/// What to do where clients do not reach containers.
+/// The hint for when clients cannot reach containers.
 pub(super) const NOT_REACHED: &str = "the engine must run on this machine, not in a virtual machine of its own \
      (Docker Desktop) and not rootless, so that the addresses of containers are reached from here";
 
 pub(crate) use bundle::{bundled, is_bundled};
 
-/// Requires that the agent of this session is met at its container's address: anybody may answer there
-/// where the engine is elsewhere.
+/// Checks that this session's agent answers at its container's address. If the engine is remote, an
+/// unrelated machine may have that address here.
 pub(super) fn meet(session: &Session, address: Ipv4Addr) -> Result<(), Unavailable> {
     let read = || -> io::Result<String> {
         let port = session.ask(Ask::Meet, Duration::ZERO);

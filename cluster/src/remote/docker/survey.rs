@@ -1,4 +1,4 @@
-//! Questions to a Docker engine outside a run: what it allows, and what runs that are over have left.
+//! Examines a Docker engine's capabilities and removes the leftovers of dead runs.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -10,19 +10,19 @@ use super::client::docker;
 use super::lease::{Lease, is_there, remove};
 use super::{CONTROLLER, RUN};
 
-/// An engine and what it allows.
+/// An engine and its capabilities.
 #[derive(Debug)]
 pub struct EngineFacts {
-    /// Its version, and where it runs, in words.
+    /// A description of its version and platform.
     pub engine: String,
-    /// What containers are needed for, and whether they can do it.
+    /// Each feature, and whether its containers support it.
     pub facts: HostFacts,
 }
 
-/// Tries the engine: a container with an agent, what it may do, and whether it is reached from here.
+/// Starts a trial container with an agent, and checks its capabilities and reachability.
 ///
 /// # Errors
-/// There is no engine, or no container to be had of it.
+/// Fails if there is no engine or it cannot provide a container.
 pub fn examine() -> Result<EngineFacts, RemoteError> {
     let format =
         "Docker {{.ServerVersion}} on {{.OperatingSystem}} ({{.OSType}} {{.Architecture}})";
@@ -48,7 +48,7 @@ pub fn examine() -> Result<EngineFacts, RemoteError> {
     Ok(EngineFacts { engine, facts })
 }
 
-/// Removes what runs that are over have left on the engine. Harmless twice.
+/// Removes the leftovers of dead runs from the engine. Idempotent.
 ///
 /// # Errors
 /// There is no engine.
@@ -66,7 +66,7 @@ pub fn heal() -> Result<Vec<Healed>, RemoteError> {
         .collect())
 }
 
-/// What is known of a run by what it has on the engine.
+/// A run's state, inferred from its Docker resources.
 #[derive(Debug, Default)]
 struct Run {
     controller: String,
@@ -74,7 +74,7 @@ struct Run {
 }
 
 impl Run {
-    /// Who owns it, in words, if it may be under way.
+    /// Describes the run's controller, if the run may still be active.
     fn owner(&self) -> Option<String> {
         match is_there(&self.controller) {
             Some(false) => None,
@@ -92,7 +92,7 @@ impl Run {
     }
 }
 
-/// The runs that have anything on the engine, by their tokens.
+/// Returns the runs that have resources on the engine, by token.
 fn runs() -> Result<BTreeMap<String, Run>, RemoteError> {
     let label = |name: &str| format!("{{{{.Label \"{name}\"}}}}");
     let (run, by) = (label(RUN), label(CONTROLLER));
@@ -113,7 +113,7 @@ fn runs() -> Result<BTreeMap<String, Run>, RemoteError> {
             found.controller = words.next().unwrap_or_default();
         }
     }
-    // Images cannot be asked for labels that way.
+    // `docker image ls` cannot format labels.
     let args = ["image", "ls", "--quiet", "--filter", &filter];
     for image in docker("list images", &args)?.lines() {
         let format = format!(
