@@ -1,15 +1,15 @@
-//! Watches that go on from operation to operation.
+//! Watches that span several operations.
 //!
-//! To etcd a watch is a stream without an end; an operation is a piece of it. Who asks for the
-//! revision after the last one that a stream has shown gets the next piece of that stream, from the
-//! same node; whoever asks for another gets a stream of its own from there.
+//! An etcd watch is an endless stream, and each operation reads one piece of it. An operation that
+//! asks for the revision after a stream's last event continues that stream, on the same node. Any
+//! other revision opens a new stream.
 //!
-//! A piece ends when it shows what the key had when the operation began, which a linearizable read
-//! at the same node says. A node that cannot say so, for it hears of no majority, is no place for a
-//! new stream. To one that it had before it may still have something to show: if it answers a
-//! serializable read, the piece lasts until its time is over. Either way all that came is the result.
-//! A stream that did not show in time what the node has is given up, as the connection may be half
-//! open, and so is one of a node that answers nothing.
+//! A piece ends when it reaches the key's revision as of the operation's start, which a
+//! linearizable read on the same node provides. A node without a quorum cannot answer that read, so
+//! a new watch fails there. An existing stream may still deliver events: if the node answers a
+//! serializable read, the piece lasts until the timeout. Either way, the result is all events
+//! received. A stream is dropped if it does not reach the node's revision in time, since the
+//! connection may be half open, or if the node answers nothing.
 
 use std::collections::VecDeque;
 
@@ -20,7 +20,7 @@ use super::{Call, Step, answer, request};
 use crate::clients::Class;
 use crate::clients::http::{Next, Stream};
 
-/// Streams that a client keeps, at most: those of the keys that it watched last.
+/// The maximum number of streams per client. The least recently used one is dropped.
 const STREAMS_MAX: usize = 16;
 
 /// The streams of one process.
@@ -31,22 +31,22 @@ pub(super) struct Watches(VecDeque<Watch>);
 #[derive(Debug)]
 pub(super) struct Watch {
     key: String,
-    /// The place of its node.
+    /// The index of its node.
     pub place: usize,
-    /// The revision to go on with.
+    /// The next revision to read.
     next: i64,
     stream: Stream,
 }
 
 impl Watches {
-    /// The place of the node at which the key is watched from this revision on.
+    /// Returns the node index of the stream that can continue `key` from this revision.
     pub fn place(&self, key: &str, from: Option<i64>) -> Option<usize> {
         let mut fitting = self.0.iter().filter(|watch| watch.fits(key, from));
         fitting.next().map(|watch| watch.place)
     }
 
-    /// The next piece of the events of a key from this revision on, or from where the last ended,
-    /// at the node of this place.
+    /// Returns the next events of `key`, starting at `from` or else after the previous piece.
+    /// `place` is the index of the node.
     pub async fn piece(
         &mut self,
         call: &mut Call<'_>,
@@ -56,7 +56,7 @@ impl Watches {
     ) -> Step<Value> {
         let kept = self.0.iter().position(|watch| watch.fits(key, from));
         let kept = kept.and_then(|kept| self.0.remove(kept));
-        // Nobody goes on with the others.
+        // Other streams of this key will never be continued.
         self.0.retain(|watch| watch.key != key);
         let (mut watch, newest) = match kept {
             Some(watch) => (watch, call.newest_if_known(key).await?),
@@ -74,7 +74,7 @@ impl Watches {
                 }
             }
             Ok(false) => {}
-            // What it showed before it ended stands.
+            // Events received before the stream ended still count.
             Err(_) if !events.is_empty() => {}
             Err(class) => return Err(class),
         }
@@ -83,8 +83,8 @@ impl Watches {
 }
 
 impl Call<'_> {
-    /// The revision at which a key was changed last; none where the node answers, but does not know
-    /// within half the time that is left.
+    /// Returns the key's last modification revision. Returns `None` if a linearizable read does not
+    /// succeed within half the remaining time, but a serializable read then does.
     async fn newest_if_known(&mut self, key: &str) -> Step<Option<i64>> {
         let now = Instant::now();
         let half = now + self.until.saturating_duration_since(now) / 2;
@@ -116,8 +116,8 @@ impl Watch {
         self.key == key && from.is_none_or(|from| from == self.next)
     }
 
-    /// Takes what comes, until the newest revision is there, if that is known, or time is over;
-    /// whether the stream is worth keeping.
+    /// Collects events until revision `newest`, if known, or until the deadline. Returns whether to
+    /// keep the stream.
     async fn follow(
         &mut self,
         newest: Option<i64>,

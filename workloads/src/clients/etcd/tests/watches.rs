@@ -1,8 +1,8 @@
-//! Watches against servers that do what they should not.
+//! Tests watches against misbehaving servers.
 
 use super::*;
 
-/// A stream that goes on, with these lines so far.
+/// Returns the start of a streaming response with these lines.
 fn stream(lines: &[&str]) -> String {
     let head = "HTTP/1.1 200 X\r\ncontent-type: application/json\r\n\r\n";
     lines
@@ -13,23 +13,23 @@ fn stream(lines: &[&str]) -> String {
 const CREATED: &str = r#"{"result":{"header":{"revision":"5"},"created":true}}"#;
 const FIFTH: &str = r#"{"result":{"header":{"revision":"5"},"events":[{"kv":{"key":"aw==","mod_revision":"4","value":"YQ=="}},{"type":"DELETE","kv":{"key":"aw==","mod_revision":"5"}}]}}"#;
 
-/// What a read finds of a key that was changed last at this revision.
+/// Returns the read response for a key last modified at this revision.
 fn changed(revision: i64) -> String {
     let found = format!(r#"{{"key":"aw==","mod_revision":"{revision}","value":"YQ=="}}"#);
     format!(r#"{{{HEADER},"kvs":[{found}]}}"#)
 }
 
-/// The same, on a connection that serves on.
+/// Sends that response and keeps the connection open.
 fn changed_at(revision: i64) -> Act {
     answer(200, &changed(revision))
 }
 
-/// The same, on a connection that serves nothing else.
+/// Sends that response with `connection: close`.
 fn closing(revision: i64) -> Act {
     Act::Write(http(200, "connection: close\r\n", &changed(revision)))
 }
 
-/// Watches from these revisions on, one after the other; how each completes, and what was asked.
+/// Watches from each revision in turn. Returns the completions and the request paths.
 async fn watch(
     timeout_ms: u64,
     script: impl IntoIterator<Item = Act>,
@@ -60,7 +60,7 @@ async fn a_watch_goes_on_where_it_was_for_whoever_asks_for_the_next_revision() {
         Act::WriteAndHang(stream(&[CREATED, FIFTH])),
         changed_at(5),
         changed_at(5),
-        // The reads' connection serves on.
+        // The reads reuse their connection.
         changed_at(5),
     ];
     let (found, asked) = watch(NEVER_MS, script, &[1, 6, 6]).await;
@@ -111,21 +111,21 @@ async fn a_stream_that_ends_is_an_answer_only_of_what_it_showed() {
 async fn a_node_without_a_majority_is_watched_on_and_a_silent_one_is_not() {
     const SOON_MS: u64 = 300;
     let open = || Act::WriteAndHang(stream(&[CREATED]));
-    // It cannot say what the key has, but it is there.
+    // The node answers serializable reads but not linearizable ones.
     let serializable = "kv/range serializable";
     let script = [open(), ok(""), Act::Hang, ok(""), Act::Hang, ok("")];
     let (found, asked) = watch(SOON_MS, script, &[6, 6, 6]).await;
     assert_eq!(found, ["ok []", "ok []", "ok []"]);
     let cut = ["kv/range", serializable, "kv/range", serializable];
     assert_eq!(asked, [&["watch", "kv/range"], &cut[..]].concat());
-    // Nobody begins to watch there.
+    // A new watch fails on such a node.
     let (found, asked) = watch(SOON_MS, [open(), Act::Hang, ok("")], &[6]).await;
     assert_eq!(found, ["fail n1: no answer in time"]);
     assert_eq!(asked, ["watch", "kv/range"]);
-    // It says nothing at all.
+    // The node answers nothing.
     let (found, _) = watch(SOON_MS, [open(), ok(""), Act::Hang], &[6, 6]).await;
     assert_eq!(found, ["ok []", "fail n1: no answer in time"]);
-    // It has what its stream does not show, as one that was opened to a process before.
+    // The stream misses a revision that the node has, as if opened before the node restarted.
     let script = [open(), closing(6), open(), closing(6)];
     let (found, asked) = watch(SOON_MS, script, &[6, 6]).await;
     assert_eq!(found, ["ok []", "ok []"]);
