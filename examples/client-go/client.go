@@ -4,7 +4,7 @@
 //	PUT  /kv/KEY      {"value": TEXT}                    -> {}
 //	POST /kv/KEY/cas  {"old": TEXT or null, "new": TEXT} -> {"swapped": BOOL}
 //
-// Go's own library is enough: go build client.go
+// It needs only the standard library: go build client.go
 package main
 
 import (
@@ -39,7 +39,7 @@ type asked struct {
 	Value     json.RawMessage `json:"value"`
 }
 
-// answer is a line to it.
+// answer is a line to the harness.
 type answer struct {
 	Type  string `json:"type"`
 	ID    uint64 `json:"id"`
@@ -48,8 +48,8 @@ type answer struct {
 	Node  string `json:"node,omitempty"`
 }
 
-// failed is an error that says: the operation certainly did nothing and never will. Any other error
-// says that nobody knows.
+// failed means that the operation did not and never will take effect. Any other error means that
+// the outcome is unknown.
 type failed struct{ why string }
 
 func (f failed) Error() string { return f.why }
@@ -60,8 +60,8 @@ type client struct {
 }
 
 func newClient(opened asked) *client {
-	// A connection for each request: a late answer cannot be taken for another's, and Go's client
-	// sends a request again by itself only on connections that it kept.
+	// Use one connection per request, so a late response cannot be mistaken for another. This also
+	// prevents automatic retries, which Go makes only on reused connections.
 	transport := &http.Transport{DisableKeepAlives: true}
 	return &client{
 		// Clients spread over the nodes, and each stays with its own.
@@ -95,7 +95,7 @@ func (c *client) request(method, path string, body, found any) error {
 	if err != nil {
 		var dial *net.OpError
 		if errors.As(err, &dial) && dial.Op == "dial" {
-			// No connection, no request.
+			// The connection failed, so nothing was sent.
 			return failed{err.Error()}
 		}
 		return err
@@ -108,7 +108,7 @@ func (c *client) request(method, path string, body, found any) error {
 	if response.StatusCode == http.StatusOK {
 		return json.Unmarshal(content, found)
 	}
-	// Whether a refusal is certain depends on the server. This one says so.
+	// Only the server knows whether an error is definite. This one reports it.
 	var refusal struct {
 		Error    string `json:"error"`
 		Definite bool   `json:"definite"`
@@ -147,7 +147,7 @@ func (c *client) invoke(line asked) (any, error) {
 		if err := json.Unmarshal(line.Value, &pair); err != nil {
 			return nil, failed{err.Error()}
 		}
-		// Another value found is no failure: it is something that was seen.
+		// A mismatch is an observation, not a failure.
 		var found struct{ Swapped *bool }
 		body := map[string]any{"old": text(pair[0]), "new": text(pair[1])}
 		if err := c.request("POST", path+"/cas", body, &found); err != nil {
@@ -188,7 +188,7 @@ func main() {
 				}
 			}
 		}
-		// One line for each that was read, at once.
+		// Answer each input line with one line, unbuffered.
 		if err := out.Encode(said); err != nil {
 			os.Exit(1)
 		}

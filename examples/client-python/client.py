@@ -5,7 +5,7 @@
     PUT  /kv/KEY      {"value": TEXT}         -> {}
     POST /kv/KEY/cas  {"old": TEXT or null, "new": TEXT} -> {"swapped": BOOL}
 
-Python's own library is enough. Run it by hand and type lines to see what it answers:
+It needs only the standard library. To try it, run it and type these lines:
 {"type":"open","id":1,"client":0,"process":0,"workload":"register","timeout_ms":1000,
  "nodes":[{"name":"n1","address":"127.0.0.1:8080"}]}   (on one line)
 {"type":"invoke","id":2,"f":"read","key":"a","value":null}
@@ -18,11 +18,11 @@ import urllib.parse
 
 
 class Fail(Exception):
-    """The operation certainly did nothing and never will."""
+    """The operation did not and never will take effect."""
 
 
 class Info(Exception):
-    """Nobody knows whether it did."""
+    """The operation's outcome is unknown."""
 
 
 class Client:
@@ -33,15 +33,15 @@ class Client:
         self.timeout_s = opened["timeout_ms"] / 1000
 
     def request(self, method, path, body=None):
-        """Sends one request, once, on a connection of its own: a late answer cannot be taken for
-        another's."""
+        """Sends a request once. It uses a new connection, so a late response cannot be mistaken for
+        another."""
         host, port = self.node["address"].rsplit(":", 1)
         connection = http.client.HTTPConnection(host.strip("[]"), int(port), timeout=self.timeout_s)
         try:
             try:
                 connection.connect()
             except OSError as error:
-                # No connection, no request.
+                # The connection failed, so nothing was sent.
                 raise Fail(f"cannot connect: {error}")
             try:
                 text = None if body is None else json.dumps(body)
@@ -49,11 +49,11 @@ class Client:
                 response = connection.getresponse()
                 answer = json.loads(response.read())
             except (OSError, http.client.HTTPException, ValueError) as error:
-                # It was sent, perhaps, and there was no answer: it may have happened, or may yet.
+                # The request may have been sent, so it may take effect now or later.
                 raise Info(f"no answer: {error!r}")
             if response.status == 200 and isinstance(answer, dict):
                 return answer
-            # Whether a refusal is certain depends on the server. This one says so.
+            # Only the server knows whether an error is definite. This one reports it.
             if isinstance(answer, dict) and answer.get("definite") is True:
                 raise Fail(str(answer.get("error")))
             raise Info(f"answer {response.status}: {answer}")
@@ -71,7 +71,7 @@ class Client:
         if f == "cas":
             old, new = value
             old = None if old is None else str(old)
-            # Another value found is no failure: it is something that was seen.
+            # A mismatch is an observation, not a failure.
             return self.request("POST", path + "/cas", {"old": old, "new": str(new)})["swapped"]
         raise Fail(f"there is no operation {f}")
 
@@ -93,7 +93,7 @@ def main():
             except Info as info:
                 answer.update(type="info", error=str(info))
             answer["node"] = client.node["name"]
-        # One line for each that was read, at once.
+        # Answer each input line with one line, unbuffered.
         print(json.dumps(answer), flush=True)
 
 

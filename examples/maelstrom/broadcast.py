@@ -1,8 +1,8 @@
 #!/usr/bin/env python3
-"""broadcast and g-set: every node tells its neighbours what it knows, again and again.
+"""broadcast and g-set: every node periodically gossips its values to its neighbours.
 
-With `broken` it tells them once, as soon as it learns something, and never again: what is lost on
-the way is lost for good.
+With `broken` a node gossips only once, when it learns a value, so a lost message is never sent
+again.
 """
 
 import sys

@@ -1,8 +1,8 @@
 #!/usr/bin/env python3
 """g-counter and pn-counter: each node keeps its own part in the service seq-kv; a read adds them up.
 
-Before a read the node writes something else to the service, so that what it reads is not stale. With
-`broken` all nodes share one key and write back what they read plus the delta, without looking.
+Before a read, the node makes an unrelated write so that the read is not stale. With `broken` all
+nodes share one key and update it by a read and a write, without compare-and-set.
 """
 
 import itertools
@@ -29,7 +29,7 @@ def add(message):
     key = "sum" if broken else node.id
     delta = message["body"]["delta"]
     with node.lock:
-        # Nobody else writes this key, unless it is broken.
+        # Only this node writes the key, except with `broken`.
         value = read_key(key) + delta
         node.call("seq-kv", {"type": "write", "key": key, "value": value})
     return {"type": "add_ok"}

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""echo: answers with what it was sent; with `broken`, now and then with something else."""
+"""echo: returns the payload of each request. With `broken` some replies are wrong."""
 
 import sys
 

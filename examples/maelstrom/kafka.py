@@ -16,7 +16,7 @@ count = 0
 
 
 def run(body):
-    """One request, at the node that has everything."""
+    """Handles one request on the node that holds the logs."""
     global count
     with node.lock:
         if body["type"] == "send":

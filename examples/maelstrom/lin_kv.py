@@ -1,10 +1,10 @@
 #!/usr/bin/env python3
-"""lin-kv: the first node has everything, the others pass requests on to it.
+"""lin-kv: the first node holds all data, and the others proxy requests to it.
 
-With `forward` they hand on the client's own message, and the first node answers the client.
-What survives a kill is kept in the service lin-kv, if `service` is given: then every node asks that.
-With `broken` each node answers reads from what it last wrote or read itself; with `forgets` the first
-node forgets a key now and then.
+With `forward` they forward the client's own message, and the first node answers the client. With
+`service` every node uses the lin-kv service, so the data survives a kill. With `broken` each node
+answers reads with the value it last wrote or read. With `forgets` the first node occasionally loses
+a key.
 """
 
 import sys
@@ -22,7 +22,7 @@ def refuse(code, text):
 
 
 def run(body):
-    """One request, at the node that has everything."""
+    """Handles one request on the node that holds the data."""
     global count
     key = body["key"]
     with node.lock:

@@ -1,4 +1,4 @@
-"""A node of Maelstrom's protocol in a hundred lines: what the examples beside this file share.
+"""A small Maelstrom node library, shared by the examples in this folder.
 
 A node reads JSON messages on standard input and writes them on standard output, one a line. Each
 request is handled by a thread of its own, so that a handler may wait for an answer of another node.
@@ -11,7 +11,7 @@ import time
 
 
 class RpcError(Exception):
-    """An answer of type `error`, or (code 0) none in time."""
+    """An `error` reply, or a timeout (code 0)."""
 
     def __init__(self, code, text):
         super().__init__(f"{code} {text}")
@@ -45,7 +45,7 @@ class Node:
         self._write({"src": self.id, "dest": dest, "body": body})
 
     def pass_on(self, message, dest):
-        """Hands a message on as it came: whoever gets it answers whom it came from."""
+        """Forwards a message, so that the receiver replies to the original sender."""
         self._write({**message, "dest": dest})
 
     def _write(self, message):
@@ -71,7 +71,7 @@ class Node:
         return answer
 
     def every(self, seconds, work):
-        """Does something again and again, on a thread of its own."""
+        """Runs a task periodically on its own thread."""
 
         def loop():
             while True:

@@ -29,7 +29,7 @@ def reply(message, **fields):
 
 
 def ask_service(request):
-    """Takes the next line for the answer, so nothing else may arrive meanwhile."""
+    """Treats the next input line as the reply, so no other message may arrive first."""
     send("lin-kv", {**request, "msg_id": "a text"})
     answer = json.loads(sys.stdin.readline())["body"]
     assert answer["in_reply_to"] == "a text", answer

@@ -1,9 +1,8 @@
 #!/usr/bin/env python3
 """txn-list-append and txn-rw-register: all of the state under one key of the service lin-kv.
 
-A transaction reads the state, does its work on a copy, and puts the copy in its place if the state is
-still the one it read; else it is refused. With `broken` the copy is put there in any case, so that
-what others did meanwhile is lost.
+A transaction reads the state, updates a copy, and stores it with compare-and-set. It aborts if the
+state has changed. With `broken` the copy is stored unconditionally, which loses concurrent updates.
 """
 
 import sys
@@ -24,7 +23,7 @@ def load():
 
 
 def apply(state, steps):
-    """The state afterwards, and the steps with what reads found. JSON has no numbers as keys."""
+    """Returns the new state and the steps with their read results. JSON keys must be strings."""
     after, done = dict(state), []
     for f, key, value in steps:
         name = str(key)

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
-"""unique-ids: the node's name and a count, and the time in case it is started again.
+"""unique-ids: an ID has the node's name, a counter, and the time in case the node restarts.
 
-With `broken` the name is left out, so that two nodes make the same.
+With `broken` the name is left out, so two nodes can generate the same ID.
 """
 
 import itertools

@@ -25,12 +25,12 @@ from nats.js.errors import (
 BUCKET = "register"
 # A bucket is a stream, and each put a message in it.
 STREAM, SUBJECTS = f"KV_{BUCKET}", f"$KV.{BUCKET}"
-# NATS' number of the error that a message is missing, and not the stream with all there was.
+# The NATS error code for a missing message, as opposed to a missing stream.
 NO_MESSAGE = 10037
 
 
 class Fail(Exception):
-    """The operation certainly did nothing and never will."""
+    """The operation did not and never will take effect."""
 
 
 class Client:
@@ -64,7 +64,7 @@ class Client:
             return None, 0
 
     async def elements(self, key):
-        """A set has a message for each element. Its leader is asked for one after another."""
+        """Reads a set from the leader, one message per element."""
         found, last = [], 0
         while True:
             try:
@@ -106,7 +106,7 @@ class Client:
         try:
             return await self.invoke(f, key, value)
         except (KeyWrongLastSequenceError, NoStreamResponseError) as error:
-            # The key has changed since the look, or there is no leader to take the change.
+            # The key has changed since the read, or there is no leader to accept the update.
             raise Fail(repr(error))
 
 
@@ -159,7 +159,7 @@ async def register(cas):
             except Fail as fail:
                 answer.update(type="fail", error=str(fail))
             except Exception as error:
-                # It was sent, perhaps: it may have happened, or may yet.
+                # The request may have been sent, so it may take effect now or later.
                 answer.update(type="info", error=repr(error))
         print(json.dumps(answer), flush=True)
 

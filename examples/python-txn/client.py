@@ -7,7 +7,7 @@ import sys
 
 
 def transact(opened, steps):
-    """Sends one transaction. How it ended, and the steps with what was read, or why not."""
+    """Sends one transaction. Returns its outcome, and the completed steps or an error."""
     node = opened["nodes"][opened["client"] % len(opened["nodes"])]
     connection = http.client.HTTPConnection(node["address"], timeout=opened["timeout_ms"] / 1000)
     try:
@@ -25,7 +25,7 @@ def transact(opened, steps):
     finally:
         connection.close()
     if response.status != 200:
-        # The server says 409 of a transaction that it has aborted.
+        # Status 409 means that the server aborted the transaction.
         return "fail" if response.status == 409 else "info", f"answer {response.status}: {answer}"
     found = [result["value"] for result in answer["results"]]
     return "ok", [[f, k, found[at] if f == "r" else v] for at, (f, k, v) in enumerate(steps)]

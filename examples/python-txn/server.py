@@ -3,12 +3,12 @@
 
     POST /txn  [{"do": "read", "key": K}, {"do": "append" or "write", "key": K, "value": V}, …]
         200 {"results": [{"value": V}, …]}    one for each step
-        409 {"error": "conflict"}             others were quicker: nothing was done
+        409 {"error": "conflict"}             aborted, with no effect
     GET /status  200 {}
 
-A transaction works on what its keys held when it began. It is committed if none of them has changed since. With
---isolation snapshot only those that it wrote must not have changed, which lets write skew through: the more
-the longer it takes to commit (--work-ms).
+A transaction works on a snapshot of its keys, and commits if none of them has changed since. With
+--isolation snapshot only the keys that it wrote are checked. That allows write skew, which is more
+frequent the longer a commit takes (--work-ms).
 """
 
 import argparse
@@ -20,7 +20,7 @@ from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 
 
 class Store:
-    """Keys and values, and the log from which they come back after a crash."""
+    """Keys and values, with a log for crash recovery."""
 
     def __init__(self, folder, isolation, work_ms):
         self.lock = threading.Lock()
@@ -30,7 +30,7 @@ class Store:
         self.log.seek(0)
         whole = 0
         for line in self.log:
-            # What was torn by a crash was never acknowledged.
+            # A line torn by a crash was never acknowledged.
             if not line.endswith(b"\n"):
                 break
             self.values.update(json.loads(line))
@@ -38,7 +38,7 @@ class Store:
         self.log.truncate(whole)
 
     def transact(self, steps):
-        """What came of each step; None if nothing was done."""
+        """Returns the result of each step, or None if the transaction aborted."""
         with self.lock:
             began = self.commits
             held = {step["key"]: self.values.get(step["key"]) for step in steps}

@@ -25,7 +25,7 @@ struct pair {
     char key[TEXT], value[TEXT];
 };
 
-/* What a log entry holds. The library wants a multiple of 8 bytes. */
+/* A log entry. The library requires a multiple of 8 bytes. */
 struct change {
     char method[8], key[TEXT], old[TEXT], new[TEXT];
 };
@@ -37,7 +37,7 @@ struct client {
     struct raft_apply apply;
     struct raft_barrier barrier;
     char key[TEXT], path[TEXT], request[4096], answer[512];
-    size_t length; /* how much of the request is there */
+    size_t length; /* bytes of the request received so far */
 };
 
 static struct raft raft;
@@ -60,7 +60,7 @@ static struct pair *find(const char *key) {
     return NULL;
 }
 
-/* The result is the changed pair, or NULL where another value than the old one was there. */
+/* The result is the changed pair, or NULL if the old value did not match. */
 static int apply(struct raft_fsm *fsm, const struct raft_buffer *entry, void **result) {
     const struct change *change = entry->base;
     struct pair *pair = find(change->key);
@@ -169,7 +169,7 @@ static void on_applied(struct raft_apply *apply, int error, void *pair) {
     else answer(apply->data, pair != NULL ? "200 OK" : "409 Conflict", "");
 }
 
-/* All that was acknowledged before a barrier is applied when the barrier is. */
+/* Once a barrier is applied, so is every change acknowledged before it. */
 static void serve_read(struct client *client) {
     bool leads = raft_state(&raft) == RAFT_LEADER;
     if (strcmp(reads, "local") == 0 || (strcmp(reads, "leader") == 0 && leads)) {
@@ -219,7 +219,7 @@ static void serve(struct client *client, const char *body) {
     }
 }
 
-/* HTTP: a request is served when its header and as much body as that announces are there. */
+/* HTTP: a request is served once its header and its whole body have arrived. */
 
 static void allocate(uv_handle_t *tcp, size_t size, uv_buf_t *buffer) {
     struct client *client = tcp->data;
@@ -232,7 +232,7 @@ static void on_closed(uv_handle_t *tcp) {
 
 static void on_read(uv_stream_t *tcp, ssize_t size, const uv_buf_t *buffer) {
     struct client *client = tcp->data;
-    if (size < 0) { /* It has gone, or its request is too long. */
+    if (size < 0) { /* The client disconnected, or its request is too long. */
         uv_close((uv_handle_t *)tcp, on_closed);
         return;
     }
@@ -275,12 +275,12 @@ int main(int argc, char **argv) {
     static struct raft_io io;
     static struct raft_fsm fsm = {.version = 1, .apply = apply, .snapshot = snapshot, .restore = restore};
     uv_loop_t *loop = uv_default_loop();
-    signal(SIGPIPE, SIG_IGN); /* libuv tells of a lost connection by itself. */
+    signal(SIGPIPE, SIG_IGN); /* libuv reports lost connections as errors. */
     check("prepare the network", raft_uv_tcp_init(&transport, loop), transport.errmsg);
     check("open the folder", raft_uv_init(&io, loop, argv[4], &transport), io.errmsg);
     check("prepare Raft", raft_init(&raft, &io, &fsm, id, address), raft.errmsg);
-    raft_set_install_snapshot_timeout(&raft, 1000); /* A lost one is sent again after 30 s otherwise. */
-    int error = raft_bootstrap(&raft, &cluster); /* It refuses where there is a log already. */
+    raft_set_install_snapshot_timeout(&raft, 1000); /* By default, a resend takes 30 s. */
+    int error = raft_bootstrap(&raft, &cluster); /* Fails if a log already exists. */
     check("found the cluster", error != RAFT_CANTBOOTSTRAP ? error : 0, raft_errmsg(&raft));
     check("start Raft", raft_start(&raft), raft_errmsg(&raft));
 

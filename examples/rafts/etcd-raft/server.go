@@ -7,8 +7,8 @@
 //	GET  /digest                              200, a hash of all keys and values
 //	POST /raft        a message of another node
 //
-// Every node serves everything: the library takes changes and reads to the leader. A 503 promises
-// that nothing was done. After any other error the change may still take effect.
+// Every node serves all requests: the library forwards changes and reads to the leader. A 503 means
+// that the request had no effect. After any other error the change may still take effect.
 package main
 
 import (
@@ -55,9 +55,9 @@ const (
 	messagesQueued = 1000 // for each node; more are dropped, and the library sends them again
 )
 
-// A change is what a log entry holds. Without Old it is made whatever the key has.
+// A change is the payload of a log entry. Without Old it is unconditional.
 type change struct {
-	ID  uint64 // by which the node that proposed it knows it again
+	ID  uint64 // lets the proposing node recognize the entry
 	Key string
 	Old json.RawMessage `json:",omitempty"`
 	New json.RawMessage
@@ -78,7 +78,7 @@ func (s *store) get(key string) json.RawMessage {
 	return json.RawMessage("null")
 }
 
-// Makes a change, and tells whether the old value was the expected one.
+// Applies a change, and reports whether the old value matched.
 func (s *store) apply(c change) bool {
 	fits := c.Old == nil || bytes.Equal(c.Old, s.get(c.Key))
 	if fits {
@@ -105,7 +105,7 @@ func (s *store) restore(state []byte) {
 	must("decode a snapshot", json.Unmarshal(state, &s.values))
 }
 
-// The waiting are requests that the loop answers: changes by their ID, reads by that of their question.
+// waiting holds the requests that the loop answers, by change ID or read-index request ID.
 type waiting struct {
 	sync.Mutex
 	requests map[uint64]chan bool
@@ -146,7 +146,7 @@ type server struct {
 	waiting waiting
 	peers   map[uint64]chan message
 
-	// What follows belongs to the loop.
+	// Only the loop uses the fields below.
 	memory      *raft.MemoryStorage
 	log         *wal.WAL
 	snapshots   *snap.Snapshotter
@@ -156,7 +156,7 @@ type server struct {
 	reads       []raft.ReadState
 }
 
-// The loop does what the library's documentation asks for, in its order: write, send, apply, go on.
+// The loop follows the order in the library's documentation: write, send, apply, advance.
 func (s *server) loop() {
 	ticker := time.NewTicker(tick)
 	for {
@@ -197,7 +197,7 @@ func (s *server) apply(entry raftpb.Entry) {
 	}
 }
 
-// A read is answered when everything is applied that was committed when it was asked for.
+// Answers the reads whose read index has been applied.
 func (s *server) answerReads() {
 	var early []raft.ReadState
 	for _, read := range s.reads {
@@ -222,7 +222,7 @@ func (s *server) compact() {
 	must("let go of old files of the log", s.log.ReleaseLockTo(s.snapshotted))
 }
 
-// The file comes first: the log must not speak of a snapshot that is not there.
+// Write the file first: the log must not refer to a missing snapshot.
 func (s *server) saveSnapshot(snapshot raftpb.Snapshot) {
 	must("write a snapshot", s.snapshots.SaveSnap(snapshot))
 	must("sync the folder of snapshots", syncFolder(*data))
@@ -236,7 +236,7 @@ func (s *server) restore(snapshot raftpb.Snapshot) {
 	s.applied, s.snapshotted = snapshot.Metadata.Index, snapshot.Metadata.Index
 }
 
-// Messages are encoded here, in the loop, because what they refer to may change later.
+// Messages are encoded here, in the loop, because the data they refer to may change later.
 func (s *server) send(messages []raftpb.Message) {
 	for _, m := range messages {
 		body, err := m.Marshal()
@@ -261,7 +261,7 @@ func (s *server) deliver(address string, messages chan message) {
 	}
 }
 
-// Tells the library how it went, so that it does not wait for what never arrives.
+// Reports the delivery result, so that the library does not wait for a lost message.
 func (s *server) sent(m message, arrived bool) {
 	if !arrived {
 		s.node.ReportUnreachable(m.to)
@@ -304,10 +304,10 @@ func (s *server) beforeRead(ctx context.Context) error {
 			return nil
 		case <-ctx.Done():
 			return ctx.Err()
-		case <-time.After(2 * tick): // The library drops questions while there is no leader.
+		case <-time.After(2 * tick): // The library drops read requests while there is no leader.
 		}
-		// The next question needs an ID of its own. Other nodes may have confirmed this one before they
-		// had a new leader, and what they said then would count for the same question asked again.
+		// A retry needs a new ID. Other nodes may have confirmed this request before they had a new
+		// leader, and those stale confirmations would count for a retry with the same ID.
 		if *reads != "repeat" {
 			s.waiting.forget(id)
 			id, done = s.waiting.add()
@@ -393,7 +393,7 @@ func answer(w http.ResponseWriter, status int, body interface{}) {
 	json.NewEncoder(w).Encode(body)
 }
 
-// Brings back what is on disk: the newest snapshot, and the log from there.
+// Loads the newest snapshot and the log entries after it.
 func (s *server) recover() (state raftpb.HardState) {
 	folder := filepath.Join(*data, "wal")
 	if !wal.Exist(folder) {
@@ -483,14 +483,14 @@ func syncFolder(path string) error {
 	return folder.Sync()
 }
 
-// A node that cannot go on as the library expects must end: what it says later could be wrong.
+// Exits on an error. A node that continued could give wrong answers.
 func must(what string, err error) {
 	if err != nil {
 		log.Fatalf("failed to %s: %v", what, err)
 	}
 }
 
-// A flag with a few values, the first of which it has unless it is set. Any other is refused.
+// Defines a flag that accepts only these values. The first is the default.
 func choice(name, usage string, values ...string) *string {
 	chosen := values[0]
 	flag.Func(name, usage+": "+strings.Join(values, ", "), func(typed string) error {

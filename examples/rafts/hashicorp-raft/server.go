@@ -42,7 +42,7 @@ var (
 	fsync    = choice("fsync", "what is synced (library: not the names of snapshots' files)", "all", "library", "none")
 )
 
-// A change is what a log entry holds. Without Old it is made whatever the key has.
+// A change is the payload of a log entry. Without Old it is unconditional.
 type change struct {
 	Key string
 	Old json.RawMessage `json:",omitempty"`
@@ -55,7 +55,7 @@ type store struct {
 	values map[string]json.RawMessage
 }
 
-// Apply makes a change that is committed, and tells whether the old value was the expected one.
+// Apply applies a committed change, and reports whether the old value matched.
 func (s *store) Apply(entry *raft.Log) interface{} {
 	var c change
 	if err := json.Unmarshal(entry.Data, &c); err != nil {
@@ -110,8 +110,8 @@ func (s *store) Restore(from io.ReadCloser) error {
 	return nil
 }
 
-// Snapshots are folders of files. The library syncs the files, but not their names in the folder, and
-// then removes from the log what the snapshot has: after a power loss both could be gone.
+// Snapshots are directories. The library syncs their files but not the directory entries, and then
+// compacts the log. A power loss could lose both the snapshot and the compacted entries.
 type snapshots struct{ *raft.FileSnapshotStore }
 
 func (s snapshots) Create(version raft.SnapshotVersion, index, term uint64, members raft.Configuration,
@@ -149,14 +149,14 @@ type server struct {
 	store *store
 }
 
-// Does what is to come before a read, so that the store has every change acknowledged until now.
+// Runs the check before a read, meant to ensure that the store has every acknowledged change.
 func (s *server) beforeRead() error {
 	switch *reads {
 	case "barrier": // An entry of its own in the log, committed and applied like a change.
 		return s.raft.Barrier(0).Error()
-	case "verify": // A majority takes this node for the leader. Its store may still be behind.
+	case "verify": // A majority confirms this leader. Its store may still be behind.
 		return s.raft.VerifyLeader().Error()
-	case "leader": // It takes itself for the leader.
+	case "leader": // This node believes that it is the leader.
 		if s.raft.State() != raft.Leader {
 			return raft.ErrNotLeader
 		}
@@ -264,7 +264,7 @@ func start(store *store) (*raft.Raft, error) {
 		return nil, err
 	}
 	snapshots := snapshots{files}
-	// Bolt syncs the file of the log, and not its name either.
+	// Bolt also syncs only its file, not the directory entry.
 	if err := syncFolder(*data); err != nil {
 		return nil, err
 	}
@@ -303,7 +303,7 @@ func syncFolder(path string) error {
 	return folder.Sync()
 }
 
-// A flag with a few values, the first of which it has unless it is set. Any other is refused.
+// Defines a flag that accepts only these values. The first is the default.
 func choice(name, usage string, values ...string) *string {
 	chosen := values[0]
 	flag.Func(name, usage+": "+strings.Join(values, ", "), func(typed string) error {

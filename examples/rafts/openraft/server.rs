@@ -51,7 +51,7 @@ struct Args {
     /// All nodes, this one too: 1=IP:PORT,2=IP:PORT,…
     #[arg(long, value_delimiter = ',', value_parser = parse_node)]
     nodes: Vec<(u64, BasicNode)>,
-    /// Found the cluster; of no effect once the node has a log
+    /// Bootstrap the cluster; has no effect once the node has a log
     #[arg(long)]
     found: bool,
     /// The folder of log and snapshot
@@ -62,7 +62,7 @@ struct Args {
     /// Wait for the disk before anything is acknowledged
     #[arg(long, value_enum, default_value = "on")]
     fsync: Switch,
-    /// Keep how far the log is committed, too
+    /// Also persist the commit index
     #[arg(long, value_enum, default_value = "on")]
     committed: Switch,
 }
@@ -93,7 +93,7 @@ fn parse_node(text: &str) -> Result<(u64, BasicNode), String> {
     ))
 }
 
-/// What the handlers of requests need.
+/// The state shared by request handlers.
 #[derive(Clone)]
 struct Node {
     id: u64,
@@ -104,7 +104,7 @@ struct Node {
 }
 
 impl Node {
-    /// Where this node does not lead: who does, as an answer.
+    /// Returns a redirect or a refusal if this node is not the leader.
     fn elsewhere(&self, uri: &Uri) -> Option<Response> {
         match self.raft.metrics().borrow().current_leader {
             Some(leader) if leader == self.id => None,
@@ -117,8 +117,8 @@ impl Node {
     }
 }
 
-/// An error leaves open whether the command is done, even `ForwardToLeader`: openraft 0.9 also says
-/// that of a command that the leader had in its log already, and that others may have committed.
+/// Every error means an unknown outcome, even `ForwardToLeader`. openraft 0.9 also returns it for a
+/// command that was already in the leader's log, which other nodes may have committed.
 async fn change(
     State(node): State<Node>,
     uri: Uri,
@@ -160,7 +160,7 @@ async fn status(State(node): State<Node>) -> Response {
     (status, Json(body)).into_response()
 }
 
-/// Another node, as this one reaches it.
+/// The client for another node.
 struct Peer {
     id: u64,
     address: String,
@@ -168,7 +168,7 @@ struct Peer {
 }
 
 impl Peer {
-    /// Asks what the handlers below answer: a result, whose error is the other node's.
+    /// Calls one of the handlers below on the peer. The response may carry the peer's error.
     async fn ask<A: DeserializeOwned, E: Error + DeserializeOwned>(
         &self,
         path: &str,
@@ -251,7 +251,7 @@ async fn main() -> Result<(), Box<dyn Error>> {
         heartbeat_interval: 100,
         election_timeout_min: 500,
         election_timeout_max: 1000,
-        // Few, so that a run of some seconds has snapshots, too.
+        // Low enough that a run of a few seconds takes snapshots.
         snapshot_policy: SnapshotPolicy::LogsSinceLast(1000),
         max_in_snapshot_log_to_keep: 100,
         ..Config::default()
@@ -305,7 +305,7 @@ async fn main() -> Result<(), Box<dyn Error>> {
         .with_state(node);
     let listener = tokio::net::TcpListener::bind(address).await?;
     if args.found {
-        // The error says that the cluster is there already.
+        // An error means that the cluster is already initialized.
         raft.initialize(addresses).await.ok();
     }
 

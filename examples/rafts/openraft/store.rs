@@ -1,4 +1,5 @@
-//! What a node keeps: the log with term and vote in one file, the state in memory and in snapshots.
+//! A node's storage. One file holds the log, term and vote. The state is kept in memory and in
+//! snapshots.
 
 use std::collections::BTreeMap;
 use std::fmt::Debug;
@@ -31,11 +32,11 @@ enum Record {
     Entry(Entry<Types>),
     /// The entries from this index on are gone.
     Truncated(u64),
-    /// The entries up to this one are gone, for a snapshot has them.
+    /// The entries up to this one were removed because a snapshot covers them.
     Purged(LogId<u64>),
 }
 
-/// The log, as all records together say.
+/// The log that results from replaying all records.
 #[derive(Default)]
 struct Log {
     vote: Option<Vote<u64>>,
@@ -58,7 +59,7 @@ impl Log {
         }
     }
 
-    /// The fewest records that say the same.
+    /// Returns the fewest records that reproduce this log.
     fn records(&self) -> impl Iterator<Item = Record> {
         let vote = self.vote.map(Record::Vote).into_iter();
         let purged = self.purged.map(Record::Purged).into_iter();
@@ -69,15 +70,15 @@ impl Log {
     }
 }
 
-/// Lines for the file, and what is to be done when the disk has them.
+/// Lines to write, and the callback to run once they are durable.
 struct Lines {
     text: Vec<u8>,
-    /// Instead of all that was there.
+    /// Whether the lines replace the whole file.
     anew: bool,
     then: Option<Box<dyn FnOnce() + Send>>,
 }
 
-/// The log in memory, and the way to the thread that writes it.
+/// The log in memory, and the channel to its writer thread.
 #[derive(Clone)]
 pub struct LogStore {
     log: Arc<Mutex<Log>>,
@@ -93,7 +94,7 @@ impl LogStore {
         } else {
             String::new()
         };
-        // What follows the last line break was torn by a crash, and never acknowledged.
+        // Text after the last line break was torn by a crash, and never acknowledged.
         let whole = text.rfind('\n').map_or(0, |last| last + 1);
         let mut log = Log::default();
         for line in text[..whole].lines() {
@@ -150,7 +151,7 @@ fn add_line(text: &mut Vec<u8>, record: &Record) {
     text.push(b'\n');
 }
 
-/// Writes what comes, and syncs once for all that came meanwhile.
+/// Writes queued lines, with one sync per batch.
 fn write_lines(
     path: &Path,
     mut file: File,
@@ -175,7 +176,7 @@ fn write_lines(
     Ok(())
 }
 
-/// Puts a whole new file in the place of the old one: a crash leaves one or the other.
+/// Replaces a file atomically: a crash leaves either the old or the new one.
 fn replace(path: &Path, content: &[u8]) -> io::Result<File> {
     let new = path.with_extension("new");
     let mut file = File::create(&new)?;
@@ -227,8 +228,8 @@ impl RaftLogStorage<Types> for LogStore {
         Ok(self.log.lock().unwrap().vote)
     }
 
-    /// On disk before the entries are applied. A leader that is started again leads on at once, and
-    /// must not answer reads from a state older than the one that it has shown.
+    /// Persists the commit index before entries are applied. A restarted leader resumes leading at
+    /// once, and must not answer reads from a state older than one it has already exposed.
     async fn save_committed(&mut self, id: Option<LogId<u64>>) -> Result<()> {
         if self.keeps_committed {
             self.write_and_wait(Record::Committed(id)).await;
@@ -286,7 +287,7 @@ pub enum Change {
     Cas { old: Value, new: Value },
 }
 
-/// What the commands up to `applied` have made. Its JSON is the snapshot.
+/// The state after the commands up to `applied`. Its JSON is the snapshot.
 #[derive(Clone, Default, Serialize, Deserialize)]
 struct State {
     applied: Option<LogId<u64>>,
@@ -295,7 +296,7 @@ struct State {
 }
 
 impl State {
-    /// Says whether the command changed anything.
+    /// Returns whether the command changed anything.
     fn run(&mut self, Command { key, change }: Command) -> bool {
         let value = match change {
             Change::Write { value } => value,

@@ -29,8 +29,8 @@ class Store(SyncObjConsumer):
     """Keys and values. Every node applies the same commands in the same order, and the result of a
     command is the answer to its request.
 
-    A consumer is whole before the library's thread starts. Fields of a subclass of SyncObj would be
-    set while that thread may already replay the journal.
+    A consumer is fully initialized before the library's thread starts. Fields of a subclass of
+    SyncObj would be set while that thread may already be replaying the journal.
     """
 
     def __init__(self):
@@ -55,7 +55,7 @@ class Store(SyncObjConsumer):
 
 
 class Node(SyncObj):
-    """This node of the cluster, and what it last knew of its leader."""
+    """This node of the cluster, with its last known leader."""
 
     def __init__(self, address, peers, journal, args, store):
         conf = SyncObjConf(
@@ -71,7 +71,7 @@ class Node(SyncObj):
         self.addOnTickCallback(self.note_status)
 
     def note_status(self):
-        # Called between two ticks, where what the library says belongs together.
+        # Called between ticks, when the library's status is consistent.
         now = self.getStatus()
         self.status = {
             "node": str(now["self"]),
@@ -131,7 +131,7 @@ class Server(ThreadingHTTPServer):
     request_queue_size = 128
 
     def handle_error(self, request, client_address):
-        if not issubclass(sys.exc_info()[0], ConnectionError):  # that is a client that has gone
+        if not issubclass(sys.exc_info()[0], ConnectionError):  # ignore client disconnects
             super().handle_error(request, client_address)
 
 

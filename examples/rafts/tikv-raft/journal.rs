@@ -13,7 +13,7 @@ const HARD_STATE: u8 = 2;
 
 /// The file, and the copy in memory from which Raft reads.
 ///
-/// No snapshot ever takes the place of old entries.
+/// The log is never compacted into a snapshot.
 pub struct Journal {
     file: File,
     memory: MemStorage,
@@ -38,7 +38,7 @@ impl Journal {
                     .set_hardstate(HardState::parse_from_bytes(record)?),
             }
         }
-        // What is left was torn by a crash, and never acknowledged.
+        // Any remaining bytes were torn by a crash, and never acknowledged.
         file.set_len((content.len() - rest.len()) as u64)?;
         file.flush()?;
         Ok(Self {
@@ -68,7 +68,7 @@ impl Journal {
     }
 }
 
-/// A record is its kind, its length in four bytes, and so many bytes.
+/// Appends a record: its kind, a four-byte length, and the payload.
 fn add_record(records: &mut Vec<u8>, kind: u8, record: &impl Message) -> io::Result<()> {
     let bytes = record.write_to_bytes()?;
     records.push(kind);

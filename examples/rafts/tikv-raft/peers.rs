@@ -1,5 +1,4 @@
-//! Messages between the nodes, over TCP: each with its length before it, and a length of 0 that asks
-//! for a sign of life.
+//! Length-prefixed messages between the nodes, over TCP. A length of 0 requests an acknowledgement.
 
 use std::collections::HashMap;
 use std::io::{self, Read, Write};
@@ -16,7 +15,7 @@ use crate::Event;
 
 const LIMIT: Duration = Duration::from_millis(500);
 
-/// The ways to all other nodes.
+/// The send queues to all other nodes.
 pub struct Peers(HashMap<u64, SyncSender<Message>>);
 
 impl Peers {
@@ -62,7 +61,7 @@ fn send_all(id: u64, address: SocketAddr, queue: &Receiver<Message>, node: &Send
     }
 }
 
-/// Gives the connection back if the other node has shown that it hears.
+/// Sends messages, and returns the connection for reuse if the peer acknowledges them.
 fn send(
     connection: Option<TcpStream>,
     address: SocketAddr,

@@ -39,10 +39,10 @@ struct Args {
     /// This node's number
     #[arg(long)]
     id: u64,
-    /// Where clients are served, by all nodes: IP:PORT,… in the order of their numbers from 1
+    /// The client addresses of all nodes: IP:PORT,… ordered by node number, from 1
     #[arg(long, value_delimiter = ',')]
     clients: Vec<String>,
-    /// Where the nodes hear each other, in the same order
+    /// The peer addresses of all nodes, in the same order
     #[arg(long, value_delimiter = ',')]
     peers: Vec<String>,
     /// The folder of the journal
@@ -71,7 +71,7 @@ enum Switch {
     Off,
 }
 
-/// A change of a key, as the log has it.
+/// The payload of a log entry: a change of one key.
 #[derive(Serialize, Deserialize)]
 struct Command {
     key: String,
@@ -86,7 +86,7 @@ enum Change {
     Cas { old: Value, new: Value },
 }
 
-/// What a client is told.
+/// A response to a client.
 enum Answer {
     Done(Value),
     /// Another node leads: its number.
@@ -94,7 +94,7 @@ enum Answer {
     NotDone(&'static str),
 }
 
-/// What the node's thread is told by all others.
+/// A message to the node's thread.
 enum Event {
     Message(Message),
     Unreachable(u64),
@@ -103,7 +103,7 @@ enum Event {
     Change(Command, Sender<Answer>),
 }
 
-/// All that one thread has: Raft, the state, and who waits for what.
+/// The data owned by the node's thread: Raft, the state machine and pending requests.
 struct Node {
     raft: RawNode<MemStorage>,
     journal: Journal,
@@ -111,9 +111,9 @@ struct Node {
     reads: Reads,
     values: BTreeMap<String, Value>,
     applied: u64,
-    /// By index in the log: the term of the entry that it is about.
+    /// Pending changes by log index, each with the term of its entry.
     changes: HashMap<u64, (u64, Sender<Answer>)>,
-    /// By the number that Raft is given for it.
+    /// Unconfirmed reads, by the request ID passed to Raft.
     asked: HashMap<Vec<u8>, (String, Sender<Answer>)>,
     /// Reads that may be answered once this index is applied.
     confirmed: Vec<(u64, String, Sender<Answer>)>,
@@ -129,7 +129,7 @@ impl Node {
                 Err(RecvTimeoutError::Timeout) => {}
                 Err(error) => return Err(error.into()),
             }
-            // What has come meanwhile shares one write to the disk.
+            // Batch the queued events into one disk write.
             events.try_iter().for_each(|event| self.take(event));
             if Instant::now() >= next_tick {
                 self.raft.tick();
@@ -165,7 +165,7 @@ impl Node {
             {
                 tell(&answer, self.elsewhere());
             }
-            // Raft would forget the question.
+            // Raft would drop the read request.
             Event::Read(_, answer) if !self.raft.raft.commit_to_current_term() => {
                 tell(&answer, Answer::NotDone("the leader is new"));
             }
@@ -189,7 +189,7 @@ impl Node {
         }
     }
 
-    /// Who serves where this node does not lead.
+    /// Returns the response of a node that is not the leader.
     fn elsewhere(&self) -> Answer {
         match self.raft.raft.leader_id {
             INVALID_ID => Answer::NotDone("no leader"),
@@ -245,7 +245,7 @@ impl Node {
         Ok(())
     }
 
-    /// Says whether the command changed anything.
+    /// Returns whether the command changed anything.
     fn change(&mut self, Command { key, change }: Command) -> bool {
         let value = match change {
             Change::Write { value } => value,
@@ -271,7 +271,7 @@ fn tell(asker: &Sender<Answer>, answer: Answer) {
     asker.send(answer).unwrap_or(());
 }
 
-/// Serves one client's request after the other.
+/// Serves client requests one at a time.
 fn serve(server: &Server, node: &Sender<Event>, clients: &[String]) -> Result<(), Box<dyn Error>> {
     loop {
         let mut request = server.recv()?;
