@@ -132,7 +132,7 @@ pub struct Progress {
 pub struct OnlineProgress {
     /// The history is decided up to this time, with the exceptions in the fields below.
     pub through_ms: Option<u64>,
-    /// Whether that time is earlier than any operation in flight can have begun.
+    /// Whether that time lags the run by more than a fixed threshold.
     pub is_behind: bool,
     /// The number of keys with a violation.
     pub violations: u64,
