@@ -78,9 +78,9 @@ pub fn run(
     watch: &mut dyn FnMut(&Notice),
 ) -> Result<Outcome, StoreError> {
     let folder = RunFolder::create(store, plan)?;
-    let mut beside = online::Beside::start(plan, &folder);
+    let mut live_check = online::LiveCheck::start(plan, &folder);
     let conducted = controller::conduct(plan, &folder, interrupt, &mut |notice| {
-        beside.pass_on(notice, &mut |notice| {
+        live_check.pass_on(notice, &mut |notice| {
             if let Notice::Progress(progress) = notice {
                 // Only for `runs` and `serve`.
                 let _ = folder.write(
@@ -98,7 +98,7 @@ pub fn run(
         failure: Some(UNJUDGED.to_owned().into()),
         unavailable: conducted.unavailable,
         stopped: conducted.stopped,
-        online: beside.finish(),
+        online: live_check.finish(),
         complaints: Vec::new(),
         violations: Violations::default(),
     };

@@ -72,7 +72,7 @@ pub struct Violation {
 
 /// A handle to a running live check.
 #[derive(Debug)]
-pub struct Beside {
+pub struct LiveCheck {
     findings: Arc<Mutex<Findings>>,
     is_over: Arc<AtomicBool>,
     thread: Option<JoinHandle<()>>,
@@ -80,7 +80,11 @@ pub struct Beside {
     told: bool,
 }
 
-impl Beside {
+#[doc(hidden)]
+#[deprecated = "renamed to LiveCheck"]
+pub type Beside = LiveCheck;
+
+impl LiveCheck {
     /// Starts checking the history that will be recorded in this folder. Errors go into the
     /// findings and do not affect the run.
     pub fn start(plan: &Plan, folder: &RunFolder) -> Self {
@@ -112,7 +116,7 @@ impl Beside {
         let thread = watching
             .map_err(|why| locked(&findings).ended = Some(why))
             .ok();
-        Beside {
+        LiveCheck {
             findings,
             is_over,
             thread,

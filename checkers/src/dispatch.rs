@@ -7,12 +7,12 @@
 use histories::Operations;
 
 use crate::limits::{Budget, Exhausted};
-use crate::mend;
 use crate::monitors::{self, Replayed};
 use crate::moves;
 use crate::normalise::Part;
 use crate::oracle::Interval;
 use crate::registers::{self, Opinion, overwrite, zones};
+use crate::repair;
 use crate::replaced;
 use crate::search::{self, Ahead, Decision, Moment, Problem};
 use crate::subject::{InRegisters, Subject};
@@ -91,13 +91,13 @@ impl Excised {
     }
 }
 
-/// Decides a part. If `side_by_side` is set, engines may run in parallel.
+/// Decides a part. If `in_parallel` is set, engines may run in parallel.
 pub(crate) fn decide<M: Model>(
     model: &M,
     operations: &Operations<'_>,
     subject: &Subject<M::Op>,
     budget: &Budget,
-    side_by_side: bool,
+    in_parallel: bool,
 ) -> Finding {
     let history = match subject {
         Subject::Part(part) => part.intervals(),
@@ -134,14 +134,14 @@ pub(crate) fn decide<M: Model>(
             None => u64::MAX,
         };
         let budget = budget.with_nodes(nodes.min(budget.nodes));
-        by_registers(model, operations, subject, registers, &budget, side_by_side)
+        by_registers(model, operations, subject, registers, &budget, in_parallel)
     });
     let by_search = |budget: &Budget| {
         let part = subject.part(model, operations);
         search_alone(model, &part, budget)
     };
     let monitored = match by_registers {
-        None => monitored.or_else(|| plain_to_see(model, subject)),
+        None => monitored.or_else(|| refute_by_hints(model, subject)),
         Some(_) => monitored,
     };
     match (monitored, by_registers) {
@@ -159,7 +159,7 @@ pub(crate) fn decide<M: Model>(
 }
 
 /// Looks for violations that the model's `touches` and `moves` hints reveal without a search.
-fn plain_to_see<M: Model>(model: &M, subject: &Subject<M::Op>) -> Option<Monitored> {
+fn refute_by_hints<M: Model>(model: &M, subject: &Subject<M::Op>) -> Option<Monitored> {
     let Subject::Part(part) = subject else {
         return None;
     };
@@ -236,14 +236,14 @@ fn by_registers<M: Model>(
     subject: &Subject<M::Op>,
     registers: InRegisters<'_>,
     budget: &Budget,
-    side_by_side: bool,
+    in_parallel: bool,
 ) -> Option<Finding> {
     let InRegisters {
         history,
         looks_ahead,
         allows_more,
     } = registers;
-    let (opinion, nodes) = registers::decide(&history, budget, side_by_side);
+    let (opinion, nodes) = registers::decide(&history, budget, in_parallel);
     let violated = |mut hint: Option<Vec<u32>>| {
         if let (true, Some(calls)) = (looks_ahead, &mut hint) {
             zones::add_witnesses(&history, calls);
@@ -262,7 +262,7 @@ fn by_registers<M: Model>(
                 return None;
             };
             let initial = model.initial(part.key.as_ref());
-            let is_so = mend::has_order(model, &initial, &part.intervals(), &history, budget);
+            let is_so = repair::has_order(model, &initial, &part.intervals(), &history, budget);
             return is_so.then_some(Finding::Linearizable);
         }
         Opinion::Linearizable => Finding::Linearizable,

@@ -271,7 +271,7 @@ impl Erased {
 }
 
 /// Forwards each method to the inner model.
-macro_rules! hand_on {
+macro_rules! forward {
     ($(fn $name:ident($($arg:ident: $type:ty),*) -> $result:ty;)*) => {
         impl Model for Erased {
             type State = State;
@@ -284,7 +284,7 @@ macro_rules! hand_on {
     };
 }
 
-hand_on! {
+forward! {
     fn name() -> &'static str;
     fn parse(operation: &Operation) -> Result<Option<Op>, ModelError>;
     fn part(operation: &Operation, op: &Op) -> Option<Value>;

@@ -305,15 +305,11 @@ fn undecided<Op: Clone + Eq + std::hash::Hash>(
     let (reason, hint) = match limit {
         Exhausted::Time => (
             format!("the time limit was reached{of}"),
-            format!(
-                "a higher time limit (--check-time) may decide it; what surely is easier: {easier}"
-            ),
+            format!("try a longer --check-time, or record a history with {easier}"),
         ),
         Exhausted::Memory => (
             format!("the memory limit was reached{of}"),
-            format!(
-                "a higher memory limit (--check-memory) may decide it; what surely is easier: {easier}"
-            ),
+            format!("try a higher --check-memory, or record a history with {easier}"),
         ),
         Exhausted::Nodes | Exhausted::Cancelled => (
             format!("the check was cancelled{of}"),

@@ -552,7 +552,10 @@ pub(crate) fn took_effect(model: &'static str, operation: &Operation) -> Result<
 
 /// Checks that an observation has no argument, because an ignored argument might have mattered.
 /// Accepts a copy of the result or placeholder lists of nil, which some histories record.
-pub(crate) fn asks_nothing(model: &'static str, operation: &Operation) -> Result<(), ModelError> {
+pub(crate) fn require_no_argument(
+    model: &'static str,
+    operation: &Operation,
+) -> Result<(), ModelError> {
     let (input, output) = (&operation.input, &operation.output);
     if !is_known(operation) || is_blank(input) || input == output {
         return Ok(());

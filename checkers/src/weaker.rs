@@ -240,7 +240,7 @@ pub(crate) fn guarantees<M: Model>(
     let budget = Budget::new(&limits, cancel);
     // A register view built by looking ahead assumes linearizability, so it is rejected below.
     let registers = subject.registers(model);
-    let teller = Teller {
+    let teller = Reporter {
         model,
         operations,
         subject,
@@ -314,13 +314,13 @@ enum Cause {
 }
 
 /// Turns answers into findings with messages.
-struct Teller<'a, M: Model> {
+struct Reporter<'a, M: Model> {
     model: &'a M,
     operations: &'a Operations<'a>,
     subject: &'a Subject<M::Op>,
 }
 
-impl<M: Model> Teller<'_, M> {
+impl<M: Model> Reporter<'_, M> {
     /// Checks an object other than a register, using the model's step function and marks.
     fn of_marks(&self, budget: &Budget) -> Option<Guarantees> {
         let Subject::Part(part) = self.subject else {

@@ -8,7 +8,7 @@ use std::borrow::Cow;
 use std::fmt;
 
 use crate::Value;
-use crate::scanner::{Liberties, Scanner, SyntaxError};
+use crate::scanner::{Scanner, SyntaxDeviations, SyntaxError};
 
 /// The maximum nesting depth. It keeps the recursive reader from overflowing the stack.
 pub const DEPTH_MAX: usize = 64;
@@ -62,7 +62,7 @@ impl<'a> Reader<'a> {
         }
     }
 
-    /// Creates a reader that tolerates [`Liberties`].
+    /// Creates a reader that tolerates [`SyntaxDeviations`].
     pub fn lenient(text: &'a str) -> Self {
         Reader {
             scanner: Scanner::lenient(text),
@@ -71,7 +71,7 @@ impl<'a> Reader<'a> {
     }
 
     /// Returns the syntax deviations seen so far.
-    pub fn liberties(&self) -> Liberties {
+    pub fn liberties(&self) -> SyntaxDeviations {
         self.scanner.liberties()
     }
 

@@ -34,17 +34,17 @@ impl fmt::Display for SyntaxError {
 
 /// Unambiguous syntax deviations that lenient parsing accepts.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
-pub(crate) struct Liberties {
+pub(crate) struct SyntaxDeviations {
     /// An extra comma, such as after the last element.
     pub trailing_comma: bool,
     /// A line that begins with `#`.
     pub comment: bool,
 }
 
-impl Liberties {
+impl SyntaxDeviations {
     /// Returns the union of both sets of deviations.
     pub fn and(self, other: Self) -> Self {
-        Liberties {
+        SyntaxDeviations {
             trailing_comma: self.trailing_comma || other.trailing_comma,
             comment: self.comment || other.comment,
         }
@@ -70,7 +70,7 @@ pub(crate) struct Scanner<'a> {
     text: &'a str,
     at: usize,
     /// The deviations seen so far, or `None` in strict mode.
-    liberties: Option<Liberties>,
+    liberties: Option<SyntaxDeviations>,
 }
 
 impl<'a> Scanner<'a> {
@@ -82,16 +82,16 @@ impl<'a> Scanner<'a> {
         }
     }
 
-    /// Creates a scanner that tolerates [`Liberties`].
+    /// Creates a scanner that tolerates [`SyntaxDeviations`].
     pub fn lenient(text: &'a str) -> Self {
         Scanner {
-            liberties: Some(Liberties::default()),
+            liberties: Some(SyntaxDeviations::default()),
             ..Scanner::new(text)
         }
     }
 
     /// Returns the syntax deviations seen so far.
-    pub fn liberties(&self) -> Liberties {
+    pub fn liberties(&self) -> SyntaxDeviations {
         self.liberties.unwrap_or_default()
     }
 

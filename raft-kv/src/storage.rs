@@ -207,7 +207,7 @@ impl<F: Files> Storage<F> {
                 Write::Append(entries) => changes.push(Change::Append(entries)),
                 Write::Snapshot(snapshot, image) => {
                     changes.clear();
-                    self.begin_anew(&snapshot, image)?;
+                    self.write_snapshot_and_log(&snapshot, image)?;
                 }
             }
         }
@@ -232,7 +232,11 @@ impl<F: Files> Storage<F> {
         }
     }
 
-    fn begin_anew(&mut self, snapshot: &Snapshot, image: LogImage) -> Result<(), StorageError> {
+    fn write_snapshot_and_log(
+        &mut self,
+        snapshot: &Snapshot,
+        image: LogImage,
+    ) -> Result<(), StorageError> {
         let record = encode(&self.files.path(SNAPSHOT), 0, snapshot)?;
         replace(&mut self.files, SNAPSHOT, &record, self.bugs)?;
         let record = first_record(&self.files.path(LOG), self.format, image)?;

@@ -14,7 +14,7 @@ use crate::reports::progress::say;
 const HEAD: &str = include_str!("init/head.toml");
 const ALONE: &str = "\
 [faults.exclude]
-partition = \"there is one node, and nobody it could be cut off from\"
+partition = \"there is one node, so there is no link to cut\"
 
 ";
 const HTTP: &str = include_str!("init/http.toml");

@@ -7,7 +7,7 @@ use faults::{Commands, TargetError};
 use histories::Value;
 use systems::Probe;
 
-use super::probe::Asker;
+use super::probe::NodeProbe;
 use super::system::System;
 
 /// How many characters of a command's output are kept.
@@ -16,7 +16,7 @@ const SAID_CHARS_MAX: usize = 200;
 /// The commands, filled in for every node.
 pub(super) struct SystemCommands {
     /// Maps a command's name to pairs of node name and command.
-    commands: BTreeMap<String, Vec<(String, Asker)>>,
+    commands: BTreeMap<String, Vec<(String, NodeProbe)>>,
     /// Enters a network that reaches every node.
     entrance: Entrance,
 }
@@ -28,7 +28,7 @@ impl SystemCommands {
         for (name, command) in &system.definition.commands {
             let probe = Probe::Command(command.command.clone());
             let nodes = (0..system.nodes_count()).map(|at| {
-                let asker = Asker::new(&probe, system, at)?.within(command.limit_ms);
+                let asker = NodeProbe::new(&probe, system, at)?.within(command.limit_ms);
                 Ok((system.place(at).name.clone(), asker))
             });
             commands.insert(name.clone(), nodes.collect::<Result<_, String>>()?);

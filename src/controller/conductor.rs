@@ -25,7 +25,7 @@ use super::notice::{Failure, Notice, Progress};
 use super::setup::{Started, sort_kinds, start_recorder};
 use super::signal::{Phase, Signal};
 use super::system::System;
-use super::view::{News, RoleAsker, View, Watch};
+use super::view::{News, RoleProbe, View, Watch};
 use super::walker::{self, Walk};
 use crate::interrupt::STOP_FILE;
 use crate::judge::{DISTURBANCE, LOG_FAILURES};
@@ -151,7 +151,7 @@ struct Run<'a> {
     /// Errors in the clients themselves.
     complaints: Complaints,
     /// The role probe of each node.
-    askers: Vec<RoleAsker>,
+    askers: Vec<RoleProbe>,
     nodes: Arc<[Node]>,
     available: Vec<Kind>,
     signal: Signal,

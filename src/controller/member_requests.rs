@@ -9,7 +9,7 @@ use histories::Value;
 use systems::MemberRequests;
 use workloads::Pattern;
 
-use super::probe::Asker;
+use super::probe::NodeProbe;
 use super::system::System;
 
 /// The pause between attempts, and between polls of the member list.
@@ -30,15 +30,15 @@ struct Member {
     is_member: Pattern,
     is_learner: Option<Pattern>,
     /// Asks this node for the members.
-    list: Asker,
+    list: NodeProbe,
     /// The requests that change this node's role, indexed by the node that receives them.
     changes: Vec<Changes>,
 }
 
 struct Changes {
-    add: Asker,
-    remove: Asker,
-    learner: Option<Asker>,
+    add: NodeProbe,
+    remove: NodeProbe,
+    learner: Option<NodeProbe>,
 }
 
 impl Member {
@@ -46,7 +46,7 @@ impl Member {
         let scope = system.scope(at)?;
         let changes = |asked: usize| {
             let scope = scope.clone().asking(system.place(asked));
-            let asker = |probe| Asker::about(probe, system, asked, &scope);
+            let asker = |probe| NodeProbe::about(probe, system, asked, &scope);
             Ok(Changes {
                 add: asker(&requests.add)?,
                 remove: asker(&requests.remove)?,
@@ -59,7 +59,7 @@ impl Member {
             name: system.place(at).name.clone(),
             is_member: own.pattern(&requests.is_member)?,
             is_learner: is_learner.map(|text| own.pattern(text)).transpose()?,
-            list: Asker::about(&requests.list, system, at, &own)?,
+            list: NodeProbe::about(&requests.list, system, at, &own)?,
             changes: (0..system.nodes_count())
                 .map(changes)
                 .collect::<Result<_, String>>()?,

@@ -24,7 +24,7 @@ const ANSWER_BYTES_MAX: u64 = 1 << 20;
 /// A probe of one node, with placeholders filled in. Run it on a thread whose network reaches the
 /// node.
 #[derive(Debug, Clone)]
-pub(super) struct Asker {
+pub(super) struct NodeProbe {
     question: Question,
     limit_ms: u64,
 }
@@ -38,10 +38,10 @@ enum Question {
     There(Shell, Vec<String>),
 }
 
-impl Asker {
+impl NodeProbe {
     /// Creates a probe of node `at`. Fails if a placeholder cannot be filled in.
     pub fn new(probe: &Probe, system: &System, at: usize) -> Result<Self, String> {
-        Asker::about(probe, system, at, &system.scope(at)?)
+        NodeProbe::about(probe, system, at, &system.scope(at)?)
     }
 
     /// Creates a probe of node `at`, with placeholders filled in from `scope`.
@@ -81,12 +81,12 @@ impl Asker {
             Question::Command(_) | Question::There(..) => COMMAND_LIMIT_MS,
             _ => ANSWER_LIMIT_MS,
         };
-        Ok(Asker { question, limit_ms })
+        Ok(NodeProbe { question, limit_ms })
     }
 
     /// Sets the time limit for the response.
     pub fn within(self, limit_ms: u64) -> Self {
-        Asker { limit_ms, ..self }
+        NodeProbe { limit_ms, ..self }
     }
 
     /// Runs the probe on a new runtime and blocks until it completes.

@@ -9,7 +9,7 @@ use futures_util::future::join_all;
 use histories::Value;
 use systems::Replicas;
 
-use super::probe::Asker;
+use super::probe::NodeProbe;
 use super::system::System;
 use crate::units::ms;
 
@@ -46,7 +46,7 @@ impl Digests {
         entrance: &Entrance,
     ) -> Result<Self, String> {
         let askers = (0..system.nodes_count()).map(|at| {
-            let asker = Asker::new(&replicas.ask, system, at)?;
+            let asker = NodeProbe::new(&replicas.ask, system, at)?;
             Ok((system.place(at).name.clone(), asker.within(ANSWER_LIMIT_MS)))
         });
         let askers = askers.collect::<Result<Vec<_>, String>>()?;
@@ -113,7 +113,7 @@ impl Digests {
 }
 
 /// Asks all nodes at once.
-fn ask_all(askers: &[(String, Asker)]) -> Result<Vec<Result<String, String>>, String> {
+fn ask_all(askers: &[(String, NodeProbe)]) -> Result<Vec<Result<String, String>>, String> {
     let runtime = tokio::runtime::Builder::new_current_thread()
         .enable_all()
         .build()

@@ -4,7 +4,7 @@ use std::net::{SocketAddr, TcpStream};
 use std::thread;
 use std::time::{Duration, Instant};
 
-use super::probe::Asker;
+use super::probe::NodeProbe;
 use super::system::System;
 
 /// How long a node may take to accept a connection.
@@ -15,7 +15,7 @@ const LOOK: Duration = Duration::from_millis(50);
 /// The readiness check of one node.
 pub(super) struct Served {
     address: SocketAddr,
-    asker: Option<Asker>,
+    asker: Option<NodeProbe>,
 }
 
 impl Served {
@@ -24,7 +24,10 @@ impl Served {
         let ready = &system.definition.ready;
         let port = system.definition.port(&ready.port);
         let served = (0..system.nodes_count()).map(|at| {
-            let asker = ready.ask.as_ref().map(|ask| Asker::new(ask, system, at));
+            let asker = ready
+                .ask
+                .as_ref()
+                .map(|ask| NodeProbe::new(ask, system, at));
             Ok(Served {
                 address: SocketAddr::from((system.place(at).ip, port)),
                 asker: asker.transpose()?,

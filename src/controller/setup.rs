@@ -21,7 +21,7 @@ use super::member_requests::RequestedMembers;
 use super::membership::RaftKvMembers;
 use super::notice::{Failure, UnavailableFault};
 use super::system::System;
-use super::view::{Leader, RoleAsker, Watch};
+use super::view::{Leader, RoleProbe, Watch};
 use crate::plan::{DiskKind, NetworkPlan, Plan};
 use crate::store::RunFolder;
 
@@ -36,7 +36,7 @@ pub(super) struct Started {
     pub system: Option<System>,
     pub nodes: Arc<[Node]>,
     /// The role probe of each node.
-    pub askers: Vec<RoleAsker>,
+    pub askers: Vec<RoleProbe>,
     /// Held until the run is over.
     pub _subnet: Option<Subnet>,
 }

@@ -12,8 +12,8 @@ use faults::Name;
 use systems::{Definition, Layout, Place, Probe, Scope, Step};
 use workloads::clients::{ClientOptions, Complaints, Factory, Node, Setting, over_kv};
 
-use super::probe::Asker;
-use super::view::RoleAsker;
+use super::probe::NodeProbe;
+use super::view::RoleProbe;
 use crate::plan::{Plan, SystemPlan};
 use crate::programs::{self, Found, Missing};
 use crate::store::RunFolder;
@@ -154,7 +154,7 @@ impl System {
         let readiness = match &self.definition.ready.ask {
             None => Readiness::TcpPort(port),
             Some(ask) => {
-                let asker = Asker::new(ask, self, at)?;
+                let asker = NodeProbe::new(ask, self, at)?;
                 Readiness::Answer(port, Arc::new(move |_| asker.ask_blocking().map(drop)))
             }
         };
@@ -332,7 +332,7 @@ impl System {
     /// Runs the bootstrap commands. Call it on a thread whose network reaches every node.
     pub fn bootstrap(&self) -> Result<(), String> {
         for words in &self.definition.start.bootstrap {
-            let asker = Asker::new(&Probe::Command(words.clone()), self, 0)?;
+            let asker = NodeProbe::new(&Probe::Command(words.clone()), self, 0)?;
             let done = asker.within(BOOTSTRAP_LIMIT_MS).ask_blocking();
             done.map_err(|why| format!("failed to start the cluster as a whole: {why}"))?;
         }
@@ -403,17 +403,17 @@ impl System {
     }
 
     /// Returns each node's role probe. Empty for a leaderless system.
-    pub fn role_askers(&self) -> Result<Vec<RoleAsker>, String> {
+    pub fn role_askers(&self) -> Result<Vec<RoleProbe>, String> {
         let Some(roles) = &self.definition.roles else {
             return Ok(Vec::new());
         };
         let numbers = 0..self.places.len();
         numbers
             .map(|at| {
-                let asker = Asker::new(&roles.ask, self, at);
+                let asker = NodeProbe::new(&roles.ask, self, at);
                 let filled = self.scope(at).and_then(|scope| roles.filled(&scope));
                 let one = asker.and_then(|asker| {
-                    Ok(RoleAsker {
+                    Ok(RoleProbe {
                         asker,
                         roles: filled?,
                     })

@@ -6,7 +6,7 @@ use std::time::{Duration, Instant};
 use systems::{Roles, Standing};
 use workloads::clients::Node;
 
-use super::probe::Asker;
+use super::probe::NodeProbe;
 use super::signal::{Phase, Signal};
 
 /// How often every node is asked.
@@ -212,14 +212,14 @@ pub struct Watch<'a> {
     /// The nodes.
     pub nodes: &'a [Node],
     /// The role probe of each node.
-    pub(super) askers: &'a [RoleAsker],
+    pub(super) askers: &'a [RoleProbe],
 }
 
 /// The role probe of one node.
 #[derive(Debug, Clone)]
-pub(super) struct RoleAsker {
+pub(super) struct RoleProbe {
     /// The request.
-    pub asker: Asker,
+    pub asker: NodeProbe,
     /// How to interpret the response.
     pub roles: Roles,
 }

@@ -57,7 +57,8 @@ pub(super) fn nodes(
             .and_then(Value::as_text);
         details.extend(last.map(|lines| format!("its log ends with: {lines}")));
         if !is_damaged {
-            let line = last.and_then(|lines| lines.split(" | ").find(|line| tells_why(line)));
+            let line =
+                last.and_then(|lines| lines.split(" | ").find(|line| looks_like_error(line)));
             cause = cause.or(line);
             dead.push(node);
         }
@@ -92,7 +93,7 @@ pub(super) fn nodes(
 }
 
 /// Returns whether a log line looks like an error message.
-fn tells_why(line: &str) -> bool {
+fn looks_like_error(line: &str) -> bool {
     let line = line.to_lowercase();
     ["panic", "fatal", "error", "cannot", "failed"]
         .iter()

@@ -12,7 +12,7 @@ use crate::units::{amount, seconds};
 const NAME: &str = "terms";
 
 /// The maximum number of findings to list, and likewise of concurrent leaders.
-const TOLD_MAX: usize = 5;
+const LISTED_MAX: usize = 5;
 
 /// A node may report a term before persisting it. After this long, the term counts as persisted.
 const KEPT_AFTER_NS: u64 = 200_000_000;
@@ -56,9 +56,9 @@ pub(super) fn terms(nemesis: &[Event], faults: &[FaultSpan], recovered: bool) ->
         (None, _) => Check::valid(NAME),
     };
     let count = findings.len();
-    findings.truncate(TOLD_MAX);
-    if count > TOLD_MAX {
-        findings.push(format!("and {} more", count - TOLD_MAX));
+    findings.truncate(LISTED_MAX);
+    if count > LISTED_MAX {
+        findings.push(format!("and {} more", count - LISTED_MAX));
     }
     findings.extend(rivals(&roles));
     Some(check.with_details(findings))
@@ -160,7 +160,7 @@ fn rivals(roles: &Roles) -> Vec<String> {
     let mut rivals = roles.rivals();
     rivals.sort_by_key(|it| std::cmp::Reverse(it.to_ns - it.from_ns));
     let count = rivals.len();
-    let told = rivals.iter().take(TOLD_MAX).map(|it| {
+    let told = rivals.iter().take(LISTED_MAX).map(|it| {
         format!(
             "{} said at once that they led, from {} to {}",
             it.nodes.join(" and "),
@@ -169,8 +169,8 @@ fn rivals(roles: &Roles) -> Vec<String> {
         )
     });
     let mut told: Vec<String> = told.collect();
-    if count > TOLD_MAX {
-        told.push(format!("and {} more times", count - TOLD_MAX));
+    if count > LISTED_MAX {
+        told.push(format!("and {} more times", count - LISTED_MAX));
     }
     told
 }

@@ -29,7 +29,7 @@ fn plan(keep_going: bool) -> Plan {
 fn follow(plan: &Plan, text: &str) -> (Findings, bool, Vec<Notice>) {
     let store = tempfile::tempdir().expect("a temporary folder");
     let folder = RunFolder::create(store.path(), plan).expect("writable");
-    let mut beside = Beside::start(plan, &folder);
+    let mut live_check = LiveCheck::start(plan, &folder);
     let mut file = File::create(folder.history_path(plan.history_format.into())).expect("writable");
     file.write_all(text.as_bytes()).expect("writable");
     let mut told = Vec::new();
@@ -37,9 +37,9 @@ fn follow(plan: &Plan, text: &str) -> (Findings, bool, Vec<Notice>) {
         stopped: false,
         events: 4,
     };
-    beside.pass_on(&finished, &mut |notice| told.push(notice.clone()));
+    live_check.pass_on(&finished, &mut |notice| told.push(notice.clone()));
     let stops = folder.path().join(STOP_FILE).exists();
-    (beside.finish(), stops, told)
+    (live_check.finish(), stops, told)
 }
 
 #[test]

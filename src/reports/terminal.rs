@@ -33,12 +33,12 @@ pub fn harmless_json(text: &str) -> Cow<'_, str> {
 }
 
 fn shown(text: &str, escape: impl Fn(char) -> String) -> Cow<'_, str> {
-    if !text.contains(is_obeyed) {
+    if !text.contains(is_terminal_control) {
         return Cow::Borrowed(text);
     }
     let mut shown = String::with_capacity(text.len() + 16);
     for character in text.chars() {
-        match is_obeyed(character) {
+        match is_terminal_control(character) {
             true => shown.push_str(&escape(character)),
             false => shown.push(character),
         }
@@ -47,7 +47,7 @@ fn shown(text: &str, escape: impl Fn(char) -> String) -> Cow<'_, str> {
 }
 
 /// Returns whether a terminal interprets this character. All such characters are below U+10000.
-fn is_obeyed(character: char) -> bool {
+fn is_terminal_control(character: char) -> bool {
     let turns = matches!(
         character,
         '\u{200e}' | '\u{200f}' | '\u{2028}'..='\u{202e}' | '\u{2066}'..='\u{2069}'
@@ -118,7 +118,7 @@ mod tests {
         let value = "\u{1b}\u{9b}\u{202e} \u{7f} ü";
         let json = serde_json::to_string_pretty(&[value]).expect("a text");
         let shown = harmless_json(&json);
-        assert!(!shown.contains(is_obeyed), "{shown}");
+        assert!(!shown.contains(is_terminal_control), "{shown}");
         let again: Vec<String> = serde_json::from_str(&shown).expect("JSON");
         assert_eq!(again, [value]);
     }

@@ -124,7 +124,7 @@ fn each_kind_of_fault_shows_its_effect() {
 }
 
 /// A power loss of all nodes at once, again and again, takes what was never synced; from a server
-/// that syncs before it acknowledges it takes nothing that anybody was told of.
+/// that syncs before it acknowledges it takes nothing that was acknowledged.
 #[test]
 fn a_power_loss_finds_a_server_that_does_not_sync() {
     if !has_disks() {
@@ -262,7 +262,7 @@ fn where_the_device_cannot_be_opened_the_fault_is_refused_with_the_fix() {
             "the fault power-loss is unavailable: open /dev/fuse: EACCES",
             "`sudo chmod 666 /dev/fuse`",
         ]);
-    // Nobody shall believe that there were disks of their own.
+    // The output must not suggest that the nodes had FUSE disks.
     for (asked, said) in [
         (
             &["--disk-faults", "--faults", "none"][..],

@@ -64,7 +64,7 @@ fn a_node_that_ends_at_once_is_told_with_its_last_words() {
     );
 }
 
-/// A node that nobody killed ends, whatever the reason: then nothing is said to be valid.
+/// A run in which a node exits by itself is not valid.
 #[test]
 fn a_node_that_ends_by_itself_leaves_the_verdict_open() {
     for mode in [&[][..], &["--plain"]] {
@@ -135,7 +135,7 @@ fn a_store_that_cannot_be_is_named() {
 }
 
 /// A disk that fills up in the middle: the run ends and says so, and what was recorded until then
-/// can still be judged. The small disk is a mount that nobody else sees.
+/// can still be judged. The small disk is a private mount.
 #[test]
 fn a_full_disk_ends_the_run_and_loses_nothing() {
     let (_lock, store) = (cluster_lock(), store());

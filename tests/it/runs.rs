@@ -136,7 +136,7 @@ fn an_open_loop_begins_operations_at_its_rate() {
     assert!((400..=1_000).contains(&count), "{count} operations");
 }
 
-/// One node can be killed and paused like several, and then nobody is left to serve.
+/// One node can be killed and paused like several, and then no node serves.
 #[test]
 fn one_node_alone_recovers_from_kills_and_pauses() {
     let (_lock, store) = (cluster_lock(), store());

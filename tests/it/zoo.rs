@@ -246,6 +246,6 @@ fn members_come_and_go_as_the_leader_reports_it() {
 
 /// Says it whether or not the test harness keeps what tests print: it is wanted in any case.
 fn say(line: &str) {
-    // Where there is nobody to tell, the test goes on.
+    // A closed output does not fail the test.
     let _ = writeln!(std::io::stderr().lock(), "{line}");
 }

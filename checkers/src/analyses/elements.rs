@@ -193,7 +193,7 @@ impl<'a> Elements<'a> {
         match begun {
             None => {
                 let why = match element.adds.is_empty() {
-                    true => "which nobody added",
+                    true => "which no client added",
                     false => "of which every add failed",
                 };
                 let text = || format!("{} found {value}, {why}", name_of(first));

@@ -148,7 +148,7 @@ fn judge_elements(
         if !was_added {
             let text = || {
                 let name = name_of(read);
-                format!("{name} found {element}, which nobody had added")
+                format!("{name} found {element}, which no client had added")
             };
             tally.violation("unexpected", key, text, &[read]);
         }

@@ -159,7 +159,7 @@ impl<'a> Log<'a> {
             self.acknowledged.iter().copied().chain(polled).collect();
         for (offset, message, by) in shown {
             if !self.sends.contains_key(message) {
-                let text = || format!("{} found {message}, which nobody sent", name_of(by));
+                let text = || format!("{} found {message}, which no client sent", name_of(by));
                 tally.violation("unexpected", key, text, &[by]);
             }
             let (known, first) = *self.at.entry(offset).or_insert((message, by));

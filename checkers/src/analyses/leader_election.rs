@@ -40,7 +40,7 @@ pub(super) fn check(operations: &[Operation]) -> Check {
         judge_agreement(&key, &operations, &answers, &mut tally);
     }
     if tally.count("answers") == 0 {
-        tally.unknown("nobody named a leader");
+        tally.unknown("no answer named a leader");
     }
     tally.unknown_if_strange("elections");
     tally.finish()

@@ -151,7 +151,8 @@ impl<'a> Queue<'a> {
             };
             match begun {
                 None => {
-                    let text = || format!("{} got {value}, which nobody enqueued", name_of(first));
+                    let text =
+                        || format!("{} got {value}, which no client enqueued", name_of(first));
                     tally.violation("unexpected", key, text, &[first]);
                 }
                 Some(enqueue) if too_early(enqueue) => {

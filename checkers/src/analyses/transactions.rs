@@ -38,7 +38,7 @@ use crate::Check;
 use crate::limits::Budget;
 use decide::{Decisions, LazySights};
 use graph::Graph;
-use guarantees::Sights;
+use guarantees::ReadsFrom;
 use initial::Initial;
 use lists::Lists;
 pub use models::{Consistency, UnknownConsistency};
@@ -76,7 +76,7 @@ pub(super) fn check(
             .tally
             .unknown("no acknowledged transaction read anything");
     }
-    let (graph, open, sights): (_, _, Box<dyn FnOnce() -> Sights>) = match objects {
+    let (graph, open, sights): (_, _, Box<dyn FnOnce() -> ReadsFrom>) = match objects {
         Objects::Lists => {
             let lists = Lists::new(&txns, &initial, &mut report);
             let graph = Graph::new(&txns, lists.hubs(), |add| lists.each_edge(add));

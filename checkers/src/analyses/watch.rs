@@ -207,7 +207,8 @@ impl<'a> Stream<'a> {
             let (value, revision) = (event.value, event.revision);
             match first {
                 None => {
-                    let text = || format!("{name} shows {value} at {revision}, which nobody put");
+                    let text =
+                        || format!("{name} shows {value} at {revision}, which no client put");
                     tally.violation("unexpected", key, text, &[answer.operation]);
                 }
                 Some(put) if is_before(answer.operation, put) => {

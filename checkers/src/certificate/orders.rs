@@ -6,9 +6,9 @@ use rayon::prelude::*;
 use super::{CertifyError, PartOrder};
 use crate::limits::{Budget, Exhausted};
 use crate::linearizability::words::name_of;
-use crate::mend::mend;
 use crate::monitors::{self, Replayed};
 use crate::normalise::{self, Part};
+use crate::repair::repair_order;
 use crate::{Cancel, Limits, Model, Monitored, registers, search};
 
 /// Like [`certify`](super::certify), but takes any model and returns only the orders.
@@ -88,7 +88,7 @@ fn order_of_part<M: Model>(
     let order = model.register_view(&initial, &history).and_then(|view| {
         let registers = part.registers(&view);
         match view.allows_more {
-            true => mend(model, &initial, &history, &registers, budget),
+            true => repair_order(model, &initial, &history, &registers, budget),
             false => registers::order(&registers, budget),
         }
     });

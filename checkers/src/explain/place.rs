@@ -6,10 +6,10 @@ use super::weaken::{Only, Weaken};
 use crate::Model;
 use crate::Monitored;
 use crate::limits::Budget;
-use crate::mend;
 use crate::monitors::{self, Replayed};
 use crate::oracle;
 use crate::registers::{self, Excerpt, Opinion, RegisterHistory};
+use crate::repair;
 use crate::search::{Decision, Problem};
 
 /// The sizes of the windows that are checked in isolation, in the order tried.
@@ -169,7 +169,7 @@ pub(super) fn by_view<M: Model>(problem: &Problem<'_, M>, budget: &Budget) -> Op
         Opinion::Linearizable if !view.allows_more => Some(Decision::Linearizable),
         Opinion::Linearizable => {
             let (model, initial) = (problem.model, &problem.initial);
-            let is_so = mend::has_order(model, initial, &intervals, &history, budget);
+            let is_so = repair::has_order(model, initial, &intervals, &history, budget);
             is_so.then_some(Decision::Linearizable)
         }
         Opinion::Violated(_) => Some(Decision::NotLinearizable {

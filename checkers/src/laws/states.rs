@@ -109,30 +109,37 @@ impl<M: Model> Trial<'_, M> {
                 let differ = |state: &&M::State| {
                     self.model.step(state, &a.op) != self.model.step(state, &b.op)
                 };
-                let told_apart = states.iter().find(differ);
+                let decide_by_pairing = states.iter().find(differ);
                 self.report.count(Law::Equality, states.len() as u64);
-                if told_apart.is_some() || digest(&a.op) != digest(&b.op) {
-                    let what = match told_apart {
+                if decide_by_pairing.is_some() || digest(&a.op) != digest(&b.op) {
+                    let what = match decide_by_pairing {
                         Some(_) => "two operations that are equal do different things",
                         None => "two operations that are equal have different hashes",
                     };
                     let shown = self.shown(&[&a.op, &b.op]);
-                    return Err(self.violation(Law::Equality, what.to_owned(), told_apart, shown));
+                    return Err(self.violation(
+                        Law::Equality,
+                        what.to_owned(),
+                        decide_by_pairing,
+                        shown,
+                    ));
                 }
             }
         }
         for (place, a) in states.iter().enumerate() {
             for b in states[place + 1..].iter().filter(|b| *b == a) {
                 let differ = |op: &&M::Op| self.model.step(a, op) != self.model.step(b, op);
-                let told_apart = entries.iter().map(|entry| &entry.op).find(differ);
+                let decide_by_pairing = entries.iter().map(|entry| &entry.op).find(differ);
                 self.report.count(Law::Equality, entries.len() as u64);
-                if told_apart.is_some() || digest(a) != digest(b) {
+                if decide_by_pairing.is_some() || digest(a) != digest(b) {
                     let other = self.model.describe_state(b);
-                    let what = match told_apart {
+                    let what = match decide_by_pairing {
                         Some(_) => format!("an operation tells it from an equal state ({other})"),
                         None => format!("an equal state ({other}) has a different hash"),
                     };
-                    let shown = told_apart.map(|op| self.shown(&[op])).unwrap_or_default();
+                    let shown = decide_by_pairing
+                        .map(|op| self.shown(&[op]))
+                        .unwrap_or_default();
                     return Err(self.violation(Law::Equality, what, Some(a), shown));
                 }
             }

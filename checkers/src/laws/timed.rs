@@ -175,7 +175,7 @@ impl<M: Model> Trial<'_, M> {
             (Some(whole), Some(part)) if whole != part => {
                 let gone: Vec<String> = gone.iter().map(|op| self.model.describe(op)).collect();
                 Tried::Broken(format!(
-                    "the operations have {} order, but without the open ones that nobody could \
+                    "the operations have {} order, but without the open ones that no operation could \
                      tell of ({}) they have {}",
                     if whole { "an" } else { "no" },
                     gone.join(", "),

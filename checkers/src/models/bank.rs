@@ -7,7 +7,7 @@ use std::sync::Arc;
 use histories::{Operation, Value};
 use rustc_hash::FxBuildHasher;
 
-use crate::model::{asks_nothing, brief, is_known};
+use crate::model::{brief, is_known, require_no_argument};
 use crate::models::InitialError;
 use crate::monitors::sums::{self, Sum};
 use crate::oracle::Interval;
@@ -122,7 +122,7 @@ impl Model for Bank {
             "read" if !is_known(operation) => Ok(None),
             "read" if operation.output.is_nil() && self.nil_reads == NilReads::Any => Ok(None),
             "read" => {
-                asks_nothing(self.name(), operation)?;
+                require_no_argument(self.name(), operation)?;
                 match balances(&operation.output) {
                     Ok(balances) => Ok(Some(BankOp::Read(balances))),
                     Err(found) => Err(ModelError::new(self.name(), operation, found, READ)),

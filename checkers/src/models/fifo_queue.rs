@@ -197,8 +197,9 @@ impl Model for FifoQueue {
             FifoQueueOp::Dequeue(_) => FifoQueueOp::Dequeue(name),
             other => other.clone(),
         };
-        decide(initial, history)
-            .or_else(|| pairing::told_apart(self, Gives::First, initial, history, told, decide))
+        decide(initial, history).or_else(|| {
+            pairing::decide_by_pairing(self, Gives::First, initial, history, told, decide)
+        })
     }
 
     fn state_bytes(&self, state: &Self::State) -> usize {

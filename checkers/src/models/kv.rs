@@ -5,7 +5,7 @@ use std::sync::Arc;
 use histories::{Operation, Value};
 use rustc_hash::FxHashSet;
 
-use crate::model::{asks_nothing, brief, cas_input, cas_swapped, is_known, took_effect};
+use crate::model::{brief, cas_input, cas_swapped, is_known, require_no_argument, took_effect};
 use crate::models::InitialError;
 use crate::oracle::Interval;
 use crate::registers::{self, Step};
@@ -112,7 +112,7 @@ impl Model for Kv {
         let known = is_known(operation);
         match &*operation.f {
             "get" | "read" => {
-                asks_nothing(self.name(), operation)?;
+                require_no_argument(self.name(), operation)?;
                 let output = &operation.output;
                 if !known || (output.is_nil() && self.nil_reads == NilReads::Any) {
                     return Ok(None);

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use histories::{Operation, Value};
 use rustc_hash::FxHashSet;
 
-use crate::model::{asks_nothing, brief, is_known, took_effect};
+use crate::model::{brief, is_known, require_no_argument, took_effect};
 use crate::models::InitialError;
 use crate::monitors::priority_queue;
 use crate::oracle::Interval;
@@ -86,7 +86,7 @@ impl Model for PriorityQueue {
             }
             "pop" | "remove-min" if !is_known(operation) => Ok(Some(PriorityQueueOp::PopAny)),
             "pop" | "remove-min" => {
-                asks_nothing(self.name(), operation)?;
+                require_no_argument(self.name(), operation)?;
                 Ok(Some(match &operation.output {
                     Value::Nil => PriorityQueueOp::PopEmpty,
                     least => PriorityQueueOp::Pop(self.number(operation, least)?),

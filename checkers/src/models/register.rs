@@ -3,7 +3,7 @@
 use histories::{Operation, Value};
 use rustc_hash::FxHashMap;
 
-use crate::model::{asks_nothing, brief, cas_input, cas_swapped, is_known, took_effect};
+use crate::model::{brief, cas_input, cas_swapped, is_known, require_no_argument, took_effect};
 use crate::oracle::Interval;
 use crate::{Access, Model, ModelError, NilReads, RegisterView};
 
@@ -63,7 +63,7 @@ impl Model for Register {
     fn parse(&self, operation: &Operation) -> Result<Option<RegisterOp>, ModelError> {
         match &*operation.f {
             "read" | "get" => {
-                asks_nothing(self.name(), operation)?;
+                require_no_argument(self.name(), operation)?;
                 let says_nothing = !is_known(operation)
                     || (operation.output.is_nil() && self.nil_reads == NilReads::Any);
                 Ok((!says_nothing).then(|| RegisterOp::Read(operation.output.clone())))

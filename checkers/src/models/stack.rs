@@ -7,7 +7,7 @@ use std::sync::Arc;
 use histories::{Operation, Value};
 use rustc_hash::{FxHashSet, FxHasher};
 
-use crate::model::{asks_nothing, brief, is_known, took_effect};
+use crate::model::{brief, is_known, require_no_argument, took_effect};
 use crate::models::InitialError;
 use crate::monitors::pairing::{self, Gives};
 use crate::monitors::stack;
@@ -92,7 +92,7 @@ impl Model for Stack {
             }
             "pop" if !is_known(operation) => Ok(Some(StackOp::PopAny)),
             "pop" => {
-                asks_nothing(self.name(), operation)?;
+                require_no_argument(self.name(), operation)?;
                 Ok(Some(match &operation.output {
                     Value::Nil => StackOp::PopEmpty,
                     top => StackOp::Pop(top.clone()),
@@ -188,7 +188,7 @@ impl Model for Stack {
             other => other.clone(),
         };
         decide(&held, history)
-            .or_else(|| pairing::told_apart(self, Gives::Last, &held, history, told, decide))
+            .or_else(|| pairing::decide_by_pairing(self, Gives::Last, &held, history, told, decide))
     }
 
     fn state_bytes(&self, _state: &Pile) -> usize {

@@ -7,7 +7,7 @@ use std::sync::Arc;
 use histories::{Operation, Value};
 use rustc_hash::FxHashSet;
 
-use crate::model::{asks_nothing, brief, cas_input, is_known};
+use crate::model::{brief, cas_input, is_known, require_no_argument};
 use crate::models::InitialError;
 use crate::oracle::Interval;
 use crate::{Marks, Model, ModelError, Monitored, NilReads};
@@ -91,7 +91,7 @@ impl VersionedRegister {
     }
 
     fn parse_read(&self, operation: &Operation) -> Result<Option<VersionedOp>, ModelError> {
-        asks_nothing(self.name(), operation)?;
+        require_no_argument(self.name(), operation)?;
         match &operation.output {
             _ if !is_known(operation) => Ok(None),
             Value::Nil if self.nil_reads == NilReads::Any => Ok(None),

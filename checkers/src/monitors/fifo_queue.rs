@@ -115,7 +115,7 @@ pub(crate) fn decide(initial: &[Value], history: &[Interval<FifoQueueOp>]) -> Op
 
 /// A summary of the operations on one value.
 #[derive(Debug, Default, Clone, Copy)]
-struct Told {
+struct ValueOps {
     /// The number of enqueues, including initial elements.
     enqueues: u32,
     /// The number of enqueues that certainly took effect.
@@ -130,7 +130,7 @@ struct Told {
 /// The values of the history, numbered, with a summary of each.
 struct Values<'a> {
     numbers: FxHashMap<&'a Value, u32>,
-    told: Vec<Told>,
+    told: Vec<ValueOps>,
 }
 
 /// A value with the spans of its enqueue and dequeue.
@@ -187,11 +187,11 @@ impl<'a> Values<'a> {
         values
     }
 
-    fn told(&mut self, value: &'a Value) -> &mut Told {
+    fn told(&mut self, value: &'a Value) -> &mut ValueOps {
         let next = self.told.len() as u32;
         let number = *self.numbers.entry(value).or_insert(next);
         if number == next {
-            self.told.push(Told::default());
+            self.told.push(ValueOps::default());
         }
         &mut self.told[number as usize]
     }

@@ -61,7 +61,7 @@ impl Move {
 
 /// Searches for a linearization of a history with repeated values. `held` is the initial contents,
 /// oldest first. `told` replaces an operation's value with a unique name.
-pub(crate) fn told_apart<M: Model>(
+pub(crate) fn decide_by_pairing<M: Model>(
     model: &M,
     gives: Gives,
     held: &[Value],

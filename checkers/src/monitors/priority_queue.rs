@@ -66,7 +66,7 @@ pub(crate) fn decide(initial: &[i64], history: &[Interval<PriorityQueueOp>]) -> 
     }
     let begin = unknown.map(|(call, of)| (gaps.room(of).first, call));
     let takers = Takers::of(begin, gaps.len());
-    let sweep = |numbers: &BTreeMap<i64, Told>, vanish: Option<usize>| {
+    let sweep = |numbers: &BTreeMap<i64, ValueOps>, vanish: Option<usize>| {
         let sweep = Sweep {
             numbers,
             gaps: &gaps,
@@ -93,9 +93,9 @@ pub(crate) fn decide(initial: &[i64], history: &[Interval<PriorityQueueOp>]) -> 
 /// Searches for a linearization in which pops with an unknown result remove the blocking elements.
 fn taken_by(
     mut takers: Takers,
-    mut numbers: BTreeMap<i64, Told>,
+    mut numbers: BTreeMap<i64, ValueOps>,
     mut blame: Blame,
-    sweep: impl Fn(&BTreeMap<i64, Told>) -> Result<Vec<usize>, Blame>,
+    sweep: impl Fn(&BTreeMap<i64, ValueOps>) -> Result<Vec<usize>, Blame>,
 ) -> Option<Vec<usize>> {
     for _ in 0..takers.attempts() {
         if blame.in_the_way.is_empty() {
@@ -158,7 +158,7 @@ struct Action {
 
 /// The operations on one number.
 #[derive(Debug, Default)]
-struct Told {
+struct ValueOps {
     pushes: Vec<Action>,
     pops: Vec<Action>,
 }
@@ -167,8 +167,8 @@ fn numbers(
     initial: &[i64],
     history: &[Interval<PriorityQueueOp>],
     gaps: &Gaps,
-) -> BTreeMap<i64, Told> {
-    let mut numbers: BTreeMap<i64, Told> = BTreeMap::new();
+) -> BTreeMap<i64, ValueOps> {
+    let mut numbers: BTreeMap<i64, ValueOps> = BTreeMap::new();
     for number in initial {
         let there = Action {
             room: Room { first: 0, end: 0 },
@@ -306,7 +306,7 @@ impl Queue<'_> {
 }
 
 struct Sweep<'a> {
-    numbers: &'a BTreeMap<i64, Told>,
+    numbers: &'a BTreeMap<i64, ValueOps>,
     gaps: &'a Gaps,
     covered: Covered,
     covers: Vec<Cover>,
@@ -343,7 +343,7 @@ impl Sweep<'_> {
     }
 
     /// Places the operations on one number and returns its covers. Smaller numbers must come first.
-    fn one(&mut self, number: i64, told: &Told) -> Result<Vec<Cover>, Blame> {
+    fn one(&mut self, number: i64, told: &ValueOps) -> Result<Vec<Cover>, Blame> {
         let required = told.pops.iter().filter(|pop| !pop.open).count();
         // An open pop is not needed if the push is open too. Of several, the earliest is enough.
         let optional = (required == 0).then(|| told.pops.first()).flatten();

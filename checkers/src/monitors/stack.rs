@@ -53,7 +53,7 @@ pub(crate) fn decide(initial: &[Value], history: &[Interval<StackOp>]) -> Option
     if let Some(overdrawn) = told.values().find(|told| told.pops.len() > told.pushes) {
         return Some(Monitored::Violated(overdrawn.pops.clone()));
     }
-    let repeats = |told: &Told| match told.pops.len() {
+    let repeats = |told: &ValueOps| match told.pops.len() {
         0 => told.certain > 1 && told.open_pop.is_some(),
         _ => told.pushes > 1,
     };
@@ -125,7 +125,7 @@ fn taken_by(
 
 /// A summary of the operations on one value.
 #[derive(Debug, Default)]
-struct Told {
+struct ValueOps {
     /// The number of pushes, including initial elements.
     pushes: usize,
     /// The number of pushes that certainly took effect.
@@ -136,8 +136,11 @@ struct Told {
     open_pop: Option<usize>,
 }
 
-fn told<'a>(initial: &'a [Value], history: &'a [Interval<StackOp>]) -> FxHashMap<&'a Value, Told> {
-    let mut values: FxHashMap<&Value, Told> = FxHashMap::default();
+fn told<'a>(
+    initial: &'a [Value],
+    history: &'a [Interval<StackOp>],
+) -> FxHashMap<&'a Value, ValueOps> {
+    let mut values: FxHashMap<&Value, ValueOps> = FxHashMap::default();
     for value in initial {
         let told = values.entry(value).or_default();
         told.pushes += 1;
@@ -201,7 +204,7 @@ impl Item {
 fn items(
     initial: &[Value],
     history: &[Interval<StackOp>],
-    told: &FxHashMap<&Value, Told>,
+    told: &FxHashMap<&Value, ValueOps>,
     gaps: &Gaps,
 ) -> Vec<Item> {
     // The initial elements are pushed in sequence before the history starts.

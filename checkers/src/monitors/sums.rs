@@ -338,7 +338,7 @@ impl<M: Model> Orders<'_, M> {
             let goes_on = tried.len() < self.effort.tried_max;
             self.exact &= goes_on;
             if goes_on && tried.insert(way.placed.clone()) {
-                self.lead_on(&way, call, &mut stack)?;
+                self.expand(&way, call, &mut stack)?;
             }
         }
         after.sort_by_key(|way| (way.open, way.placed.len()));
@@ -356,7 +356,7 @@ impl<M: Model> Orders<'_, M> {
 
     /// Pushes the successors of `way` that place pending updates other than `ending` and then a
     /// read, and those that make `ending` legal. Returns `None` if out of budget.
-    fn lead_on(
+    fn expand(
         &mut self,
         way: &Way<M::State>,
         ending: u32,

@@ -44,11 +44,11 @@ pub(crate) enum Opinion {
     Disagreement,
 }
 
-/// Returns the result and the nodes spent. If `side_by_side` is set, engines may run in parallel.
+/// Returns the result and the nodes spent. If `in_parallel` is set, engines may run in parallel.
 pub(crate) fn decide(
     history: &RegisterHistory,
     budget: &Budget,
-    side_by_side: bool,
+    in_parallel: bool,
 ) -> (Opinion, u64) {
     let nodes = (history.moments.len() as u64)
         .saturating_mul(SET_NODES_PER_MOMENT)
@@ -60,7 +60,7 @@ pub(crate) fn decide(
     let first = budget.with_nodes(nodes.min(budget.nodes));
     let by_zones = || zones::decide(history).or_else(|| out_of_thin_air(history));
     let by_set = || overwrite::decide(history, &Options::exact(true), &first);
-    let (zones, set) = match side_by_side && history.calls.len() > CALLS_ALONE_MAX {
+    let (zones, set) = match in_parallel && history.calls.len() > CALLS_ALONE_MAX {
         true => rayon::join(by_zones, by_set),
         false => (by_zones(), by_set()),
     };

@@ -38,13 +38,13 @@ pub(super) fn first_closing(
     likely: impl Fn(usize) -> bool,
     budget: &Budget,
 ) -> Closing {
-    let on_circles = on_circles(edges, 0..edges.len(), writes);
-    if on_circles.is_empty() {
+    let edges_on_cycles = edges_on_cycles(edges, 0..edges.len(), writes);
+    if edges_on_cycles.is_empty() {
         return Closing::Nothing;
     }
     // Invariant: the first `open` edges are acyclic, and the first `closed` edges have a cycle.
-    let (mut open, mut closed) = (0, on_circles.len());
-    let guess = on_circles.iter().position(|&edge| likely(edge));
+    let (mut open, mut closed) = (0, edges_on_cycles.len());
+    let guess = edges_on_cycles.iter().position(|&edge| likely(edge));
     let mut guesses = guess.into_iter().flat_map(|guess| [guess + 1, guess]);
     while open + 1 < closed {
         if budget.check().is_err() {
@@ -53,17 +53,17 @@ pub(super) fn first_closing(
         let middle = guesses
             .find(|guess| open < *guess && *guess < closed)
             .unwrap_or(open.midpoint(closed));
-        let first = on_circles[..middle].iter().copied();
-        match self::on_circles(edges, first, writes).is_empty() {
+        let first = edges_on_cycles[..middle].iter().copied();
+        match self::edges_on_cycles(edges, first, writes).is_empty() {
             true => open = middle,
             false => closed = middle,
         }
     }
-    Closing::Edge(on_circles[closed - 1])
+    Closing::Edge(edges_on_cycles[closed - 1])
 }
 
 /// Builds a graph from the edge indexes in `some` and returns those that lie on a cycle.
-fn on_circles(
+fn edges_on_cycles(
     edges: &[Edge],
     some: impl IntoIterator<Item = usize>,
     writes: Option<&[Write]>,

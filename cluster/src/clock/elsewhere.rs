@@ -5,12 +5,12 @@ use nix::unistd::Pid;
 
 use super::error::ClockError;
 use super::reading::{Mappings, Reading};
-use super::standing::Standing;
+use super::standing::ClockSettings;
 
 const PROBLEM: &str = "that is only done on x86-64";
 
 /// Returns `true` if no distortion is active, and an error otherwise.
-pub(super) fn is_current(pid: Pid, standing: &Standing) -> Result<bool, ClockError> {
+pub(super) fn is_current(pid: Pid, standing: &ClockSettings) -> Result<bool, ClockError> {
     match standing.is_true() {
         true => Ok(true),
         false => Err(ClockError::vdso(pid, PROBLEM)),
@@ -20,7 +20,7 @@ pub(super) fn is_current(pid: Pid, standing: &Standing) -> Result<bool, ClockErr
 /// Always fails.
 pub(super) fn change(
     members: &[Pid],
-    _standing: &mut Standing,
+    _standing: &mut ClockSettings,
     _read: Clock,
     _mappings: &mut Mappings,
 ) -> Result<Option<Reading>, ClockError> {

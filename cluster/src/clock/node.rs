@@ -11,7 +11,7 @@ use nix::unistd::Pid;
 use super::error::ClockError;
 use super::process::{change, is_current};
 use super::reading::{Mappings, Reading};
-use super::standing::Standing;
+use super::standing::ClockSettings;
 use crate::node::uptime::Uptime;
 
 /// The maximum number of scans for processes that started while we patched others.
@@ -23,7 +23,7 @@ const KEPT_MAX: usize = 100;
 /// The clocks of a node's processes.
 #[derive(Debug, Default)]
 pub(crate) struct NodeClocks {
-    standing: Standing,
+    standing: ClockSettings,
     mappings: Mappings,
     /// The processes that are up to date or cannot be patched. The value is used to detect an exec.
     current: BTreeMap<Pid, Program>,

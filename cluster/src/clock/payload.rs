@@ -25,7 +25,7 @@
 
 use std::mem::{offset_of, size_of};
 
-use super::standing::Course;
+use super::standing::ClockParams;
 
 /// The size of a page.
 pub(super) const PAGE_BYTES: u64 = 4096;
@@ -70,7 +70,7 @@ pub(super) struct Page {
     /// How far the clocks with ids 4 to 9 are ahead of `CLOCK_MONOTONIC`.
     pub leads_ns: [i64; 6],
     /// The parameters for the real-time clocks and for the monotonic clocks.
-    pub courses: [Course; 2],
+    pub courses: [ClockParams; 2],
 }
 
 /// Where the courses begin in the page.
@@ -85,7 +85,7 @@ impl Page {
             magic: MAGIC,
             originals,
             leads_ns: [0; 6],
-            courses: [Course::TRUE; 2],
+            courses: [ClockParams::TRUE; 2],
         }
     }
 
@@ -104,7 +104,7 @@ impl Page {
     }
 }
 
-const _: () = assert!(size_of::<Course>() == 64 && COURSES_AT == 128);
+const _: () = assert!(size_of::<ClockParams>() == 64 && COURSES_AT == 128);
 const _: () = assert!(size_of::<Page>() == 128 + 2 * 64);
 
 /// The code, to be copied to the first page.

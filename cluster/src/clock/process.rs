@@ -11,12 +11,12 @@ use super::payload::{self, MAPPING_BYTES, PAGE_BYTES, PATCH_BYTES, Page};
 use super::reading::{Mappings, Offset, Reading};
 use super::remote::Remote;
 use super::session::{Session, memory, on_own_thread};
-use super::standing::Standing;
+use super::standing::ClockSettings;
 use super::vdso::Vdso;
 
 /// Returns whether a process's clocks match `standing`.
-pub(crate) fn is_current(pid: Pid, standing: &Standing) -> Result<bool, ClockError> {
-    let look = Look::at(pid, &memory(pid)?)?;
+pub(crate) fn is_current(pid: Pid, standing: &ClockSettings) -> Result<bool, ClockError> {
+    let look = PatchState::at(pid, &memory(pid)?)?;
     Ok(match look.payload {
         None => standing.is_true(),
         Some((_, page)) => !standing.is_true() && page.generation == standing.generation,
@@ -29,7 +29,7 @@ pub(crate) fn is_current(pid: Pid, standing: &Standing) -> Result<bool, ClockErr
 /// Returns `None` if there was nothing to do.
 pub(crate) fn change(
     members: &[Pid],
-    standing: &mut Standing,
+    standing: &mut ClockSettings,
     read: Clock,
     mappings: &mut Mappings,
 ) -> Result<Option<Reading>, ClockError> {
@@ -37,7 +37,7 @@ pub(crate) fn change(
     on_own_thread(|| {
         let mut session = Session::begin(members)?;
         let pid = session.pid();
-        let look = Look::at(pid, session.memory())?;
+        let look = PatchState::at(pid, session.memory())?;
         let is_to_be_patched = !standing.is_true();
         let is_patched = look.payload.is_some();
         if !is_patched && !is_to_be_patched {
@@ -83,7 +83,7 @@ pub(crate) fn change(
 }
 
 /// The state of a process's vDSO and payload.
-struct Look {
+struct PatchState {
     vdso: Vdso,
     /// The current first bytes of each time function.
     begins: [[u8; 16]; 3],
@@ -91,7 +91,7 @@ struct Look {
     payload: Option<(u64, Page)>,
 }
 
-impl Look {
+impl PatchState {
     fn at(pid: Pid, memory: &File) -> Result<Self, ClockError> {
         let vdso = Vdso::find(pid, memory)?;
         let mut begins = [[0; 16]; 3];
@@ -130,7 +130,7 @@ fn page_of(memory: &File, mapping: u64) -> Option<Page> {
 fn put_payload(
     remote: &Remote<'_>,
     memory: &File,
-    look: &Look,
+    look: &PatchState,
     known: Option<u64>,
 ) -> Result<(u64, Page), ClockError> {
     let known = known.and_then(|mapping| Some((mapping, page_of(memory, mapping)?)));
@@ -152,7 +152,11 @@ fn put_payload(
 }
 
 /// Redirects the functions to the payload, or restores them if `mapping` is `None`.
-fn redirect(remote: &Remote<'_>, look: &Look, mapping: Option<u64>) -> Result<(), ClockError> {
+fn redirect(
+    remote: &Remote<'_>,
+    look: &PatchState,
+    mapping: Option<u64>,
+) -> Result<(), ClockError> {
     let originals = look.payload.map_or(look.begins, |(_, page)| page.originals);
     for (function, original) in originals.into_iter().enumerate() {
         let mut begin = original;
@@ -176,7 +180,7 @@ struct Clocks<'a> {
 
 impl Clocks<'_> {
     /// Writes the clock parameters to the page.
-    fn set(&self, mut page: Page, standing: &mut Standing) -> Result<(), ClockError> {
+    fn set(&self, mut page: Page, standing: &mut ClockSettings) -> Result<(), ClockError> {
         standing.begin();
         // No thread may see the monotonic clock go back. Threads that were not stopped yet may have
         // read it since the distortion began.
@@ -196,7 +200,7 @@ impl Clocks<'_> {
             .write(self.mapping + PAGE_BYTES, &page.to_bytes())
     }
 
-    fn offset(&self, clock: Clock, standing: &Standing) -> Result<Offset, ClockError> {
+    fn offset(&self, clock: Clock, standing: &ClockSettings) -> Result<Offset, ClockError> {
         let earliest_ns = standing.true_time_ns(clock);
         let shown_ns = self.shown_ns(clock)?;
         let latest_ns = standing.true_time_ns(clock);

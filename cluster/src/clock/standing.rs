@@ -16,7 +16,7 @@ const RATE_ONE: i64 = 1 << 32;
 /// clock.
 #[repr(C)]
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) struct Course {
+pub(super) struct ClockParams {
     /// The true time from which the rate applies.
     pub real_base_ns: i64,
     /// The distorted time at `real_base_ns`.
@@ -35,9 +35,9 @@ pub(super) struct Course {
     pub reserved: i64,
 }
 
-impl Course {
+impl ClockParams {
     /// The true time.
-    pub const TRUE: Course = Course {
+    pub const TRUE: ClockParams = ClockParams {
         real_base_ns: 0,
         fake_base_ns: 0,
         rate: RATE_ONE,
@@ -51,7 +51,7 @@ impl Course {
 
 /// The distortions of both clocks of a node, with a generation counter.
 #[derive(Debug, Default)]
-pub(crate) struct Standing {
+pub(crate) struct ClockSettings {
     /// The uptime clocks of the node's simulated machine. They are the node's true time.
     uptime: Uptime,
     /// Counts the changes. 0 before the first.
@@ -71,7 +71,7 @@ struct Entry {
     since_ns: Option<i64>,
 }
 
-impl Standing {
+impl ClockSettings {
     /// Returns the undistorted time of one of the node's clocks.
     pub(super) fn true_time_ns(&self, clock: Clock) -> i64 {
         let (id, ahead_ns) = match clock {
@@ -148,14 +148,14 @@ impl Standing {
     /// The clock shows the true time plus all offsets, each drift's gain since it started, and the
     /// newest strobe's current offset. A frozen clock shows the value it would have had when the
     /// earliest active freeze started.
-    pub(super) fn course(&self, clock: Clock, now_ns: i64, floor_ns: i64) -> Course {
+    pub(super) fn course(&self, clock: Clock, now_ns: i64, floor_ns: i64) -> ClockParams {
         let entries = &self.clocks[clock as usize];
         let is_freeze = |entry: &&Entry| entry.distortion == Distortion::Freeze;
         let since = |entry: &Entry| entry.since_ns.unwrap_or(now_ns);
         let frozen_ns = entries.iter().filter(is_freeze).map(since).min();
         let at_ns = frozen_ns.unwrap_or(now_ns);
         let (mut fake_ns, mut parts) = (i128::from(at_ns), PARTS_PER_MILLION);
-        let mut course = Course::TRUE;
+        let mut course = ClockParams::TRUE;
         for entry in entries {
             let since_ns = since(entry);
             match entry.distortion {
@@ -187,7 +187,7 @@ impl Standing {
             parts = 0;
         }
         let rate = i128::from(parts.max(0)) * i128::from(RATE_ONE);
-        Course {
+        ClockParams {
             real_base_ns: at_ns,
             fake_base_ns: clamp(fake_ns),
             rate: clamp(rate / i128::from(PARTS_PER_MILLION)),
@@ -222,7 +222,7 @@ mod tests {
     const START_NS: i64 = 1_000 * NS_PER_S;
 
     /// Computes the time with the payload's formula.
-    fn shown_ns(course: &Course, now_ns: i64) -> i64 {
+    fn shown_ns(course: &ClockParams, now_ns: i64) -> i64 {
         let elapsed = i128::from(now_ns - course.real_base_ns) * i128::from(course.rate);
         let mut shown_ns = course.fake_base_ns + (elapsed >> 32) as i64;
         if course.strobe_half_ns != 0
@@ -241,7 +241,7 @@ mod tests {
             distortion: *distortion,
             since_ns: Some(START_NS),
         });
-        let mut standing = Standing::default();
+        let mut standing = ClockSettings::default();
         standing.clocks[Clock::Realtime as usize] = entries.collect();
         let changed_ns = START_NS + NS_PER_S;
         let course = standing.course(Clock::Realtime, changed_ns, i64::MIN);
@@ -295,12 +295,13 @@ mod tests {
 
     #[test]
     fn a_distortion_goes_on_from_when_it_came_into_force() {
-        let mut standing = Standing::default();
+        let mut standing = ClockSettings::default();
         assert!(standing.is_true() && standing.generation == 0);
         standing.set(Clock::Monotonic, &[(1, Distortion::Freeze)]);
         assert!(!standing.is_true() && standing.is_true_of(Clock::Realtime));
         standing.begin();
-        let since = |standing: &Standing| standing.clocks[Clock::Monotonic as usize][0].since_ns;
+        let since =
+            |standing: &ClockSettings| standing.clocks[Clock::Monotonic as usize][0].since_ns;
         let first = since(&standing);
         assert!(first.is_some());
         let both = [(1, Distortion::Freeze), (2, Distortion::Drift { ppm: -1 })];
@@ -313,7 +314,7 @@ mod tests {
 
     #[test]
     fn nothing_is_shown_below_the_floor() {
-        let standing = Standing::default();
+        let standing = ClockSettings::default();
         let course = standing.course(Clock::Monotonic, START_NS, START_NS + 5);
         assert_eq!(shown_ns(&course, START_NS), START_NS + 5);
         assert_eq!(shown_ns(&course, START_NS + 9), START_NS + 9);

@@ -5,7 +5,7 @@ use nix::unistd::Pid;
 
 use super::process::{change, is_current};
 use super::reading::Mappings;
-use super::standing::Standing;
+use super::standing::ClockSettings;
 
 /// One hour, far more than the error of any unpatched clock.
 const OFFSET_MS: i64 = 3_600_000;
@@ -13,7 +13,7 @@ const OFFSET_MS: i64 = 3_600_000;
 /// Moves a process's clock an hour ahead, reads it, and restores it. The error describes the failed
 /// step.
 pub(crate) fn attempt(pid: Pid) -> Result<(), String> {
-    let (mut standing, mut mappings) = (Standing::default(), Mappings::new());
+    let (mut standing, mut mappings) = (ClockSettings::default(), Mappings::new());
     let mut set = |distortions: &[(u64, Distortion)]| {
         standing.set(Clock::Realtime, distortions);
         let reading = change(&[pid], &mut standing, Clock::Realtime, &mut mappings)

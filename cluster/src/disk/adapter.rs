@@ -59,7 +59,10 @@ impl Adapter {
     }
 
     /// Runs an operation that no fault rule applies to.
-    fn plainly<T>(&self, act: impl FnOnce(&mut Files) -> Result<T, Errno>) -> Result<T, Errno> {
+    fn without_faults<T>(
+        &self,
+        act: impl FnOnce(&mut Files) -> Result<T, Errno>,
+    ) -> Result<T, Errno> {
         act(&mut self.enter()?.files)
     }
 
@@ -86,7 +89,7 @@ impl Adapter {
     }
 
     /// Runs an operation under the fault rules, which may fail it or crash the node.
-    fn faultily<T>(
+    fn with_faults<T>(
         &self,
         operation: DiskOperation,
         ino: Ino,
@@ -121,7 +124,7 @@ impl Adapter {
         act: impl FnOnce(&mut Files) -> Result<(), Errno>,
     ) -> Result<(), Errno> {
         let paths = |files: &Files| vec![files.seen_path(ino)];
-        self.faultily(DiskOperation::Write, ino, paths, |state| {
+        self.with_faults(DiskOperation::Write, ino, paths, |state| {
             if state.rules.is_full() && grows(&state.files)? {
                 let path = state.files.seen_path(ino);
                 state.rules.refuse_growth(&path);
@@ -174,7 +177,7 @@ impl Adapter {
             let grows = |files: &Files| Ok(size > files.size(ino)?);
             self.write_to(ino, grows, |files| files.truncate(ino, size))?;
         }
-        self.plainly(|files| {
+        self.without_faults(|files| {
             if uid.is_some() || gid.is_some() {
                 files.set_owner(ino, uid, gid)?;
             }
@@ -193,7 +196,7 @@ impl Adapter {
     }
 
     fn list(&self, dir: Ino) -> Result<Vec<Listed>, Errno> {
-        self.plainly(|files| {
+        self.without_faults(|files| {
             let listed = |name: &OsStr, ino| {
                 Ok(Listed {
                     name: name.to_owned(),
@@ -212,7 +215,10 @@ impl Adapter {
 
 impl Filesystem for Adapter {
     fn lookup(&self, _: &Request, dir: INodeNo, name: &OsStr, reply: ReplyEntry) {
-        enter_in(reply, self.plainly(|files| files.lookup(dir.0, name)));
+        enter_in(
+            reply,
+            self.without_faults(|files| files.lookup(dir.0, name)),
+        );
     }
 
     fn forget(&self, _: &Request, ino: INodeNo, lookups: u64) {
@@ -224,7 +230,7 @@ impl Filesystem for Adapter {
     }
 
     fn getattr(&self, _: &Request, ino: INodeNo, _: Option<FileHandle>, reply: ReplyAttr) {
-        match self.plainly(|files| files.attributes(ino.0)) {
+        match self.without_faults(|files| files.attributes(ino.0)) {
             Ok(found) => reply.attr(&TTL, &attributes(found)),
             Err(error) => reply.error(failure(error)),
         }
@@ -256,7 +262,7 @@ impl Filesystem for Adapter {
 
     fn readlink(&self, _: &Request, ino: INodeNo, reply: ReplyData) {
         use std::os::unix::ffi::OsStrExt;
-        match self.plainly(|files| files.target_of(ino.0)) {
+        match self.without_faults(|files| files.target_of(ino.0)) {
             Ok(target) => reply.data(target.as_os_str().as_bytes()),
             Err(error) => reply.error(failure(error)),
         }
@@ -292,11 +298,14 @@ impl Filesystem for Adapter {
     }
 
     fn unlink(&self, _: &Request, dir: INodeNo, name: &OsStr, reply: ReplyEmpty) {
-        answer(self.plainly(|files| files.unlink(dir.0, name)), reply);
+        answer(
+            self.without_faults(|files| files.unlink(dir.0, name)),
+            reply,
+        );
     }
 
     fn rmdir(&self, _: &Request, dir: INodeNo, name: &OsStr, reply: ReplyEmpty) {
-        let done = self.plainly(|files| files.remove_folder(dir.0, name));
+        let done = self.without_faults(|files| files.remove_folder(dir.0, name));
         answer(done, reply);
     }
 
@@ -330,7 +339,7 @@ impl Filesystem for Adapter {
         let (from, to) = ((dir.0, name), (new_dir.0, new_name));
         let paths =
             |files: &Files| vec![files.seen_name(from.0, from.1), files.seen_name(to.0, to.1)];
-        let done = self.faultily(DiskOperation::Rename, dir.0, paths, |state| {
+        let done = self.with_faults(DiskOperation::Rename, dir.0, paths, |state| {
             state.files.rename(from, to, may_replace)
         });
         answer(done, reply);
@@ -342,7 +351,7 @@ impl Filesystem for Adapter {
     }
 
     fn open(&self, _: &Request, ino: INodeNo, _: OpenFlags, reply: ReplyOpen) {
-        match self.count_open(self.plainly(|files| files.open(ino.0))) {
+        match self.count_open(self.without_faults(|files| files.open(ino.0))) {
             Ok(()) => reply.opened(FileHandle(0), FopenFlags::empty()),
             Err(error) => reply.error(failure(error)),
         }
@@ -388,7 +397,7 @@ impl Filesystem for Adapter {
         reply: ReplyData,
     ) {
         let paths = |files: &Files| vec![files.seen_path(ino.0)];
-        let bytes = self.faultily(DiskOperation::Read, ino.0, paths, |state| {
+        let bytes = self.with_faults(DiskOperation::Read, ino.0, paths, |state| {
             state.files.read(ino.0, offset, size as usize)
         });
         match bytes {

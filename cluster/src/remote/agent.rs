@@ -29,7 +29,7 @@ use serde::Serialize;
 use serde_json::Value as Json;
 
 use super::ledger::{self, Ledger, Note, TOKEN};
-use super::wire::{Ask, Bytes, Examined, Hello, Limited, Request, Said, Tail, to_json};
+use super::wire::{AgentMessage, Ask, Bytes, Examined, Hello, Limited, Request, Tail, to_json};
 use super::{SILENCE_LIMIT, command, docker, leftovers, netem};
 use crate::cluster::Cluster;
 use crate::error::For;
@@ -54,7 +54,7 @@ pub(crate) fn run(args: &[OsString]) -> Result<u8, StageError> {
     };
     let agent = Arc::new(Agent::begin(Path::new(folder)).map_err(failed)?);
     let guardian = guard(Path::new(folder)).map_err(failed)?;
-    say(&Said::Hello(agent.hello.clone()));
+    say(&AgentMessage::Hello(agent.hello.clone()));
     let leaving = agent.serve(&requests());
     let problems = match Arc::into_inner(agent) {
         Some(agent) => agent.end(),
@@ -292,7 +292,7 @@ impl Agent {
         healed
             .done
             .into_iter()
-            .for_each(|done| say(&Said::Disturbance(done)));
+            .for_each(|done| say(&AgentMessage::Disturbance(done)));
         healed.problems.into_iter().next().map_or(Ok(()), Err)
     }
 
@@ -430,10 +430,10 @@ fn answer<T: Serialize>(id: u64, outcome: Result<T, String>) {
     let result = outcome.and_then(|value| {
         serde_json::to_value(value).map_err(|error| format!("failed to answer: {error}"))
     });
-    say(&Said::Answer { id, result });
+    say(&AgentMessage::Answer { id, result });
 }
 
-fn say(said: &Said) {
+fn say(said: &AgentMessage) {
     if let Ok(mut line) = serde_json::to_vec(said) {
         line.push(b'\n');
         let mut stdout = io::stdout().lock();

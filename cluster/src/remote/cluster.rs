@@ -18,7 +18,7 @@ use super::error::RemoteError;
 use super::host::Host;
 use super::launch::{self, HostOptions, RemoteNode, RemoteNodes};
 use super::logs::Logs;
-use super::net::{Ends, Map};
+use super::net::{AddressSet, Map};
 use super::session::{OnExit, Session};
 use super::wire::{Ask, Examined, Exit, HostRules, from_json};
 use super::{source_towards, ssh};
@@ -111,7 +111,7 @@ impl Remote {
     /// Fails if a host is unusable or conflicts with another. No agent is left running.
     pub fn connect(hosts: &[Host], names: &[Name]) -> Result<(Self, Vec<NodePlace>), RemoteError> {
         let addresses: Vec<Ipv4Addr> = hosts.iter().map(Host::resolve).collect::<Result<_, _>>()?;
-        check_apart(hosts, &addresses)?;
+        check_distinct_addresses(hosts, &addresses)?;
         let on_exit: Arc<OnceLock<ExitCallback>> = Arc::default();
         let open =
             |(host, name): (&Host, &Name)| ssh::open(&host.name, exit_teller(&on_exit, name));
@@ -345,7 +345,7 @@ impl Remote {
 
 /// Checks that hosts have distinct addresses that the others can reach. A link between two nodes
 /// with the same address could not be cut.
-fn check_apart(hosts: &[Host], addresses: &[Ipv4Addr]) -> Result<(), RemoteError> {
+fn check_distinct_addresses(hosts: &[Host], addresses: &[Ipv4Addr]) -> Result<(), RemoteError> {
     for (at, (host, address)) in hosts.iter().zip(addresses).enumerate() {
         let same = addresses[..at].iter().position(|other| other == address);
         if let Some(other) = same {
@@ -380,7 +380,7 @@ fn map(names: &[Name], addresses: &[Ipv4Addr], sessions: &[Session]) -> Result<M
     for (((name, address), session), sources) in
         names.iter().zip(addresses).zip(sessions).zip(sources)
     {
-        let mut ends = Ends::default();
+        let mut ends = AddressSet::default();
         ends.add([*address]);
         ends.add(sources?);
         ends.add(session.hello.reached);

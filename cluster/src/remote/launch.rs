@@ -8,7 +8,7 @@ use std::time::{Duration, Instant};
 use faults::Name;
 
 use super::error::RemoteError;
-use super::net::{Ends, Map};
+use super::net::{AddressSet, Map};
 use super::session::Session;
 use super::wire::{self, Ask, Launch};
 use crate::Teardown;
@@ -89,7 +89,7 @@ pub(super) fn launch(
     let address = map
         .of(&spec.name)
         .ok()
-        .and_then(Ends::first)
+        .and_then(AddressSet::first)
         .unwrap_or(Ipv4Addr::UNSPECIFIED);
     let (port, check) = match &spec.readiness {
         Readiness::Started => (None, None),

@@ -17,9 +17,9 @@ pub(super) const UNSUPPORTED: &str =
 
 /// The source and destination addresses of one node, or of the clients.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub(super) struct Ends(pub Vec<Ipv4Addr>);
+pub(super) struct AddressSet(pub Vec<Ipv4Addr>);
 
-impl Ends {
+impl AddressSet {
     /// Adds addresses, skipping duplicates.
     pub fn add(&mut self, addresses: impl IntoIterator<Item = Ipv4Addr>) {
         for address in addresses {
@@ -38,13 +38,13 @@ impl Ends {
 /// The addresses of all nodes and of the clients.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(super) struct Map {
-    pub nodes: Vec<(Name, Ends)>,
-    pub clients: Ends,
+    pub nodes: Vec<(Name, AddressSet)>,
+    pub clients: AddressSet,
 }
 
 impl Map {
     /// The addresses of a node or of the clients.
-    pub fn of(&self, name: &str) -> Result<&Ends, TargetError> {
+    pub fn of(&self, name: &str) -> Result<&AddressSet, TargetError> {
         if name == CLIENTS {
             return Ok(&self.clients);
         }
@@ -140,8 +140,8 @@ impl Map {
 mod tests {
     use super::*;
 
-    fn ends(numbers: &[u8]) -> Ends {
-        Ends(
+    fn ends(numbers: &[u8]) -> AddressSet {
+        AddressSet(
             numbers
                 .iter()
                 .map(|last| Ipv4Addr::new(10, 0, 0, *last))

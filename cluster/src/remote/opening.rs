@@ -9,7 +9,7 @@ use std::thread;
 use std::time::{Duration, Instant};
 
 use super::session::{LEAVE_LIMIT, LOOK, OnExit, Place, Session, Shared, end};
-use super::wire::{Hello, Said};
+use super::wire::{AgentMessage, Hello};
 
 /// A connection being opened. Dropping it kills the program, which closes the remote input.
 pub(super) struct Opening {
@@ -63,7 +63,7 @@ impl Opening {
     /// Waits for the agent's hello and skips any earlier lines.
     pub fn hello(&self, until: Instant) -> Result<Hello, RecvTimeoutError> {
         loop {
-            if let Ok(Said::Hello(hello)) = serde_json::from_str(&self.line(until)?) {
+            if let Ok(AgentMessage::Hello(hello)) = serde_json::from_str(&self.line(until)?) {
                 return Ok(hello);
             }
         }
@@ -111,10 +111,10 @@ fn read(
     let mut early = Some(tell);
     for line in BufReader::new(stdout).lines().map_while(Result::ok) {
         match serde_json::from_str(&line).ok() {
-            Some(Said::Answer { id, result }) => shared.answered(id, result),
-            Some(Said::Exit(exit)) => on_exit(exit),
-            Some(Said::Disturbance(text)) => shared.note(Instant::now(), text),
-            Some(Said::Hello(_)) => {
+            Some(AgentMessage::Answer { id, result }) => shared.answered(id, result),
+            Some(AgentMessage::Exit(exit)) => on_exit(exit),
+            Some(AgentMessage::Disturbance(text)) => shared.note(Instant::now(), text),
+            Some(AgentMessage::Hello(_)) => {
                 let _ = early.take().map(|tell| tell.send(line));
             }
             None => {

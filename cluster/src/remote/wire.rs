@@ -78,7 +78,7 @@ pub(super) struct Request {
 /// A message from an agent.
 #[derive(Debug, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-pub(super) enum Said {
+pub(super) enum AgentMessage {
     /// The first message.
     Hello(Hello),
     /// The answer to a request.

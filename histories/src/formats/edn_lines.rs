@@ -6,12 +6,12 @@ use std::io::{Read, Seek};
 use std::str;
 
 use super::error::{ReadError, ReadErrorKind};
-use super::fields::{Assembly, Style};
+use super::fields::{HistoryBuilder, Style};
 use super::maps;
 use super::threads::{self, Lines};
 use super::window::Window;
 use crate::edn::Reader;
-use crate::scanner::Liberties;
+use crate::scanner::SyntaxDeviations;
 use crate::{History, Value};
 
 /// Reads a history of about `length` bytes from the beginning of `source`.
@@ -27,7 +27,7 @@ pub(super) fn read(mut source: impl Read + Seek + Send, length: u64) -> Result<H
 
 /// The operations parsed so far.
 struct Operations {
-    assembly: Assembly,
+    assembly: HistoryBuilder,
     /// The number of lines read.
     count: u32,
 }
@@ -35,7 +35,7 @@ struct Operations {
 impl Lines for Operations {
     fn new(_: bool) -> Self {
         Operations {
-            assembly: Assembly::new(Style::Edn),
+            assembly: HistoryBuilder::new(Style::Edn),
             count: 0,
         }
     }
@@ -67,7 +67,7 @@ impl Lines for Operations {
         false
     }
 
-    fn assembly(&mut self) -> &mut Assembly {
+    fn assembly(&mut self) -> &mut HistoryBuilder {
         &mut self.assembly
     }
 }
@@ -83,7 +83,7 @@ impl Operations {
             is_whole.then_some(())?;
             self.assembly.push(fields).ok()?;
         }
-        (reader.liberties() == Liberties::default()).then_some(())
+        (reader.liberties() == SyntaxDeviations::default()).then_some(())
     }
 }
 

@@ -17,7 +17,7 @@ use super::error::{ReadError, ReadErrorKind};
 use super::fields::{Fields, Style};
 use super::jsonl::{Lines, read_header};
 use super::window::Window;
-use crate::scanner::{Liberties, Scanner, SyntaxError};
+use crate::scanner::{Scanner, SyntaxDeviations, SyntaxError};
 use crate::{FailedCas, Header, History, json};
 
 /// The default operation name.
@@ -57,7 +57,7 @@ pub(super) fn read(mut text: Window<impl Read>) -> Result<History, ReadError> {
 #[derive(Default)]
 struct Layout {
     /// The syntax deviations seen so far.
-    taken: Cell<Liberties>,
+    taken: Cell<SyntaxDeviations>,
 }
 
 impl Layout {

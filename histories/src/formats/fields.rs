@@ -111,7 +111,7 @@ impl Style {
 }
 
 /// Builds a history one event at a time.
-pub(crate) struct Assembly {
+pub(crate) struct HistoryBuilder {
     style: Style,
     events: Events,
     known: Box<Known>,
@@ -124,9 +124,9 @@ pub(crate) struct Assembly {
     passed_over: BTreeSet<String>,
 }
 
-impl Assembly {
+impl HistoryBuilder {
     pub fn new(style: Style) -> Self {
-        Assembly {
+        HistoryBuilder {
             style,
             events: Events::new(),
             known: Box::default(),
@@ -211,7 +211,7 @@ impl Assembly {
 
     /// Appends the events of `other`, adding `line_base` to their line numbers. Returns false if
     /// only one of the two has indexes, or only one has times.
-    pub fn append(&mut self, mut other: Assembly, line_base: u32) -> bool {
+    pub fn append(&mut self, mut other: HistoryBuilder, line_base: u32) -> bool {
         for (mine, others) in [
             (&mut self.indexed, other.indexed),
             (&mut self.timed, other.timed),

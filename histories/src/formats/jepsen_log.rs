@@ -14,7 +14,7 @@ use std::io::Read;
 
 use super::blocks::each_line;
 use super::error::{ReadError, ReadErrorKind, column};
-use super::fields::{Assembly, Fields, Style};
+use super::fields::{Fields, HistoryBuilder, Style};
 use crate::edn::Reader;
 use crate::scanner::SyntaxError;
 use crate::{Event, EventType, FailedCas, History, Value};
@@ -27,10 +27,10 @@ const NEMESIS: &str = ":nemesis";
 
 /// Reads the operations of a log. In this format, a failed `cas` observed a different value.
 pub(super) fn read(source: impl Read) -> Result<History, ReadError> {
-    let mut assembly = Assembly::new(Style::Edn);
+    let mut assembly = HistoryBuilder::new(Style::Edn);
     let mut operations = 0;
     each_line(source, |number, line| {
-        let line = &*without_paint(line);
+        let line = &*strip_ansi(line);
         let Some(start) = operation_start(line) else {
             return Ok(());
         };
@@ -57,7 +57,7 @@ pub(super) fn read(source: impl Read) -> Result<History, ReadError> {
 
 /// Strips terminal colours and replaces non-breaking spaces. Either would make an operation look
 /// like an unrelated line.
-fn without_paint(line: &str) -> Cow<'_, str> {
+fn strip_ansi(line: &str) -> Cow<'_, str> {
     if !line.contains('\u{1b}') && !line.contains('\u{a0}') {
         return Cow::Borrowed(line);
     }
@@ -78,7 +78,7 @@ pub(crate) fn is_log(bytes: &[u8], lines_max: usize) -> bool {
     lines
         .filter_map(|line| std::str::from_utf8(line).ok())
         .any(|line| {
-            let line = &*without_paint(line);
+            let line = &*strip_ansi(line);
             let typed = tokens(line).zip(tokens(line).skip(1));
             typed
                 .into_iter()
@@ -171,7 +171,7 @@ fn is_pasted(line: &str, start: usize) -> bool {
 /// `1` or `:time` could be a truncated value, but `[1 2]` and `nil` cannot. A number is accepted if
 /// it is not a prefix of another value in the file. A failure could have lost its reason, which
 /// matters only for a compare-and-set.
-fn is_surely_whole(text: &str, last: &Event, before: &Assembly) -> bool {
+fn is_surely_whole(text: &str, last: &Event, before: &HistoryBuilder) -> bool {
     match last.kind {
         EventType::Info => true,
         EventType::Fail => last.error.is_some() || &*last.f != "cas",

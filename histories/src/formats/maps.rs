@@ -6,10 +6,10 @@ use std::str;
 
 use super::blocks::each_line;
 use super::error::{ReadError, ReadErrorKind, column};
-use super::fields::{Assembly, Fields, Style};
+use super::fields::{Fields, HistoryBuilder, Style};
 use super::window::Window;
 use crate::edn::Reader;
-use crate::scanner::{Liberties, SyntaxError};
+use crate::scanner::{SyntaxDeviations, SyntaxError};
 use crate::{History, Value};
 
 /// The default operation name in a history of unnamed transactions.
@@ -21,7 +21,7 @@ const KV_OPERATIONS: [&str; 3] = ["get", "put", "append"];
 /// Reads a list, a vector or a bare sequence of operation maps.
 pub(super) fn read_edn(mut text: Window<impl Read>) -> Result<History, ReadError> {
     let mut operations = Operations {
-        assembly: Assembly::new(Style::Edn),
+        assembly: HistoryBuilder::new(Style::Edn),
         unnamed: None,
     };
     let taken = Taken::default();
@@ -39,7 +39,7 @@ pub(super) fn read_edn(mut text: Window<impl Read>) -> Result<History, ReadError
 
 /// The syntax deviations seen so far.
 #[derive(Default)]
-struct Taken(Cell<Liberties>);
+struct Taken(Cell<SyntaxDeviations>);
 
 impl Taken {
     /// Records the reader's syntax deviations and returns its offset.
@@ -86,7 +86,7 @@ fn has_next(rest: &str, close: Option<u8>, taken: &Taken) -> Result<(bool, usize
 
 /// Reads one operation per line.
 pub(super) fn read_porcupine_kv(source: impl Read) -> Result<History, ReadError> {
-    let mut assembly = Assembly::new(Style::Edn);
+    let mut assembly = HistoryBuilder::new(Style::Edn);
     let taken = Taken::default();
     each_line(source, |number, line| {
         let (line, whole) = (line.trim_ascii_end(), line.ends_with('\n'));
@@ -182,7 +182,7 @@ pub(super) fn operation(
 
 /// Collects the operations of an EDN history.
 struct Operations {
-    assembly: Assembly,
+    assembly: HistoryBuilder,
     /// Whether the operations omit `:f`, as in some of Elle's examples. They are then transactions.
     unnamed: Option<bool>,
 }

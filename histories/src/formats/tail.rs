@@ -2,7 +2,7 @@
 
 use super::binary::{self, Growing};
 use super::error::{ReadError, ReadErrorKind};
-use super::fields::{Assembly, Fields, Style};
+use super::fields::{Fields, HistoryBuilder, Style};
 use crate::{Event, Events, json};
 
 /// The line length limit. Whitewater's events are shorter.
@@ -54,7 +54,7 @@ impl Tail {
         if let Some(chunks) = chunks {
             return chunks.take(bytes);
         }
-        let mut assembly = Assembly::new(Style::Json);
+        let mut assembly = HistoryBuilder::new(Style::Json);
         let mut lines = bytes.split_inclusive(|byte| *byte == b'\n');
         if !self.rest.is_empty()
             && let Some(first) = lines.next()
@@ -79,7 +79,7 @@ impl Tail {
     }
 
     /// Adds the event on a complete line. Skips the header and blank lines.
-    fn line(&mut self, line: &[u8], assembly: &mut Assembly) -> Result<(), ReadError> {
+    fn line(&mut self, line: &[u8], assembly: &mut HistoryBuilder) -> Result<(), ReadError> {
         self.lines = self.lines.saturating_add(1);
         let number = self.lines as usize;
         let Ok(text) = std::str::from_utf8(line.trim_ascii()) else {

@@ -10,7 +10,7 @@ use std::thread;
 use super::HISTORY_BYTES_MAX;
 use super::blocks::{BlockError, Blocks};
 use super::error::ReadError;
-use super::fields::Assembly;
+use super::fields::HistoryBuilder;
 
 /// A typical line length, used to preallocate columns.
 const USUAL_LINE_BYTES: usize = 80;
@@ -33,7 +33,7 @@ pub(super) trait Lines: Send + Sized {
     fn is_torn(&self) -> bool;
 
     /// Returns the events parsed so far.
-    fn assembly(&mut self) -> &mut Assembly;
+    fn assembly(&mut self) -> &mut HistoryBuilder;
 }
 
 /// Reads all lines of a source of about `length` bytes. Returns `None` if a line may be invalid.

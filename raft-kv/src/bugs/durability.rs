@@ -65,7 +65,7 @@ pub(super) const FACTS: &[Facts] = &[
         summary: "half a record at the end of the log is accepted at the next start, with zeros \
                   for what is missing",
         needs: "a write torn by power loss, and a change of leader",
-        symptom: "values that nobody wrote",
+        symptom: "values that no client wrote",
         source: "Alagappan and others, \"Protocol-Aware Recovery\", 2018",
         breaks: Property::LogMatching,
         recipe: Recipe {
@@ -78,7 +78,7 @@ pub(super) const FACTS: &[Facts] = &[
         name: "ignore-crc",
         summary: "checksums are not compared when the log is read",
         needs: "a bit flipped on disk, a restart, and a change of leader",
-        symptom: "values that nobody wrote",
+        symptom: "values that no client wrote",
         source: "Alagappan and others, \"Protocol-Aware Recovery\", 2018",
         breaks: Property::LogMatching,
         recipe: Recipe {

@@ -110,7 +110,7 @@ pub(super) const FACTS: &[Facts] = &[
     Facts {
         bug: Bug::VoteWhileLed,
         name: "vote-while-led",
-        summary: "votes are granted to whoever asks, also by nodes that hear from a leader, \
+        summary: "votes are granted to any candidate, also by nodes that hear from a leader, \
                   though it answers reads by its lease",
         needs: "a node that does not hear the leader and is heard by the others; leases",
         symptom: "stale reads; and leaders that are deposed over and over",

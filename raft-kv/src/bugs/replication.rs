@@ -159,7 +159,7 @@ pub(super) const FACTS: &[Facts] = &[
         summary: "for a moment after it was deposed a leader appends what clients still send it, \
                   in the term of its successor (and a leader cut off does not doubt itself)",
         needs: "a leader deposed under load",
-        symptom: "values that nobody acknowledged are there, and others not, with the next leader",
+        symptom: "unacknowledged values are there, and others not, with the next leader",
         source: "camunda/camunda #5360",
         breaks: Property::LogMatching,
         recipe: Recipe {

@@ -120,7 +120,7 @@ impl Raft {
     }
 
     /// Records a message from the current leader and resets the election timer.
-    pub(super) fn heed(&mut self, leader: &Name) {
+    pub(super) fn on_leader_contact(&mut self, leader: &Name) {
         if self.role != Role::Follower || self.leader.as_ref() != Some(leader) {
             self.become_follower(self.term(), Some(Arc::clone(leader)));
         }

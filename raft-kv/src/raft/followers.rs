@@ -32,7 +32,7 @@ impl Raft {
         if self.role == Role::Leader {
             return;
         }
-        self.heed(&from);
+        self.on_leader_contact(&from);
         if !self.has_previous(previous) {
             let retry_from = match previous.0 > self.log.last_index() {
                 true => self.log.last_index() + 1,
@@ -151,7 +151,7 @@ impl Raft {
         if self.role == Role::Leader {
             return;
         }
-        self.heed(&from);
+        self.on_leader_contact(&from);
         // An older snapshot must never replace newer state.
         let outdated = last.0 <= self.commit && !self.config.bugs.has(Bug::InstallRollsBack);
         let received = match outdated || total > SNAPSHOT_BYTES_MAX {

@@ -48,7 +48,7 @@ use crate::clients::http::Line;
 use crate::clients::route::{FAIL_PAUSE_MS, Route};
 use crate::clients::{Class, Data, Node};
 use crate::{Client, Completion, Invocation};
-use keeper::Keeper;
+use keeper::LeaseRenewer;
 use request::Condition;
 use watch::Watches;
 
@@ -144,7 +144,7 @@ impl Etcd {
             nodes: self.route.nodes(),
             until,
             position: Position::default(),
-            is_forestalled: false,
+            lost_conflict: false,
         };
         let done = match (self.options.data, &*invocation.f) {
             (Data::Watch, "watch") => follow(&mut call, &mut self.watches, invocation, place).await,
@@ -165,9 +165,9 @@ impl Etcd {
                 done
             }
         };
-        let is_forestalled = call.is_forestalled;
+        let lost_conflict = call.lost_conflict;
         let class = done.map_or_else(|class| class, Class::Done);
-        match is_forestalled {
+        match lost_conflict {
             true => self.route.complete_at_once(place, class),
             false => self.route.complete(place, class).await,
         }
@@ -226,7 +226,7 @@ struct Call<'a> {
     /// The position of the last response about the operation's key.
     position: Position,
     /// Whether the operation lost a conflict, which shows that the node is healthy.
-    is_forestalled: bool,
+    lost_conflict: bool,
 }
 
 impl Call<'_> {
@@ -272,7 +272,7 @@ impl Call<'_> {
             nodes: self.nodes,
             until,
             position: Position::default(),
-            is_forestalled: false,
+            lost_conflict: false,
         };
         let found = call.read(key, false).await?;
         Ok(found.map_or(0, |found| found.revision))
@@ -469,7 +469,7 @@ struct Held {
     /// The revision at which the key was created.
     revision: i64,
     /// Renews the lease until dropped.
-    _keeper: Option<Keeper>,
+    _keeper: Option<LeaseRenewer>,
 }
 
 /// Acquires the lock under a new lease.
@@ -496,7 +496,7 @@ async fn acquire(
         revision,
         _keeper: options
             .keep_leases
-            .then(|| Keeper::start(call.node, call.nodes, lease, ttl_s)),
+            .then(|| LeaseRenewer::start(call.node, call.nodes, lease, ttl_s)),
     });
     Ok(match options.data {
         Data::FencedLock => Value::Int(revision),

@@ -42,7 +42,7 @@ use crate::clients::route::{FAIL_PAUSE_MS, pause_if_failed};
 use crate::clients::{Complaints, Node, standing, transaction};
 use crate::{Client, Completion, Invocation, Outcome};
 use answer::{Ability, Answer, Kind};
-use running::{Running, Trouble};
+use running::{RequestError, Running};
 
 /// Options for a client program.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -154,7 +154,7 @@ impl Program {
         }
         let asked = ready.ask(line, limit_ms).await;
         let understood = asked.and_then(|answer| self.understand(answer, invocation));
-        let is_silent = matches!(understood, Err(Trouble::Silent(_)));
+        let is_silent = matches!(understood, Err(RequestError::Silent(_)));
         self.silences = self.silences.filter(|_| is_silent).map(|count| count + 1);
         understood.unwrap_or_else(|trouble| {
             // The system may have caused a timeout.
@@ -169,7 +169,7 @@ impl Program {
     }
 
     /// Returns the running program. Starts it and sends `open` first if needed.
-    async fn ready(&mut self) -> Result<&mut Running, Trouble> {
+    async fn ready(&mut self) -> Result<&mut Running, RequestError> {
         let line = self.open_line();
         let running = match self.running.take() {
             Some(running) => running,
@@ -183,7 +183,7 @@ impl Program {
             let answer = running.ask(line, self.options.open_timeout_ms).await?;
             if answer.kind != Kind::Ok {
                 let why = answer.error.unwrap_or_default();
-                return Err(Trouble::Odd(format!("it did not open: {why:?}")));
+                return Err(RequestError::Odd(format!("it did not open: {why:?}")));
             }
             self.is_open = true;
             self.can = answer.can;
@@ -209,12 +209,12 @@ impl Program {
         &mut self,
         answer: Answer,
         invocation: &Invocation,
-    ) -> Result<Completion, Trouble> {
+    ) -> Result<Completion, RequestError> {
         let f = &*invocation.f;
         let node = answer.node.as_deref().map(|name| {
             let known = self.nodes.iter().find(|node| *node.name == *name);
             let known = known.map(|node| node.name.clone());
-            known.ok_or_else(|| Trouble::Odd(format!("no node is named {name:?}")))
+            known.ok_or_else(|| RequestError::Odd(format!("no node is named {name:?}")))
         });
         let node = node.transpose()?;
         let outcome = match answer.kind {
@@ -225,13 +225,14 @@ impl Program {
                     if f == "txn" {
                         let data = self.options.workload.parse().unwrap_or_default();
                         let checked = transaction::check_answer(data, &invocation.value, &value);
-                        checked.map_err(|why| Trouble::Odd(format!("an ok txn with {why}")))?;
+                        checked
+                            .map_err(|why| RequestError::Odd(format!("an ok txn with {why}")))?;
                     }
                     Outcome::Ok(value)
                 }
                 // Only reads require a value. Defaulting to nil would report a false violation.
                 None if matches!(f, "read" | "get" | "txn") => {
-                    return Err(Trouble::Odd(format!("an ok {f} without a value")));
+                    return Err(RequestError::Odd(format!("an ok {f} without a value")));
                 }
                 None => Outcome::Ok(histories::Value::Nil),
             },
@@ -245,7 +246,7 @@ impl Program {
     }
 
     /// Kills the program and returns the error message. The next operation restarts it.
-    fn give_up(&mut self, trouble: &Trouble, what: &str, is_complaint: bool) -> String {
+    fn give_up(&mut self, trouble: &RequestError, what: &str, is_complaint: bool) -> String {
         let last_words = self.running.take().and_then(|running| running.last_words());
         let mut why = format!("the client program {}: {trouble} (at {what})", self.name());
         if !is_complaint {

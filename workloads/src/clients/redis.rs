@@ -38,7 +38,7 @@ use tokio::time::Instant;
 
 use crate::clients::route::{FAIL_PAUSE_MS, Route};
 use crate::clients::tcp::Wire;
-use crate::clients::transaction::{Transaction, forestalled};
+use crate::clients::transaction::{Transaction, conflict_error};
 use crate::clients::{Class, Data, Node};
 use crate::{Client, Completion, Invocation};
 use answer::Request;
@@ -124,7 +124,7 @@ pub struct Redis {
     master: Option<usize>,
     position: Position,
     /// Whether the last operation lost a conflict, which shows that the node is healthy.
-    is_forestalled: bool,
+    lost_conflict: bool,
 }
 
 impl Redis {
@@ -137,12 +137,12 @@ impl Redis {
             mark: format!("process {client}"),
             master: None,
             position: Position::default(),
-            is_forestalled: false,
+            lost_conflict: false,
         }
     }
 
     async fn operate(&mut self, invocation: &Invocation) -> Completion {
-        (self.position, self.is_forestalled) = (Position::default(), false);
+        (self.position, self.lost_conflict) = (Position::default(), false);
         let (data, ttl_ms) = (self.options.data, self.options.lock_ttl_ms);
         let asked = match (data, &*invocation.f) {
             (Data::Lists | Data::Registers, "txn") => {
@@ -169,7 +169,7 @@ impl Redis {
         }
         match class {
             Class::Done(_) => self.position.stale = self.route.is_stale() && asked.is_read(),
-            _ if self.is_forestalled => return self.route.complete_at_once(place, class),
+            _ if self.lost_conflict => return self.route.complete_at_once(place, class),
             _ => self.master = None,
         }
         self.route.complete(place, class).await
@@ -264,8 +264,8 @@ impl Redis {
                 match transaction::perform(&mut wire, asked, until).await {
                     Ok(Some(result)) => Class::Done(result),
                     Ok(None) => {
-                        self.is_forestalled = true;
-                        forestalled()
+                        self.lost_conflict = true;
+                        conflict_error()
                     }
                     Err(class) => return class,
                 }

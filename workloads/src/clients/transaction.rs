@@ -172,7 +172,7 @@ pub(crate) fn check_answer(data: Data, asked: &Value, answer: &Value) -> Result<
 }
 
 /// Returns the outcome of a transaction that lost a conflict.
-pub(crate) fn forestalled() -> Class {
+pub(crate) fn conflict_error() -> Class {
     Class::NotDone("others have changed a key that it depends on".to_owned())
 }
 

@@ -41,7 +41,7 @@ use crate::clients::route::{FAIL_PAUSE_MS, Route};
 use crate::clients::{Class, Data, Node, standing};
 use crate::{Client, Completion, Invocation};
 use jute::{Reader, Writer};
-use session::{BAD_VERSION, Kind, NO_NODE, NODE_EXISTS, Reply, Session, Trouble};
+use session::{BAD_VERSION, Kind, NO_NODE, NODE_EXISTS, Reply, RequestError, Session};
 
 /// Options for the ZooKeeper client.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -198,7 +198,7 @@ impl Call<'_> {
         &mut self,
         kind: Kind,
         fields: impl FnOnce(Writer) -> Writer,
-    ) -> Result<Reply, Trouble> {
+    ) -> Result<Reply, RequestError> {
         self.session
             .ask(self.address, kind, fields, self.until)
             .await
@@ -214,7 +214,7 @@ impl Call<'_> {
     /// servers believe they lead. A rejected write does, because the rejection needs a quorum.
     async fn catch_up(&mut self, path: &str) -> Step<()> {
         match self.set(path, "", i32::MAX).await {
-            Ok(()) | Err(Trouble::Error(NO_NODE | BAD_VERSION)) => Ok(()),
+            Ok(()) | Err(RequestError::Error(NO_NODE | BAD_VERSION)) => Ok(()),
             Err(trouble) => Err(Class::from(trouble).of_a_read()),
         }
     }
@@ -227,7 +227,7 @@ impl Call<'_> {
         let fields = |writer: Writer| writer.text(path).bool(false);
         let reply = match self.ask(Kind::GetData, fields).await {
             Ok(reply) => reply,
-            Err(Trouble::Error(NO_NODE)) => {
+            Err(RequestError::Error(NO_NODE)) => {
                 self.position = standing(None, None, !sync);
                 return Ok(None);
             }
@@ -252,7 +252,7 @@ impl Call<'_> {
         let fields = |writer: Writer| writer.text(path).bool(false);
         let reply = match self.ask(Kind::GetChildren, fields).await {
             Ok(reply) => reply,
-            Err(Trouble::Error(NO_NODE)) => {
+            Err(RequestError::Error(NO_NODE)) => {
                 self.position = standing(None, None, !sync);
                 return Ok(Vec::new());
             }
@@ -270,7 +270,7 @@ impl Call<'_> {
     }
 
     /// Creates a znode and returns the `zxid`.
-    async fn create(&mut self, path: &str, value: &str, flags: i32) -> Result<i64, Trouble> {
+    async fn create(&mut self, path: &str, value: &str, flags: i32) -> Result<i64, RequestError> {
         let fields = |writer: Writer| {
             let writer = writer.text(path).text(value).int(1).int(PERMISSIONS_ALL);
             writer.text("world").text("anyone").int(flags)
@@ -283,13 +283,13 @@ impl Call<'_> {
         &mut self,
         kind: Kind,
         fields: impl FnOnce(Writer) -> Writer,
-    ) -> Result<i64, Trouble> {
+    ) -> Result<i64, RequestError> {
         let zxid = self.ask(kind, fields).await?.zxid;
         self.position = standing(natural(zxid), natural(zxid), false);
         Ok(zxid)
     }
 
-    async fn set(&mut self, path: &str, value: &str, version: i32) -> Result<(), Trouble> {
+    async fn set(&mut self, path: &str, value: &str, version: i32) -> Result<(), RequestError> {
         let fields = |writer: Writer| writer.text(path).text(value).int(version);
         self.alter(Kind::SetData, fields).await.map(drop)
     }
@@ -298,7 +298,7 @@ impl Call<'_> {
         let fields = |writer: Writer| writer.text(path).int(ANY_VERSION);
         match self.alter(Kind::Delete, fields).await {
             Ok(_) => Ok(true),
-            Err(Trouble::Error(NO_NODE)) => Ok(false),
+            Err(RequestError::Error(NO_NODE)) => Ok(false),
             Err(trouble) => Err(trouble.into()),
         }
     }
@@ -307,15 +307,15 @@ impl Call<'_> {
     async fn put(&mut self, path: &str, value: &str) -> Step<()> {
         for _ in 0..CHANGES_MAX {
             match self.set(path, value, ANY_VERSION).await {
-                Err(Trouble::Error(NO_NODE)) => {}
+                Err(RequestError::Error(NO_NODE)) => {}
                 done => return done.map_err(Class::from),
             }
             match self.create(path, value, PERSISTENT).await {
-                Err(Trouble::Error(NODE_EXISTS)) => {}
+                Err(RequestError::Error(NODE_EXISTS)) => {}
                 done => return done.map(drop).map_err(Class::from),
             }
         }
-        Err(forestalled())
+        Err(conflict_error())
     }
 
     /// Performs a read-modify-write. Returns false without writing if `change` returns `None`.
@@ -339,11 +339,11 @@ impl Call<'_> {
                 None => self.create(path, &new, PERSISTENT).await.map(drop),
             };
             match done {
-                Err(Trouble::Error(NO_NODE | BAD_VERSION | NODE_EXISTS)) => {}
+                Err(RequestError::Error(NO_NODE | BAD_VERSION | NODE_EXISTS)) => {}
                 done => return done.map(|()| true).map_err(Class::from),
             }
         }
-        Err(forestalled())
+        Err(conflict_error())
     }
 }
 
@@ -356,7 +356,7 @@ fn natural(zxid: i64) -> Option<u64> {
     u64::try_from(zxid).ok()
 }
 
-fn forestalled() -> Class {
+fn conflict_error() -> Class {
     Class::NotDone(format!("others changed it each of {CHANGES_MAX} times"))
 }
 
@@ -459,7 +459,7 @@ async fn acquire(
 ) -> Step<Option<i64>> {
     let zxid = match call.create(path, "held", EPHEMERAL).await {
         Ok(zxid) => zxid,
-        Err(Trouble::Error(NODE_EXISTS)) => return Ok(None),
+        Err(RequestError::Error(NODE_EXISTS)) => return Ok(None),
         Err(trouble) => return Err(trouble.into()),
     };
     held.retain(|(other, _)| other != path);
@@ -488,15 +488,15 @@ async fn add(call: &mut Call<'_>, path: &str, child: &str) -> Step<()> {
         match call.create(child, "", PERSISTENT).await {
             Ok(_) => return Ok(()),
             // The element is already in the set. The write that added it is unknown.
-            Err(Trouble::Error(NODE_EXISTS)) => {
+            Err(RequestError::Error(NODE_EXISTS)) => {
                 call.position = Position::default();
                 return Ok(());
             }
-            Err(Trouble::Error(NO_NODE)) => {}
+            Err(RequestError::Error(NO_NODE)) => {}
             Err(trouble) => return Err(trouble.into()),
         }
         match call.create(path, "", PERSISTENT).await {
-            Ok(_) | Err(Trouble::Error(NODE_EXISTS)) => {}
+            Ok(_) | Err(RequestError::Error(NODE_EXISTS)) => {}
             // The set has the same elements whether or not the parent was created.
             Err(trouble) => return Err(Class::from(trouble).of_a_read()),
         }

@@ -4,7 +4,7 @@ use histories::{Event, EventType, Packed, Position, Process, Value};
 use rustc_hash::FxHashMap;
 
 use super::readings::{Contradiction, Readings, Stands};
-use super::words::{Told, Words};
+use super::words::{Response, Words};
 use super::{BACK, MOVED, SHARED};
 use crate::model::brief;
 
@@ -23,7 +23,7 @@ pub struct OnlinePositions {
     /// The pending operation of each process.
     begun: FxHashMap<u64, Begun>,
     /// A response that describes the change at each position.
-    changes: FxHashMap<u64, Told>,
+    changes: FxHashMap<u64, Response>,
     /// The writes of each value, by key number and value.
     values: FxHashMap<(u32, Packed), Written>,
     /// The largest position that a completed operation wrote or observed.
@@ -59,7 +59,7 @@ struct Key {
 #[derive(Debug, Clone, Copy)]
 struct Mark {
     position: u64,
-    told: Told,
+    told: Response,
     /// Whether the position belongs to a change of `told.key`.
     is_of_key: bool,
 }
@@ -102,7 +102,7 @@ struct Written {
     /// Whether the value may have been replaced with itself.
     is_rewritten: bool,
     /// The position of the write, once it is known.
-    mark: Option<(u64, Told)>,
+    mark: Option<(u64, Response)>,
 }
 
 impl OnlinePositions {
@@ -143,7 +143,7 @@ impl OnlinePositions {
 
     /// Returns the approximate memory use in bytes.
     pub fn bytes(&self) -> usize {
-        let changes = self.changes.capacity() * size_of::<(u64, Told)>();
+        let changes = self.changes.capacity() * size_of::<(u64, Response)>();
         let values = self.values.capacity() * size_of::<((u32, Packed), Written)>();
         changes + values + self.keys.capacity() * size_of::<Key>() + self.words.bytes()
     }
@@ -266,7 +266,7 @@ impl OnlinePositions {
     }
 
     /// Checks that the responding state includes every position known at invocation.
-    fn judge_state(&mut self, begun: &Begun, told: &Told, as_of: u64, is_read_as_state: bool) {
+    fn judge_state(&mut self, begun: &Begun, told: &Response, as_of: u64, is_read_as_state: bool) {
         let Some(newest) = begun.newest.filter(|newest| as_of < newest.position) else {
             return;
         };
@@ -292,7 +292,7 @@ impl OnlinePositions {
     }
 
     /// Checks that a change has a unique position, above every position known at its invocation.
-    fn judge_change(&mut self, begun: &Begun, told: &Told, change: u64) {
+    fn judge_change(&mut self, begun: &Begun, told: &Response, change: u64) {
         if change > self.keys[begun.key as usize].changes {
             self.readings.note_above_count();
         }
@@ -322,7 +322,7 @@ impl OnlinePositions {
 
     /// Checks that the value read has a single position, and that no later change of the key was
     /// known at invocation.
-    fn judge_read(&mut self, begun: &Begun, told: &Told, change: u64, position: Position) {
+    fn judge_read(&mut self, begun: &Begun, told: &Response, change: u64, position: Position) {
         if position.as_of.is_some_and(|as_of| change < as_of) {
             self.readings.tell_apart();
         }
@@ -354,7 +354,13 @@ impl OnlinePositions {
     }
 
     /// Compares two responses with the same position. Returns whether they contradict each other.
-    fn judge_shared(&mut self, one: &Told, other: &Told, position: u64, is_fresh: bool) -> bool {
+    fn judge_shared(
+        &mut self,
+        one: &Response,
+        other: &Response,
+        position: u64,
+        is_fresh: bool,
+    ) -> bool {
         let are_changes = one.is_change && other.is_change;
         let is_any_change = one.is_change || other.is_change;
         let same_key = one.key == other.key;
@@ -399,7 +405,14 @@ impl OnlinePositions {
     }
 
     /// Reports a position that is not above one known at invocation.
-    fn judge_order(&mut self, newest: &Mark, told: &Told, change: u64, by_key: bool, any: bool) {
+    fn judge_order(
+        &mut self,
+        newest: &Mark,
+        told: &Response,
+        change: u64,
+        by_key: bool,
+        any: bool,
+    ) {
         let stands = Stands {
             as_said: true,
             if_reads_are_states: any,
@@ -421,7 +434,7 @@ impl OnlinePositions {
     }
 
     /// Checks that a value with a single writer has a single position.
-    fn judge_value(&mut self, told: &Told, position: u64, is_fresh: bool) {
+    fn judge_value(&mut self, told: &Response, position: u64, is_fresh: bool) {
         let key = self.keys[told.key as usize];
         if key.is_composed || key.is_untold || self.is_any_untold {
             return;
@@ -470,7 +483,7 @@ impl OnlinePositions {
     }
 
     /// Returns whether an operation in this history wrote the value.
-    fn is_written(&self, told: &Told) -> bool {
+    fn is_written(&self, told: &Response) -> bool {
         let written = self.values.get(&(told.key, told.value));
         told.is_whole && written.is_some_and(|written| written.writers > 0)
     }
@@ -520,7 +533,7 @@ fn contradiction(
     words: &Words,
     kind: &'static str,
     text: String,
-    [one, other]: [&Told; 2],
+    [one, other]: [&Response; 2],
 ) -> Contradiction {
     let same_key = one.key == other.key;
     Contradiction {

@@ -12,7 +12,7 @@ const NO_TIME: u64 = u64::MAX;
 
 /// A response, with its operation, time and node.
 #[derive(Debug, Clone, Copy)]
-pub struct Told {
+pub struct Response {
     at_ns: u64,
     /// The value written, added or read.
     pub value: Packed,
@@ -63,10 +63,10 @@ impl Words {
     }
 
     /// Builds the response record for a completion event.
-    pub fn told(&mut self, event: &Event, number: u32, key: u32, value: Packed) -> Told {
+    pub fn told(&mut self, event: &Event, number: u32, key: u32, value: Packed) -> Response {
         let has_time = event.time_ns != event.index;
         let nowhere: Arc<str> = "".into();
-        Told {
+        Response {
             at_ns: if has_time { event.time_ns } else { NO_TIME },
             value,
             number,
@@ -79,12 +79,12 @@ impl Words {
     }
 
     /// Returns whether the history records the same node for both responses.
-    pub fn same_node(one: &Told, other: &Told) -> bool {
+    pub fn same_node(one: &Response, other: &Response) -> bool {
         one.node == other.node
     }
 
     /// Formats an operation as `the write of 17`, optionally with its key.
-    pub fn operation(&self, told: &Told, with_key: bool) -> String {
+    pub fn operation(&self, told: &Response, with_key: bool) -> String {
         let f = &self.names[usize::from(told.f)];
         let object = self.object(told);
         let key = match with_key {
@@ -95,9 +95,9 @@ impl Words {
     }
 
     /// Formats two operations as `the writes of 17 and 21` if they are alike, or else separately.
-    pub fn both(&self, one: &Told, other: &Told) -> String {
+    pub fn both(&self, one: &Response, other: &Response) -> String {
         let f = &self.names[usize::from(one.f)];
-        let object = |told: &Told| self.object(told);
+        let object = |told: &Response| self.object(told);
         let with_keys = one.key != other.key;
         let alike = one.f == other.f && !with_keys;
         match (
@@ -114,7 +114,7 @@ impl Words {
     }
 
     /// Formats ` through n1 (at 1.203 s)`, omitting unrecorded parts.
-    pub fn place(&self, told: &Told) -> String {
+    pub fn place(&self, told: &Response) -> String {
         let node = match &*self.names[usize::from(told.node)] {
             "" => String::new(),
             node => format!(" through {node}"),
@@ -126,7 +126,7 @@ impl Words {
     }
 
     /// Formats `, through n1 (at 1.203 s) and n2 (at 2.317 s)`, omitting unrecorded parts.
-    pub fn places(&self, one: &Told, other: &Told) -> String {
+    pub fn places(&self, one: &Response, other: &Response) -> String {
         let [one, other] = [one, other].map(|told| self.place(told));
         let also = other.strip_prefix(" through").unwrap_or(&other);
         match one.starts_with(" through") {
@@ -137,7 +137,7 @@ impl Words {
     }
 
     /// Returns the value of a response.
-    pub fn value_of(&self, told: &Told) -> Value {
+    pub fn value_of(&self, told: &Response) -> Value {
         self.table.value_of(told.value)
     }
 
@@ -149,7 +149,7 @@ impl Words {
     }
 
     /// Formats ` of 17`, or an empty string if there is no value.
-    fn object(&self, told: &Told) -> String {
+    fn object(&self, told: &Response) -> String {
         let is_cas = &*self.names[usize::from(told.f)] == "cas";
         match self.value_of(told) {
             Value::Nil => String::new(),

@@ -7,7 +7,7 @@ use super::commit_order::{self, Derived, Open, Ordered};
 use super::components::cyclic_components;
 use super::cycles::{self, Broken};
 use super::graph::{Graph, View};
-use super::guarantees::{self, Evidence, Sights};
+use super::guarantees::{self, Evidence, ReadsFrom};
 use super::models::{Consistency, Demand, Level, Order, Standing};
 use super::parse::Txns;
 use super::report::Report;
@@ -17,7 +17,7 @@ use crate::limits::{Budget, Exhausted};
 const OTHERS_MS: u64 = 2_000;
 
 /// The reads-from relation, computed on first use.
-pub(super) type LazySights = LazyCell<Sights, Box<dyn FnOnce() -> Sights>>;
+pub(super) type LazySights = LazyCell<ReadsFrom, Box<dyn FnOnce() -> ReadsFrom>>;
 
 /// The result for each model.
 pub(super) struct Decisions<'d, 'a> {
@@ -151,7 +151,7 @@ impl<'d, 'a> Decisions<'d, 'a> {
             return Ok(());
         }
         let (txns, graph, objects) = (self.txns, self.graph, self.objects);
-        let sights: &Sights = self.sights;
+        let sights: &ReadsFrom = self.sights;
         let found = guarantees::find(txns, graph, sights, objects, guarantee, budget)?;
         match found {
             None => self.holding.push(demand),

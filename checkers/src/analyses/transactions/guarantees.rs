@@ -25,7 +25,7 @@ const SHOWN_MAX: usize = 10;
 const TXNS_PER_LOOK: usize = 256;
 
 /// The unambiguous reads and writes of all transactions.
-pub(super) struct Sights {
+pub(super) struct ReadsFrom {
     /// The reads, sorted by transaction.
     pub reads: Vec<Sight>,
     /// The writers of the values read, or [`NEVER`] for an unknown writer.
@@ -38,7 +38,7 @@ pub(super) struct Sights {
 pub(super) struct Sight {
     pub txn: u32,
     pub key: u32,
-    /// The range of [`Sights::found`] that holds the writers of the values read.
+    /// The range of [`ReadsFrom::found`] that holds the writers of the values read.
     pub found: (usize, usize),
     /// The last writer that the read observed, or [`NEVER`] for the initial value.
     pub source: u32,
@@ -65,7 +65,7 @@ struct Row {
     rank: u32,
 }
 
-impl Sights {
+impl ReadsFrom {
     /// Returns the other transactions whose writes a read observed.
     fn found(&self, read: &Sight) -> impl Iterator<Item = u32> + use<'_> {
         let (begin, end) = read.found;
@@ -126,7 +126,7 @@ impl Sights {
 /// A vector clock: the number of transactions of each session that must be visible.
 type Clock = FxHashMap<u32, u32>;
 
-/// How far each session has read each key, as an index into [`Sights::found`].
+/// How far each session has read each key, as an index into [`ReadsFrom::found`].
 type Seen = FxHashMap<(u32, u32), usize>;
 
 /// Maps pairs of writers (earlier, later) to the key and the reader that force this order.
@@ -146,7 +146,7 @@ pub(super) struct Evidence {
 pub(super) fn find(
     txns: &Txns<'_>,
     graph: &Graph,
-    sights: &Sights,
+    sights: &ReadsFrom,
     objects: Objects,
     guarantee: Guarantee,
     budget: &Budget,
@@ -209,7 +209,7 @@ fn derived(pairs: &Pairs) -> Derived {
 
 impl Evidence {
     /// Converts the evidence into cycles for the report.
-    pub fn cycles(&self, txns: &Txns<'_>, graph: &Graph, sights: &Sights) -> Vec<Vec<Link>> {
+    pub fn cycles(&self, txns: &Txns<'_>, graph: &Graph, sights: &ReadsFrom) -> Vec<Vec<Link>> {
         let previous = previous(txns);
         let why = |from, to| sights.path(&previous, from, to);
         let missed = self.missed.iter().map(|(reader, writer, key)| {
@@ -267,7 +267,7 @@ fn order(guarantee: Guarantee, objects: Objects) -> Demand {
 /// The transactions of each process in order, with the writes they must see.
 struct Sessions<'s, 'a> {
     txns: &'s Txns<'a>,
-    sights: &'s Sights,
+    sights: &'s ReadsFrom,
     objects: Objects,
     guarantee: Guarantee,
     /// Each transaction's predecessor in its process.
@@ -286,7 +286,7 @@ struct Sessions<'s, 'a> {
 impl<'s, 'a> Sessions<'s, 'a> {
     fn new(
         txns: &'s Txns<'a>,
-        sights: &'s Sights,
+        sights: &'s ReadsFrom,
         objects: Objects,
         guarantee: Guarantee,
         budget: &Budget,
@@ -346,7 +346,7 @@ impl<'s, 'a> Sessions<'s, 'a> {
                         budget.check()?;
                     }
                     let (session, _) = self.places[read.txn as usize];
-                    for txn in self.found_anew(read, &mut seen, session) {
+                    for txn in self.new_writers(read, &mut seen, session) {
                         let of_txn = of_key(&writes, txn, |written| written.txn);
                         rows.extend(of_txn.iter().map(|written| row(written, read.txn)));
                     }
@@ -362,7 +362,7 @@ impl<'s, 'a> Sessions<'s, 'a> {
 
     /// Returns the writers that a read observed. A list only grows, so this skips the prefix that
     /// the session has already read.
-    fn found_anew(
+    fn new_writers(
         &self,
         read: &Sight,
         seen: &mut Seen,
@@ -440,7 +440,7 @@ impl<'s, 'a> Sessions<'s, 'a> {
             Guarantee::Pram => {
                 self.see(own, clock);
                 let reads = self.sights.reads(txn).iter();
-                for other in reads.flat_map(|read| self.found_anew(read, seen, 0)) {
+                for other in reads.flat_map(|read| self.new_writers(read, seen, 0)) {
                     self.see(other, clock);
                     self.see(self.previous[other as usize], clock);
                 }
@@ -448,13 +448,13 @@ impl<'s, 'a> Sessions<'s, 'a> {
             Guarantee::Causal => {
                 let mut left = vec![own];
                 for read in self.sights.reads(txn) {
-                    left.extend(self.found_anew(read, seen, 0));
+                    left.extend(self.new_writers(read, seen, 0));
                 }
                 while let Some(mut other) = left.pop() {
                     // Follow the reads of each transaction that just became visible.
                     for _ in 0..self.see(other, clock) {
                         for read in self.sights.reads(other) {
-                            left.extend(self.found_anew(read, seen, 0));
+                            left.extend(self.new_writers(read, seen, 0));
                         }
                         other = self.previous[other as usize];
                         // With an unknown outcome, the predecessor is in another session.

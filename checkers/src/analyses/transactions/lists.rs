@@ -5,7 +5,7 @@ use rustc_hash::FxHashMap;
 
 use super::commit_order::Open;
 use super::graph::{Edge, Kind};
-use super::guarantees::{Sight, Sights, Written};
+use super::guarantees::{ReadsFrom, Sight, Written};
 use super::initial::Initial;
 use super::parse::{Txns, What};
 use super::report::Report;
@@ -282,7 +282,7 @@ impl Lists {
     }
 
     /// Returns the reads-from relation.
-    pub fn sights(&self) -> Sights {
+    pub fn sights(&self) -> ReadsFrom {
         let sight = |read: &Read| {
             let start = self.keys[read.key as usize].start;
             let found = (start, start + read.len as usize);
@@ -320,7 +320,7 @@ impl Lists {
         });
         // A transaction is visible only if all its appends are, so keep its highest rank.
         writes.dedup_by_key(|written| (written.key, written.txn));
-        Sights {
+        ReadsFrom {
             reads: self.reads.iter().map(sight).collect(),
             found: self.writers.clone(),
             writes,

@@ -5,7 +5,7 @@ use histories::Packed;
 
 use super::commit_order::{Open, Read, START};
 use super::graph::{Edge, Kind};
-use super::guarantees::{Sight, Sights, Written};
+use super::guarantees::{ReadsFrom, Sight, Written};
 use super::initial::Initial;
 use super::parse::{Txns, What};
 use super::report::Report;
@@ -228,7 +228,7 @@ impl Registers {
     }
 
     /// Returns the reads-from relation.
-    pub fn sights(&self) -> Sights {
+    pub fn sights(&self) -> ReadsFrom {
         let mut reads = self.reads.clone();
         reads.sort_unstable_by_key(|read| read.txn);
         let sight = |(place, read): (usize, &Found)| Sight {
@@ -243,7 +243,7 @@ impl Registers {
             txn: *txn,
             rank: 0,
         };
-        Sights {
+        ReadsFrom {
             reads: reads.iter().enumerate().map(sight).collect(),
             found: reads.iter().map(|read| read.source).collect(),
             writes: self.writers.iter().map(written).collect(),

@@ -15,9 +15,9 @@ const SEEDS: u64 = 2_000;
 
 /// An operation on a container: the value of a put (`None` for a take), and the result if it is
 /// known (`Some(None)` for an empty container).
-type Told = (Option<Value>, Option<Option<Value>>);
+type ValueOps = (Option<Value>, Option<Option<Value>>);
 
-fn simulate(seed: u64, gives: Gives, unknown_percent: u64, values: u64) -> Vec<Interval<Told>> {
+fn simulate(seed: u64, gives: Gives, unknown_percent: u64, values: u64) -> Vec<Interval<ValueOps>> {
     let mut chance = chance(seed);
     let wrong_percent = 10 * chance.below(3);
     let (count, width) = (4 + chance.below(9) as usize, 1 + chance.below(5) as usize);
@@ -49,7 +49,7 @@ fn start() -> Vec<Value> {
     [0, 1].map(Value::Int).to_vec()
 }
 
-fn with_ops<Op>(told: Vec<Interval<Told>>, op: fn(Told) -> Op) -> Vec<Interval<Op>> {
+fn with_ops<Op>(told: Vec<Interval<ValueOps>>, op: fn(ValueOps) -> Op) -> Vec<Interval<Op>> {
     let all = told.into_iter();
     all.map(|interval| Interval {
         op: op(interval.op),
@@ -59,7 +59,7 @@ fn with_ops<Op>(told: Vec<Interval<Told>>, op: fn(Told) -> Op) -> Vec<Interval<O
     .collect()
 }
 
-fn queue_op(told: Told) -> FifoQueueOp {
+fn queue_op(told: ValueOps) -> FifoQueueOp {
     match told {
         (Some(value), _) => FifoQueueOp::Enqueue(value),
         (None, Some(Some(value))) => FifoQueueOp::Dequeue(value),
@@ -68,7 +68,7 @@ fn queue_op(told: Told) -> FifoQueueOp {
     }
 }
 
-fn stack_op(told: Told) -> StackOp {
+fn stack_op(told: ValueOps) -> StackOp {
     match told {
         (Some(value), _) => StackOp::Push(value),
         (None, Some(Some(value))) => StackOp::Pop(value),
@@ -122,7 +122,7 @@ fn values_that_come_up_again_are_told_apart() {
 #[test]
 #[ignore = "slow"]
 fn all_small_histories() {
-    let told: Vec<Told> = [0, 1]
+    let told: Vec<ValueOps> = [0, 1]
         .map(Value::Int)
         .into_iter()
         .flat_map(|value| [(Some(value.clone()), None), (None, Some(Some(value)))])

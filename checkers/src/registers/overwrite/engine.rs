@@ -215,7 +215,7 @@ impl<M: Mask, T: Trail> Engine<M, T> {
             let at = used.partition_point(|&used| used < config.used);
             config.used = moved[at];
         }
-        self.window.link_anew(&before, &mut self.supply);
+        self.window.relink(&before, &mut self.supply);
         let mut marks: Vec<_> = alive.iter_mut().map(|config| &mut config.mark).collect();
         self.trail.compact(&mut marks);
     }

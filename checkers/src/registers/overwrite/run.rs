@@ -201,7 +201,7 @@ impl<'h, M: Mask, T: Trail> Run<'h, M, T> {
                 continue;
             }
             let open = call.returns == OPEN;
-            window.uncame(access, open);
+            window.undo_invoked(access, open);
             match window.class(access, &self.engine.supply) {
                 Some(class) if open => self.engine.supply.unbegin(class),
                 _ if open => {}

@@ -154,7 +154,7 @@ impl<M: Mask> Window<M> {
     }
 
     /// Undoes [`came`](Window::came).
-    pub(super) fn uncame(&mut self, access: Access<u32>, open: bool) {
+    pub(super) fn undo_invoked(&mut self, access: Access<u32>, open: bool) {
         self.shift_ahead(access, open, 1);
     }
 
@@ -387,7 +387,7 @@ impl<M: Mask> Window<M> {
     }
 
     /// Rebuilds the links from values to classes after compaction has renumbered the classes.
-    pub(super) fn link_anew(&mut self, before: &[Access<u32>], supply: &mut Supply) {
+    pub(super) fn relink(&mut self, before: &[Access<u32>], supply: &mut Supply) {
         for access in before {
             match *access {
                 Access::Write(value) => self.values[value as usize].open_writes = NO_CLASS,

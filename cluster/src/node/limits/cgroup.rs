@@ -112,7 +112,7 @@ impl Group {
     /// Returns the last attempt's error if no usable group can be created.
     pub fn make(controller: Controller, token: Option<&str>, node: &str) -> io::Result<Self> {
         let token = token.ok_or_else(|| {
-            io::Error::other("there is nobody to remove the cgroups of a controller that is killed")
+            io::Error::other("there is no janitor to remove the cgroups of a killed controller")
         })?;
         let name = format!("{PREFIX}{token}-{node}-{}", controller.name());
         let mut outcome = Err(io::Error::new(

@@ -11,7 +11,7 @@ use crate::network::bridge::{Bridge, Nft, Table};
 use crate::remote::docker;
 use crate::remote::ledger::{self, Note};
 use crate::remote::netem::Netem;
-use crate::remote::wire::{Cut, HostRules, Said};
+use crate::remote::wire::{AgentMessage, Cut, HostRules};
 
 /// The rules in force.
 #[derive(Default)]
@@ -92,7 +92,7 @@ impl Agent {
             .into_iter()
             .filter(|fault| network.ended_early.insert(*fault))
         {
-            say(&Said::Disturbance(format!(
+            say(&AgentMessage::Disturbance(format!(
                 "fault {fault} had ended early: another program removed its rules"
             )));
         }

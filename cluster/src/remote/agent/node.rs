@@ -17,7 +17,7 @@ use crate::network::{Addresses, NetworkSpec};
 use crate::node::{NodeCommand, NodeExit, NodeSpec, Readiness, User};
 use crate::remote::docker;
 use crate::remote::ledger::{self, Note, TOKEN};
-use crate::remote::wire::{self, DiskRequest, Exit, Launch, Said, to_json};
+use crate::remote::wire::{self, AgentMessage, DiskRequest, Exit, Launch, to_json};
 use crate::{disk, programs};
 
 impl Agent {
@@ -31,7 +31,7 @@ impl Agent {
         self.note(&Note::Processes {
             token: self.token.clone(),
         })?;
-        furnish(&launch, user)?;
+        create_node_files(&launch, user)?;
         let commands = |commands: Vec<wire::Command>| {
             let commands = commands.into_iter();
             let all = commands.map(|command| self.command(command, user));
@@ -67,7 +67,7 @@ impl Agent {
             disk_faults: launch.disk_faults,
             one_by_one: false,
             ready_limit_ms: launch.ready_limit_ms,
-            on_exit: Arc::new(|exit: NodeExit| say(&Said::Exit(Exit::of(&exit)))),
+            on_exit: Arc::new(|exit: NodeExit| say(&AgentMessage::Exit(Exit::of(&exit)))),
         };
         let cluster =
             Cluster::start_on(spec, teardown, disks).map_err(|error| error.to_string())?;
@@ -176,7 +176,7 @@ fn user_of(user: &str) -> Result<User, String> {
 }
 
 /// Creates the node's folders and files.
-fn furnish(launch: &Launch, user: Option<User>) -> Result<(), String> {
+fn create_node_files(launch: &Launch, user: Option<User>) -> Result<(), String> {
     let failed =
         |path: &Path, error: io::Error| format!("failed to write {}: {error}", path.display());
     let own = |path: &Path| match user {

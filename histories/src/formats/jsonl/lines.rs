@@ -7,7 +7,7 @@ use super::header::read_header;
 use crate::formats::HISTORY_BYTES_MAX;
 use crate::formats::blocks::Blocks;
 use crate::formats::error::{ReadError, ReadErrorKind, column};
-use crate::formats::fields::{Assembly, Fields, Style};
+use crate::formats::fields::{Fields, HistoryBuilder, Style};
 use crate::formats::threads;
 use crate::scanner::SyntaxError;
 use crate::{FailedCas, Fault, Header, History, Process, json};
@@ -25,7 +25,7 @@ pub(super) fn read(source: impl Read) -> Result<Lines, ReadError> {
 
 /// The line reader's state.
 pub(crate) struct Lines {
-    pub assembly: Assembly,
+    pub assembly: HistoryBuilder,
     pub header: Option<(Header, FailedCas)>,
     /// Whether the last line was torn.
     pub torn: bool,
@@ -38,7 +38,7 @@ pub(crate) struct Lines {
 impl Lines {
     pub fn new(is_beginning: bool) -> Self {
         Lines {
-            assembly: Assembly::new(Style::Json),
+            assembly: HistoryBuilder::new(Style::Json),
             header: None,
             torn: false,
             count: 0,
@@ -166,7 +166,7 @@ impl threads::Lines for Lines {
         self.torn
     }
 
-    fn assembly(&mut self) -> &mut Assembly {
+    fn assembly(&mut self) -> &mut HistoryBuilder {
         &mut self.assembly
     }
 }

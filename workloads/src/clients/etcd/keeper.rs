@@ -12,16 +12,16 @@ use crate::clients::http::Line;
 
 /// Renews a lease until dropped.
 #[derive(Debug)]
-pub(super) struct Keeper(JoinHandle<()>);
+pub(super) struct LeaseRenewer(JoinHandle<()>);
 
-impl Keeper {
+impl LeaseRenewer {
     /// Renews the lease three times per TTL. Starts at `first`, and moves to the next node whenever
     /// a renewal is not confirmed. A lost lock is detected only on release.
     pub fn start(first: &Node, nodes: &[Node], lease: i64, ttl_s: u64) -> Self {
         let pause = Duration::from_secs(ttl_s) / 3;
         let mut addresses: Vec<SocketAddr> = nodes.iter().map(|node| node.address).collect();
         addresses.sort_by_key(|address| *address != first.address);
-        Keeper(tokio::spawn(async move {
+        LeaseRenewer(tokio::spawn(async move {
             let mut line = Line::default();
             let request = request::post("lease/keepalive", &request::lease(lease));
             loop {
@@ -40,7 +40,7 @@ impl Keeper {
     }
 }
 
-impl Drop for Keeper {
+impl Drop for LeaseRenewer {
     fn drop(&mut self) {
         self.0.abort();
     }

@@ -394,7 +394,7 @@ async fn a_lock_is_taken_under_a_lease_and_given_back_only_while_it_is_the_same(
 async fn a_lease_is_kept_alive_through_another_node_when_its_own_is_gone() {
     let other = Scripted::start([Act::Close]).await;
     let nodes = nodes(&[refusing().await, other.address]);
-    let _keeper = Keeper::start(&nodes[0], &nodes, 77, 3);
+    let _keeper = LeaseRenewer::start(&nodes[0], &nodes, 77, 3);
     let asked = tokio::time::timeout(Duration::from_millis(NEVER_MS), other.closed.notified());
     asked.await.expect("the other node is asked");
     assert!(other.requests()[0].contains("lease/keepalive"));

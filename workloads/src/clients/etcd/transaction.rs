@@ -40,8 +40,8 @@ pub(super) async fn perform(
     match call.transact(&puts).await? {
         (true, _) => Ok(effect.result),
         (false, _) => {
-            call.is_forestalled = true;
-            Err(transaction::forestalled())
+            call.lost_conflict = true;
+            Err(transaction::conflict_error())
         }
     }
 }

@@ -140,7 +140,7 @@ impl Reply {
 pub(super) struct Connection {
     address: SocketAddr,
     sender: SendRequest<Full<Bytes>>,
-    mover: JoinHandle<()>,
+    connection_task: JoinHandle<()>,
     /// The headers of the last response.
     headers: HeaderMap,
 }
@@ -157,11 +157,11 @@ impl Connection {
             .await
             .map_err(|error| describe(&error))?;
         // Connection errors surface in the pending request.
-        let mover = tokio::spawn(async move { drop(connection.await) });
+        let connection_task = tokio::spawn(async move { drop(connection.await) });
         Ok(Connection {
             address,
             sender,
-            mover,
+            connection_task,
             headers: HeaderMap::new(),
         })
     }
@@ -206,7 +206,7 @@ impl Connection {
 
 impl Drop for Connection {
     fn drop(&mut self) {
-        self.mover.abort();
+        self.connection_task.abort();
     }
 }
 

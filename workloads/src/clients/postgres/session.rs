@@ -28,7 +28,7 @@ CREATE TABLE IF NOT EXISTS ww_account (bank text, account bigint, balance bigint
 
 /// The SQLSTATEs that concurrent table creation can raise. The session retries, because not every
 /// database offers a lock to wait on.
-const FORESTALLED_STATES: [&str; 4] = ["23505", "42P07", "40001", "40P01"];
+const CONFLICT_STATES: [&str; 4] = ["23505", "42P07", "40001", "40P01"];
 
 /// Parameters of a statement.
 pub(super) type Parameters<'a> = &'a [&'a (dyn ToSql + Sync)];
@@ -37,7 +37,7 @@ pub(super) type Parameters<'a> = &'a [&'a (dyn ToSql + Sync)];
 pub(super) struct Session {
     client: Client,
     /// The task that drives the connection.
-    mover: JoinHandle<()>,
+    connection_task: JoinHandle<()>,
     /// Whether the node was a replica when the session began.
     is_replica: bool,
     /// Whether a response may be pending or a transaction is open.
@@ -69,7 +69,7 @@ impl sql::Session for Session {
         }
         let refused = |error| format!("no session: {}", describe(&error));
         let (client, mut connection) = config.connect_raw(stream, NoTls).await.map_err(refused)?;
-        let mover = tokio::spawn(async move {
+        let connection_task = tokio::spawn(async move {
             while let Some(Ok(message)) = poll_fn(|context| connection.poll_message(context)).await
             {
                 // The commit's success follows, but a failover may lose it. Closing the connection
@@ -83,7 +83,7 @@ impl sql::Session for Session {
         // From here on, dropping the session aborts the task.
         let mut session = Session {
             client,
-            mover,
+            connection_task,
             is_replica: false,
             is_busy: false,
             prepared: HashMap::new(),
@@ -124,7 +124,7 @@ impl sql::Session for Session {
 
     async fn control(&mut self, statement: &str, until: Instant) -> Step<()> {
         let done = timeout_at(until, self.client.batch_execute(statement)).await;
-        let done = self.answered(done).map_err(Trouble::of_no_commit);
+        let done = self.answered(done).map_err(RequestError::of_no_commit);
         self.is_busy = done.is_err();
         done
     }
@@ -152,7 +152,7 @@ impl sql::Session for Session {
     async fn commit(&mut self, until: Instant) -> Step<()> {
         self.is_busy = true;
         let done = timeout_at(until, self.client.batch_execute("COMMIT")).await;
-        self.answered(done).map_err(Trouble::of_a_commit)
+        self.answered(done).map_err(RequestError::of_a_commit)
     }
 }
 
@@ -169,7 +169,7 @@ impl Session {
         if !self.prepared.contains_key(text) {
             self.is_busy = true;
             let done = timeout_at(until, self.client.prepare_typed(text, types)).await;
-            let statement = self.answered(done).map_err(Trouble::of_no_commit)?;
+            let statement = self.answered(done).map_err(RequestError::of_no_commit)?;
             self.prepared.insert(text.to_owned(), statement);
         }
         Ok(())
@@ -183,7 +183,7 @@ impl Session {
                 return Ok(());
             };
             let state = error.code().map_or("", |state| state.code());
-            if !FORESTALLED_STATES.contains(&state) {
+            if !CONFLICT_STATES.contains(&state) {
                 return Err(format!("no tables: {}", describe(&error)));
             }
         }
@@ -251,15 +251,15 @@ impl Session {
     fn answered<T>(
         &mut self,
         done: Result<Result<T, tokio_postgres::Error>, tokio::time::error::Elapsed>,
-    ) -> Result<T, Trouble> {
+    ) -> Result<T, RequestError> {
         match done {
-            Err(_) => Err(Trouble::Lost("no answer in time".to_owned())),
+            Err(_) => Err(RequestError::Lost("no answer in time".to_owned())),
             Ok(Err(error)) => match error.as_db_error() {
                 Some(refusal) => {
                     self.is_busy = false;
-                    Err(Trouble::Refused(Refusal::of(refusal)))
+                    Err(RequestError::Refused(Refusal::of(refusal)))
                 }
-                None => Err(Trouble::Lost(describe(&error))),
+                None => Err(RequestError::Lost(describe(&error))),
             },
             Ok(Ok(done)) => {
                 self.is_busy = false;
@@ -271,13 +271,13 @@ impl Session {
 
 impl Drop for Session {
     fn drop(&mut self) {
-        self.mover.abort();
+        self.connection_task.abort();
     }
 }
 
 /// Why a statement has no result.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(super) enum Trouble {
+pub(super) enum RequestError {
     /// The server answered with an error.
     Refused(Refusal),
     /// It was sent, perhaps in part, and no answer came.
@@ -312,12 +312,12 @@ impl Refusal {
     }
 }
 
-impl Trouble {
+impl RequestError {
     /// Classifies an error from a statement that commits.
     pub fn of_a_commit(self) -> Class {
         match self {
-            Trouble::Lost(why) => Class::Unknown(why),
-            Trouble::Refused(refusal) => {
+            RequestError::Lost(why) => Class::Unknown(why),
+            RequestError::Refused(refusal) => {
                 let is_unknown = UNKNOWN_STATES
                     .iter()
                     .any(|class| refusal.state.starts_with(class));
@@ -333,8 +333,8 @@ impl Trouble {
     /// Classifies an error before the commit. Without `COMMIT`, nothing takes effect.
     pub fn of_no_commit(self) -> Class {
         match self {
-            Trouble::Lost(why) => Class::NotDone(format!("{why} (before the commit)")),
-            Trouble::Refused(refusal) => Class::NotDone(refusal.told()),
+            RequestError::Lost(why) => Class::NotDone(format!("{why} (before the commit)")),
+            RequestError::Refused(refusal) => Class::NotDone(refusal.told()),
         }
     }
 }
@@ -357,7 +357,7 @@ mod tests {
     #[test]
     fn an_error_is_certain_unless_the_server_does_not_know_or_ends_the_session() {
         let refusal = |state: &str, is_fatal| {
-            Trouble::Refused(Refusal {
+            RequestError::Refused(Refusal {
                 state: state.to_owned(),
                 is_fatal,
                 message: "no".to_owned(),
@@ -379,7 +379,7 @@ mod tests {
             let expected = Class::NotDone(format!("no ({state})"));
             assert_eq!(refusal(state, true).of_no_commit(), expected);
         }
-        let lost = || Trouble::Lost("gone".to_owned());
+        let lost = || RequestError::Lost("gone".to_owned());
         assert_eq!(lost().of_a_commit(), Class::Unknown("gone".to_owned()));
         assert!(matches!(lost().of_no_commit(), Class::NotDone(_)));
     }

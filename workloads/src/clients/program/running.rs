@@ -31,7 +31,7 @@ const CLOSE_LOOK_MS: u64 = 5;
 
 /// Why there is no answer.
 #[derive(Debug)]
-pub(super) enum Trouble {
+pub(super) enum RequestError {
     /// It could not be started.
     NotStarted(String),
     /// It exited before the request was sent.
@@ -44,21 +44,21 @@ pub(super) enum Trouble {
     Odd(String),
 }
 
-impl Trouble {
+impl RequestError {
     /// Returns whether the request was definitely not sent.
     pub fn is_unsent(&self) -> bool {
-        matches!(self, Trouble::NotStarted(_) | Trouble::Gone(_))
+        matches!(self, RequestError::NotStarted(_) | RequestError::Gone(_))
     }
 }
 
-impl fmt::Display for Trouble {
+impl fmt::Display for RequestError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Trouble::NotStarted(why) => write!(f, "cannot be started: {why}"),
-            Trouble::Gone(how) => write!(f, "ended without being told to: {how}"),
-            Trouble::Ended(how) => write!(f, "ended instead of answering: {how}"),
-            Trouble::Silent(limit_ms) => write!(f, "no answer within {limit_ms} ms"),
-            Trouble::Odd(what) => write!(f, "unexpected answer: {what}"),
+            RequestError::NotStarted(why) => write!(f, "cannot be started: {why}"),
+            RequestError::Gone(how) => write!(f, "ended without being told to: {how}"),
+            RequestError::Ended(how) => write!(f, "ended instead of answering: {how}"),
+            RequestError::Silent(limit_ms) => write!(f, "no answer within {limit_ms} ms"),
+            RequestError::Odd(what) => write!(f, "unexpected answer: {what}"),
         }
     }
 }
@@ -78,11 +78,11 @@ pub(super) struct Running {
 
 impl Running {
     /// Starts the program in the network namespace of the calling thread.
-    pub fn start(options: &ProgramOptions) -> Result<Self, Trouble> {
+    pub fn start(options: &ProgramOptions) -> Result<Self, RequestError> {
         let [program, arguments @ ..] = options.command.as_slice() else {
-            return Err(Trouble::NotStarted("no command is given".to_owned()));
+            return Err(RequestError::NotStarted("no command is given".to_owned()));
         };
-        let refused = |error: std::io::Error| Trouble::NotStarted(error.to_string());
+        let refused = |error: std::io::Error| RequestError::NotStarted(error.to_string());
         let stderr = match &options.log {
             None => Stdio::null(),
             Some(log) => {
@@ -105,7 +105,7 @@ impl Running {
             .map_err(refused)?;
         let group = child.id().and_then(|pid| i32::try_from(pid).ok());
         let (Some(stdin), Some(stdout)) = (child.stdin.take(), child.stdout.take()) else {
-            return Err(Trouble::NotStarted("it has no pipes".to_owned()));
+            return Err(RequestError::NotStarted("it has no pipes".to_owned()));
         };
         Ok(Running {
             child,
@@ -122,14 +122,16 @@ impl Running {
         &mut self,
         mut line: serde_json::Value,
         limit_ms: u64,
-    ) -> Result<Answer, Trouble> {
+    ) -> Result<Answer, RequestError> {
         // Unsolicited output would be mistaken for the answer to this request.
         if let Ok(Some(status)) = self.child.try_wait() {
-            return Err(Trouble::Gone(describe(status)));
+            return Err(RequestError::Gone(describe(status)));
         }
         if !self.stdout.buffer().is_empty() {
             let text = quoted(self.stdout.buffer());
-            return Err(Trouble::Odd(format!("{text}, which nobody asked for")));
+            return Err(RequestError::Odd(format!(
+                "{text}, which was not requested"
+            )));
         }
         self.asked += 1;
         line["id"] = self.asked.into();
@@ -140,15 +142,15 @@ impl Running {
                 None => false,
             };
             if !written {
-                return Err(Trouble::Ended(self.end().await));
+                return Err(RequestError::Ended(self.end().await));
             }
             self.answer().await
         };
         let answer = timeout(Duration::from_millis(limit_ms), exchange).await;
-        answer.unwrap_or(Err(Trouble::Silent(limit_ms)))
+        answer.unwrap_or(Err(RequestError::Silent(limit_ms)))
     }
 
-    async fn answer(&mut self) -> Result<Answer, Trouble> {
+    async fn answer(&mut self) -> Result<Answer, RequestError> {
         let mut line = Vec::new();
         let mut limited = (&mut self.stdout).take(LINE_BYTES_MAX);
         let read = limited.read_until(b'\n', &mut line).await;
@@ -158,21 +160,21 @@ impl Running {
                 true => String::new(),
                 false => format!(", amid the line {}", quoted(&line)),
             };
-            return Err(Trouble::Ended(how + &torn));
+            return Err(RequestError::Ended(how + &torn));
         }
         if line.last() != Some(&b'\n') {
             let why = format!(
                 "a line of more than {LINE_BYTES_MAX} bytes: {}",
                 quoted(&line)
             );
-            return Err(Trouble::Odd(why));
+            return Err(RequestError::Odd(why));
         }
         let answer: Answer = serde_json::from_slice(&line)
-            .map_err(|error| Trouble::Odd(format!("{} ({error})", quoted(&line))))?;
+            .map_err(|error| RequestError::Odd(format!("{} ({error})", quoted(&line))))?;
         if answer.id != self.asked {
             let asked = self.asked;
             let why = format!("{} (line {asked} was to be answered)", quoted(&line));
-            return Err(Trouble::Odd(why));
+            return Err(RequestError::Odd(why));
         }
         Ok(answer)
     }

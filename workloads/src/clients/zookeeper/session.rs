@@ -48,7 +48,7 @@ const ERRORS: [(i32, &str, bool); 26] = [
 
 /// Why a request has no result.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(super) enum Trouble {
+pub(super) enum RequestError {
     /// The server answered with this error.
     Error(i32),
     /// There was no connection or session to send it on.
@@ -57,12 +57,12 @@ pub(super) enum Trouble {
     Lost(String),
 }
 
-impl From<Trouble> for Class {
-    fn from(trouble: Trouble) -> Class {
+impl From<RequestError> for Class {
+    fn from(trouble: RequestError) -> Class {
         match trouble {
-            Trouble::NotSent(why) => Class::NotDone(why),
-            Trouble::Lost(why) => Class::Unknown(why),
-            Trouble::Error(code) => match ERRORS.iter().find(|(known, ..)| *known == code) {
+            RequestError::NotSent(why) => Class::NotDone(why),
+            RequestError::Lost(why) => Class::Unknown(why),
+            RequestError::Error(code) => match ERRORS.iter().find(|(known, ..)| *known == code) {
                 Some((_, name, true)) => Class::NotDone((*name).to_owned()),
                 Some((_, name, false)) => Class::Unknown((*name).to_owned()),
                 None => Class::Unknown(format!("error {code}")),
@@ -149,7 +149,7 @@ impl Session {
         kind: Kind,
         fields: impl FnOnce(Writer) -> Writer,
         until: Instant,
-    ) -> Result<Reply, Trouble> {
+    ) -> Result<Reply, RequestError> {
         let kept = self.wire.take();
         let kept = kept.filter(|wire| wire.address == address && wire.is_idle());
         let mut wire = match kept {
@@ -157,17 +157,17 @@ impl Session {
             None => self
                 .connect(address, until)
                 .await
-                .map_err(Trouble::NotSent)?,
+                .map_err(RequestError::NotSent)?,
         };
         self.xid = self.xid.checked_add(1).unwrap_or(1);
         let own = if kind == Kind::Ping { PING } else { self.xid };
         let head = Writer::default().int(own).int(kind as i32);
         wire.send(&fields(head).frame(), until)
             .await
-            .map_err(Trouble::Lost)?;
+            .map_err(RequestError::Lost)?;
         let (zxid, error, body) = loop {
             let message = wire.receive(until, jute::frame).await;
-            let message = message.map_err(Trouble::Lost)?;
+            let message = message.map_err(RequestError::Lost)?;
             let mut reader = Reader(&message);
             let head = (reader.int(), reader.long(), reader.int());
             match head {
@@ -177,7 +177,7 @@ impl Session {
                 }
                 _ => {
                     let why = format!("an unexpected answer of {} bytes", message.len());
-                    return Err(Trouble::Lost(why));
+                    return Err(RequestError::Lost(why));
                 }
             }
         };
@@ -186,7 +186,7 @@ impl Session {
         self.wire = Some(wire);
         match error {
             0 => Ok(Reply { zxid, body }),
-            error => Err(Trouble::Error(error)),
+            error => Err(RequestError::Error(error)),
         }
     }
 
@@ -228,7 +228,7 @@ mod tests {
 
     #[test]
     fn errors_are_certain_only_where_nothing_was_proposed_or_all_refused_alike() {
-        let class = |code| Class::from(Trouble::Error(code));
+        let class = |code| Class::from(RequestError::Error(code));
         for code in [-4, -5, -7, -1, -9, -999, -13] {
             assert!(matches!(class(code), Class::Unknown(_)), "{code}");
         }

@@ -58,13 +58,13 @@ fn what_is_mended_is_an_order() {
         }
         let registers = RegisterHistory::from_view(&view, &history);
         let truth = oracle::is_linearizable(&model, &None, &history, NODES_MAX).unwrap();
-        let mended = mend(&model, &None, &history, &registers, &budget);
+        let repaired = repair_order(&model, &None, &history, &registers, &budget);
         assert_eq!(
-            mended.is_some(),
+            repaired.is_some(),
             has_order(&model, &None, &history, &registers, &budget),
             "{history:#?}"
         );
-        match (truth, mended) {
+        match (truth, repaired) {
             (false, Some(order)) => panic!("{order:?} of {history:#?}"),
             (true, Some(order)) => {
                 right += 1;

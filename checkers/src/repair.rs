@@ -46,14 +46,14 @@ pub(crate) fn has_order<M: Model>(
     registers: &RegisterHistory,
     budget: &Budget,
 ) -> bool {
-    mend(model, initial, history, registers, budget).is_some_and(|order| {
+    repair_order(model, initial, history, registers, budget).is_some_and(|order| {
         let order: Vec<usize> = order.into_iter().map(|call| call as usize).collect();
         monitors::replay(model, initial, history, &order) == Replayed::Explains
     })
 }
 
 /// Finds an order of the register view and repairs it so that every step is legal in the model.
-pub(crate) fn mend<M: Model>(
+pub(crate) fn repair_order<M: Model>(
     model: &M,
     initial: &M::State,
     history: &[Interval<M::Op>],
@@ -68,7 +68,7 @@ pub(crate) fn mend<M: Model>(
         order: &order,
         first_ends: first_ends(history, &order),
         spare: spare(model, history, &order),
-        mended: Vec::with_capacity(order.len()),
+        repaired: Vec::with_capacity(order.len()),
         states: VecDeque::from([initial.clone()]),
     };
     let mut next = 0;
@@ -82,7 +82,7 @@ pub(crate) fn mend<M: Model>(
             }
         };
     }
-    Some(mender.mended)
+    Some(mender.repaired)
 }
 
 struct Mender<'a, M: Model> {
@@ -94,7 +94,7 @@ struct Mender<'a, M: Model> {
     first_ends: Vec<u64>,
     /// Open updates that are not in the order, sorted by invocation.
     spare: Vec<u32>,
-    mended: Vec<u32>,
+    repaired: Vec<u32>,
     /// The states before the most recent operations, followed by the current state.
     states: VecDeque<M::State>,
 }
@@ -107,7 +107,7 @@ impl<M: Model> Mender<'_, M> {
         let Some(next) = state.and_then(|state| self.seen.0.step(state, op)) else {
             return false;
         };
-        self.mended.push(call);
+        self.repaired.push(call);
         self.states.push_back(next);
         if self.states.len() > BACK_MAX + 1 {
             self.states.pop_front();
@@ -126,8 +126,8 @@ impl<M: Model> Mender<'_, M> {
         let back = before.min(self.states.len() - 1);
         let start = self.states[self.states.len() - 1 - back].clone();
         let (end, last) = self.end(at + after)?;
-        let kept = self.mended.len() - back;
-        let mut calls = self.mended[kept..].to_vec();
+        let kept = self.repaired.len() - back;
+        let mut calls = self.repaired[kept..].to_vec();
         calls.extend(&self.order[at..end]);
         let had = calls.clone();
         let first_end = self.first_ends[end];
@@ -137,7 +137,7 @@ impl<M: Model> Mender<'_, M> {
         calls.sort_unstable_by_key(|&call| self.history[call as usize].begins);
 
         let found = self.search(&calls, last, start, budget)?;
-        self.mended.truncate(kept);
+        self.repaired.truncate(kept);
         self.states.truncate(self.states.len() - back);
         for &call in &found {
             if !self.push(call) {
