@@ -1,21 +1,20 @@
 //! The stored runs and campaigns as a list, for `runs` and `serve`.
 
 use std::cmp::Reverse;
-use std::fs;
+use std::fs::{self, File, TryLockError};
 use std::path::{Path, PathBuf};
-use std::time::{Duration, SystemTime};
+use std::time::SystemTime;
 
 use serde_json::Value as Json;
 
 /// The file that holds an active run's progress line.
 pub(crate) const PROGRESS_FILE: &str = "progress.txt";
-/// A run whose progress is older than this was killed.
-const PROGRESS_AGE_MAX: Duration = Duration::from_secs(60);
 
 /// The fields by which entries are shown, filtered and sorted.
-pub(crate) const FIELDS: [&str; 8] = [
+pub(crate) const FIELDS: [&str; 9] = [
     "verdict",
     "operations",
+    "faults",
     "time",
     "system",
     "workload",
@@ -29,7 +28,7 @@ pub(crate) const FIELDS: [&str; 8] = [
 pub(crate) struct Entry {
     pub path: PathBuf,
     /// In the order of [`FIELDS`].
-    pub fields: [String; 8],
+    pub fields: [String; 9],
     /// The reason for the verdict, or the progress line of an active run.
     pub reason: Option<String>,
 }
@@ -59,8 +58,7 @@ impl Entry {
             .as_ref()
             .and_then(|text| serde_json::from_str(text).ok())
             .unwrap_or_default();
-        let is_running =
-            modified(PROGRESS_FILE).is_some_and(|at| at + PROGRESS_AGE_MAX > SystemTime::now());
+        let is_running = modified("plan.toml").is_some() && is_claimed(path);
         let (verdict, reason) = match (stored["verdict"].as_str(), text) {
             _ if is_running => ("running", read(PROGRESS_FILE)),
             (Some(verdict), _) => (verdict, stored["reason"].as_str().map(str::to_owned)),
@@ -75,6 +73,7 @@ impl Entry {
         let fields = [
             verdict.to_owned(),
             words(&stored["operations"]),
+            words(&plan["faults"]["kinds"]),
             humantime::format_rfc3339_seconds(time.max(SystemTime::UNIX_EPOCH)).to_string(),
             words(&plan["system"]["name"]),
             words(&plan["workload"]["name"]),
@@ -121,12 +120,28 @@ pub(crate) fn select(mut entries: Vec<Entry>, filters: &[(&str, &str)], sort: &s
     entries
 }
 
+/// Marks a run as under way, until the result is dropped or the process dies.
+pub(crate) fn claim(run: &Path) -> Option<File> {
+    File::open(run).ok().filter(|folder| folder.lock().is_ok())
+}
+
+fn is_claimed(run: &Path) -> bool {
+    File::open(run)
+        .is_ok_and(|folder| matches!(folder.try_lock_shared(), Err(TryLockError::WouldBlock)))
+}
+
 fn words(value: &Json) -> String {
     match value {
         Json::String(text) => text.clone(),
         Json::Number(number) => number.to_string(),
         Json::Array(values) if !values.is_empty() => {
             values.iter().map(words).collect::<Vec<_>>().join(",")
+        }
+        Json::Object(kinds) if kinds.is_empty() => "none".to_owned(),
+        Json::Object(kinds) => {
+            let mut names: Vec<&str> = kinds.keys().map(String::as_str).collect();
+            names.sort_by_key(|name| name.parse::<faults::Kind>().ok());
+            names.join(",")
         }
         _ => "-".to_owned(),
     }

@@ -1,4 +1,4 @@
-//! The command line, with one command per file. Only this module prints and chooses the exit code.
+//! The command line, with one command per file.
 
 pub mod args;
 pub mod exit;

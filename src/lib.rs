@@ -78,6 +78,7 @@ pub fn run(
     watch: &mut dyn FnMut(&Notice),
 ) -> Result<Outcome, StoreError> {
     let folder = RunFolder::create(store, plan)?;
+    let _claim = catalog::claim(folder.path());
     let mut live_check = online::LiveCheck::start(plan, &folder);
     let conducted = controller::conduct(plan, &folder, interrupt, &mut |notice| {
         live_check.pass_on(notice, &mut |notice| {

@@ -1,6 +1,6 @@
 //! The plan of a run: its cluster, workload and fault schedule.
 //!
-//! A plan is fully resolved, including the fault schedule, so reading it involves no random
+//! A stored plan is complete, including the fault schedule, so reading it involves no random
 //! choices. It is written to the run folder before anything starts, and `replay` reads it there.
 
 use std::collections::{BTreeMap, BTreeSet};

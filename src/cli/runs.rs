@@ -9,6 +9,9 @@ use crate::catalog::{self, Entry, FIELDS};
 use crate::reports::terminal::{one_line, width};
 use crate::store::RunFolder;
 
+/// A longer cell shifts its own row, not all.
+const COLUMN_MAX: usize = 30;
+
 /// Which runs are listed.
 #[derive(Debug, Clone, Default, Args)]
 pub struct RunFilter {
@@ -79,8 +82,9 @@ pub fn runs(args: &RunsArgs) -> Exit {
             .iter()
             .map(|entry| width(entry.field(name)))
             .fold(name.len(), usize::max)
+            .min(COLUMN_MAX)
     });
-    let print_row = |cells: [&str; 8], run: &str| {
+    let print_row = |cells: [&str; 9], run: &str| {
         let cells = cells
             .iter()
             .zip(widths)

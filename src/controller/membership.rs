@@ -102,7 +102,7 @@ impl RaftKvMembers {
         }
         match taken_up {
             Some(place) => report(&self.nodes[place], false).await,
-            None => Err(format!("nobody took it up within {wait_ms} ms")),
+            None => Err(format!("no node accepted it within {wait_ms} ms")),
         }
     }
 

@@ -10,7 +10,7 @@ use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 use crate::catalog::{self, Entry, FIELDS};
 use crate::log_times::logs_in;
 use crate::reports::html::STYLE;
-use crate::reports::terminal::harmless;
+use crate::reports::terminal::{harmless, shortened};
 
 const ESCAPED: &AsciiSet = &NON_ALPHANUMERIC.remove(b'/').remove(b'-').remove(b'.');
 
@@ -107,7 +107,7 @@ fn table(store: &Path, entries: &[Entry]) -> Markup {
             @for Entry { path, fields: [verdict, others @ ..], reason } in entries {
                 tr.nowrap {
                     td { span.badge.(verdict) { (verdict) } }
-                    @for field in others { td { (field) } }
+                    @for field in others { td title=(field) { (shortened(field, 30)) } }
                     td {
                         @for (file, text) in files {
                             @if path.join(file).is_file() { a href=(url(store, &path.join(file))) { (text) } " " }
@@ -118,7 +118,7 @@ fn table(store: &Path, entries: &[Entry]) -> Markup {
                         " " a href={ (url(store, path)) "?archive" } download={ (name(path)) ".tar" } { "archive" }
                     }
                 }
-                @if let Some(reason) = reason { tr { td {} td.muted colspan="8" { (reason) } } }
+                @if let Some(reason) = reason { tr { td {} td.muted colspan="9" { (reason) } } }
             }
         } }
     }

@@ -62,6 +62,8 @@ fn it_serves_the_store_and_no_path_leads_out_of_it() {
     fs::create_dir(&live).unwrap();
     fs::write(live.join("plan.toml"), "").unwrap();
     fs::write(live.join("progress.txt"), "1.5 of 30.0 s").unwrap();
+    let claim = fs::File::open(&live).unwrap();
+    claim.lock().unwrap();
     let absolute = format!("GET /{}", text(&secret));
     for (request, host, status, part) in [
         ("GET /", address, 200, "/a%20run/report.html"),
