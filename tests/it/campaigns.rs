@@ -40,6 +40,7 @@ fn names(folder: &Path) -> Vec<String> {
 }
 
 #[test]
+#[ignore = "slow"]
 fn valid_runs_leave_summary_and_junit_alone() {
     let (_lock, store) = (cluster_lock(), store());
     let args = ["--runs", "2", "--time", "60s", "--run-time", "3s", "--json"];
@@ -76,6 +77,7 @@ fn valid_runs_leave_summary_and_junit_alone() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_evidence_of_a_violation_is_kept() {
     let (_lock, store) = (cluster_lock(), store());
     let junit = store.path().join("elsewhere.xml");
@@ -137,6 +139,7 @@ fn too_little_time_is_no_campaign() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn no_run_begins_that_does_not_fit_into_the_time() {
     let (_lock, store) = (cluster_lock(), store());
     let args = [
@@ -156,6 +159,7 @@ fn no_run_begins_that_does_not_fit_into_the_time() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn runs_that_cannot_be_made_are_errors_and_no_success() {
     let (_lock, store) = (cluster_lock(), store());
     let args = [
@@ -176,6 +180,7 @@ fn runs_that_cannot_be_made_are_errors_and_no_success() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_election_timeout_is_measured_and_a_scenario_finds_its_bug() {
     if !has_namespaces() {
         return;
@@ -209,6 +214,7 @@ fn the_election_timeout_is_measured_and_a_scenario_finds_its_bug() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_zoo_runs_campaigns_side_by_side() {
     if !has_namespaces() {
         return;

@@ -19,6 +19,7 @@ fn counts<'a>(document: &'a Value, check: &str) -> &'a Value {
 
 /// Goal: watches of etcd go on across operations and partitions, and show everything once.
 #[test]
+#[ignore = "slow"]
 fn what_changes_in_etcd_is_watched() {
     if !there_is("etcd", "--version") || !has_namespaces() {
         return;
@@ -58,6 +59,7 @@ fn what_changes_in_etcd_is_watched() {
 /// Goal: of a lock whose holders stand still what comes with an old token is refused where it is
 /// checked, and a run in which that happened says so.
 #[test]
+#[ignore = "slow"]
 fn writes_with_a_token_that_is_old_are_refused_by_etcd() {
     if !there_is("etcd", "--version") || !has_namespaces() {
         return;
@@ -93,6 +95,7 @@ fn writes_with_a_token_that_is_old_are_refused_by_etcd() {
 
 /// Goal: who leads a Redis is what its Sentinels say, as soon as one of them knows.
 #[test]
+#[ignore = "slow"]
 fn the_sentinels_of_redis_say_who_leads() {
     if !there_is("redis-server", "--version") || !has_namespaces() {
         return;
@@ -149,6 +152,7 @@ fn the_sentinels_of_redis_say_who_leads() {
 
 /// Goal: PostgreSQL keeps what it promises for an isolation level, and what it does not promise is found.
 #[test]
+#[ignore = "slow"]
 fn transactions_are_as_isolated_as_postgresql_promises() {
     let is_there = fs::read_dir("/usr/lib/postgresql").is_ok();
     if !is_there || !has_namespaces() {

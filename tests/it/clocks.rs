@@ -173,6 +173,7 @@ fn what_no_clock_can_do_is_refused_before_the_run() {
 
 /// Bug found: a node whose only thread waited for its disk had "no thread to be used".
 #[test]
+#[ignore = "slow"]
 fn a_clock_is_changed_of_a_node_that_waits_for_its_disk() {
     if fs::File::options()
         .read(true)

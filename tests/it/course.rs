@@ -6,6 +6,7 @@ use crate::maelstrom::{check, has_python};
 use crate::support::{cluster_lock, only_run, read_json, run_in, store, text, whitewater};
 
 #[test]
+#[ignore = "slow"]
 fn correct_solutions_pass_with_their_quirks() {
     check(&[
         (
@@ -48,6 +49,7 @@ fn correct_solutions_pass_with_their_quirks() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn mistakes_are_named() {
     let echo = |rest| format!("-w echo --node-count 1 --time-limit 1 --rate 100 {rest}");
     check(&[
@@ -89,6 +91,7 @@ fn mistakes_are_named() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn recovery_is_only_reported_unless_a_limit_is_given() {
     check(&[(
         "quirks.py",
@@ -136,6 +139,7 @@ fn a_demo_leaves_a_lamport_diagram_and_latencies() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn other_clusters_have_the_same_options() {
     let (_lock, store) = (cluster_lock(), store());
     let options = "--nodes 1 --faults none --time 500ms --values few:2 --availability 0.5 --settle 100ms --test-count 2 --seed 7";

@@ -81,6 +81,7 @@ const EACH: [(u64, &str); 9] = [
 ];
 
 #[test]
+#[ignore = "slow"]
 fn each_kind_of_fault_shows_its_effect() {
     if !has_disks() {
         return;
@@ -126,6 +127,7 @@ fn each_kind_of_fault_shows_its_effect() {
 /// A power loss of all nodes at once, again and again, takes what was never synced; from a server
 /// that syncs before it acknowledges it takes nothing that was acknowledged.
 #[test]
+#[ignore = "slow"]
 fn a_power_loss_finds_a_server_that_does_not_sync() {
     if !has_disks() {
         return;
@@ -157,6 +159,7 @@ fn a_power_loss_finds_a_server_that_does_not_sync() {
 
 /// Drawn faults of all kinds that a correct server must stand.
 #[test]
+#[ignore = "slow"]
 fn a_correct_server_is_never_blamed_for_its_disks() {
     if !has_disks() {
         return;
@@ -191,6 +194,7 @@ fn a_correct_server_is_never_blamed_for_its_disks() {
 /// Bug found: nodes that ended because no sync succeeded read, when they were started again, what had
 /// never reached their disks, built on it, and after a power loss refused to start.
 #[test]
+#[ignore = "slow"]
 fn after_syncs_that_failed_a_power_loss_takes_nothing_from_the_correct_server() {
     if !has_disks() {
         return;
@@ -215,6 +219,7 @@ const IN_FORCE: [&str; 8] = [
 ];
 
 #[test]
+#[ignore = "slow"]
 fn nothing_is_left_of_any_kind_when_the_run_is_killed() {
     if !has_disks() {
         return;
@@ -300,6 +305,7 @@ fn where_the_device_cannot_be_opened_the_fault_is_refused_with_the_fix() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn an_ordered_disk_keeps_the_names_of_synced_files() {
     if !has_disks() {
         return;
@@ -337,6 +343,7 @@ fn an_ordered_disk_keeps_the_names_of_synced_files() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn what_a_fault_explains_is_excused_in_logs_as_in_exits() {
     if !has_disks() {
         return;

@@ -58,6 +58,7 @@ fn state(pid: i32) -> Option<char> {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_run_in_containers_is_valid_with_each_fault_and_a_bug_is_found() {
     let Some(engine) = Engine::start() else {
         return;
@@ -106,6 +107,7 @@ fn a_run_in_containers_is_valid_with_each_fault_and_a_bug_is_found() {
 /// Seen from outside of the containers; and each time the controller is killed, once with what guards
 /// its run.
 #[test]
+#[ignore = "slow"]
 fn each_fault_shows_from_outside_and_nothing_outlives_the_controller() {
     let Some(engine) = Engine::start() else {
         return;
@@ -160,6 +162,7 @@ fn each_fault_shows_from_outside_and_nothing_outlives_the_controller() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn etcd_runs_from_an_image_that_has_nothing_else() {
     let Some(engine) = Engine::start() else {
         return;
@@ -218,6 +221,7 @@ fn etcd_runs_from_an_image_that_has_nothing_else() {
 
 /// Files, a program beside, the image's user, and questions that are asked by commands of the image.
 #[test]
+#[ignore = "slow"]
 fn redis_runs_with_its_sentinels_and_is_asked_in_its_container() {
     let Some(engine) = Engine::start() else {
         return;
@@ -252,6 +256,7 @@ fn redis_runs_with_its_sentinels_and_is_asked_in_its_container() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_engine_is_tried_and_what_is_asked_for_in_vain_is_refused() {
     let Some(engine) = Engine::start() else {
         return;

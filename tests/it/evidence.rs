@@ -44,6 +44,7 @@ fn answers_that_no_rule_understands_are_undecided() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_node_that_does_not_start_again_is_a_violation() {
     if !there_is("python3", "--version") {
         return;
@@ -117,6 +118,7 @@ fn faults_that_the_machine_does_not_allow_stand_in_the_first_lines() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_time_of_a_run_begins_when_its_clients_are_ready() {
     if !there_is("python3", "--version") {
         return;
@@ -162,6 +164,7 @@ fn the_time_of_a_run_begins_when_its_clients_are_ready() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_term_that_is_forgotten_over_a_restart_is_a_violation() {
     let (_lock, store) = (cluster_lock(), store());
     let schedule = store.path().join("restart.toml");

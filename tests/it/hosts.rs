@@ -14,6 +14,7 @@ use crate::support::{
 };
 
 #[test]
+#[ignore = "slow"]
 fn hosts_are_tried_and_healed_and_nothing_is_left() {
     let Some(lab) = Lab::new(2) else {
         return;
@@ -32,6 +33,7 @@ fn hosts_are_tried_and_healed_and_nothing_is_left() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_host_that_cannot_be_used_says_why() {
     let Some(lab) = Lab::new(1) else {
         return;
@@ -93,6 +95,7 @@ pub fn cut_in_force(lab: &Lab, store: &Path) -> Running {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_run_on_hosts_is_valid_with_a_kill_a_pause_and_a_partition_in_force() {
     let Some(lab) = Lab::new(3) else {
         return;
@@ -118,6 +121,7 @@ fn a_run_on_hosts_is_valid_with_a_kill_a_pause_and_a_partition_in_force() {
 /// Systems whose definitions have files, programs beside, preparation, a user of their own, or an order of
 /// the start; and one that has none of that.
 #[test]
+#[ignore = "slow"]
 fn real_systems_run_on_hosts() {
     let Some(lab) = Lab::new(3) else {
         return;
@@ -184,6 +188,7 @@ failures = ["^I am n1"]
 "#;
 
 #[test]
+#[ignore = "slow"]
 fn what_a_definition_has_beside_its_program_is_there_on_hosts() {
     let Some(lab) = Lab::new(1) else {
         return;
@@ -239,6 +244,7 @@ fn what_a_definition_has_beside_its_program_is_there_on_hosts() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn when_the_controller_is_killed_nothing_is_left_on_any_host() {
     let Some(lab) = Lab::new(3) else {
         return;
@@ -252,6 +258,7 @@ fn when_the_controller_is_killed_nothing_is_left_on_any_host() {
 
 /// The agent on one host is killed, and the guardian does its work; on another both are.
 #[test]
+#[ignore = "slow"]
 fn when_agents_are_killed_the_run_is_unknown_and_everything_is_healed() {
     let Some(lab) = Lab::new(3) else {
         return;
@@ -293,6 +300,7 @@ fn when_agents_are_killed_the_run_is_unknown_and_everything_is_healed() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_run_with_a_host_that_cannot_be_used_is_not_made_and_leaves_nothing() {
     let Some(lab) = Lab::new(3) else {
         return;

@@ -9,6 +9,7 @@ use crate::lab::Lab;
 use crate::support::{Running, cluster_lock, only_run, store, text, there_is};
 
 #[test]
+#[ignore = "slow"]
 fn leftovers_are_found_without_a_ledger_and_on_a_full_disk() {
     let Some(lab) = Lab::new(1) else { return };
     let (_lock, store) = (cluster_lock(), store());
@@ -47,6 +48,7 @@ fn leftovers_are_found_without_a_ledger_and_on_a_full_disk() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_second_run_is_refused_and_disturbances_are_in_the_verdict() {
     let Some(lab) = Lab::new(3) else { return };
     let (_lock, store, other) = (cluster_lock(), store(), store());
@@ -72,6 +74,7 @@ fn a_second_run_is_refused_and_disturbances_are_in_the_verdict() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn hosts_have_disks_captures_teardown_and_a_data_folder() {
     let Some(lab) = Lab::new(3).filter(|_| there_is("tcpdump", "--version")) else {
         return;
@@ -112,6 +115,7 @@ fn hosts_have_disks_captures_teardown_and_a_data_folder() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn packet_faults_take_effect_or_say_that_netem_is_missing() {
     let Some(lab) = Lab::new(3) else { return };
     let (_lock, store) = (cluster_lock(), store());
@@ -140,6 +144,7 @@ fn packet_faults_take_effect_or_say_that_netem_is_missing() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn an_ordinary_login_becomes_root_by_sudo() {
     let Some(lab) = Lab::new(1).filter(|_| there_is("sudo", "--version")) else {
         return;

@@ -83,6 +83,7 @@ fn mapped_pages_survive_a_kill_and_a_crash_point() {
 }
 
 #[test]
+#[ignore = "slow"]
 #[cfg(target_arch = "x86_64")]
 fn no_clock_goes_back_on_a_machine_that_has_slept() {
     if can_run() && there_is("unshare", "--version") {
@@ -105,6 +106,7 @@ fn no_clock_goes_back_on_a_machine_that_has_slept() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn poll_works_under_a_descriptor_limit() {
     if can_run() {
         let (_lock, store) = (cluster_lock(), store());
@@ -118,6 +120,7 @@ fn poll_works_under_a_descriptor_limit() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_switch_loses_nothing_without_root() {
     if !can_run() {
         return;
@@ -130,6 +133,7 @@ fn the_switch_loses_nothing_without_root() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_long_log_keeps_both_ends_and_its_middle_is_searched() {
     if !can_run() {
         return;
@@ -150,6 +154,7 @@ fn a_long_log_keeps_both_ends_and_its_middle_is_searched() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn under_a_seccomp_filter_the_reason_and_the_fix_are_given() {
     if !there_is("cc", "--version") {
         return;

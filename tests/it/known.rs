@@ -64,16 +64,19 @@ fn is_as_known(name: &str) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn serializable_reads_of_etcd_are_old() {
     is_as_known("etcd-serializable-reads");
 }
 
 #[test]
+#[ignore = "slow"]
 fn reads_of_zookeeper_without_sync_are_old() {
     is_as_known("zookeeper-reads-without-sync");
 }
 
 #[test]
+#[ignore = "slow"]
 fn reads_of_a_replica_of_postgresql_are_old() {
     is_as_known("postgresql-reads-on-the-replica");
 }

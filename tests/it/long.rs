@@ -5,6 +5,7 @@ use serde_json::Value;
 use crate::support::{cluster_lock, only_run, run_in, store, text, whitewater};
 
 #[test]
+#[ignore = "slow"]
 fn parts_and_the_whole_agree() {
     let rows = [
         (

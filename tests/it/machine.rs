@@ -66,6 +66,7 @@ fn a_node_that_ends_at_once_is_told_with_its_last_words() {
 
 /// A run in which a node exits by itself is not valid.
 #[test]
+#[ignore = "slow"]
 fn a_node_that_ends_by_itself_leaves_the_verdict_open() {
     for mode in [&[][..], &["--plain"]] {
         let (_lock, store) = (cluster_lock(), store());

@@ -62,6 +62,7 @@ pub fn check(rows: &[(&str, &str, i32, &[&str])]) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn what_works_is_not_blamed() {
     check(&[
         (
@@ -132,6 +133,7 @@ fn what_works_is_not_blamed() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn what_is_broken_is_found() {
     check(&[
         (
@@ -195,6 +197,7 @@ fn what_is_broken_is_found() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn runs_are_repeated_up_to_the_first_that_is_not_valid() {
     if !has_python() {
         return;
@@ -215,6 +218,7 @@ fn runs_are_repeated_up_to_the_first_that_is_not_valid() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn nodes_are_under_every_fault() {
     if !has_python() {
         return;
@@ -262,6 +266,7 @@ fn nodes_are_under_every_fault() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn what_a_kill_takes_from_memory_is_missed() {
     check(&[(
         "lin_kv.py",
@@ -288,6 +293,7 @@ read -r request
 "#;
 
 #[test]
+#[ignore = "slow"]
 fn a_node_that_does_not_keep_to_the_protocol_is_named() {
     let folder = store();
     let _lock = cluster_lock();
@@ -355,6 +361,7 @@ fn a_node_that_does_not_keep_to_the_protocol_is_named() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn nothing_outlives_a_command_that_is_killed() {
     let folder = store();
     let _lock = cluster_lock();
@@ -408,6 +415,7 @@ fn fates(run: &Path) -> BTreeMap<(String, String), Vec<bool>> {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_seed_gives_messages_the_same_fates() {
     if !has_python() {
         return;

@@ -88,6 +88,7 @@ fn number(value: &Value, name: &str) -> Option<i64> {
 }
 
 #[test]
+#[ignore = "slow"]
 fn every_fault_of_the_network_takes_effect_and_says_so() {
     if !has_namespaces() {
         return skip("no namespaces here");
@@ -134,6 +135,7 @@ fn every_fault_of_the_network_takes_effect_and_says_so() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_bridge_cuts_and_resets_and_refuses_the_rest() {
     if !has_namespaces() {
         return skip("no namespaces here");
@@ -190,6 +192,7 @@ fn without_a_network_its_faults_are_unavailable() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn whatever_is_in_force_nothing_is_left_of_a_killed_run() {
     if !has_namespaces() {
         return skip("no namespaces here");

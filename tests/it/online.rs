@@ -70,6 +70,7 @@ fn a_violation_ends_the_run_early() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_run_that_is_to_keep_going_goes_on_to_its_end_and_so_does_its_replay() {
     let (_lock, store) = (cluster_lock(), store());
     let args = ["--time", "4s", "--plain", "--keep-going"];

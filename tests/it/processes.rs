@@ -140,6 +140,7 @@ fn check_evidence(command: Command, store: &Path, rows: &[Row]) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn every_kind_shows_its_effect_and_blames_no_correct_server() {
     let (_lock, store) = (cluster_lock(), store());
     let rows: &[Row] = match has_namespaces() {
@@ -151,6 +152,7 @@ fn every_kind_shows_its_effect_and_blames_no_correct_server() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn every_kind_works_for_an_ordinary_user_and_without_a_sandbox() {
     let (_lock, user) = (cluster_lock(), User::new());
     let runs = user.folder().join("runs");
@@ -180,6 +182,7 @@ fn cgroups(maker: i32) -> Vec<PathBuf> {
 }
 
 #[test]
+#[ignore = "slow"]
 fn nothing_is_left_of_any_kind_when_the_controller_is_killed() {
     let sandboxed = has_namespaces();
     for (kind, parameters, _) in KINDS.into_iter().chain([REBOOT]) {

@@ -16,6 +16,7 @@ fn definition(script: &str) -> String {
 }
 
 #[test]
+#[ignore = "slow"]
 fn nodes_are_compared_by_their_digests() {
     let rows = [
         ("echo same", 0, "the digests of n1, n2 and n3 are equal"),

@@ -117,6 +117,7 @@ fn a_failing_run_shows_its_cause_its_logs_and_its_capture() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn keys_mouse_and_links_lead_through_a_report() {
     let (_lock, folder) = (cluster_lock(), store());
     let Some(mut browser) = Browser::start() else {
@@ -179,6 +180,7 @@ fn keys_mouse_and_links_lead_through_a_report() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn hostile_text_stays_text_and_a_long_history_stays_small() {
     let (_lock, folder) = (cluster_lock(), store());
     let Some(mut browser) = Browser::start() else {

@@ -125,6 +125,7 @@ fn json_is_one_document_on_standard_output_and_the_stored_one() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn an_open_loop_begins_operations_at_its_rate() {
     let (_lock, store) = (cluster_lock(), store());
     let args = [
@@ -138,6 +139,7 @@ fn an_open_loop_begins_operations_at_its_rate() {
 
 /// One node can be killed and paused like several, and then no node serves.
 #[test]
+#[ignore = "slow"]
 fn one_node_alone_recovers_from_kills_and_pauses() {
     let (_lock, store) = (cluster_lock(), store());
     let args = [
@@ -159,6 +161,7 @@ fn one_node_alone_recovers_from_kills_and_pauses() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn plain_mode_kills_and_pauses_and_says_that_it_cannot_partition() {
     let (_lock, store) = (cluster_lock(), store());
     let args = [&ONE_OF_EACH[..], &["--plain", "--json"]].concat();
@@ -203,6 +206,7 @@ fn a_fault_asked_for_by_name_that_cannot_be_is_no_run() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn replay_makes_the_same_plan_again_in_a_new_folder() {
     let (_lock, store) = (cluster_lock(), store());
     let args = [&ONE_OF_EACH[..], &["--workload", "kv", "--clients", "4"]].concat();

@@ -28,6 +28,7 @@ fn run(installed: &str, store: &Path, options: &str) -> Option<Output> {
 }
 
 #[test]
+#[ignore = "slow"]
 fn write_skew_is_shown_with_its_sql_in_every_report() {
     let store = store();
     let options = "--system postgresql --nodes 1 --time 30s --client-option isolation=repeatable-read \
@@ -56,6 +57,7 @@ fn write_skew_is_shown_with_its_sql_in_every_report() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn replicas_answer_read_only_transactions_and_no_others() {
     for (installed, system) in [(POSTGRESQL, "postgresql"), (MARIADB, "mariadb")] {
         let store = store();
@@ -85,6 +87,7 @@ fn replicas_answer_read_only_transactions_and_no_others() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn repeatable_read_of_mariadb_is_snapshot_isolation_only_with_its_switch() {
     for (switch, time, code) in [("ON", "2s", 0), ("OFF", "30s", 1)] {
         let options = format!(

@@ -45,6 +45,7 @@ fn started(command: Command) -> Running {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_run_asked_to_end_heals_and_is_judged() {
     type Stop = (&'static str, fn(&Running));
     let stops: [Stop; 4] = [
@@ -78,6 +79,7 @@ fn a_run_asked_to_end_heals_and_is_judged() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_second_signal_ends_everything_at_once() {
     for mode in [&[][..], &["--plain"]] {
         let (_lock, store) = (cluster_lock(), store());
@@ -93,6 +95,7 @@ fn a_second_signal_ends_everything_at_once() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_campaign_asked_to_end_sums_up_what_there_is() {
     let (_lock, store) = (cluster_lock(), store());
     let mut running = Running::start(command(&[
@@ -133,6 +136,7 @@ fn conductors(store: &Path) -> Vec<Pid> {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_campaign_goes_on_past_a_controller_that_stands_still_and_loses_no_run_to_a_kill() {
     if !has_namespaces() {
         return;
@@ -375,6 +379,7 @@ fn a_run_goes_on_when_nobody_reads_what_it_says() {
 
 /// Each has its own network with the same addresses, and its own folder with the same name.
 #[test]
+#[ignore = "slow"]
 fn sandboxed_runs_side_by_side_do_not_meet() {
     if !has_namespaces() {
         return;

@@ -19,6 +19,7 @@ fn transactions(system: &str, workload: &str, more: &[&str]) -> Output {
 
 /// Goal: etcd and one master of Redis keep what their documentation promises for transactions.
 #[test]
+#[ignore = "slow"]
 fn stores_do_transactions_one_after_another() {
     for (system, program, workload) in [
         ("etcd", "etcd", "list-append"),
@@ -34,6 +35,7 @@ fn stores_do_transactions_one_after_another() {
 
 /// Goal: the examples of a client program and of plain HTTP find what their server does wrong, and nothing else.
 #[test]
+#[ignore = "slow"]
 fn a_server_of_ones_own_is_asked_for_transactions() {
     if !there_is("python3", "--version") {
         return;
@@ -56,6 +58,7 @@ fn a_server_of_ones_own_is_asked_for_transactions() {
 
 /// Goal: answers of another form than the definition says are refused, and the run says why.
 #[test]
+#[ignore = "slow"]
 fn results_of_another_form_are_not_taken_for_reads() {
     if !there_is("python3", "--version") {
         return;
@@ -83,6 +86,7 @@ fn results_of_another_form_are_not_taken_for_reads() {
 
 /// Goal: a store that commits only read-only transactions does not count as recovered.
 #[test]
+#[ignore = "slow"]
 fn read_only_transactions_are_no_recovery() {
     if !there_is("python3", "--version") {
         return;

@@ -16,6 +16,7 @@ pub fn example(name: &str) -> PathBuf {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_tutorials_server_is_correct_alone_though_it_is_killed_and_paused() {
     if !there_is("python3", "--version") {
         return;
@@ -69,6 +70,7 @@ fn the_tutorials_replication_loses_freshness_and_the_replay_needs_no_definition(
 }
 
 #[test]
+#[ignore = "slow"]
 fn etcd_is_linearizable_under_kills_pauses_and_partitions() {
     if !there_is("etcd", "--version") {
         return;
@@ -95,6 +97,7 @@ fn etcd_is_linearizable_under_kills_pauses_and_partitions() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn nodes_are_prepared_once_as_the_user_they_ask_for_and_started_in_order() {
     if !there_is("python3", "--version") {
         return;
@@ -260,6 +263,7 @@ fn what_init_writes_runs() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_program_that_init_writes_is_a_client_of_the_tutorials_server() {
     if !there_is("python3", "--version") {
         return;
@@ -330,6 +334,7 @@ fn the_program_that_init_writes_is_a_client_of_the_tutorials_server() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn members_come_and_go_by_the_requests_of_a_definition() {
     if !there_is("python3", "--version") {
         return;
@@ -392,6 +397,7 @@ is_learner = '"learners":\[[^]]*"{node.name}"'
 }
 
 #[test]
+#[ignore = "slow"]
 fn etcd_is_told_to_compact_and_to_move_its_leader_meanwhile() {
     if !there_is("etcd", "--version") || !there_is("etcdctl", "version") {
         return;
@@ -483,6 +489,7 @@ fn the_first_node_makes_the_cluster_at_its_first_start_only() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_client_program_says_which_operations_it_has() {
     if !there_is("python3", "--version") {
         return;

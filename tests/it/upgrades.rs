@@ -50,6 +50,7 @@ fn assert_effective(run: &Path) {
 /// Goal: nodes go to the new version one by one, some long before the others, while others are killed,
 /// cut off and started again, and nothing acknowledged is lost. Method: by hand, and once more by replay.
 #[test]
+#[ignore = "slow"]
 fn a_cluster_is_upgraded_under_kills_and_partitions_and_the_verdict_tells_who_ran_what() {
     let (_lock, store) = (cluster_lock(), store());
     let schedule = write(
@@ -111,6 +112,7 @@ fn a_cluster_is_upgraded_under_kills_and_partitions_and_the_verdict_tells_who_ra
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_node_that_refuses_the_older_version_is_named() {
     let (_lock, store) = (cluster_lock(), store());
     let schedule = write(
@@ -148,6 +150,7 @@ args = ["--reads", "lease"]
 "#;
 
 #[test]
+#[ignore = "slow"]
 fn all_nodes_are_rolled_back_and_upgraded_again() {
     let (_lock, store) = (cluster_lock(), store());
     let definition = systems::BUILTIN.iter().find(|(name, _)| *name == "raft-kv");

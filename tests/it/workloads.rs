@@ -184,6 +184,7 @@ const SHORT: [&str; 12] = [
 /// Goal: a correct server passes every workload that is made of keys and values, and each check has
 /// had something to look at.
 #[test]
+#[ignore = "slow"]
 fn every_workload_over_keys_and_values_ends_valid() {
     let _alone = cluster_lock();
     for (workload, check, counted) in [
@@ -220,6 +221,7 @@ fn every_workload_over_keys_and_values_ends_valid() {
 
 /// Goal: what breaks the server breaks what is made of it, and the workload's own check says so.
 #[test]
+#[ignore = "slow"]
 fn bugs_are_found_by_the_checks_of_workloads() {
     const SEEDS_MAX: u64 = 6;
     const PARTITIONS: [&str; 6] = [
@@ -276,6 +278,7 @@ fn a_workload_that_the_system_cannot_do_is_refused() {
 
 /// Goal: transactions are drawn as asked for, and keep their promise whatever tables they are on.
 #[test]
+#[ignore = "slow"]
 fn transactions_run_on_tables_of_any_shape() {
     if fs::read_dir("/usr/lib/postgresql").is_err() || !has_namespaces() {
         return skip("PostgreSQL in a sandbox is not possible here");

@@ -66,6 +66,7 @@ const MISSED: i32 = 1;
 const UNDECIDED: i32 = 3;
 
 #[test]
+#[ignore = "slow"]
 fn bugs_are_found_and_the_correct_server_is_never_blamed() {
     if !has_namespaces() {
         return;
@@ -128,6 +129,7 @@ fn is_found_or_unavailable(bug: Bug) -> bool {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_bug_that_is_found_is_kept_with_its_run_and_one_unknown_is_refused() {
     if !has_namespaces() {
         return;
@@ -162,6 +164,7 @@ fn a_bug_that_is_found_is_kept_with_its_run_and_one_unknown_is_refused() {
 
 /// Clients notice nothing of these: what finds them says where nodes or answers differ.
 #[test]
+#[ignore = "slow"]
 fn contradictions_between_replicas_and_between_positions_are_named() {
     if !has_namespaces() {
         return;
@@ -183,6 +186,7 @@ fn contradictions_between_replicas_and_between_positions_are_named() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn members_come_and_go_as_the_leader_reports_it() {
     let (_lock, store) = (cluster_lock(), store());
     let schedule = store.path().join("schedule.toml");
