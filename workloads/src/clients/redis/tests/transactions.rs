@@ -34,9 +34,9 @@ async fn a_transaction_is_unknown_only_once_it_was_to_write() {
             vec![
                 reply(OK),
                 reply(HELD),
-                reply("-ERR no\r\n+OK\r\n-ERR EXEC without MULTI\r\n"),
+                reply("-ERR no\r\n+OK\r\n-EXECABORT discarded\r\n"),
             ],
-            "info n1: ERR EXEC without MULTI",
+            "info n1: unexpected answer",
         ),
         (vec![reply(OK), reply(HELD), Step::Close], "info n1: "),
         (vec![reply(OK), Step::Close], "fail n1: "),
