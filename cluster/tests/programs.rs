@@ -186,7 +186,8 @@ fn give_back() -> ExitCode {
         match fs::File::open("/dev/null") {
             Ok(file) if held.len() < 8 => held.push(file),
             Ok(_) => {}
-            Err(_) => held.clear(),
+            // Highest first: gaps below the number of open descriptors stay usable.
+            Err(_) => while held.pop().is_some() {},
         }
     }
 }

@@ -37,6 +37,7 @@ mod forwarder;
 mod frame;
 mod link;
 mod queue;
+mod ring;
 mod rules;
 mod socket;
 mod table;

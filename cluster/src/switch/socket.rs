@@ -1,14 +1,15 @@
 //! Packet sockets (packet(7)) on the switch's ends of the cables.
 
 use std::os::fd::{AsFd, AsRawFd, BorrowedFd, FromRawFd, OwnedFd};
-use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::{Arc, Mutex, PoisonError};
 
 use nix::errno::Errno;
 use nix::net::if_::if_nametoindex;
 use nix::sys::socket::{getsockopt, sockopt};
 use nix::unistd::{read, write};
 
+use super::ring::Ring;
 use crate::error::{For, SystemCall};
 use crate::network::Entrance;
 use crate::network::links::switch_interface;
@@ -24,12 +25,22 @@ const PACKET_IGNORE_OUTGOING: libc::c_int = 23;
 
 /// Room for the bursts of a bulk transfer, whose frames have up to 64 KiB.
 const RECEIVE_BUFFER_BYTES: libc::c_int = 16 << 20;
+/// A socket that is granted less gets a ring. A ring takes all its memory at once, so it is the
+/// second choice.
+const RECEIVE_BUFFER_BYTES_MIN: usize = 2 << 20;
+const RING_MIB_MAX: usize = 32;
+const ALL_RINGS_MIB: usize = 192;
+/// A cautious mean size of the frames of a bulk transfer. A ring holds one frame per slot.
+const BULK_FRAME_BYTES: usize = 8 << 10;
 
 /// A packet socket bound to the switch's end of one cable.
 #[derive(Debug)]
 pub(super) struct PortSocket {
     pub number: u8,
     socket: OwnedFd,
+    ring: Option<Mutex<Ring>>,
+    /// About how much can wait to be read.
+    buffer_bytes: usize,
     /// Frames that the kernel discarded in a failed read.
     unreadable: AtomicU64,
 }
@@ -37,16 +48,17 @@ pub(super) struct PortSocket {
 /// Opens a socket for each port number, in the namespace where the cables end.
 pub(super) fn open_all(namespace: &OwnedFd, numbers: &[u8]) -> Result<Vec<PortSocket>, SystemCall> {
     let namespace = Arc::new(namespace.try_clone().call("keep the switch's namespace")?);
+    let ring_mib = (ALL_RINGS_MIB / numbers.len().max(1)).min(RING_MIB_MAX);
     Entrance::to(namespace).run(|| {
         numbers
             .iter()
-            .map(|number| PortSocket::open(*number))
+            .map(|number| PortSocket::open(*number, RECEIVE_BUFFER_BYTES, ring_mib))
             .collect()
     })?
 }
 
 impl PortSocket {
-    fn open(number: u8) -> Result<Self, SystemCall> {
+    fn open(number: u8, room: libc::c_int, ring_mib: usize) -> Result<Self, SystemCall> {
         let interface = switch_interface(number);
         let index = if_nametoindex(interface.as_str())
             .call(format_args!("find the interface {interface}"))?;
@@ -63,27 +75,41 @@ impl PortSocket {
             .call("keep a packet socket from hearing itself")?;
         // SO_RCVBUFFORCE can exceed the system's limit but needs real privileges. SO_RCVBUF is
         // capped.
-        let room = RECEIVE_BUFFER_BYTES;
         set_option(&socket, libc::SOL_SOCKET, libc::SO_RCVBUFFORCE, room)
             .or_else(|_| set_option(&socket, libc::SOL_SOCKET, libc::SO_RCVBUF, room))
             .call("enlarge a packet socket's buffer")?;
+        let granted = getsockopt(&socket, sockopt::RcvBuf).unwrap_or(0);
+        let ring = match granted {
+            RECEIVE_BUFFER_BYTES_MIN.. => None,
+            _ => Ring::attach(&socket, ring_mib).call("map a packet socket's ring")?,
+        };
         bind(&socket, index).call(format_args!("bind a packet socket to {interface}"))?;
         Ok(Self {
             number,
             socket,
+            buffer_bytes: ring
+                .as_ref()
+                .map_or(granted, |ring| ring.slots() * BULK_FRAME_BYTES),
+            ring: ring.map(Mutex::new),
             unreadable: AtomicU64::new(0),
         })
     }
 
-    /// Returns the size of the receive buffer that the kernel granted.
     pub fn buffer_bytes(&self) -> usize {
-        getsockopt(&self.socket, sockopt::RcvBuf).unwrap_or(0)
+        self.buffer_bytes
     }
 
     /// The next frame with its offload header; `None` if there is none now.
     pub fn receive<'b>(&self, buffer: &'b mut [u8]) -> Option<&'b [u8]> {
         loop {
-            match read(&self.socket, buffer) {
+            let outcome = match &self.ring {
+                Some(ring) => ring
+                    .lock()
+                    .unwrap_or_else(PoisonError::into_inner)
+                    .read(buffer),
+                None => read(&self.socket, buffer),
+            };
+            match outcome {
                 Ok(length) => return buffer.get(..length),
                 Err(Errno::EINTR) => {}
                 // Nothing there, or the cable is being taken down.
@@ -138,13 +164,13 @@ impl AsFd for PortSocket {
     }
 }
 
-fn set_option(
+pub(super) fn set_option<T: Copy>(
     socket: &OwnedFd,
     level: libc::c_int,
     option: libc::c_int,
-    value: libc::c_int,
+    value: T,
 ) -> nix::Result<()> {
-    // SAFETY: the kernel reads as many bytes as the length says from the address of an integer
+    // SAFETY: the kernel reads as many bytes as the length says from the address of a value
     // that lives until the call returns.
     let outcome = unsafe {
         libc::setsockopt(
@@ -179,4 +205,58 @@ fn bind(socket: &OwnedFd, interface_index: libc::c_uint) -> nix::Result<()> {
         )
     };
     Errno::result(outcome).map(drop)
+}
+
+#[cfg(test)]
+mod tests {
+    use nix::poll::{PollFd, PollFlags, poll};
+    use nix::sched::{CloneFlags, unshare};
+
+    use super::*;
+
+    #[test]
+    fn a_burst_is_kept_where_the_buffer_is_small() {
+        let test = || {
+            let name = switch_interface(1);
+            let script = format!("ip link set lo name {name} up");
+            let is_ready = unshare(CloneFlags::CLONE_NEWNET).is_ok()
+                && std::process::Command::new("sh")
+                    .args(["-c", &script])
+                    .status()
+                    .is_ok_and(|it| it.success());
+            if !is_ready {
+                return eprintln!("skipped: this takes root and ip(8)");
+            }
+            // The usual net.core.rmem_max holds about a dozen of these frames.
+            let port = PortSocket::open(1, 212_992, 8).unwrap();
+            let frame = |byte: u8| {
+                [
+                    vec![0; OFFLOAD_HEADER_BYTES + 14],
+                    vec![byte; 30_000 + usize::from(byte)],
+                ]
+                .concat()
+            };
+            let mut buffer = vec![0; 1 << 16];
+            // The second burst wraps around.
+            for burst in [0..100, 100..200] {
+                assert!(burst.clone().all(|byte| port.send(&frame(byte))));
+                for byte in burst {
+                    poll(
+                        &mut [PollFd::new(port.as_fd(), PollFlags::POLLIN)],
+                        10_000u16,
+                    )
+                    .unwrap();
+                    assert!(
+                        port.receive(&mut buffer) == Some(&frame(byte)),
+                        "frame {byte}"
+                    );
+                }
+            }
+            assert_eq!(
+                (port.receive(&mut buffer), port.take_missed()),
+                (None, Ok(0))
+            );
+        };
+        std::thread::spawn(test).join().unwrap();
+    }
 }
