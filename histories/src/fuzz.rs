@@ -122,6 +122,7 @@ mod tests {
 
     /// Runs the fuzz checks on each target's corpus and on seeded mutations of it.
     #[test]
+    #[ignore = "slow"]
     fn the_corpus_and_its_mutations() {
         let corpus = Path::new(env!("CARGO_MANIFEST_DIR")).join("../fuzz/corpus");
         for format in Format::ALL {

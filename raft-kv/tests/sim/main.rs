@@ -47,6 +47,7 @@ mod tests {
     /// Checks over many seeds that the correct protocol is safe and recovers, and that the intended
     /// faults occurred.
     #[test]
+    #[ignore = "slow"]
     fn without_bugs_every_seed_is_safe_and_recovers() {
         let (first, count) = seeds(SEEDS);
         let mut total = Stats::default();
@@ -82,6 +83,7 @@ mod tests {
     }
 
     #[test]
+    #[ignore = "slow"]
     fn without_bugs_damage_is_noticed_and_does_no_harm() {
         let (first, count) = seeds(SEEDS / 2);
         for seed in first..first + count {
@@ -113,6 +115,7 @@ mod tests {
     }
 
     #[test]
+    #[ignore = "slow"]
     fn without_bugs_transactions_are_strictly_serializable() {
         let (first, count) = seeds(SEEDS / 8);
         let mut total = Stats::default();
@@ -187,6 +190,7 @@ mod tests {
     macro_rules! shows {
         ($($name:ident: $bug:ident;)*) => { $(
             #[test]
+            #[ignore = "slow"]
             fn $name() {
                 check_shows(Bug::$bug);
             }

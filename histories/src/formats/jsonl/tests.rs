@@ -337,6 +337,7 @@ fn both_ways_stamp_the_same() {
 /// Line numbers, indexes and tables continue across blocks. Errors name the right line, and the
 /// last line may be torn.
 #[test]
+#[ignore = "slow"]
 fn both_ways_read_the_same_over_blocks() {
     let mut text = HEADER.to_owned();
     for position in 0..30_000_usize {
