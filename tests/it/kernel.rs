@@ -190,3 +190,23 @@ fn under_a_seccomp_filter_the_reason_and_the_fix_are_given() {
         .expect(4)
         .says(&["partition is unavailable"]);
 }
+
+#[test]
+fn a_power_loss_keeps_what_was_prepared() {
+    if !can_run() || !has_disks() {
+        return;
+    }
+    let (_lock, store) = (cluster_lock(), store());
+    let options = beside(store.path(), "", &["fault = 'power-loss'"]);
+    let prepare = "[[prepare]]\ncommand = ['sh', '-c', 'echo installed > {data}/version']";
+    fs::write(
+        store.path().join("system.toml"),
+        include_str!("../../systems/raft-kv.toml").to_owned() + prepare,
+    )
+    .unwrap();
+    run_in(store.path(), &Vec::from_iter(options.split(' ').skip(3))).says(&["heal power-loss"]);
+    assert_eq!(
+        fs::read_to_string(only_run(store.path()).join("nodes/n1/data/version")).unwrap(),
+        "installed\n"
+    );
+}

@@ -119,6 +119,13 @@ impl Files {
         Ok(())
     }
 
+    /// Makes everything durable.
+    pub fn sync_all(&mut self) {
+        self.sync_names();
+        self.unsynced.clear();
+        self.held_bytes = 0;
+    }
+
     /// Returns whether a power failure would lose anything.
     pub fn has_unsynced(&self) -> bool {
         !self.unsynced.is_empty() || self.journal.len() > 0

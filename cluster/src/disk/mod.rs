@@ -8,7 +8,7 @@
 //! * [`damage`]: bit flips.
 //! * [`served`]: a node's disk across restarts and crashes.
 //! * [`adapter`]: the FUSE request handlers.
-//! * [`mount`]: mounting.
+//! * [`mount`]: mounts the disk.
 //!
 //! The disk gives the guarantees of POSIX and no more:
 //!

@@ -169,6 +169,11 @@ impl NodeDisk {
         files.sync_names();
     }
 
+    /// Makes everything written so far durable.
+    pub fn sync_all(&self) {
+        self.shared.lock().files.sync_all();
+    }
+
     /// Creates a mount for the node's next life, to attach in its mount namespace. A thread serves
     /// it for as long as it exists.
     pub fn mount(&self) -> Result<OwnedFd, SystemCall> {

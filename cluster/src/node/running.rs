@@ -176,7 +176,12 @@ impl Node {
 
     /// Runs the `prepare` commands in the node's environment.
     pub fn prepare(&self) -> Result<(), ClusterError> {
-        self.run_steps("prepare", &self.spec.prepare)
+        self.run_steps("prepare", &self.spec.prepare)?;
+        // A real installation reaches the disk long before the first power loss.
+        if let Some(disk) = &self.disk {
+            disk.sync_all();
+        }
+        Ok(())
     }
 
     /// Runs these commands where the node ran, after its last stop.
