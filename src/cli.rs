@@ -3,6 +3,7 @@
 pub mod args;
 pub mod exit;
 
+mod bisect;
 mod bounds;
 mod campaign;
 mod check;
@@ -16,10 +17,13 @@ mod jepsen;
 mod known;
 pub mod maelstrom;
 mod manual;
+mod merge;
 mod replay;
 mod run;
 mod runs;
 mod serve;
+mod shrink;
+mod summary;
 mod systems;
 mod zoo;
 
@@ -74,7 +78,7 @@ pub fn run(args: impl IntoIterator<Item = OsString>) -> End {
     {
         args.remove(1);
     }
-    let cli = match Cli::try_parse_from(args) {
+    let cli = match Cli::try_parse_from(&args) {
         Ok(cli) => cli,
         Err(error) => {
             // clap returns help and version output as errors, but they are not failures.
@@ -86,14 +90,26 @@ pub fn run(args: impl IntoIterator<Item = OsString>) -> End {
             });
         }
     };
+    let options = args
+        .iter()
+        .skip(1)
+        .filter(|it| *it != "-q" && *it != "--quiet")
+        .skip(1);
+    let options: Vec<String> = options
+        .map(|it| it.to_string_lossy().into_owned())
+        .collect();
+    let either = |(Ok(exit) | Err(exit)): Result<Exit, Exit>| exit;
     progress::set_quiet(cli.quiet);
     End::Command(match cli.command {
         Command::Run(args) => run::run(&args),
         Command::Check(args) => check::check(&args),
         Command::Convert(args) => convert::convert(&args),
-        Command::Replay(args) => replay::replay(&args),
+        Command::Replay(args) => either(replay::replay(&args)),
+        Command::Merge(args) => either(merge::merge(&args)),
+        Command::Shrink(args) => either(shrink::shrink(&args)),
+        Command::Bisect(args) => either(bisect::bisect(&args)),
         Command::Runs(args) => runs::runs(&args),
-        Command::Campaign(args) => campaign::campaign(&args),
+        Command::Campaign(args) => either(campaign::campaign(&args, &options)),
         Command::Maelstrom(args) => maelstrom::maelstrom(&args),
         Command::Demo(args) => demo::demo(&args),
         Command::Serve(args) => serve::serve(&args),
@@ -131,6 +147,14 @@ fn pasted_dash(args: &[OsString]) -> Option<String> {
 fn fail(exit: Exit, problem: impl std::fmt::Display) -> Exit {
     say(format_args!("whitewater: {problem}"));
     exit
+}
+
+fn usage(problem: impl std::fmt::Display) -> Exit {
+    fail(Exit::Usage, problem)
+}
+
+fn not_run(problem: impl std::fmt::Display) -> Exit {
+    fail(Exit::NotRun, problem)
 }
 
 /// Writes JUnit XML if requested. A write failure worsens `exit`, so that a CI job does not pass

@@ -18,16 +18,23 @@ pub mod known;
 pub mod online;
 pub mod plan;
 pub mod programs;
+pub mod rate;
 pub mod reports;
 pub mod roles;
+pub mod signature;
 pub mod store;
 pub mod versions;
 pub mod violations;
 pub mod zoo;
 
+mod bisect;
 mod catalog;
+mod load;
 mod log_times;
+mod merge;
 mod serve;
+mod shrink;
+mod trials;
 mod units;
 
 use std::path::Path;

@@ -24,6 +24,7 @@ mod make;
 mod names;
 pub mod of_maelstrom;
 pub(crate) mod scenarios;
+mod short;
 mod validate;
 mod versions;
 
@@ -446,6 +447,13 @@ impl SystemPlan {
     /// Returns whether the nodes run locally, without containers.
     pub fn is_here(&self) -> bool {
         self.hosts.is_empty() && self.docker.is_none()
+    }
+
+    /// Returns the node program, or that of the last version in a run with upgrades.
+    pub(crate) fn newest_binary(&mut self) -> &mut Option<PathBuf> {
+        self.versions
+            .last_mut()
+            .map_or(&mut self.binary, |it| &mut it.binary)
     }
 
     pub(crate) fn log_limit_mib(&self) -> u64 {

@@ -1,12 +1,14 @@
 //! Renders a verdict as text, JSON, JUnit XML or HTML. Each report is a pure function of the run
 //! folder's contents.
 
+pub(crate) mod campaign;
 pub(crate) mod colour;
 pub mod context;
 pub mod html;
 pub mod json;
 pub mod junit;
 pub mod lamport;
+mod markdown;
 pub mod messages;
 pub mod operations;
 pub mod progress;

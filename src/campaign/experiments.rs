@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use faults::{Kind, Profile, Scenario, Schedule, Timing};
 
 use super::decks::Decks;
-use super::{measure, settings};
+use super::{GAPS, RunSummary, measure, settings};
 use crate::Outcome;
 use crate::cli::args::PlanArgs;
 use crate::plan::{self, DiskKind, Plan, PlanError, ScenarioPlan, scenarios};
@@ -36,8 +36,10 @@ pub struct Experiments {
     sizes: Vec<usize>,
     decks: Decks,
     runs: u64,
-    /// The play count of each scenario. Empty if the campaign has no scenarios.
-    played: BTreeMap<Scenario, u64>,
+    /// How often each scenario was drawn, in any shard. Empty if the campaign has no scenarios.
+    drawn: BTreeMap<Scenario, u64>,
+    played: BTreeSet<Scenario>,
+    measurings: u64,
     /// The kinds of faults that have taken effect.
     exercised: BTreeSet<Kind>,
     /// The election timeout and the start-up time, in milliseconds.
@@ -101,7 +103,9 @@ impl Experiments {
             run_time_ms,
             sizes,
             runs: 0,
-            played: wanted.into_iter().map(|scenario| (scenario, 0)).collect(),
+            played: BTreeSet::new(),
+            measurings: 0,
+            drawn: wanted.into_iter().map(|scenario| (scenario, 0)).collect(),
             exercised: BTreeSet::new(),
             measured: None,
             is_measuring: false,
@@ -117,9 +121,9 @@ impl Experiments {
                 .any(|nodes| it.fits(&self.base.faults.kinds, *nodes))
         };
         let unplayed = self
-            .played
+            .drawn
             .iter()
-            .filter(|(it, count)| **count == 0 && fits(**it));
+            .filter(|(it, _)| !self.played.contains(it) && fits(**it));
         let unplayed: Vec<&str> = unplayed.map(|(it, _)| it.name()).collect();
         let idle = self
             .base
@@ -128,11 +132,10 @@ impl Experiments {
             .keys()
             .filter(|kind| !self.exercised.contains(kind));
         let idle: Vec<&str> = idle.map(|kind| kind.name()).collect();
-        let gaps = [
-            ("scenarios not played", unplayed),
-            ("faults not exercised", idle),
-        ];
-        let gaps = gaps.iter().filter(|(_, names)| !names.is_empty());
+        let gaps = GAPS
+            .iter()
+            .zip([unplayed, idle])
+            .filter(|(_, names)| !names.is_empty());
         let gaps = gaps.map(|(what, names)| format!("{what}: {}", names.join(", ")));
         self.remarks.iter().cloned().chain(gaps).collect()
     }
@@ -144,13 +147,14 @@ impl Experiments {
             seed,
             ..self.base.clone()
         };
-        self.is_measuring = !self.played.is_empty() && self.timing(&plan)?.is_none();
-        if self.is_measuring && (self.runs > MEASURINGS_MAX || !measure::prepare(&mut plan)) {
+        self.is_measuring = !self.drawn.is_empty() && self.timing(&plan)?.is_none();
+        if self.is_measuring && (self.measurings >= MEASURINGS_MAX || !measure::prepare(&mut plan))
+        {
             self.remarks.push(
                 "no scenarios: no failover was seen, so the election timeout is not known (hint: --election-timeout)"
                     .to_owned(),
             );
-            self.played.clear();
+            self.drawn.clear();
             self.is_measuring = false;
         }
         if !self.is_measuring {
@@ -158,26 +162,38 @@ impl Experiments {
         }
         plan.validate()?;
         plan::draw(&mut plan)?;
+        for scene in plan.scenes() {
+            self.drawn
+                .entry(scene.scenario)
+                .and_modify(|count| *count += 1);
+        }
         self.drop_unused_disks(&mut plan);
         plan.validate()?;
         Ok(plan)
     }
 
-    /// Records the outcome of a run. `start_ms` is its cluster's start-up time.
-    pub(super) fn learn(&mut self, outcome: &Outcome, start_ms: u64) {
-        let lacks = |kind: &Kind| outcome.unavailable.iter().any(|it| it.kind == kind.name());
+    /// Records what a run exercised, and what the machine refused.
+    pub(super) fn learn(&mut self, run: &RunSummary) {
+        let lacks = |kind: &Kind| run.unavailable.iter().any(|it| it.kind == kind.name());
         self.base.faults.kinds.retain(|kind, _| !lacks(kind));
-        let Some((history, judged)) = &outcome.judged else {
+        self.exercised.extend(
+            run.exercised
+                .iter()
+                .filter_map(|it| it.parse::<Kind>().ok()),
+        );
+        self.played.extend(&run.scenarios);
+    }
+
+    /// Takes the timing from a measuring run. `start_ms` is its cluster's start-up time.
+    pub(super) fn measure(&mut self, outcome: &Outcome, start_ms: u64) {
+        if !self.is_measuring || self.measured.is_some() {
             return;
-        };
-        let exercised = judged.coverage.iter().filter(|kind| kind.is_exercised());
-        self.exercised
-            .extend(exercised.filter_map(|it| it.kind.parse::<Kind>().ok()));
-        for scenario in super::summary::scenarios_begun(outcome) {
-            self.played.entry(scenario).and_modify(|count| *count += 1);
         }
-        if self.is_measuring
-            && let Some(election_ms) = measure::election_ms(history)
+        self.measurings += 1;
+        if let Some(election_ms) = outcome
+            .judged
+            .as_ref()
+            .and_then(|(history, _)| measure::election_ms(history))
         {
             let start_ms = start_ms.next_multiple_of(500);
             self.measured = Some((election_ms, start_ms));
@@ -239,7 +255,7 @@ impl Experiments {
     fn due_scenarios(&mut self, plan: &Plan) -> BTreeSet<Scenario> {
         let mut turns = Vec::new();
         for scenario in plan.fitting_scenarios() {
-            if let Some(count) = self.played.get(&scenario) {
+            if let Some(count) = self.drawn.get(&scenario) {
                 let turn = count * 1_000 + 100 + self.decks.stream.below(200);
                 turns.push((turn / weight(scenario, plan), scenario));
             }
@@ -274,7 +290,7 @@ impl Experiments {
         let all = self.optional_kinds(plan);
         let mut cards = all.clone();
         // Unconstrained bit flips corrupt a majority, which no system survives.
-        if self.played.contains_key(&Scenario::DamagedLog) && cards.len() > 1 {
+        if self.drawn.contains_key(&Scenario::DamagedLog) && cards.len() > 1 {
             cards.retain(|kind| *kind != Kind::BitFlip);
         }
         let most = cards.len().min(TIMED_KINDS_MAX);

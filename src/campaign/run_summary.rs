@@ -1,24 +1,30 @@
-//! Campaign summaries as text, JSON and JUnit XML.
+//! One run of a campaign, in brief.
 
 use std::collections::BTreeSet;
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 
 use checkers::Verdict;
 use faults::Scenario;
-use serde::Serialize;
+use serde::{Deserialize, Deserializer, Serialize};
 
-use super::{Campaign, RUNS_UNLIMITED, settings};
+use super::settings;
+use crate::Outcome;
 use crate::cli::exit::Exit;
 use crate::controller::notice::UnavailableFault;
 use crate::judge::lacking_kinds;
 use crate::plan::Plan;
-use crate::reports::terminal::one_line;
 use crate::reports::text::not_tried;
-use crate::{Outcome, reports, store};
+use crate::signature::Signature;
 
 /// The result of one run.
-#[derive(Debug, Serialize)]
+#[derive(Debug, Clone, Serialize, Deserialize)]
 pub struct RunSummary {
+    /// The run's place in the campaign over all shards, from 1.
+    #[serde(default)]
+    pub number: u64,
+    /// The name of its cell.
+    #[serde(default)]
+    pub cell: String,
     /// The run's seed.
     pub seed: u64,
     /// The system.
@@ -26,18 +32,33 @@ pub struct RunSummary {
     /// The workload.
     pub workload: String,
     /// The cluster size, load and system options, formatted as options of `run`.
+    #[serde(default)]
     pub settings: String,
     /// The scenarios that started, in order.
+    #[serde(default)]
     pub scenarios: Vec<Scenario>,
     /// The verdict.
+    #[serde(deserialize_with = "verdict")]
     pub verdict: Verdict,
+    /// The pattern and cause of an invalid run.
+    pub signature: Option<Signature>,
+    /// How busy the machine's processors were during the run.
+    pub load_percent: Option<u64>,
+    /// Whether the run was stopped on request without a violation. A resumed campaign repeats it.
+    #[serde(default)]
+    pub interrupted: bool,
+    /// The fault kinds that took effect.
+    #[serde(default)]
+    pub exercised: Vec<String>,
     /// The reason for the verdict.
     pub reason: Option<String>,
     /// Why the run stopped early, if so.
     pub failure: Option<String>,
     /// The kinds of faults that this machine does not allow.
+    #[serde(default)]
     pub unavailable: Vec<UnavailableFault>,
     /// The unexercised fault kinds, if they are the only obstacle to a valid verdict.
+    #[serde(default)]
     pub lacking: Vec<String>,
     /// How many operations were recorded.
     pub operations: u64,
@@ -56,31 +77,18 @@ pub struct RunSummary {
     pub is_refused: bool,
 }
 
-/// The result of a campaign.
-#[derive(Debug, Serialize)]
-pub struct Summary {
-    /// The worst verdict; `unknown` when there was no run.
-    pub verdict: Verdict,
-    /// The reason of the first run with that verdict, or why no run started.
-    pub reason: Option<String>,
-    /// How many operations were recorded in all runs.
-    pub operations: u64,
-    /// How long the campaign took, in milliseconds.
-    pub elapsed_ms: u64,
-    /// How many runs were asked for.
-    pub runs_asked: u64,
-    /// Notes on measured timings and on untried scenarios and faults.
-    pub remarks: Vec<String>,
-    /// The result of each run.
-    pub runs: Vec<RunSummary>,
-    /// The command's exit code.
-    pub exit: Exit,
+pub(super) fn verdict<'de, D: Deserializer<'de>>(from: D) -> Result<Verdict, D::Error> {
+    let name = String::deserialize(from)?;
+    let found = [Verdict::Valid, Verdict::Unknown, Verdict::Invalid]
+        .into_iter()
+        .find(|it| it.as_str() == name);
+    found.ok_or_else(|| serde::de::Error::custom(format!("{name:?} is no verdict")))
 }
 
 impl RunSummary {
     /// Verdict and reason in one line.
     pub fn message(&self) -> String {
-        if self.verdict == Verdict::Unknown && !self.lacking.is_empty() {
+        if self.verdict == Verdict::Unknown && !self.cell.is_empty() && !self.lacking.is_empty() {
             let kinds = self.lacking.join(", ");
             return format!("valid if another run shows an effect of {kinds}: this one does not");
         }
@@ -91,9 +99,10 @@ impl RunSummary {
     }
 
     /// Marks the run valid if it only lacks fault kinds that other runs exercised. Coverage counts
-    /// across the whole campaign.
+    /// across a whole cell.
     pub(super) fn excuse(&mut self, exercised: &BTreeSet<String>) -> bool {
-        let is_excused = self.failure.is_none()
+        let is_excused = self.verdict == Verdict::Unknown
+            && self.failure.is_none()
             && !self.lacking.is_empty()
             && self.lacking.iter().all(|kind| exercised.contains(kind));
         if is_excused {
@@ -107,41 +116,51 @@ impl RunSummary {
 
     /// Marks the run valid if it exercised some fault and lacks only optional kinds. The summary
     /// lists the kinds that no run exercised.
-    pub(super) fn excuse_optional(&mut self, outcome: &Outcome) {
-        let faults = &outcome.plan.faults;
-        let mut coverage = outcome
-            .judged
-            .iter()
-            .flat_map(|(_, judged)| &judged.coverage);
+    pub(super) fn excuse_optional(&mut self, plan: &Plan) {
+        let faults = &plan.faults;
         let optional = faults
             .kinds
             .keys()
             .filter(|kind| !faults.required && !faults.must_have.contains(kind));
-        let is_excused = coverage.any(|kind| kind.is_exercised())
-            && self.excuse(&optional.map(ToString::to_string).collect());
+        let is_excused =
+            !self.exercised.is_empty() && self.excuse(&optional.map(ToString::to_string).collect());
         if is_excused {
             self.reason = Some(format!("no effect of {} here", self.lacking.join(", ")));
         }
     }
 
-    fn exit(&self) -> Exit {
+    /// Returns why the run stopped early, or else the reason for its verdict.
+    pub(crate) fn why(&self) -> &str {
+        self.failure
+            .as_ref()
+            .or(self.reason.as_ref())
+            .map_or("", String::as_str)
+    }
+
+    pub(crate) fn exit(&self) -> Exit {
         match (self.verdict, &self.failure) {
             (Verdict::Unknown, Some(_)) => Exit::NotRun,
             (verdict, _) => verdict.into(),
         }
     }
 
-    /// Creates the summary of a run that failed to start.
-    pub(super) fn not_begun(plan: &Plan, seed: u64, why: String) -> Self {
+    /// Creates the summary of a run that has not begun.
+    pub(crate) fn of_plan(plan: &Plan) -> Self {
         RunSummary {
-            seed,
+            number: 0,
+            cell: String::new(),
+            seed: plan.seed,
+            signature: None,
+            load_percent: None,
+            interrupted: false,
+            exercised: Vec::new(),
             system: plan.system.name.clone(),
             workload: plan.workload.name.clone(),
             settings: String::new(),
             scenarios: Vec::new(),
             verdict: Verdict::Unknown,
             reason: None,
-            failure: Some(why),
+            failure: None,
             unavailable: Vec::new(),
             lacking: Vec::new(),
             operations: 0,
@@ -153,14 +172,21 @@ impl RunSummary {
         }
     }
 
-    pub(super) fn new(outcome: &Outcome, elapsed_ms: u64) -> Self {
+    pub(crate) fn new(outcome: &Outcome, elapsed_ms: u64) -> Self {
         let judged = outcome.judged.as_ref();
         let is_valid = outcome.verdict() == Verdict::Valid;
         let text = if is_valid { None } else { outcome.text() };
         RunSummary {
-            seed: outcome.plan.seed,
-            system: outcome.plan.system.name.clone(),
-            workload: outcome.plan.workload.name.clone(),
+            signature: Signature::of_run(outcome),
+            interrupted: outcome.stopped
+                && !outcome.online.stopped
+                && outcome.verdict() != Verdict::Invalid,
+            exercised: judged
+                .iter()
+                .flat_map(|(_, judged)| &judged.coverage)
+                .filter(|it| it.is_exercised())
+                .map(|it| it.kind.clone())
+                .collect(),
             settings: settings::as_options(&outcome.plan),
             scenarios: scenarios_begun(outcome),
             counterexample_operations: judged
@@ -174,14 +200,14 @@ impl RunSummary {
                 .map_or_else(Vec::new, |(history, judged)| lacking_kinds(history, judged)),
             operations: judged.map_or(0, |(_, judged)| judged.report.operations),
             elapsed_ms,
-            folder: None,
             text,
+            ..RunSummary::of_plan(&outcome.plan)
         }
     }
 }
 
 /// Returns the scenarios that started during a run.
-pub(super) fn scenarios_begun(outcome: &Outcome) -> Vec<Scenario> {
+fn scenarios_begun(outcome: &Outcome) -> Vec<Scenario> {
     let faults = outcome
         .judged
         .iter()
@@ -198,127 +224,6 @@ pub(super) fn scenarios_begun(outcome: &Outcome) -> Vec<Scenario> {
     begun.map(|scene| scene.scenario).collect()
 }
 
-impl Summary {
-    /// Creates a summary with no runs.
-    pub(super) fn new(campaign: &Campaign<'_>) -> Self {
-        let time_ms = campaign.time_ms;
-        Summary {
-            verdict: Verdict::Unknown,
-            reason: Some(format!(
-                "no run was made: none fits into {time_ms} ms (hint: --run-time, --time)"
-            )),
-            operations: 0,
-            elapsed_ms: 0,
-            runs_asked: campaign.runs_max,
-            remarks: Vec::new(),
-            runs: Vec::new(),
-            exit: Exit::NotRun,
-        }
-    }
-
-    /// Adds a run. Newly exercised fault kinds may make earlier runs valid.
-    pub(super) fn add(&mut self, run: RunSummary, exercised: &BTreeSet<String>, elapsed_ms: u64) {
-        self.operations += run.operations;
-        self.elapsed_ms = elapsed_ms;
-        self.runs.push(run);
-        for run in &mut self.runs {
-            run.excuse(exercised);
-        }
-        self.exit = self
-            .runs
-            .iter()
-            .map(RunSummary::exit)
-            .fold(Exit::Valid, Exit::worse);
-        if let Some(worst) = self.runs.iter().rev().max_by_key(|run| run.verdict) {
-            self.verdict = worst.verdict;
-            self.reason = worst.failure.clone().or_else(|| worst.reason.clone());
-        }
-    }
-}
-
-/// Renders the summary as text.
-pub fn render(summary: &Summary) -> String {
-    let mut text = String::new();
-    let lost: BTreeSet<String> = summary
-        .runs
-        .iter()
-        .filter_map(|run| not_tried(&run.unavailable))
-        .collect();
-    text.extend(lost.iter().map(|lost| format!("\n{lost}\n")));
-    text.push_str("\nseed        verdict   operations  seconds  what\n");
-    for run in &summary.runs {
-        let what = run
-            .failure
-            .as_ref()
-            .or(run.reason.as_ref())
-            .map_or_else(String::new, |what| one_line(what));
-        text.push_str(&format!(
-            "{:<11} {:<9} {:>10}  {:>7.1}  {what}\n",
-            run.seed,
-            run.verdict.as_str(),
-            run.operations,
-            run.elapsed_ms as f64 / 1e3
-        ));
-        if let (Some(folder), false) = (&run.folder, run.verdict == Verdict::Valid) {
-            text.push_str(&format!("{:<43}with:  {}\n", "", run.settings));
-            if !run.scenarios.is_empty() {
-                let names: Vec<&str> = run.scenarios.iter().map(|it| it.name()).collect();
-                text.push_str(&format!("{:<43}after: {}\n", "", names.join(", ")));
-            }
-            text.push_str(&format!(
-                "{:<43}again: whitewater replay {}\n",
-                "",
-                folder.display()
-            ));
-        }
-    }
-    let count = |verdict| {
-        summary
-            .runs
-            .iter()
-            .filter(|run| run.verdict == verdict)
-            .count()
-    };
-    text.push_str(&format!(
-        "\n{}{} runs made in {:.0} s: {} valid, {} unknown, {} invalid; {} operations\n",
-        summary.runs.len(),
-        match summary.runs_asked {
-            RUNS_UNLIMITED.. => String::new(),
-            asked => format!(" of {asked}"),
-        },
-        summary.elapsed_ms as f64 / 1e3,
-        count(Verdict::Valid),
-        count(Verdict::Unknown),
-        count(Verdict::Invalid),
-        summary.operations
-    ));
-    text.extend(summary.remarks.iter().map(|remark| format!("{remark}\n")));
-    if let (true, Some(reason)) = (summary.runs.is_empty(), &summary.reason) {
-        text.push_str(&format!("{reason}\n"));
-    }
-    text
-}
-
-/// Writes `campaign.json`, `summary.txt` and the JUnit XML. Returns any error messages.
-pub fn write(summary: &Summary, folder: &Path, junit: &Path) -> Vec<String> {
-    let mut complaints = Vec::new();
-    for (name, text) in [
-        ("campaign.json", reports::json::to_text(summary)),
-        ("summary.txt", render(summary)),
-    ] {
-        complaints.extend(
-            store::replace(folder, name, text.as_bytes())
-                .err()
-                .map(|error| error.to_string()),
-        );
-    }
-    let xml = reports::junit::render(&summary.runs).map_err(std::io::Error::other);
-    if let Err(error) = xml.and_then(|xml| std::fs::write(junit, xml)) {
-        complaints.push(format!("failed to write {}: {error}", junit.display()));
-    }
-    complaints
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -332,9 +237,8 @@ mod tests {
             (&[], Verdict::Unknown),
         ] {
             let mut run = RunSummary {
-                failure: None,
                 lacking: lacking.iter().map(|&kind| kind.to_owned()).collect(),
-                ..RunSummary::not_begun(&Plan::default(), 1, String::new())
+                ..RunSummary::of_plan(&Plan::default())
             };
             assert_eq!(run.excuse(&exercised), expected == Verdict::Valid);
             assert_eq!(run.verdict, expected, "{lacking:?}");

@@ -1,5 +1,6 @@
 //! The raw command-line options. `crate::plan` interprets them and fills in defaults.
 
+mod nights;
 mod searches;
 mod transactions;
 
@@ -10,6 +11,9 @@ use clap::{Args, Parser, Subcommand, ValueEnum};
 pub use super::runs::RunFilter;
 use crate::plan::{DiskKind, HistoryFormat, NetworkBackend};
 use crate::store::DEFAULT_STORE;
+pub use nights::{
+    BisectArgs, Engine, JobsArgs, MergeArgs, RetentionArgs, ShrinkArgs, SpreadArgs, SummaryArgs,
+};
 pub use searches::{CampaignArgs, MixArgs, ScenarioArgs, ZooArgs};
 pub use transactions::TransactionArgs;
 
@@ -32,6 +36,7 @@ not be made.";
 
 /// The commands.
 #[derive(Debug, Subcommand)]
+#[allow(clippy::large_enum_variant, reason = "there is one value per process")]
 pub enum Command {
     /// Start a cluster, run a workload under faults, and check the history
     Run(RunArgs),
@@ -45,6 +50,12 @@ pub enum Command {
     Runs(RunsArgs),
     /// Search for bugs within a time budget, varying faults and settings, e.g. in a nightly job
     Campaign(CampaignArgs),
+    /// Join the shards of a campaign, and group their failures into new and known ones
+    Merge(MergeArgs),
+    /// Find a smaller plan that fails as an invalid run did
+    Shrink(ShrinkArgs),
+    /// Find the first commit or binary at which a plan fails
+    Bisect(BisectArgs),
     /// Run Maelstrom node programs, which exchange JSON messages on standard input and output
     Maelstrom(Box<super::maelstrom::MaelstromArgs>),
     /// Run the example nodes for Maelstrom's workloads; needs python3
@@ -406,9 +417,15 @@ pub enum FailedCasArg {
 /// `replay`.
 #[derive(Debug, Clone, Args)]
 pub struct ReplayArgs {
-    /// The folder of the run to replay
+    /// The folder of the run to replay, or a plan file
     #[arg(value_name = "RUN-FOLDER")]
     pub run: PathBuf,
+    /// Replay this many times and say how often it fails; keeps the runs that are not valid
+    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u64).range(1..))]
+    pub times: Option<u64>,
+    /// How many of these go side by side.
+    #[command(flatten)]
+    pub jobs: JobsArgs,
     /// Where the new run is kept.
     #[command(flatten)]
     pub store: StoreArgs,

@@ -1,92 +1,190 @@
 //! `whitewater campaign`: a series of runs within a time budget.
 
+use std::collections::BTreeSet;
+
 use super::args::CampaignArgs;
 use super::exit::Exit;
 use super::run::{fresh_seed, listen};
-use super::{fail, print};
-use crate::campaign::{self, Campaign, Course, Experiments, RUNS_UNLIMITED};
+use super::{not_run, print, summary, usage};
+use crate::campaign::file::{self, Request};
+use crate::campaign::folders::{Folder, Retention};
+use crate::campaign::{Cell, Progress, RUNS_UNLIMITED, Rules, Runner, Shard, Summary, jobs};
 use crate::plan;
-use crate::reports::json;
+use crate::reports::campaign::{save, write};
 use crate::reports::progress::{Display, inform, say};
-use crate::store;
+use crate::units::amount;
 
-/// Runs the campaign, reports each run and writes the summary.
-pub fn campaign(args: &CampaignArgs) -> Exit {
-    let planned = Experiments::or_fixed(&args.plan, args.run_time, fresh_seed(), args.fixed);
-    let (plan, experiments) = match planned {
-        Ok(planned) => planned,
-        Err(error) => return fail(Exit::Usage, error),
-    };
-    if args.runs == 0 {
-        return fail(Exit::Usage, "--runs is 0, expected at least 1");
+/// Runs the campaign, reports each run and writes the summary. `typed` holds the options as words.
+pub fn campaign(args: &CampaignArgs, typed: &[String]) -> Result<Exit, Exit> {
+    // The campaign that --fresh began is resumed without it.
+    let (is_fresh, typed) = (
+        args.fresh,
+        Vec::from_iter(typed.iter().filter(|it| *it != "--fresh").cloned()),
+    );
+    let requests = file::requests(args, &typed).map_err(usage)?;
+    let args = &requests[0].args;
+    let mut cells = plan_cells(&requests, fresh_seed())?;
+    if let Some(engine) = args.spread.emit {
+        print(&jobs::emit(engine, args, &typed).map_err(usage)?);
+        return Ok(Exit::Valid);
     }
-    let interrupt = match listen() {
-        Ok(interrupt) => interrupt,
-        Err(exit) => return exit,
-    };
-    let folder = match store::create_unique(&args.store.store, &format!("campaign-{}", plan.seed)) {
-        Ok(folder) => folder,
-        Err(error) => return fail(Exit::NotRun, error),
-    };
+    let (store, wanted) = (&args.store.store, begin(args, &cells)?);
+    let interrupt = listen()?;
+    let (folder, summary) =
+        match Folder::resume(store, &wanted).filter(|_| !is_fresh && !args.fresh) {
+            Some((folder, earlier)) => {
+                say(format_args!(
+                    "resuming {} after {} (--fresh starts anew)",
+                    folder.path.display(),
+                    amount(earlier.runs.len() as u64, "run")
+                ));
+                cells = plan_cells(&requests, earlier.seed)?;
+                (folder, earlier)
+            }
+            None => (Folder::create(store, wanted.seed).map_err(not_run)?, wanted),
+        };
     let junit = args
         .junit
         .clone()
-        .unwrap_or_else(|| folder.join("junit.xml"));
-    inform(format_args!(
-        "campaign with seed {}: {} in {:.0} s",
-        plan.seed,
-        match args.runs {
-            RUNS_UNLIMITED.. => "as many runs as fit".to_owned(),
-            runs => format!("at most {runs} runs"),
-        },
-        args.total_time as f64 / 1e3
-    ));
-    let (summary, _) = campaign::run_course(
-        &Campaign {
-            plan: &plan,
-            runs_max: args.runs,
-            time_ms: args.total_time,
-            folder: &folder,
-            keep_all: args.keep_all,
-        },
-        Course {
-            experiments,
-            fail_fast: args.fail_fast,
-        },
-        &interrupt,
-        &mut show(),
-        &mut |so_far| {
-            // Save after each run, so that a kill loses only the current one. Skip this for a pipe,
-            // which can take only one document.
-            if !junit.symlink_metadata().is_ok_and(|file| !file.is_file()) {
-                campaign::write(so_far, &folder, &junit);
-            }
-            if let Some(run) = so_far.runs.last() {
-                inform(format_args!("seed {}: {}", run.seed, run.message()));
-            }
-        },
-    );
-    let complaints = campaign::write(&summary, &folder, &junit);
-    match args.output.json {
-        true => print(&format!("{}\n", json::to_text(&summary))),
-        false => {
-            print(&campaign::render(&summary));
-            print(&format!(
-                "evidence: {}\njunit:    {}\n",
-                folder.display(),
-                junit.display()
-            ));
+        .unwrap_or_else(|| folder.path.join("junit.xml"));
+    let summary = run(args, cells, summary, &folder, &junit, &interrupt);
+    Ok(summary::publish(
+        &summary,
+        &folder.path,
+        &junit,
+        &args.results,
+        &args.output,
+    ))
+}
+
+fn plan_cells(requests: &[Request], seed: u64) -> Result<Vec<Cell>, Exit> {
+    let mut cells: Vec<Cell> = requests
+        .iter()
+        .map(|it| it.cell(seed))
+        .collect::<Result<_, _>>()
+        .map_err(usage)?;
+    let mut names = BTreeSet::new();
+    for (number, cell) in (1..).zip(&mut cells) {
+        // E.g. two definition files that give their systems one name.
+        if !names.insert(cell.summary.name.clone()) {
+            cell.summary.name += &format!(" #{number}");
         }
     }
-    for complaint in &complaints {
-        say(format_args!("whitewater: {complaint}"));
+    Ok(cells)
+}
+
+/// Returns the summary of the campaign before its first run.
+fn begin(args: &CampaignArgs, cells: &[Cell]) -> Result<Summary, Exit> {
+    let mut summary = Summary::new(
+        cells[0].plan.seed,
+        args.runs,
+        cells.iter().map(|it| it.summary.clone()).collect(),
+    );
+    summary.shard = shard(args).map_err(usage)?.filter(|it| it.count > 1);
+    summary.jobs =
+        crate::load::jobs(args.jobs.jobs, cells.iter().map(|it| &it.plan)).map_err(usage)?;
+    match summary.shard {
+        _ if args.runs == 0 => return Err(usage("--runs is 0, expected at least 1")),
+        Some(shard) if args.runs < shard.count => {
+            return Err(usage(format!(
+                "--runs is {} for all shards together, expected at least {}",
+                args.runs, shard.count
+            )));
+        }
+        _ => summary::judge(&mut summary, &args.results)?,
     }
-    // A nightly job must not pass without its report.
-    if complaints.is_empty() {
-        summary.exit
-    } else {
-        summary.exit.worse(Exit::NotRun)
+    Ok(summary)
+}
+
+fn shard(args: &CampaignArgs) -> Result<Option<Shard>, String> {
+    if args.spread.shard.is_some() {
+        return Ok(args.spread.shard);
     }
+    let variable = |name: &str| std::env::var(name).ok().filter(|it| !it.is_empty());
+    let found = Shard::from_variables(args.spread.shards, variable);
+    if args.file.is_some() || args.spread.shards.is_some() || variable("WHITEWATER_SHARD").is_some()
+    {
+        return found;
+    }
+    // The jobs of a matrix may each run a campaign of their own, which must not lose runs.
+    if let Ok(Some(shard)) = found {
+        inform(format_args!(
+            "job {shard} of an array makes all runs (hint: --shards {} divides them)",
+            shard.count
+        ));
+    }
+    Ok(None)
+}
+
+fn run(
+    args: &CampaignArgs,
+    cells: Vec<Cell>,
+    mut summary: Summary,
+    folder: &Folder,
+    junit: &std::path::Path,
+    interrupt: &crate::interrupt::Interrupt,
+) -> Summary {
+    let runs = match args.runs {
+        RUNS_UNLIMITED.. => "as many runs as fit".to_owned(),
+        runs => format!("at most {runs} runs"),
+    };
+    let shard = summary
+        .shard
+        .map(|it| format!(", shard {it}"))
+        .unwrap_or_default();
+    inform(format_args!(
+        "campaign with seed {}{shard}: {runs} in {:.0} s, {} at a time",
+        summary.seed,
+        args.total_time as f64 / 1e3,
+        summary.jobs
+    ));
+    let retention = Retention {
+        age: args.retention.keep,
+        bytes: args.retention.keep_size,
+    };
+    let prune = |summary: &mut Summary| {
+        retention
+            .apply(&args.store.store, summary)
+            .iter()
+            .for_each(say)
+    };
+    // Saved after each run, so that a kill loses only the runs under way. A pipe takes one document.
+    let checkpoint =
+        |summary: &Summary| match junit.symlink_metadata().is_ok_and(|it| !it.is_file()) {
+            true => drop(save(summary, &folder.path)),
+            false => drop(write(summary, &folder.path, junit)),
+        };
+    prune(&mut summary);
+    checkpoint(&summary);
+    let rules = Rules {
+        time_ms: args.total_time,
+        fail_fast: args.fail_fast,
+        keep_all: args.keep_all,
+        replays: args.replays,
+    };
+    let (mut show, is_alone) = (show(), summary.jobs == 1);
+    let tell = &mut |progress: Progress<'_>| match progress {
+        Progress::Notice(plan, notice) if is_alone => show(plan, notice),
+        Progress::Notice(..) => {}
+        Progress::Replayed(summary) => checkpoint(summary),
+        Progress::Ran(summary) => {
+            if summary.runs.last().is_some_and(|run| run.folder.is_some()) {
+                prune(summary);
+            }
+            checkpoint(summary);
+            if let Some(run) = summary.runs.last() {
+                let cell = if summary.cells.len() > 1 {
+                    format!("{}, ", run.cell)
+                } else {
+                    String::new()
+                };
+                inform(format_args!("{cell}seed {}: {}", run.seed, run.message()));
+            }
+        }
+    };
+    Runner::new(cells, rules, &folder.path, summary)
+        .run(interrupt, tell)
+        .0
 }
 
 /// Shows each run on a terminal as `run` does; elsewhere the line at each run's end is enough.

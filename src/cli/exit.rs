@@ -5,7 +5,7 @@ use std::process::ExitCode;
 use checkers::Verdict;
 
 /// The result of a command. The exit codes are part of the interface and never change.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, serde::Serialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Exit {
     /// Everything that was checked holds.

@@ -1,14 +1,101 @@
 //! `whitewater replay`: runs a stored plan again without regenerating any of it.
 
+use std::collections::BTreeMap;
+use std::path::Path;
+
+use checkers::Verdict;
+
 use super::args::ReplayArgs;
 use super::exit::Exit;
-use super::{fail, run};
+use super::{not_run, print, print_verdict, run, usage};
+use crate::campaign::RunSummary;
+use crate::plan::Plan;
+use crate::rate::Rate;
+use crate::reports::progress::inform;
+use crate::reports::{json, terminal::one_line};
 use crate::store::RunFolder;
+use crate::trials::Trials;
 
-/// Replays the run in a new folder.
-pub fn replay(args: &ReplayArgs) -> Exit {
-    match RunFolder::open(&args.run).and_then(|folder| folder.plan()) {
-        Ok(plan) => run::make_each([Ok(plan)], &args.store.store, &args.output),
-        Err(error) => fail(Exit::Usage, error),
+/// Replays the run in a new folder, once or `--times` times.
+pub fn replay(args: &ReplayArgs) -> Result<Exit, Exit> {
+    let plan = stored_plan(&args.run)?;
+    let Some(times) = args.times else {
+        return Ok(run::make_each([Ok(plan)], &args.store.store, &args.output));
+    };
+    let jobs = crate::load::jobs(args.jobs.jobs, [&plan]).map_err(usage)?;
+    let trials = Trials {
+        store: &args.store.store,
+        jobs,
+        interrupt: &run::listen()?,
+        keeps_evidence: true,
+    };
+    let (mut runs, mut exit) = (Vec::new(), Exit::Valid);
+    while (runs.len() as u64) < times && !trials.interrupt.asked() && exit == Exit::Valid {
+        match trials.batch(&plan, times - runs.len() as u64) {
+            Ok(made) => {
+                for run in made {
+                    inform(format_args!(
+                        "{}/{times}: {}",
+                        runs.len() + 1,
+                        run.message()
+                    ));
+                    runs.push(run);
+                }
+            }
+            Err(error) => exit = not_run(error),
+        }
     }
+    tell(&runs, args);
+    Ok(runs
+        .iter()
+        .map(RunSummary::exit)
+        .reduce(Exit::worse)
+        .unwrap_or(Exit::Undecided)
+        .worse(exit))
+}
+
+/// Reads a plan file, or the plan of a run folder.
+pub fn stored_plan(path: &Path) -> Result<Plan, Exit> {
+    match path.is_file() {
+        true => Plan::read(path).map_err(usage),
+        false => RunFolder::open(path)
+            .and_then(|folder| folder.plan())
+            .map_err(usage),
+    }
+}
+
+fn tell(runs: &[RunSummary], args: &ReplayArgs) {
+    let mut rate = Rate::default();
+    // A run that could not be made says nothing about the rate.
+    runs.iter()
+        .filter(|run| run.exit() != Exit::NotRun)
+        .for_each(|run| rate.add(run.verdict == Verdict::Invalid));
+    if args.output.json {
+        return print(
+            &(json::to_text(
+                &serde_json::json!({ "rate": rate, "interval": rate.interval(), "runs": runs }),
+            ) + "\n"),
+        );
+    }
+    let mut groups: BTreeMap<String, Vec<&RunSummary>> = BTreeMap::new();
+    for run in runs.iter().filter(|run| run.verdict != Verdict::Valid) {
+        groups
+            .entry(
+                run.signature
+                    .as_ref()
+                    .map_or_else(|| format!("undecided: {}", run.why()), ToString::to_string),
+            )
+            .or_default()
+            .push(run);
+    }
+    let mut text = format!("invalid {}\n", rate.with_interval());
+    for (what, runs) in groups {
+        text += &format!(
+            "{:>4}  {}  {}\n",
+            runs.len(),
+            one_line(&what),
+            runs[0].folder.clone().unwrap_or_default().display()
+        );
+    }
+    print_verdict(&text);
 }

@@ -4,7 +4,7 @@ use checkers::Verdict;
 use raft_kv::Bug;
 
 use super::{Row, Status, Zoo};
-use crate::campaign::{self, Campaign, CampaignError, Course, Experiments, Summary};
+use crate::campaign::{CampaignError, Cell, Experiments, Rules, Runner, Summary};
 use crate::interrupt::Interrupt;
 use crate::plan::{self, PlanError};
 use crate::store::StoreError;
@@ -41,19 +41,15 @@ fn campaign_for(
     args.bugs
         .extend((!zoo.correct).then(|| bug.name().to_owned()));
     let (plan, experiments) = Experiments::or_fixed(&args, None, seed, is_fixed)?;
-    let campaign = Campaign {
-        plan: &plan,
-        runs_max: zoo.seeds_max,
+    let cell = Cell::new(plan, experiments);
+    let summary = Summary::new(seed, zoo.seeds_max, vec![cell.summary.clone()]);
+    let rules = Rules {
         time_ms: zoo.time_ms,
-        folder: zoo.folder,
-        keep_all: false,
-    };
-    let course = Course {
-        experiments,
         fail_fast: true,
+        ..Rules::default()
     };
     let (summary, error) =
-        campaign::run_course(&campaign, course, interrupt, &mut |_, _| {}, &mut |_| {});
+        Runner::new(vec![cell], rules, zoo.folder, summary).run(interrupt, &mut |_| {});
     error.map_or(Ok(summary), Err)
 }
 

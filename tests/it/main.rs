@@ -30,6 +30,7 @@ mod long;
 mod machine;
 mod maelstrom;
 mod network;
+mod nights;
 mod online;
 mod processes;
 mod replicas;

@@ -144,9 +144,10 @@ fn a_campaign_goes_on_past_a_controller_that_stands_still_and_loses_no_run_to_a_
     let (_lock, store) = (cluster_lock(), store());
     let folder = store.path().join("campaign-6-2");
     fs::create_dir(store.path().join("campaign-6")).unwrap();
-    let mut args: Vec<&str> = "campaign --seed 6 --nodes 1 --faults none --run-time 5m --store"
-        .split(' ')
-        .collect();
+    let mut args: Vec<&str> =
+        "campaign --jobs 1 --seed 6 --nodes 1 --faults none --run-time 5m --store"
+            .split(' ')
+            .collect();
     args.push(text(store.path()));
     let mut running = Running::start(command(&args));
     eventually("a history", || {
@@ -164,12 +165,7 @@ fn a_campaign_goes_on_past_a_controller_that_stands_still_and_loses_no_run_to_a_
     drop(running);
     let summary = read_json(&folder.join("campaign.json"));
     assert_eq!(summary["exit"], "not-run");
-    assert!(
-        summary["remarks"][0]
-            .as_str()
-            .unwrap()
-            .contains("had not ended")
-    );
+    assert_eq!(summary["unfinished"], true);
     assert!(
         fs::read_to_string(folder.join("junit.xml"))
             .unwrap()

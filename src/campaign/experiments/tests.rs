@@ -10,12 +10,7 @@ fn plans(options: &str, count: u64) -> Vec<Plan> {
     let mut experiments = experiments(options).expect(options);
     let run = |seed| {
         let plan = experiments.next(seed, u64::MAX).expect(options);
-        for scene in plan.scenes() {
-            experiments
-                .played
-                .entry(scene.scenario)
-                .and_modify(|count| *count += 1);
-        }
+        experiments.measurings += 1;
         experiments.exercised.extend(kinds(&plan));
         plan
     };

@@ -5,7 +5,9 @@ use std::path::PathBuf;
 use clap::Args;
 use clap::builder::ArgPredicate::IsPresent;
 
-use super::{OutputArgs, PlanArgs, StoreArgs, time_ms};
+use super::{
+    JobsArgs, OutputArgs, PlanArgs, RetentionArgs, SpreadArgs, StoreArgs, SummaryArgs, time_ms,
+};
 
 /// Which scenarios are drawn.
 #[derive(Debug, Clone, Default, Args)]
@@ -44,7 +46,10 @@ impl PlanArgs {
 /// `campaign`.
 #[derive(Debug, Clone, Args)]
 pub struct CampaignArgs {
-    /// Maximum number of runs; with --time alone, as many as fit
+    /// A campaign file: these options in TOML, with lists for several cells (docs/campaigns.md)
+    #[arg(value_name = "FILE")]
+    pub file: Option<PathBuf>,
+    /// Maximum number of runs over all shards; with --time alone, as many as fit
     #[arg(
         long,
         value_name = "N",
@@ -70,6 +75,27 @@ pub struct CampaignArgs {
     /// Where to write the JUnit XML [default: junit.xml in the campaign's folder]
     #[arg(long, value_name = "FILE")]
     pub junit: Option<PathBuf>,
+    /// How often to replay a new failure, within a quarter of the time
+    #[arg(long, value_name = "N", default_value_t = 10, value_parser = clap::value_parser!(u64).range(..=1_000))]
+    pub replays: u64,
+    /// The system's version in summaries, e.g. its commit [default: its version and a checksum]
+    #[arg(long, value_name = "TEXT")]
+    pub label: Option<String>,
+    /// Start anew, even if the same command was stopped or killed within the last 12 hours
+    #[arg(long)]
+    pub fresh: bool,
+    /// How many runs go side by side.
+    #[command(flatten)]
+    pub jobs: JobsArgs,
+    /// How the runs are spread over machines.
+    #[command(flatten)]
+    pub spread: SpreadArgs,
+    /// What the store keeps.
+    #[command(flatten)]
+    pub retention: RetentionArgs,
+    /// How the summary is judged and published.
+    #[command(flatten)]
+    pub results: SummaryArgs,
     /// The options of each run.
     #[command(flatten)]
     pub plan: PlanArgs,

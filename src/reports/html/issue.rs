@@ -2,7 +2,7 @@
 
 use super::Page;
 use crate::diagnosis::Cause;
-use crate::reports::terminal::one_line;
+use crate::reports::markdown::{escaped, fenced};
 use crate::reports::text;
 
 /// Trackers limit the length of an issue.
@@ -36,22 +36,4 @@ pub(super) fn markdown(page: &Page<'_>, cause: Option<&Cause>) -> String {
         ),
     }));
     parts.join("\n\n") + "\n"
-}
-
-/// The fence is longer than any run of backticks in the text.
-fn fenced(language: &str, text: &str) -> String {
-    let longest = text.split(|it| it != '`').map(str::len).max().unwrap_or(0);
-    let fence = "`".repeat(longest.max(2) + 1);
-    format!("{fence}{language}\n{}\n{fence}", text.trim_end())
-}
-
-fn escaped(text: &str) -> String {
-    let escape = |it: char| {
-        "\\`*_[<@&"
-            .contains(it)
-            .then_some('\\')
-            .into_iter()
-            .chain([it])
-    };
-    one_line(text).chars().flat_map(escape).collect()
 }

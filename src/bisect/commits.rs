@@ -1,0 +1,139 @@
+//! Builds commits in a clone, so that the user's checkout stays as it is.
+
+use std::fs::File;
+use std::path::{Path, PathBuf};
+use std::process::{Command, Stdio};
+
+use tempfile::TempDir;
+
+use crate::plan::Plan;
+
+/// The commits from a good one to a bad one, along first parents.
+#[derive(Debug)]
+pub(crate) struct Commits {
+    /// Abbreviated hashes, oldest first.
+    pub names: Vec<String>,
+    root: PathBuf,
+    clone: TempDir,
+}
+
+impl Commits {
+    /// Clones the repository of the working directory.
+    pub fn between(good: &str, bad: &str) -> Result<Self, String> {
+        let root = PathBuf::from(git(Path::new("."), &["rev-parse", "--show-toplevel"])?);
+        let resolve = |name| {
+            git(
+                &root,
+                &[
+                    "rev-parse",
+                    "--verify",
+                    "--short",
+                    "--end-of-options",
+                    &format!("{name}^{{commit}}"),
+                ],
+            )
+            .map_err(|_| format!("{name} is no commit of {}", root.display()))
+        };
+        let (first, last) = (resolve(good)?, resolve(bad)?);
+        if first == last || git(&root, &["merge-base", "--is-ancestor", &first, &last]).is_err() {
+            return Err(format!("--good {good} is no ancestor of --bad {bad}"));
+        }
+        let later = git(
+            &root,
+            &[
+                "rev-list",
+                "--first-parent",
+                "--reverse",
+                "--abbrev-commit",
+                &format!("{first}..{last}"),
+            ],
+        )?;
+        let clone = tempfile::tempdir()
+            .map_err(|error| format!("failed to create a folder for the builds: {error}"))?;
+        git(
+            clone.path(),
+            &[
+                "clone",
+                "--quiet",
+                "--shared",
+                "--no-checkout",
+                &root.to_string_lossy(),
+                ".",
+            ],
+        )?;
+        Ok(Commits {
+            names: std::iter::once(first)
+                .chain(later.lines().map(str::to_owned))
+                .collect(),
+            root,
+            clone,
+        })
+    }
+
+    /// Points the plan at the clone. `binary` is the built program, relative to the repository.
+    pub fn redirect(&self, plan: &mut Plan, binary: Option<&Path>) -> Result<(), String> {
+        let system = &mut plan.system;
+        if let Some(binary) = binary {
+            *system.newest_binary() = Some(self.root.join(binary));
+        }
+        let redirect = |path: &mut Option<PathBuf>| {
+            let whole = std::path::absolute(path.as_ref()?).ok()?;
+            path.replace(self.clone.path().join(whole.strip_prefix(&self.root).ok()?))
+        };
+        let is_redirected =
+            redirect(system.newest_binary()).is_some() | redirect(&mut system.here).is_some();
+        is_redirected.then_some(()).ok_or_else(|| {
+            format!("the plan runs nothing from {} (hint: --binary FILE names the program that --build makes)", self.root.display())
+        })
+    }
+
+    /// Checks out a commit and builds it. The build's output goes to a file in `logs`.
+    pub fn build(&self, name: &str, command: &str, logs: &Path) -> Result<(), String> {
+        git(
+            self.clone.path(),
+            &["checkout", "--quiet", "--force", "--detach", name],
+        )?;
+        let log = logs.join(format!("build-{name}.log"));
+        let status = File::create(&log).and_then(|file| {
+            in_folder("sh", self.clone.path())
+                .args(["-c", command])
+                .stdout(file.try_clone()?)
+                .stderr(file)
+                .status()
+        });
+        match status {
+            Ok(status) if status.success() => Ok(()),
+            Ok(status) => Err(format!(
+                "the build failed ({status}): see {}",
+                log.display()
+            )),
+            Err(error) => Err(format!("failed to start the build: {error}")),
+        }
+    }
+}
+
+fn in_folder(program: &str, folder: &Path) -> Command {
+    let mut command = Command::new(program);
+    command.current_dir(folder).stdin(Stdio::null());
+    // In a git hook, these would send the checkout to the user's own repository.
+    command
+        .env_remove("GIT_DIR")
+        .env_remove("GIT_WORK_TREE")
+        .env_remove("GIT_INDEX_FILE");
+    command
+}
+
+fn git(folder: &Path, args: &[&str]) -> Result<String, String> {
+    let output = in_folder("git", folder)
+        .args(args)
+        .output()
+        .map_err(|error| format!("failed to start git: {error}"))?;
+    match output.status.success() {
+        true => Ok(String::from_utf8_lossy(&output.stdout).trim().to_owned()),
+        false => Err(format!(
+            "git {}: {}",
+            args[0],
+            String::from_utf8_lossy(&output.stderr).trim()
+        )),
+    }
+}

@@ -1,0 +1,65 @@
+# Save as .github/workflows/whitewater.yml.
+# Set the repository variable WHITEWATER_GIT to the URL of Whitewater's repository.
+name: whitewater
+on:
+  schedule:
+    - cron: "17 1 * * *"
+  workflow_dispatch:
+permissions:
+  contents: read
+jobs:
+  install:
+    runs-on: ubuntu-24.04
+    steps:
+      - run: rustup update stable && cargo +stable install --locked --git "$URL" --root .
+        env:
+          URL: ${{ vars.WHITEWATER_GIT }}
+      - uses: actions/upload-artifact@v4
+        with: { name: tool, path: bin/whitewater }
+  shard:
+    needs: install
+    runs-on: ubuntu-24.04
+    timeout-minutes: @MINUTES@
+    strategy:
+      fail-fast: false
+      matrix:
+        shard: @INDEXES@
+    env:
+      WHITEWATER_SHARD: ${{ matrix.shard }}/@SHARDS@
+    steps:
+      - uses: actions/checkout@v4
+      - uses: actions/download-artifact@v4
+        with: { name: tool, path: tool }
+      - run: sudo install tool/whitewater /usr/local/bin/
+      # Ubuntu 24.04 refuses user namespaces, and with them network and disk faults.
+      - run: sudo sysctl -w kernel.apparmor_restrict_unprivileged_userns=0
+      # Build or install the system under test here.
+      - name: Campaign
+        # The merge decides.
+        continue-on-error: true
+        run: |
+          export seed=$GITHUB_RUN_ID
+          @CAMPAIGN@ --store shard
+      - run: tar czf shard.tar.gz shard
+        if: always()
+      - uses: actions/upload-artifact@v4
+        if: always()
+        with: { name: "shard-${{ matrix.shard }}", path: shard.tar.gz, retention-days: 7, overwrite: true }
+  merge:
+    needs: shard
+    if: ${{ !cancelled() }}
+    runs-on: ubuntu-24.04
+    steps:
+      - uses: actions/download-artifact@v4
+      - run: sudo install tool/whitewater /usr/local/bin/
+      - uses: actions/cache/restore@v4
+        with: { path: last-night, key: "whitewater-${{ github.run_id }}", restore-keys: whitewater- }
+      - run: whitewater merge shard-* --against last-night --out night --summary "$GITHUB_STEP_SUMMARY"
+      - run: install -D night/campaign.json last-night/campaign.json
+        if: always()
+      - uses: actions/cache/save@v4
+        if: always()
+        with: { path: last-night, key: "whitewater-${{ github.run_id }}" }
+      - uses: actions/upload-artifact@v4
+        if: always()
+        with: { name: "merged-${{ github.run_attempt }}", path: night }

@@ -1,0 +1,10 @@
+#!/bin/sh
+# Runs a Whitewater campaign in @SHARDS@ shards. Submit it with sbatch from a shared folder.
+# Afterwards: whitewater merge @STORE@/night-JOBID
+#SBATCH --job-name=whitewater
+#SBATCH --array=1-@SHARDS@
+#SBATCH --cpus-per-task=2
+#SBATCH --time=@MINUTES@
+#SBATCH --requeue
+seed=$SLURM_ARRAY_JOB_ID
+exec @CAMPAIGN@ --shards @SHARDS@ --store @STORE@/night-"$seed"

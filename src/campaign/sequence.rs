@@ -1,0 +1,118 @@
+//! The numbered runs of a campaign. Every shard draws the whole sequence and makes its own part, so
+//! the number of shards changes neither seeds nor plans.
+
+use std::collections::BTreeSet;
+
+use seeds::{Purpose, Stream};
+
+use super::Cell;
+use crate::plan::{Plan, PlanError};
+
+/// The time allowed for start-up, healing, recovery, final reads and the check.
+const OVERHEAD_MS: u64 = 10_000;
+
+pub(super) struct Sequence {
+    number: u64,
+    runs_max: u64,
+    seeds: Stream,
+    shuffler: Stream,
+    /// The rest of a round, in which each cell comes as often as its weight says.
+    round: Vec<usize>,
+    /// The cells whose runs no longer fit the time.
+    closed: BTreeSet<usize>,
+}
+
+/// A run that is due.
+pub(super) struct Turn {
+    pub number: u64,
+    pub cell: usize,
+    pub seed: u64,
+    pub plan: Result<Plan, PlanError>,
+}
+
+impl Sequence {
+    pub fn new(seed: u64, runs_max: u64) -> Self {
+        Sequence {
+            number: 0,
+            runs_max,
+            seeds: Stream::new(seed, Purpose::Campaign, 0),
+            shuffler: Stream::new(seed, Purpose::Campaign, 2),
+            round: Vec::new(),
+            closed: BTreeSet::new(),
+        }
+    }
+
+    /// Returns the next run that fits the time.
+    pub fn next(&mut self, cells: &mut [Cell], left_ms: u64) -> Option<Turn> {
+        while self.number < self.runs_max && self.closed.len() < cells.len() {
+            if self.round.is_empty() {
+                // The first round ignores weights, so that a short campaign reaches every cell.
+                let turns = |cell: &Cell| {
+                    if self.number == 0 {
+                        1
+                    } else {
+                        cell.summary.weight as usize
+                    }
+                };
+                self.round = cells
+                    .iter()
+                    .enumerate()
+                    .flat_map(|(at, cell)| vec![at; turns(cell)])
+                    .collect();
+                self.shuffler.shuffle(&mut self.round);
+            }
+            self.number += 1;
+            // Seeds that are easy to read and to type.
+            let (cell, seed) = (self.round.pop()?, self.seeds.below(1_000_000_000));
+            match cells[cell].next(seed, left_ms) {
+                Ok(plan) if needed_ms(&plan) > left_ms => self.closed.insert(cell),
+                plan => {
+                    return Some(Turn {
+                        number: self.number,
+                        cell,
+                        seed,
+                        plan,
+                    });
+                }
+            };
+        }
+        None
+    }
+}
+
+/// Returns the time that must be left to start a run of this plan.
+pub(super) fn needed_ms(plan: &Plan) -> u64 {
+    // The last scenario is played to its end.
+    let overrun_ms = if plan.scenes().is_empty() {
+        0
+    } else {
+        plan.duration_ms / 2
+    };
+    plan.duration_ms + overrun_ms + OVERHEAD_MS
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn cells_come_by_weight_while_they_fit() {
+        let mut cells = [(1, 5_000), (3, 5_000), (1, 60_000)].map(|(weight, duration_ms)| {
+            let mut cell = Cell::new(
+                Plan {
+                    duration_ms,
+                    ..Plan::default()
+                },
+                None,
+            );
+            cell.summary.weight = weight;
+            cell
+        });
+        let (mut sequence, mut counts) = (Sequence::new(1, 3 + 50), [0; 3]);
+        while let Some(turn) = sequence.next(&mut cells, 30_000) {
+            counts[turn.cell] += 1;
+        }
+        assert_eq!(counts, [11, 31, 0]);
+        assert!(Sequence::new(1, u64::MAX).next(&mut cells, 1_000).is_none());
+    }
+}

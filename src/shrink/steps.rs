@@ -1,0 +1,289 @@
+//! The smaller plans that are worth trying. Each step is strictly smaller, so the search ends.
+
+use faults::{Name, Planned};
+
+use super::Original;
+use crate::plan::{FaultPlan, Plan};
+
+/// The time for clients to write before the first fault, and to notice the effects of the last.
+const MARGIN_MS: u64 = 1_500;
+/// Shorter times are not worth the runs that it takes to halve them.
+const GRAIN_MS: u64 = 500;
+
+type Step = fn(&Plan, &Original) -> Vec<Plan>;
+
+/// The steps in order. Time comes early, since it makes all later runs cheaper.
+pub(super) const ALL: [Step; 7] = [
+    fewer_faults,
+    less_time,
+    fewer_nodes,
+    fewer_clients,
+    fewer_keys,
+    shorter_faults,
+    less_time,
+];
+
+/// Returns the plans with only the last faults before the violation, smallest first.
+pub(super) fn guesses(original: &Original) -> Vec<Plan> {
+    let mut ids: Vec<u64> = original.played.keys().copied().collect();
+    ids.sort_by_key(|id| original.played[id].begin_ms);
+    let scenes = original.plan.scenes();
+    let mut starts: Vec<usize> = match scenes {
+        [] => [1, 2, 3, 6]
+            .map(|count| ids.len().saturating_sub(count))
+            .to_vec(),
+        _ => scenes
+            .iter()
+            .rev()
+            .filter_map(|scene| ids.iter().position(|id| *id == scene.first_fault))
+            .take(2)
+            .collect(),
+    };
+    starts.dedup();
+    let with = |kept: &[u64], skipped_ms: u64| {
+        let mut plan = keep(&original.plan, original, |id| kept.contains(&id));
+        pin_roles(
+            &mut plan,
+            kept.first()
+                .and_then(|id| original.played[id].leader.as_deref()),
+        );
+        plan.duration_ms = original.shown_ms + MARGIN_MS;
+        if scenes.is_empty() {
+            let ends = plan.schedule.faults.iter().map(end_ms);
+            plan.duration_ms = ends
+                .fold(plan.duration_ms, u64::max)
+                .min(original.plan.duration_ms);
+        }
+        cut_time(plan, 0, skipped_ms)
+    };
+    let lead_ms = |start: usize| {
+        ids.get(start).map_or(0, |id| {
+            original.played[id].begin_ms.saturating_sub(MARGIN_MS)
+        })
+    };
+    let mut guesses: Vec<Plan> = starts
+        .into_iter()
+        .map(|start| with(&ids[start..], lead_ms(start)))
+        .collect();
+    // A race shows at a random time, so only the whole run may be long enough.
+    guesses.extend([with(&ids, 0), keep(&original.plan, original, |_| true)]);
+    guesses
+}
+
+/// Returns the plan with an explicit schedule of some of its faults.
+fn keep(plan: &Plan, original: &Original, is_kept: impl Fn(u64) -> bool) -> Plan {
+    let mut plan = plan.clone();
+    let faults = &mut plan.schedule.faults;
+    while let Some(at) = faults.iter().position(|it| !is_kept(it.id)) {
+        let gone = faults.remove(at);
+        faults
+            .iter_mut()
+            .for_each(|it| stop_waiting(it, &gone, original));
+    }
+    let mut scenarios = plan.faults.scenarios.take();
+    if let Some(scenarios) = &mut scenarios {
+        // From the back: a scene without faults lands on the start of the next one, which wins.
+        let mut scenes =
+            Vec::from_iter(scenarios.scenes.drain(..).rev().filter_map(|mut scene| {
+                scene.first_fault = faults
+                    .iter()
+                    .map(|it| it.id)
+                    .filter(|id| *id >= scene.first_fault)
+                    .min()?;
+                Some(scene)
+            }));
+        scenes.dedup_by_key(|it| it.first_fault);
+        scenarios.among = scenes.iter().map(|it| it.scenario).collect();
+        scenarios.scenes.extend(scenes.into_iter().rev());
+    }
+    plan.faults = FaultPlan {
+        kinds: faults.iter().map(|it| (it.action.kind(), 1)).collect(),
+        required: true,
+        recovery_limit_ms: plan.faults.recovery_limit_ms,
+        scenarios: scenarios.filter(|it| !it.scenes.is_empty()),
+        ..FaultPlan::default()
+    };
+    plan.check.keep_going = false;
+    plan
+}
+
+/// Makes a fault independent of one that was removed.
+fn stop_waiting(fault: &mut Planned, gone: &Planned, original: &Original) {
+    if let Some(at) = fault
+        .after
+        .iter()
+        .position(|it| it.fault() == Some(gone.id))
+    {
+        let inherited = gone
+            .after
+            .iter()
+            .filter(|it| it.fault().is_some_and(|id| id != fault.id));
+        fault.after.splice(at..at, inherited.cloned());
+        fault.after.retain(|it| it.fault() != Some(gone.id));
+        fault.at_ms = fault.at_ms.max(gone.at_ms);
+        if fault.after.iter().all(|it| it.fault().is_none()) {
+            fault.at_ms = fault.at_ms.max(GRAIN_MS);
+        }
+    }
+    if fault.until.iter().any(|it| it.fault() == Some(gone.id)) {
+        fault.until.clear();
+        fault.for_ms = original
+            .played
+            .get(&fault.id)
+            .map_or(MARGIN_MS, |it| it.length_ms)
+            .min(fault.for_ms);
+    }
+}
+
+/// Names the targets by their roles in the failing run, since a replay elects another leader.
+fn pin_roles(plan: &mut Plan, leader: Option<&str>) {
+    let faults = &mut plan.schedule.faults;
+    let has_aliases = faults
+        .iter()
+        .any(|it| it.order.len() > plan.system.nodes.len());
+    let (Some(leader), Some(first), false) = (leader, faults.first(), has_aliases) else {
+        return;
+    };
+    let followers: Vec<Name> = first
+        .order
+        .iter()
+        .filter(|it| ***it != *leader)
+        .cloned()
+        .collect();
+    let alias = |node: &Name| match followers.iter().position(|it| it == node) {
+        Some(place) => format!("follower{}@a", place + 1).into(),
+        None => "leader@a".into(),
+    };
+    for fault in faults {
+        fault.order = fault
+            .order
+            .iter()
+            .map(alias)
+            .chain(plan.system.nodes.clone())
+            .collect();
+    }
+}
+
+fn end_ms(fault: &Planned) -> u64 {
+    fault.at_ms + fault.delay_ms + fault.for_ms
+}
+
+/// Removes `length_ms` from the run. Faults that begin after that stretch move forward.
+fn cut_time(mut plan: Plan, from_ms: u64, length_ms: u64) -> Plan {
+    for fault in plan
+        .schedule
+        .faults
+        .iter_mut()
+        .filter(|it| it.at_ms >= from_ms + length_ms)
+    {
+        fault.at_ms -= length_ms;
+    }
+    plan.duration_ms = plan.duration_ms.saturating_sub(length_ms);
+    plan
+}
+
+/// Leaves out all faults, then halves, quarters and so on, as delta debugging does.
+fn fewer_faults(plan: &Plan, original: &Original) -> Vec<Plan> {
+    let ids: Vec<u64> = plan.schedule.faults.iter().map(|it| it.id).collect();
+    let sizes = std::iter::successors(Some(ids.len().max(1)), |size| {
+        (*size > 1).then(|| size.div_ceil(2))
+    });
+    sizes
+        .flat_map(|size| ids.chunks(size))
+        .map(|gone| keep(plan, original, |id| !gone.contains(&id)))
+        .collect()
+}
+
+/// Shortens the stretches without faults, the longest first.
+fn less_time(plan: &Plan, _: &Original) -> Vec<Plan> {
+    // Scenarios take the time that they need.
+    if !plan.scenes().is_empty() {
+        return Vec::new();
+    }
+    let mut spans: Vec<(u64, u64)> = plan
+        .schedule
+        .faults
+        .iter()
+        .map(|it| (it.at_ms, end_ms(it)))
+        .collect();
+    spans.push((plan.duration_ms, plan.duration_ms));
+    spans.sort_unstable();
+    let (mut cuts, mut free_ms) = (Vec::new(), 0);
+    for (begin_ms, end_ms) in spans {
+        let gap_ms = begin_ms.saturating_sub(free_ms);
+        if gap_ms >= MARGIN_MS + GRAIN_MS {
+            cuts.extend([(gap_ms - MARGIN_MS, free_ms), (gap_ms / 2, free_ms)]);
+        }
+        free_ms = end_ms.max(free_ms);
+    }
+    cuts.sort_unstable();
+    cuts.into_iter()
+        .rev()
+        .map(|(length_ms, from_ms)| cut_time(plan.clone(), from_ms, length_ms))
+        .collect()
+}
+
+fn shorter_faults(plan: &Plan, _: &Original) -> Vec<Plan> {
+    let long = plan
+        .schedule
+        .faults
+        .iter()
+        .enumerate()
+        .filter(|(_, it)| it.until.is_empty() && it.for_ms >= 2 * GRAIN_MS);
+    long.map(|(at, _)| changed(plan, |it| it.schedule.faults[at].for_ms /= 2))
+        .collect()
+}
+
+/// Goes down to three nodes, the smallest cluster that survives a failure.
+fn fewer_nodes(plan: &Plan, _: &Original) -> Vec<Plan> {
+    let nodes = &plan.system.nodes;
+    let with = |count: usize| {
+        let is_gone = |name: &Name| {
+            nodes[count..].contains(name)
+                || (count..nodes.len()).any(|place| name.starts_with(&format!("follower{place}@")))
+        };
+        changed(plan, |it| {
+            it.system.nodes.truncate(count);
+            it.system.hosts.truncate(count);
+            it.schedule
+                .faults
+                .iter_mut()
+                .for_each(|fault| fault.order.retain(|name| !is_gone(name)));
+        })
+    };
+    [3, 5]
+        .into_iter()
+        .filter(|count| *count < nodes.len())
+        .map(with)
+        .collect()
+}
+
+fn fewer_clients(plan: &Plan, _: &Original) -> Vec<Plan> {
+    fewer(plan.workload.clients)
+        .map(|count| changed(plan, |it| it.workload.clients = count))
+        .collect()
+}
+
+fn fewer_keys(plan: &Plan, _: &Original) -> Vec<Plan> {
+    // 0 stands for the workload's own number.
+    let keys = if plan.workload.keys == 0 {
+        2
+    } else {
+        plan.workload.keys
+    };
+    fewer(keys)
+        .map(|count| changed(plan, |it| it.workload.keys = count))
+        .collect()
+}
+
+fn fewer(count: u64) -> impl Iterator<Item = u64> {
+    [count.div_ceil(4), count.div_ceil(2)]
+        .into_iter()
+        .filter(move |it| *it < count)
+}
+
+fn changed(plan: &Plan, change: impl FnOnce(&mut Plan)) -> Plan {
+    let mut plan = plan.clone();
+    change(&mut plan);
+    plan
+}
