@@ -326,6 +326,19 @@ mod tests {
     }
 
     #[test]
+    fn the_manuals_example_makes_six_cells() {
+        let page = include_str!("../../docs/campaigns.md");
+        let cells = read(
+            page.split("```")
+                .find_map(|it| it.strip_prefix("toml"))
+                .unwrap(),
+            "",
+        )
+        .unwrap();
+        assert_eq!(cells.iter().filter(|it| it.cell(1).is_ok()).count(), 6);
+    }
+
+    #[test]
     fn inputs_are_found_beside_the_file() {
         let found = read(
             "system = 'db.toml'\nbinary = [['1=old/db', '2=/bin/db']]\nstore = 'out'",

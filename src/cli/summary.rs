@@ -10,8 +10,12 @@ use crate::merge::{self, objects};
 use crate::reports::progress::say;
 use crate::reports::{campaign, json};
 
-/// Applies `--against` and `--undecided`.
+/// Applies `--against` and `--undecided`, and checks `--upload` before any work is done.
 pub fn judge(summary: &mut Summary, args: &SummaryArgs) -> Result<(), Exit> {
+    args.upload
+        .iter()
+        .try_for_each(|url| objects::validate(url))
+        .map_err(|why| usage(format!("--upload: {why}")))?;
     summary.undecided_percent = args.undecided.unwrap_or(summary.undecided_percent);
     if let Some(source) = &args.against {
         match merge::baseline(source).map_err(usage)? {

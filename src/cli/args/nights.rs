@@ -75,7 +75,7 @@ pub struct SummaryArgs {
     #[arg(long, value_name = "FILE")]
     pub summary: Option<PathBuf>,
     /// At the end, store the folder as an archive under this URL, e.g. s3://bucket/night
-    #[arg(long, value_name = "URL", value_parser = url)]
+    #[arg(long, value_name = "URL")]
     pub upload: Option<String>,
 }
 
@@ -184,10 +184,4 @@ fn size(text: &str) -> Result<u64, &'static str> {
         .filter(|_| text.ends_with(char::is_alphabetic));
     size.map(|it| it.as_u64())
         .ok_or("expected a size with a unit, e.g. 500M or 10G")
-}
-
-fn url(text: &str) -> Result<String, String> {
-    crate::merge::objects::validate(text)
-        .map(|()| text.to_owned())
-        .map_err(|why| why.to_string())
 }
