@@ -77,10 +77,10 @@ pub fn assumptions(
     }
     let uncontended = match contention {
         Contention::Together if !is_contended(operations) => {
-            Some("no two processes had operations on one key under way together, one an update")
+            Some("no two processes had concurrent operations on one key that included an update")
         }
         Contention::InTurn if run.clients > 1 && !is_shared(operations) => {
-            Some("no two processes had operations on one key, one an update")
+            Some("no two processes had operations on one key that included an update")
         }
         _ => None,
     };

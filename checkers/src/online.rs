@@ -59,7 +59,7 @@ impl Default for OnlineLimits {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, thiserror::Error)]
 pub enum OnlineLimit {
     /// [`OnlineLimits::nodes_per_return_max`] was reached.
-    #[error("too many ways to order what is under way")]
+    #[error("too many possible orders of the pending operations")]
     Work,
     /// No longer reported.
     #[doc(hidden)]
@@ -76,7 +76,7 @@ pub enum OnlineLimit {
     #[error("an operation touches several keys")]
     TiedParts,
     /// [`OnlineLimits::resting_parts_max`] was reached, and the part was evicted.
-    #[error("used again after too long a rest")]
+    #[error("used again after being idle too long")]
     Forgotten,
     /// Two algorithms contradict each other.
     #[error("a defect of the model or of the checker")]

@@ -66,9 +66,10 @@ pub fn replicas(
             Check::invalid(NAME, format!("{}{first}", digests.difference()))
         }
         (_, Some(first)) => Check::invalid(NAME, first),
-        (Some(digests), None) if compared.is_empty() && digests.count() < 2 => {
-            Check::unknown(NAME, "fewer than two nodes told a digest of their state")
-        }
+        (Some(digests), None) if compared.is_empty() && digests.count() < 2 => Check::unknown(
+            NAME,
+            "fewer than two nodes reported a digest of their state",
+        ),
         _ => Check::valid(NAME),
     };
     let through = match nodes.len() {

@@ -80,7 +80,11 @@ fn a_certificate_that_does_not_fit_is_refused_with_its_place() {
         ),
         ("[0,1,", "[0,1,1,", "line 2: operation 1 is there twice"),
         ("[0,1,", "[0,1,3,", "line 2: the history has no operation 3"),
-        ("[0,1,", "[0,1,4,", "line 2: operation 4 is of another part"),
+        (
+            "[0,1,",
+            "[0,1,4,",
+            "line 2: operation 4 belongs to another part",
+        ),
         (
             "\"part\":\"\\\"k1",
             "\"part\":\"\\\"k2",
@@ -146,7 +150,7 @@ fn only_a_valid_verdict_has_a_certificate() {
     fs::write(&file, history(7)).unwrap();
     check(&file, "--certificate", folder.path(), &[])
         .expect(2)
-        .says(&["is no file, so no certificate is written there"]);
+        .says(&["is not a file, so no certificate is written there"]);
     let nowhere = folder.path().join("nowhere/cert");
     check(&file, "--certificate", &nowhere, &[])
         .expect(2)

@@ -11,7 +11,7 @@ use crate::objects::{Answer, Object, Request, State};
 
 const LATENCY_MEAN_NS: u64 = 1_000_000;
 /// The client ID of an abandoned operation.
-const NOBODY: usize = usize::MAX;
+const NO_CLIENT: usize = usize::MAX;
 
 /// The parameters of a generated history.
 #[derive(Debug, Clone, Copy)]
@@ -152,7 +152,7 @@ impl Simulation<'_> {
             if self.chance.chance(1, 2) {
                 let late_ns = effect_ns + self.chance.exponential(20 * LATENCY_MEAN_NS);
                 self.agenda
-                    .push(Reverse((late_ns, Step::Effect, NOBODY, number)));
+                    .push(Reverse((late_ns, Step::Effect, NO_CLIENT, number)));
             }
             self.agenda
                 .push(Reverse((effect_ns, Step::Begin, client, 0)));
@@ -164,7 +164,7 @@ impl Simulation<'_> {
 
     /// An operation takes effect.
     fn happen(&mut self, time_ns: u64, client: usize, number: usize) {
-        let goes_wrong = number >= self.wrong_from && client != NOBODY;
+        let goes_wrong = number >= self.wrong_from && client != NO_CLIENT;
         let operation = &self.operations[number];
         let mut request = Request {
             f: name_of(&operation.f),
@@ -194,7 +194,7 @@ impl Simulation<'_> {
             // Complete blocking lock calls and wrong results immediately. With a delay, a wrong
             // result could become valid, as when an item taken out of turn reaches the front.
             self.end(time_ns, client, number);
-        } else if client != NOBODY {
+        } else if client != NO_CLIENT {
             let end_ns = time_ns + 1 + self.chance.exponential(LATENCY_MEAN_NS / 2);
             self.agenda
                 .push(Reverse((end_ns, Step::End, client, number)));

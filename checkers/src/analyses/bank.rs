@@ -191,7 +191,7 @@ fn overdrawn(balances: &Value) -> Option<(&Value, i64)> {
 /// Checks that one order of the transfers explains all reads, which may be arbitrarily stale.
 fn judge_order(sound: &[&Operation], context: &AnalysisContext<'_>, tally: &mut Tally) {
     let Some(initial) = context.initial else {
-        tally.unknown("what was on the accounts at the start is not known");
+        tally.unknown("the initial balances are not known");
         return;
     };
     let widened: Vec<Operation> = sound.iter().map(|operation| widen(operation)).collect();
@@ -232,7 +232,7 @@ fn judge_order(sound: &[&Operation], context: &AnalysisContext<'_>, tally: &mut 
             let key = found.key.unwrap_or_default();
             let text = || {
                 format!(
-                    "no one order of the transfers explains the reads {}, however old what they show",
+                    "no single order of the transfers explains the reads {}, even if they are stale",
                     reads.join(" and ")
                 )
             };

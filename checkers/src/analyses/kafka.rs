@@ -278,8 +278,8 @@ impl<'a> Log<'a> {
                 let text = || {
                     let (one, other) = (name_of(by), name_of(poll));
                     format!(
-                        "{message} at offset {offset}, known by {one}, is lost: {other} asked for \
-                         what there is from {from} on and got nothing"
+                        "{message} at offset {offset}, known by {one}, is lost: {other} polled \
+                         from {from} and got nothing"
                     )
                 };
                 tally.violation("lost", key, text, &[by, poll]);

@@ -179,7 +179,7 @@ fn judge_holds(key: &Value, holds: Vec<Hold<'_>>, tally: &mut Tally) {
             let until = hold.until.min(other.until);
             let text = || {
                 format!(
-                    "{} and {} hold it at once: granted by {}, and by {} before it was given back",
+                    "{} and {} hold it at once: granted by {}, and by {} before it was released",
                     other.owner,
                     hold.owner,
                     name_of(other.acquire),

@@ -51,7 +51,7 @@ pub(super) fn check(operations: &[Operation]) -> Check {
         tally.unknown("no put was acknowledged with its revision");
     }
     if events == 0 {
-        tally.unknown("no watch was told of any event");
+        tally.unknown("no watch received an event");
     } else if unwatched > 0 {
         tally.unknown(format!(
             "in no watch's answer: {}",
@@ -244,7 +244,8 @@ fn judge_answer(
             let text = || format!("{name} shows revision {revision} after {newest}");
             tally.violation("replayed", key, text, &[operation]);
         } else if let Some(asked) = too_old {
-            let text = || format!("{name} shows revision {revision}, and was to begin at {asked}");
+            let text =
+                || format!("{name} shows revision {revision}, but was requested from {asked}");
             tally.violation("replayed", key, text, &[operation]);
         }
         newest = newest.max(Some(revision));

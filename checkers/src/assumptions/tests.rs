@@ -212,7 +212,7 @@ fn a_fault_that_waited_for_what_never_came_proves_nothing() {
         begin: Some(histories::Point::default()),
         ..fault("kill", Some((0, Some(3))), Some(true))
     };
-    let why = Value::List(vec!["what it waits for never came: leader elected".into()]);
+    let why = Value::List(vec!["its condition was never met: leader elected".into()]);
     let error = Value::Map(vec![("errors".into(), why)]);
     let never_begun = FaultSpan {
         id: 2,
@@ -229,7 +229,7 @@ fn a_fault_that_waited_for_what_never_came_proves_nothing() {
         CONTENDED,
         &[effective.clone(), never_begun.clone()],
         Some(&run),
-        Some("fault 2 (kill) never began: what it waits for never came: leader elected"),
+        Some("fault 2 (kill) never began: its condition was never met: leader elected"),
     );
     // A fault that began and failed is only mentioned if another of its kind took effect.
     let failed = FaultSpan {

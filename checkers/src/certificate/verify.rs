@@ -73,10 +73,10 @@ pub enum Refused {
     #[error("operation {0} failed, so it must not be in an order")]
     Failed(u64),
     /// The order contains an operation that the model ignores.
-    #[error("operation {0} says nothing to the model, so it must not be in an order")]
+    #[error("operation {0} does not constrain the model, so it must not be in an order")]
     SaysNothing(u64),
     /// The order contains an operation of a different part.
-    #[error("operation {0} is of another part")]
+    #[error("operation {0} belongs to another part")]
     OtherPart(u64),
     /// An operation is in the order twice.
     #[error("operation {0} is there twice")]

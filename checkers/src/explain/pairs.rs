@@ -86,7 +86,7 @@ impl<M: Model> Story<'_, '_, M> {
         if self.core.calls.len() == 2 && self.bounded().count() == 2 {
             let (one, other) = (self.named(0), self.named(1));
             return Some(format!(
-                "{one} and {other} were both granted before either gave the lock back"
+                "{one} and {other} were both granted before either released the lock"
             ));
         }
         // If the core has releases, the cause may be a fencing token or the order of other owners.

@@ -36,7 +36,7 @@ pub(crate) fn reasons<M: Model>(
     if core.calls.len() > CALLS_MAX {
         let calls = core.calls.len();
         return vec![format!(
-            "too many operations ({calls}) are left in the contradiction for a reason in words"
+            "too many operations ({calls}) are left in the contradiction to explain it"
         )];
     }
     let recorded = core.calls.iter();
@@ -407,7 +407,7 @@ impl<M: Model> Story<'_, '_, M> {
         }
         let mut reasons: Vec<String> = ends.iter().map(|end| self.say(end)).collect();
         if nowhere {
-            reasons.push("from any other state none of those that ended has a place".to_owned());
+            reasons.push("from any other state, no completed operation can be placed".to_owned());
         }
         if !complete {
             reasons.push("there are more orders than can be listed".to_owned());

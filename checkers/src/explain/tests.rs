@@ -191,7 +191,7 @@ fn what_was_taken_too_often_is_said() {
 /// and after the violation.
 #[test]
 #[ignore = "slow"]
-fn takes_of_unknown_outcome_that_nobody_could_tell_of_are_not_shown() {
+fn unobservable_takes_of_unknown_outcome_are_not_shown() {
     let many = |take: &str, from: u64| -> String {
         let takes =
             (0..40).map(|number| format!("{} {take} nil -> ? @{} ?;", 100 + number, from + number));

@@ -47,7 +47,7 @@ pub(super) fn groups<M: Model>(
         entries.extend(parse(model, sample, report)?);
     }
     if entries.is_empty() {
-        let what = "none of the samples means anything to it".to_owned();
+        let what = "it ignores all of the samples".to_owned();
         return Err(violation(model, Law::Samples, what, Vec::new()));
     }
     let mut groups = divide(model, &entries)?;
@@ -83,7 +83,7 @@ fn parse<M: Model>(
     report.count(Law::Samples, 1);
     report.count(Law::Deterministic, 1);
     if model.parse(sample).ok().as_ref() != Some(&parsed) {
-        let what = "asked twice what an operation means, it says two things".to_owned();
+        let what = "parsing one operation twice gives different results".to_owned();
         return Err(violation(model, Law::Deterministic, what, said()));
     }
     let Some(op) = parsed else {

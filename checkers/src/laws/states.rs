@@ -59,7 +59,7 @@ impl<M: Model> Trial<'_, M> {
         match (first, second) {
             (Ok(first), Ok(second)) if first == second => Ok(first),
             (Ok(_), Ok(_)) => {
-                let what = "asked twice for the step, it gives two states".to_owned();
+                let what = "taking the same step twice gives different states".to_owned();
                 Err(self.violation(Law::Deterministic, what, Some(state), self.shown(&[op])))
             }
             (Err(message), _) | (_, Err(message)) => {
@@ -198,7 +198,7 @@ impl<M: Model> Trial<'_, M> {
                     && next != *state
                 {
                     let next = self.model.describe_state(&next);
-                    let what = format!("an operation that is said to only observe leaves: {next}");
+                    let what = format!("an operation declared read-only leaves: {next}");
                     let shown = self.shown(&[&entry.op]);
                     return Err(self.violation(Law::IsObserver, what, Some(state), shown));
                 }
@@ -280,8 +280,8 @@ impl<M: Model> Trial<'_, M> {
                 let left = self.model.describe_state(&state);
                 let last: Vec<String> = self.shown(&order);
                 let what = format!(
-                    "operations leave what nothing that is named stands for: {left}; then could \
-                     follow: {}",
+                    "operations leave a state that no returned state represents: {left}; then \
+                     could follow: {}",
                     last.join(", ")
                 );
                 return Err(self.violation(Law::StatesAfter, what, Some(start), self.shown(&done)));
@@ -499,7 +499,8 @@ impl<M: Model> Trial<'_, M> {
                 };
                 if !is_so {
                     let next = self.model.describe_state(&next);
-                    let what = format!("it moves something else than it says; it left: {next}");
+                    let what =
+                        format!("it moves a value other than the declared one; it left: {next}");
                     let shown = self.shown(&[&entry.op]);
                     return Err(self.violation(Law::Moves, what, Some(state), shown));
                 }

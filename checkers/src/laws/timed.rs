@@ -152,7 +152,7 @@ impl<M: Model> Trial<'_, M> {
         if dead.len() != open.len() {
             let (said, asked) = (dead.len(), open.len());
             return Tried::Broken(format!(
-                "it is asked about {asked} operations, and speaks of {said}"
+                "it is asked about {asked} operations, and answers for {said}"
             ));
         }
         let gone: Vec<&M::Op> = open
@@ -175,8 +175,8 @@ impl<M: Model> Trial<'_, M> {
             (Some(whole), Some(part)) if whole != part => {
                 let gone: Vec<String> = gone.iter().map(|op| self.model.describe(op)).collect();
                 Tried::Broken(format!(
-                    "the operations have {} order, but without the open ones that no operation could \
-                     tell of ({}) they have {}",
+                    "the operations have {} order, but without the open ones that no operation \
+                     could observe ({}) they have {}",
                     if whole { "an" } else { "no" },
                     gone.join(", "),
                     if part { "one" } else { "none" },
@@ -290,7 +290,7 @@ impl<M: Model> Trial<'_, M> {
             Monitored::ViolatedAt(place) => return self.violated_at(start, &intervals, place),
         };
         if let Some(place) = blamed.iter().find(|place| **place >= intervals.len()) {
-            return Tried::Broken(format!("it blames operation {place}, which there is not"));
+            return Tried::Broken(format!("it blames operation {place}, which does not exist"));
         }
         let core: Vec<Interval<M::Op>> = intervals
             .iter()
@@ -468,7 +468,7 @@ impl<M: Model> Trial<'_, M> {
         }
         let what = match self.try_law(law, start, &history) {
             Tried::Broken(what) => what,
-            Tried::Nothing | Tried::Held => "it says one thing, and then another".to_owned(),
+            Tried::Nothing | Tried::Held => "its results are not deterministic".to_owned(),
         };
         history.sort_by_key(|item| item.begins);
         let shown = history.iter().map(|item| self.item(item)).collect();

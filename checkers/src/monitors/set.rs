@@ -220,7 +220,7 @@ impl Moments<'_> {
         for ((set, value), moment) in &self.elements {
             unseen.entry(set).or_default().push((value, *moment));
         }
-        let nobody = Vec::new();
+        let no_entries = Vec::new();
         let mut sets: Vec<(&Value, &Vec<Read<'_>>)> = self
             .reads
             .iter()
@@ -229,7 +229,7 @@ impl Moments<'_> {
         // Check the sets in the order of their first reads.
         sets.sort_unstable_by_key(|(_, reads)| reads.first().map(|read| history[read.call].begins));
         sets.into_iter().find_map(|(set, reads)| {
-            let told = unseen.get(set).unwrap_or(&nobody);
+            let told = unseen.get(set).unwrap_or(&no_entries);
             Layers::of(initial, told, reads).map_or_else(Some, |layers| layers.missed())
         })
     }

@@ -59,7 +59,7 @@ mod tests {
     /// Goal: a read of an unwritten value is a violation by itself. Method: compare with the oracle
     /// on all small histories.
     #[test]
-    fn what_nobody_wrote_has_no_order() {
+    fn a_read_of_an_unwritten_value_has_no_order() {
         let right = tally();
         assert_eq!(right.wrong, 0, "{:?}", right.example);
         assert!(right.violated > 1_000, "{right:?}");

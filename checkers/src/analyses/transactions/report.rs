@@ -123,7 +123,7 @@ impl Report {
                 && self.wanted.contains(&model)
             {
                 let limit = match limit {
-                    Exhausted::Cancelled => "it was told to stop",
+                    Exhausted::Cancelled => "it was cancelled",
                     Exhausted::Memory => {
                         "the memory limit was reached (hint: a higher --check-memory)"
                     }

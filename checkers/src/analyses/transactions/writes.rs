@@ -83,7 +83,7 @@ impl Writes {
         }
         if several > 0 {
             report.tally.unknown(format!(
-                "written to one key more than once, so that nothing can follow from it: {} (hint: \
+                "written to one key more than once, so no dependency can be inferred: {} (hint: \
                  write every value once)",
                 amount(several, "value")
             ));

@@ -45,8 +45,8 @@ enum Fault {
     KeepsWhatWasOverwritten,
     MismatchFinds,
     CasLeavesNothing,
-    NobodySeesMismatches,
-    NobodySeesCas,
+    UnobservedMismatches,
+    UnobservedCas,
     SpeaksOfOthers,
     ViewsNotAsRead,
     ViewsForgetStart,
@@ -55,7 +55,7 @@ enum Fault {
     ViewsOpenAsNothing,
     AlwaysValid,
     NeverValid,
-    BlamesNobody,
+    BlamesNoOperation,
     BlamesWhoIsNot,
     StartWavers,
 }
@@ -141,10 +141,10 @@ impl Model for Wrong {
     ) -> Vec<bool> {
         assert!(!self.has(Fault::HintPanics), "no idea");
         let mut completed = completed.to_vec();
-        if self.has(Fault::NobodySeesMismatches) {
+        if self.has(Fault::UnobservedMismatches) {
             completed.retain(|op| !matches!(op, Mismatch(_)));
         }
-        if self.has(Fault::NobodySeesCas) {
+        if self.has(Fault::UnobservedCas) {
             completed.retain(|op| !matches!(op, Cas(..)));
         }
         let mut said = self.right.unobserved(starts, &completed, open);
@@ -229,7 +229,7 @@ impl Model for Wrong {
             Fault::AlwaysValid => Monitored::Linearizable,
             Fault::NeverValid => Monitored::Violated(everybody),
             _ if truth => Monitored::Linearizable,
-            Fault::BlamesNobody => Monitored::Violated(Vec::new()),
+            Fault::BlamesNoOperation => Monitored::Violated(Vec::new()),
             Fault::BlamesWhoIsNot => Monitored::Violated(vec![history.len()]),
             _ => Monitored::Violated(everybody),
         })
@@ -336,8 +336,8 @@ fn every_wrong_hint_is_caught() {
         (Fault::KeepsWhatWasOverwritten, Law::Marks),
         (Fault::MismatchFinds, Law::Touches),
         (Fault::CasLeavesNothing, Law::Touches),
-        (Fault::NobodySeesMismatches, Law::Unobserved),
-        (Fault::NobodySeesCas, Law::Unobserved),
+        (Fault::UnobservedMismatches, Law::Unobserved),
+        (Fault::UnobservedCas, Law::Unobserved),
         (Fault::SpeaksOfOthers, Law::Unobserved),
         (Fault::ViewsNotAsRead, Law::RegisterView),
         (Fault::ViewsForgetStart, Law::RegisterView),
@@ -346,7 +346,7 @@ fn every_wrong_hint_is_caught() {
         (Fault::ViewsOpenAsNothing, Law::RegisterView),
         (Fault::AlwaysValid, Law::Monitor),
         (Fault::NeverValid, Law::Monitor),
-        (Fault::BlamesNobody, Law::Monitor),
+        (Fault::BlamesNoOperation, Law::Monitor),
         (Fault::BlamesWhoIsNot, Law::Monitor),
         (Fault::StartWavers, Law::Verdict),
     ];
@@ -361,10 +361,10 @@ fn a_violation_is_told_with_state_and_few_operations() {
     let told = |fault| try_fault(fault).unwrap_err().to_string();
     assert_eq!(
         told(Fault::CasObserves),
-        "the model wrong breaks the law \"is_observer\": an operation that is said to only observe \
+        "the model wrong breaks the law \"is_observer\": an operation declared read-only \
          leaves: the value is 1\n  state: the value is 0\n  operation: cas from 0 to 1"
     );
-    let violation = try_fault(Fault::NobodySeesMismatches).unwrap_err();
+    let violation = try_fault(Fault::UnobservedMismatches).unwrap_err();
     assert_eq!(violation.operations.len(), 2, "{violation}");
     assert!(violation.state.is_some());
     let violation = try_fault(Fault::StepPanics).unwrap_err();
@@ -558,11 +558,8 @@ fn samples_that_mean_nothing_are_refused() {
             "cas [1 2] -> true",
             "it refuses an operation: operation 0 has an operation \"cas\"",
         ),
-        (
-            "read nil -> nil",
-            "none of the samples means anything to it",
-        ),
-        ("write 1 -> x", "none of the samples means anything to it"),
+        ("read nil -> nil", "it ignores all of the samples"),
+        ("write 1 -> x", "it ignores all of the samples"),
     ] {
         let violation = try_laws(&register, row).unwrap_err();
         assert_eq!(violation.law, Law::Samples, "{violation}");
