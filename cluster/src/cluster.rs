@@ -303,7 +303,7 @@ impl Cluster {
         let node = self.node(name)?;
         let disk = node.disk();
         disk.map(|disk| (node, disk))
-            .ok_or_else(|| TargetError(format!("node {name} has no disk of ours")))
+            .ok_or_else(|| TargetError(format!("node {name} has no simulated disk")))
     }
 
     fn await_node(
@@ -490,7 +490,7 @@ impl Drop for Cluster {
 /// Returns the reason why membership changes are unavailable.
 pub(crate) fn no_membership() -> Unavailable {
     Unavailable {
-        cause: "it is not known how the members of this system are changed".into(),
+        cause: "this system defines no way to change its members".into(),
         remedy: "choose a system whose members can be changed, such as raft-kv".into(),
     }
 }

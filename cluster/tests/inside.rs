@@ -64,7 +64,7 @@ tests![
     a_cut_can_be_of_a_port,
     a_cut_can_flap,
     losses_are_those_of_the_seed,
-    delays_hold_packets_and_nobody_else,
+    delays_hold_only_their_own_packets,
     jitter_reorders_unless_order_is_kept,
     duplicates_arrive_twice,
     held_packets_are_overtaken,

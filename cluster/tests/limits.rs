@@ -151,7 +151,7 @@ pub fn check_pause_under_quota(mode: Mode) {
         assert!(paused.iter().all(|(_, state)| state == "T"), "{paused:?}");
         let used = cpu_time(cluster);
         std::thread::sleep(Duration::from_millis(200));
-        assert_eq!(cpu_time(cluster), used, "nobody lets it go on");
+        assert_eq!(cpu_time(cluster), used, "nothing resumes it");
         for pid in cluster.node_pids("n1").unwrap() {
             assert_eq!(Seen::of(pid).unwrap().state, "T");
         }

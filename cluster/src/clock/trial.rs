@@ -21,7 +21,7 @@ pub(crate) fn attempt(pid: Pid) -> Result<(), String> {
             .ok_or("nothing was changed")?;
         match is_current(pid, &standing) {
             Ok(true) => Ok(reading.after),
-            Ok(false) => Err("its vDSO is not as it was left".to_owned()),
+            Ok(false) => Err("its vDSO was not restored".to_owned()),
             Err(error) => Err(error.to_string()),
         }
     };

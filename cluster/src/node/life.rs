@@ -66,7 +66,7 @@ impl Life {
                 break;
             }
             if Instant::now() > deadline {
-                let why = format!("the program was not there within {BEGIN_LIMIT:?}");
+                let why = format!("the program did not start within {BEGIN_LIMIT:?}");
                 return Err(io::Error::new(io::ErrorKind::TimedOut, why));
             }
             thread::sleep(BEGIN_POLL);

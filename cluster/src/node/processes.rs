@@ -90,7 +90,7 @@ impl Scope {
             }
             if elapsed > STOP_LIMIT {
                 let which = going.map_or("new ones".into(), |p| format!("{} {}", p.pid, p.state));
-                let why = format!("processes go on for {STOP_LIMIT:?} after SIGSTOP: {which}");
+                let why = format!("processes still run {STOP_LIMIT:?} after SIGSTOP: {which}");
                 return Err(io::Error::new(io::ErrorKind::TimedOut, why));
             }
             if !is_new {

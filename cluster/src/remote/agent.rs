@@ -367,7 +367,7 @@ fn needs_root() -> Unavailable {
     let user = Account::from_uid(geteuid()).ok().flatten();
     let user = user.map_or_else(|| geteuid().to_string(), |user| user.name);
     Unavailable {
-        cause: format!("it needs root, and ssh comes in as {user}"),
+        cause: format!("it needs root, and ssh logs in as {user}"),
         remedy: "give the host as sudo:HOST or root@HOST".into(),
     }
 }
@@ -389,7 +389,8 @@ fn meet(text: String) -> io::Result<u16> {
 /// Returns the source address used to reach each peer. Sends no packets.
 fn sources(peers: &[Ipv4Addr]) -> Result<Vec<Ipv4Addr>, String> {
     let source = |peer: &Ipv4Addr| {
-        super::source_towards(*peer).map_err(|error| format!("there is no way to {peer}: {error}"))
+        super::source_towards(*peer)
+            .map_err(|error| format!("there is no route to {peer}: {error}"))
     };
     peers.iter().map(source).collect()
 }

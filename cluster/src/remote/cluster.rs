@@ -391,7 +391,9 @@ fn map(names: &[Name], addresses: &[Ipv4Addr], sessions: &[Session]) -> Result<M
     for (address, session) in addresses.iter().zip(sessions) {
         let place = &session.place.name;
         let ours = source_towards(*address).map_err(|error| {
-            RemoteError::Here(format!("there is no way to {address} of {place}: {error}"))
+            RemoteError::Here(format!(
+                "there is no route to {address} of {place}: {error}"
+            ))
         })?;
         if is_nodes(&ours, &map) {
             return Err(RemoteError::NoHost {

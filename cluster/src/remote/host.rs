@@ -104,7 +104,7 @@ impl FromStr for Host {
         let address = address
             .map_err(|_| problem("expected an IPv4 address behind `=`, as in a=10.1.2.3"))?;
         if address.is_some_and(|address| address.is_unspecified() || address.is_multicast()) {
-            return Err(problem("that is the address of no host"));
+            return Err(problem("that is not a host address"));
         }
         Ok(Host {
             name: name.to_owned(),
@@ -152,7 +152,7 @@ mod tests {
             ("a b", Err("a name as ssh takes it")),
             ("a=b", Err("an IPv4 address behind")),
             ("a=::1", Err("an IPv4 address behind")),
-            ("a=0.0.0.0", Err("of no host")),
+            ("a=0.0.0.0", Err("not a host address")),
         ];
         for (given, expected) in rows {
             match (given.parse::<Host>(), expected) {

@@ -396,7 +396,7 @@ mod tests {
     }
 
     #[test]
-    fn a_pid_that_is_somebody_elses_by_now_is_left_alone() {
+    fn a_reused_pid_is_left_alone() {
         let mut sleep = child("nobody");
         let pid = Pid::from_raw(sleep.id().cast_signed());
         let began = began(pid).unwrap();

@@ -124,14 +124,14 @@ impl Session {
         });
         if let Err(error) = sent {
             self.shared
-                .lose(format!("it cannot be told anything: {error}"));
+                .lose(format!("failed to send it a request: {error}"));
             return Err(self.lost_error());
         }
         let limit = ANSWER_LIMIT + extra;
         match told.recv_timeout(limit) {
             Ok(Ok(json)) => serde_json::from_value(json).map_err(|error| RemoteError::Refused {
                 place: self.place.name.clone(),
-                why: format!("its agent gave an answer that is none: {error}"),
+                why: format!("its agent sent an invalid answer: {error}"),
             }),
             Ok(Err(why)) => Err(RemoteError::Refused {
                 place: self.place.name.clone(),

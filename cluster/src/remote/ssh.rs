@@ -112,7 +112,7 @@ impl Ssh<'_> {
                 words.next().unwrap_or_default().to_owned(),
             ));
         }
-        let why = format!("no answer of ours among the first {GREETING_LINES_MAX} lines");
+        let why = format!("no Whitewater greeting among the first {GREETING_LINES_MAX} lines");
         Err(self.no_connection(why))
     }
 
@@ -136,7 +136,7 @@ impl Ssh<'_> {
             }
             Err(RecvTimeoutError::Disconnected) => Err(self.ended()),
             Err(RecvTimeoutError::Timeout) => {
-                let why = format!("this program was not there within {SEND_LIMIT:?}");
+                let why = format!("this program was not uploaded within {SEND_LIMIT:?}");
                 Err(self.no_agent(why, "a faster connection to the host"))
             }
         }
@@ -152,7 +152,7 @@ impl Ssh<'_> {
         let tmpdir = "free some space, or set TMPDIR on the host for ssh's sessions \
                       (sshd_config: `SetEnv TMPDIR=…`)";
         match status.and_then(|status| status.code()) {
-            Some(255) if said.is_empty() => self.no_connection("ssh ended without a word".into()),
+            Some(255) if said.is_empty() => self.no_connection("ssh exited without output".into()),
             Some(255) => self.no_connection(said),
             Some(71) => self.no_agent(why("it has no folder for it"), tmpdir),
             Some(73 | 74) => self.no_agent(why("this program did not arrive whole"), tmpdir),
@@ -166,7 +166,7 @@ impl Ssh<'_> {
             code => {
                 let code = code.map_or("a signal".into(), |code| format!("status {code}"));
                 let what = format!("its shell ended with {code}");
-                self.no_agent(why(&what), "`ssh HOST true` must work without a question")
+                self.no_agent(why(&what), "`ssh HOST true` must work without a prompt")
             }
         }
     }
@@ -207,7 +207,7 @@ fn check_machine(host: &str, system: &str, machine: &str) -> Result<(), RemoteEr
     Err(RemoteError::NoAgent {
         place: Place::host(host).name,
         why: format!("it is {system} on {machine}, and this program is for Linux on {ours}"),
-        hint: "start the run from a machine of the hosts' kind",
+        hint: "start the run from a machine with the hosts' OS and architecture",
     })
 }
 

@@ -52,7 +52,7 @@ fn delays(mean_ms: u64, jitter_ms: u64, keep_order: bool) -> Treatment {
     })
 }
 
-pub fn delays_hold_packets_and_nobody_else() {
+pub fn delays_hold_only_their_own_packets() {
     let started = Started::on(seeded(3), &["n1", "n2"]);
     let cluster = started.cluster();
     let network = cluster.network().unwrap();

@@ -105,9 +105,9 @@ impl faults::Network for Remote {
         match ability {
             NetworkAbility::Cut => self.all_allow(|examined| &examined.cuts),
             NetworkAbility::ResetConnections => self.all_allow(|examined| &examined.resets),
-            NetworkAbility::TreatPackets if self.lease.is_some() => {
-                Err(only_here("between containers there is no switch of ours"))
-            }
+            NetworkAbility::TreatPackets if self.lease.is_some() => Err(only_here(
+                "containers are not connected through the packet switch",
+            )),
             NetworkAbility::TreatPackets => self.all_allow(|examined| &examined.packets),
         }
     }

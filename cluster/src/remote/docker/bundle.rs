@@ -127,8 +127,10 @@ fn loader_of(path: &Path) -> io::Result<Option<PathBuf>> {
 fn interpreter(bytes: &[u8]) -> io::Result<Option<((usize, usize), String)>> {
     let bad = |what: &str| io::Error::new(io::ErrorKind::InvalidData, what.to_owned());
     let header =
-        FileHeader64::<Endianness>::parse(bytes).map_err(|_| bad("it is no executable"))?;
-    let endian = header.endian().map_err(|_| bad("it is no executable"))?;
+        FileHeader64::<Endianness>::parse(bytes).map_err(|_| bad("it is not an executable"))?;
+    let endian = header
+        .endian()
+        .map_err(|_| bad("it is not an executable"))?;
     let segments = header.program_headers(endian, bytes);
     let segments = segments.map_err(|_| bad("its program headers are not at its beginning"))?;
     let Some(segment) = segments

@@ -103,7 +103,7 @@ fn refused(action: &str, stderr: &str) -> RemoteError {
     {
         return RemoteError::NoEngine {
             why: said,
-            hint: "be root, or of the group docker",
+            hint: "run as root, or join the group docker",
         };
     }
     let unreachable = [

@@ -64,7 +64,7 @@ pub(super) fn meet(session: &Session, address: Ipv4Addr) -> Result<(), Unavailab
     };
     let why = match read() {
         Ok(text) if session.folder.strip_prefix('/') == Some(&text) => return Ok(()),
-        Ok(_) => "somebody else answers there".to_owned(),
+        Ok(_) => "another program answers there".to_owned(),
         Err(error) => error.to_string(),
     };
     let place = &session.place.name;
