@@ -72,10 +72,10 @@ impl Condition {
 /// The error for a string that is not a valid [`Condition`].
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error(
-    "{0:?} is nothing to wait for (hint: known: \"leader elected\", \"3 leaders elected\", \"n1 leads\", \"2 \
-     nodes lead\", \"1000 ok writes\", \"1000 ok reads\", \"1000 ok operations\", \"fault 2 \
-     injected\", \"fault 2 healed\", \"fault 2 began\", \"fault 2 ended\", \"all nodes follow\", \
-     \"300ms\", \"leader elected or 2s\")"
+    "{0:?} is not a condition (hint: known: \"leader elected\", \"3 leaders elected\", \"n1 \
+     leads\", \"2 nodes lead\", \"1000 ok writes\", \"1000 ok reads\", \"1000 ok operations\", \
+     \"fault 2 injected\", \"fault 2 healed\", \"fault 2 began\", \"fault 2 ended\", \"all nodes \
+     follow\", \"300ms\", \"leader elected or 2s\")"
 )]
 pub struct UnknownCondition(String);
 

@@ -23,7 +23,7 @@ pub enum LedgerError {
     #[error("cannot write the ledger of undos: {0}")]
     Write(String),
     /// A line could not be parsed.
-    #[error("line {line} of the ledger is no undo note: {why}")]
+    #[error("line {line} of the ledger is not an undo record: {why}")]
     Read {
         /// The 1-based line number.
         line: usize,

@@ -61,7 +61,7 @@ impl Default for Rhythm {
 pub enum DrawError {
     /// The cluster has too few nodes for a kind of fault.
     #[error(
-        "a {kind} is not possible with so few nodes as {nodes} (hint: add nodes, or name the kinds without it: --faults)"
+        "a {kind} is not possible with a node count of {nodes} (hint: add nodes, or name the kinds without it: --faults)"
     )]
     Impossible {
         /// The kind.

@@ -78,13 +78,12 @@ impl TryFrom<Entry> for Planned {
         }
         if at_ms.is_none() && after.is_empty() {
             return Err(about(
-                "when it begins is not said (hint: `at = \"3s\"` or `when = \"leader elected\"`)"
+                "the start is missing (hint: `at = \"3s\"` or `when = \"leader elected\"`)"
                     .to_owned(),
             ));
         }
-        let for_ms = for_ms.ok_or_else(|| {
-            about("how long it lasts is not said (hint: `for = \"2s\"`)".to_owned())
-        })?;
+        let for_ms = for_ms
+            .ok_or_else(|| about("the duration is missing (hint: `for = \"2s\"`)".to_owned()))?;
         let until = entry.until.map_or(Ok(Vec::new()), OneOrMore::conditions);
         Ok(Planned {
             id: entry.id,
@@ -105,7 +104,7 @@ fn one_time(
     (name, text): (&str, Option<String>),
 ) -> Result<Option<u64>, String> {
     match (number_ms, text) {
-        (Some(_), Some(_)) => Err(format!("`{name_ms}` and `{name}` say the same twice")),
+        (Some(_), Some(_)) => Err(format!("give only one of `{name_ms}` and `{name}`")),
         (Some(number_ms), None) => Ok(Some(number_ms)),
         (None, None) => Ok(None),
         (None, Some(text)) => {

@@ -197,16 +197,16 @@ fn a_mistyped_plan_is_refused_with_the_line_and_what_is_known() {
     check("target = \"one\"", "missing field `fault`");
     check(
         "fault = \"kill\"\nat = \"10ms\"",
-        "fault 4, a kill: `at_ms` and `at` say the same",
+        "fault 4, a kill: give only one of `at_ms` and `at`",
     );
     check("fault = \"kill\"\ndelay = \"10\"", "`delay` is \"10\": ");
     check(
         "fault = \"kill\"\nwhen = \"soon\"",
-        "\"soon\" is nothing to wait for (hint: known:",
+        "\"soon\" is not a condition (hint: known:",
     );
     let refused = |entry: &str| read(entry).expect_err(entry);
-    assert!(refused("fault = \"kill\"\nfor = \"1s\"").contains("a kill: when it begins"));
-    assert!(refused("fault = \"kill\"\nat = \"1s\"").contains("a kill: how long it lasts"));
+    assert!(refused("fault = \"kill\"\nfor = \"1s\"").contains("a kill: the start is missing"));
+    assert!(refused("fault = \"kill\"\nat = \"1s\"").contains("a kill: the duration is missing"));
 }
 
 #[test]

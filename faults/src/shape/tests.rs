@@ -269,7 +269,7 @@ fn each_direction_is_half_of_both() {
 }
 
 #[test]
-fn out_means_that_nobody_hears_the_nodes_set_apart() {
+fn out_drops_packets_from_the_isolated_nodes() {
     for &shape in Shape::ALL.iter().filter(|shape| shape.has_sides()) {
         for (nodes, leader, both) in every_cut(shape) {
             let leader_name = leader.map(|leader| &*both.order[leader]);
