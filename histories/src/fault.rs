@@ -126,11 +126,7 @@ impl TryFrom<&Event> for Fault {
             targets: expect("\"targets\" to be a list of nodes", part("targets"), nodes)?,
             parameters: part("parameters").clone(),
             evidence: part("evidence").clone(),
-            effective: expect(
-                "\"effective\" to be a truth value",
-                part("effective"),
-                truth,
-            )?,
+            effective: expect("\"effective\" to be a boolean", part("effective"), truth)?,
         })
     }
 }

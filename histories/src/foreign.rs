@@ -45,8 +45,7 @@ pub(crate) fn prove(history: &mut History, given: Given) -> Result<(), ReadError
         notes.push(note.to_owned());
     }
     if !given.processes && notes.is_empty() {
-        let note = "no operation names a process: one is taken to have called them all, one after \
-                    the other";
+        let note = "no operation names a process: assuming one sequential process";
         notes.push(note.to_owned());
     }
     history.events.notes = notes;
@@ -109,7 +108,7 @@ fn follow_index(events: &mut Events) -> String {
         if !timed {
             events.count_as_time();
         }
-        return "indexes come up again: the order of the file counts".to_owned();
+        return "indexes repeat: the order of the file counts".to_owned();
     }
     let mut sorted = Events::new();
     for at in order {

@@ -191,7 +191,7 @@ impl<'de> Visitor<'de> for ValueVisitor {
     type Value = Value;
 
     fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str("null, a truth value, a whole number of 64 bits, a string, a list or an object")
+        f.write_str("null, a boolean, a whole number of 64 bits, a string, a list or an object")
     }
 
     fn visit_unit<E>(self) -> Result<Value, E> {

@@ -53,10 +53,10 @@ impl SyntaxDeviations {
     /// Returns a note for each deviation seen.
     pub fn notes(self) -> impl Iterator<Item = String> {
         let notes = [
-            (self.trailing_comma, "commas too many are passed over"),
+            (self.trailing_comma, "extra commas are ignored"),
             (
                 self.comment,
-                "lines that begin with # are passed over, as comments",
+                "lines that begin with # are ignored as comments",
             ),
         ];
         let taken = notes.into_iter().filter(|(taken, _)| *taken);

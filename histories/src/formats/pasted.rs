@@ -17,7 +17,7 @@ const LOOKALIKES: [(char, char); 7] = [
 const NO_DATA: [&str; 2] = ["```", "//"];
 
 /// The note added to a history that needed this cleanup.
-pub(super) const NOTE: &str = "lines that begin with ``` or // are passed over, and typographic spaces and quotes read as plain ones";
+pub(super) const NOTE: &str = "lines that begin with ``` or // are ignored, and typographic spaces and quotes read as plain ones";
 
 /// Returns true if pasting could have caused `error`.
 pub(super) fn may_cause(error: &ReadErrorKind) -> bool {

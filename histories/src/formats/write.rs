@@ -202,7 +202,7 @@ fn check_failed_cas(history: &History, format: Format) -> Result<(), CannotExpre
         if failed && events.symbol_name(operation.f) == "cas" {
             let what = match operation.outcome {
                 Outcome::Ok => "a failed cas that found another value",
-                _ => "a failed cas of which no more is known than that nothing was changed",
+                _ => "a failed cas that is only known to have had no effect",
             };
             return Err(CannotExpress {
                 format,

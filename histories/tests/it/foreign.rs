@@ -269,7 +269,7 @@ fn indexes_in_another_order() {
     let indexes: Vec<u64> = history.events.iter().map(|event| event.index).collect();
     assert_eq!(indexes, [0, 1, 2, 3]);
     assert_eq!(times(&history), [0, 1, 2, 3]);
-    assert!(history.notes()[0].starts_with("indexes come up again"));
+    assert!(history.notes()[0].starts_with("indexes repeat"));
 }
 
 /// A history without processes is read as one process, as in Elle's examples. A note says so.

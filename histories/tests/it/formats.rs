@@ -57,8 +57,7 @@ fn all_of_ours_survives() {
     for (format, message) in [
         (
             Format::JepsenLog,
-            "cannot be expressed in jepsen-log: event 4: a failed cas of which no more is known \
-             than that nothing was changed",
+            "cannot be expressed in jepsen-log: event 4: a failed cas that is only known to have had no effect",
         ),
         (Format::PorcupineKv, ""),
     ] {
