@@ -62,7 +62,7 @@ impl Message {
     pub fn parse(line: &str) -> Result<Self, Malformed> {
         let parts: BTreeMap<String, &RawValue> = serde_json::from_str(line).map_err(|error| {
             Malformed::NotJson(if error.is_data() {
-                "it is no object".to_owned()
+                "it is not an object".to_owned()
             } else {
                 error.to_string()
             })
@@ -145,7 +145,7 @@ mod tests {
             ),
             ("hello", Err("is not JSON")),
             ("", Err("is not JSON")),
-            ("[1]", Err("it is no object")),
+            ("[1]", Err("it is not an object")),
             (r#"{"dest":"c1","body":{"type":"x"}}"#, Err("`src`")),
             (
                 r#"{"src":null,"dest":"c1","body":{"type":"x"}}"#,

@@ -432,7 +432,7 @@ impl Reader {
             None => {
                 let name = &self.name;
                 return self.net.fail(format!(
-                    "node {name} closed its standard output and lives on"
+                    "node {name} closed its standard output but is still running"
                 ));
             }
         };

@@ -97,7 +97,7 @@ pub struct Availability {
 
 /// The error for an invalid availability string.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-#[error("{0:?} is no availability, expected `total` or a fraction such as 0.9")]
+#[error("{0:?} is not an availability, expected `total` or a fraction such as 0.9")]
 pub struct NoAvailability(pub String);
 
 impl FromStr for Availability {

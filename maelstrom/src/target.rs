@@ -116,7 +116,7 @@ fn nothing_gone() -> Value {
 
 fn unavailable(what: &str) -> Unavailable {
     Unavailable {
-        cause: format!("nodes that speak by messages have no {what} to change"),
+        cause: format!("Maelstrom nodes have no {what} to change"),
         remedy: "leave the fault out".to_owned(),
     }
 }

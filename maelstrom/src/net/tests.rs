@@ -20,7 +20,7 @@ fn state(mean_ms: u64) -> (State, Receiver<String>) {
     let nodes = vec![Name::from("n0"), Name::from("n1")];
     let net = Net::new(nodes, 1, weather, Journal::none(), Instant::now());
     let Ok(shared) = Arc::try_unwrap(net.0) else {
-        panic!("nobody else has it");
+        panic!("it has no other owner");
     };
     let mut state = shared.state.into_inner().expect("no panic");
     let (sender, inbox) = sync_channel(2);
