@@ -33,8 +33,7 @@ pub(super) const FACTS: &[Facts] = &[
     Facts {
         bug: Bug::IgnoreFsyncError,
         name: "ignore-fsync-error",
-        summary: "that a sync failed is ignored, and what it should have put on disk is \
-                  acknowledged",
+        summary: "a failed sync is ignored, and the unsynced data is acknowledged",
         needs: "a disk that reports an error on sync, then power loss",
         symptom: "acknowledged writes vanish",
         source: "D 10.2; Rebello and others, \"Can Applications Recover from fsync Failures?\", 2020",
@@ -47,8 +46,8 @@ pub(super) const FACTS: &[Facts] = &[
     Facts {
         bug: Bug::RenameWithoutDirSync,
         name: "rename-without-dir-sync",
-        summary: "the folder is not synced after a snapshot, and the log begun anew behind it, \
-                  were put in their places by rename",
+        summary: "the folder is not synced after a snapshot and the new log are renamed into \
+                  place",
         needs: "power loss on a majority after a snapshot",
         symptom: "acknowledged writes vanish",
         source: "Pillai and others, \"All File Systems Are Not Created Equal\", 2014",
@@ -90,7 +89,7 @@ pub(super) const FACTS: &[Facts] = &[
         bug: Bug::TruncateOnBadCrc,
         name: "truncate-on-bad-crc",
         summary: "a damaged record, wherever it is, silently ends the log at the next start",
-        needs: "bits flipped on disks, restarts, and a majority of those damaged and one that lags",
+        needs: "bits flipped on disks, restarts, and a majority of damaged nodes and one lagging node",
         symptom: "acknowledged writes vanish",
         source: "nats-io/nats-server #7587",
         breaks: Property::LeaderCompleteness,

@@ -9,8 +9,8 @@ pub(super) const FACTS: &[Facts] = &[
         summary: "a vote is recorded neither on disk nor in memory, so a node votes for every \
                   candidate of a term (election timeouts are close together, so that two \
                   candidates meet)",
-        needs: "a change of leader in which two nodes stand at once",
-        symptom: "acknowledged writes vanish, or the store is two stores for a while",
+        needs: "an election with two candidates",
+        symptom: "acknowledged writes vanish, or a temporary split brain",
         source: "P 5.2, figure 2",
         breaks: Property::ElectionSafety,
         recipe: Recipe {
@@ -36,8 +36,8 @@ pub(super) const FACTS: &[Facts] = &[
     Facts {
         bug: Bug::VoteWithoutLogCheck,
         name: "vote-without-log-check",
-        summary: "votes are granted to candidates whose log is behind (and, so that these are \
-                  heard, while there is a leader)",
+        summary: "votes are granted to candidates whose log is behind (and, to expose this, even \
+                  while there is a leader)",
         needs: "a node that lags, and a change of leader",
         symptom: "acknowledged writes vanish",
         source: "P 5.4.1",
@@ -50,9 +50,9 @@ pub(super) const FACTS: &[Facts] = &[
     Facts {
         bug: Bug::VoteLogLengthOnly,
         name: "vote-log-length-only",
-        summary: "logs are compared by their length and not by the term of their last entry, so \
-                  a deposed leader with many entries of its own is elected again (it does not \
-                  doubt itself, and others hear it while there is a leader)",
+        summary: "logs are compared by their length and not by the term of their last entry, so a \
+                  deposed leader with many entries of its own is elected again (check-quorum is \
+                  off, and votes are granted while there is a leader)",
         needs: "a leader cut off that takes in more writes than its successor, and comes back",
         symptom: "acknowledged writes vanish",
         source: "P 5.4.1",
@@ -79,10 +79,10 @@ pub(super) const FACTS: &[Facts] = &[
     Facts {
         bug: Bug::CountVoteTwice,
         name: "count-vote-twice",
-        summary: "a candidate counts replies instead of voters, so that a reply that comes twice \
-                  is two votes (election timeouts are close together, so that two candidates \
+        summary: "a candidate counts replies instead of voters, so that a duplicated reply counts \
+                  as two votes (election timeouts are close together, so that two candidates \
                   meet)",
-        needs: "packets that come twice, and a change of leader in which two nodes stand at once",
+        needs: "duplicated packets, and an election with two candidates",
         symptom: "acknowledged writes vanish",
         source: "P 5.2",
         breaks: Property::ElectionSafety,
@@ -94,12 +94,12 @@ pub(super) const FACTS: &[Facts] = &[
     Facts {
         bug: Bug::FixedElectionTimeout,
         name: "fixed-election-timeout",
-        summary: "election timeouts are not random, so that all who lose their leader stand at \
-                  once, vote for themselves, and do so again and again (without asking first, \
-                  and candidates take as long to ask as with a slow disk, or chance would be back)",
+        summary: "election timeouts are not random, so followers become candidates together and \
+                  split the vote forever (pre-vote is off, and vote requests are delayed as by a \
+                  slow disk, to rule out chance)",
         needs: "a leader killed, and a network or disk that takes longer than the nodes' clocks \
                 differ",
-        symptom: "no leader, for good",
+        symptom: "no leader is ever elected",
         source: "P 5.2, 9.3",
         breaks: Property::Liveness,
         recipe: Recipe {

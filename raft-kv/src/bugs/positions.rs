@@ -35,8 +35,8 @@ pub(super) const FACTS: &[Facts] = &[
     Facts {
         bug: Bug::PositionOfKey,
         name: "position-of-key",
-        summary: "the answer to a read says that the state goes as far as the last change of the \
-                  key, though it has later ones of other keys",
+        summary: "a read reports the position of the key's last change, though the state has \
+                  later changes of other keys",
         needs: "a read after a change of another key",
         symptom: "positions go back: the state is said to be older than what clients know of",
         source: "k3s-io/kine #595 (a list names an older revision than that of its state)",

@@ -7,7 +7,7 @@ pub(super) const FACTS: &[Facts] = &[
         bug: Bug::StaleRead,
         name: "stale-read",
         summary: "a leader answers reads from its state without confirming that it still leads, \
-                  and never doubts it (check-quorum is off)",
+                  and never steps down (check-quorum is off)",
         needs: "a leader cut off or paused while another is elected",
         symptom: "stale reads",
         source: "P 8, D 6.4; hashicorp/consul #54",
@@ -49,8 +49,8 @@ pub(super) const FACTS: &[Facts] = &[
     Facts {
         bug: Bug::ReadBeforeApply,
         name: "read-before-apply",
-        summary: "a read waits until its index is confirmed, but not until the state has come as \
-                  far (entries are applied a few at a time, in the background)",
+        summary: "a read waits until its index is confirmed, but not until that index is applied \
+                  (entries are applied a few at a time, in the background)",
         needs: "a change of leader under load",
         symptom: "stale reads",
         source: "D 6.4",
@@ -63,8 +63,7 @@ pub(super) const FACTS: &[Facts] = &[
     Facts {
         bug: Bug::LeaseTooLong,
         name: "lease-too-long",
-        summary: "a lease lasts longer than the shortest election timeout (and its leader does \
-                  not doubt itself: check-quorum is off)",
+        summary: "a lease lasts longer than the shortest election timeout (check-quorum is off)",
         needs: "leases, and a leader cut off",
         symptom: "stale reads",
         source: "D 6.4.1; sofastack/sofa-jraft #34",
@@ -77,8 +76,8 @@ pub(super) const FACTS: &[Facts] = &[
     Facts {
         bug: Bug::LeaseByWallClock,
         name: "lease-by-wall-clock",
-        summary: "the lease is measured by the time of day, which may be set back or stand still \
-                  (and its leader does not doubt itself: check-quorum is off)",
+        summary: "the lease uses the wall clock, which may be set back or frozen (check-quorum is \
+                  off)",
         needs: "leases, a leader whose clock is set back or frozen, and which is then cut off",
         symptom: "stale reads",
         source: "D 6.4.1; sofastack/sofa-jraft #26",
@@ -106,8 +105,7 @@ pub(super) const FACTS: &[Facts] = &[
     Facts {
         bug: Bug::LeaseCountsLearners,
         name: "lease-counts-learners",
-        summary: "in the question whether a node still leads, the word of learners counts as if \
-                  they had a vote",
+        summary: "learners count in the quorum that confirms leadership",
         needs: "learners, and a leader cut off with them",
         symptom: "stale reads",
         source: "hashicorp/raft #308",

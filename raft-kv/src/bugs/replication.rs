@@ -52,9 +52,9 @@ pub(super) const FACTS: &[Facts] = &[
         bug: Bug::CommitPastMatch,
         name: "commit-past-match",
         summary: "a follower takes over the leader's commit index beyond the entries known to \
-                  match, and applies whatever it has there (heartbeats go ahead of entries, and \
-                  clients of a leader cut off, which does not doubt itself, wait to learn what \
-                  became of their writes)",
+                  match, and applies whatever it has there (heartbeats go ahead of entries, \
+                  check-quorum is off, and clients of an isolated leader wait for the outcome of \
+                  their writes)",
         needs: "a deposed leader with entries of its own that comes back under another",
         symptom: "acknowledged writes vanish",
         source: "P figure 2, append rule 5",
@@ -71,7 +71,7 @@ pub(super) const FACTS: &[Facts] = &[
         bug: Bug::NoPrevTermCheck,
         name: "no-prev-term-check",
         summary: "a follower appends wherever its log is long enough, without comparing the term \
-                  of the entry before (and a leader cut off does not doubt itself)",
+                  of the entry before (check-quorum is off)",
         needs: "a deposed leader with entries of its own that comes back under another",
         symptom: "old values come back with the next leader",
         source: "P 5.3",
@@ -99,8 +99,7 @@ pub(super) const FACTS: &[Facts] = &[
     Facts {
         bug: Bug::KeepConflict,
         name: "keep-conflict",
-        summary: "entries that are there are kept, though the leader sends others in their place \
-                  (and a leader cut off does not doubt itself)",
+        summary: "a follower keeps entries that conflict with the leader's (check-quorum is off)",
         needs: "a deposed leader with entries of its own that comes back under another",
         symptom: "old values come back with the next leader",
         source: "P figure 2, append rule 3",
@@ -113,8 +112,8 @@ pub(super) const FACTS: &[Facts] = &[
     Facts {
         bug: Bug::DuplicateAppend,
         name: "duplicate-append",
-        summary: "entries that are in the log already are put behind the others once more",
-        needs: "packets that come twice, and a change of leader",
+        summary: "entries that are already in the log are appended again",
+        needs: "duplicated packets, and a change of leader",
         symptom: "the next leader has another history: values of long ago, lost writes",
         source: "P figure 2, append rule 4",
         breaks: Property::LogMatching,
@@ -127,8 +126,8 @@ pub(super) const FACTS: &[Facts] = &[
     Facts {
         bug: Bug::MatchFromReplyOrder,
         name: "match-from-reply-order",
-        summary: "the answer to one append is taken for the answer to all that were sent since, \
-                  as if nothing were lost or overtaken on the way",
+        summary: "a reply to one append acknowledges all appends sent since, as if none could be \
+                  lost or reordered",
         needs: "packets lost or late, and a leader killed or cut off",
         symptom: "acknowledged writes vanish",
         source: "P figure 2 (matchIndex)",
@@ -141,8 +140,7 @@ pub(super) const FACTS: &[Facts] = &[
     Facts {
         bug: Bug::HeartbeatCountsAsMatch,
         name: "heartbeat-counts-as-match",
-        summary: "that a follower accepts an empty append is taken to mean that it has the whole \
-                  log",
+        summary: "a follower that accepts an empty append is assumed to have the whole log",
         needs: "a follower that is heard but lags, and a leader killed or cut off",
         symptom: "acknowledged writes vanish",
         source: "P 5.3",
@@ -157,9 +155,9 @@ pub(super) const FACTS: &[Facts] = &[
         bug: Bug::DeposedLeaderAppends,
         name: "deposed-leader-appends",
         summary: "for a moment after it was deposed a leader appends what clients still send it, \
-                  in the term of its successor (and a leader cut off does not doubt itself)",
+                  in the term of its successor (check-quorum is off)",
         needs: "a leader deposed under load",
-        symptom: "unacknowledged values are there, and others not, with the next leader",
+        symptom: "under the next leader, unacknowledged values appear and others are missing",
         source: "camunda/camunda #5360",
         breaks: Property::LogMatching,
         recipe: Recipe {

@@ -33,8 +33,8 @@ pub(super) const FACTS: &[Facts] = &[
     Facts {
         bug: Bug::CasAtPropose,
         name: "cas-at-propose",
-        summary: "a compare-and-set compares when it is proposed, with what is applied by then, \
-                  and sets when it is applied",
+        summary: "a compare-and-set compares when it is proposed, against the applied state, but \
+                  sets when it is applied",
         needs: "several clients that change one key at once",
         symptom: "two compare-and-sets of the same value both succeed",
         source: "P 8 (commands are executed by the state machine)",
@@ -47,8 +47,8 @@ pub(super) const FACTS: &[Facts] = &[
     Facts {
         bug: Bug::LastWriteWinsClock,
         name: "last-write-wins-clock",
-        summary: "a write with an earlier time of day than the one in its place is dropped, \
-                  though acknowledged",
+        summary: "a write with an older wall-clock timestamp than the stored value is \
+                  acknowledged but dropped",
         needs: "clocks that differ, and a change of leader; or a leader whose clock is set back",
         symptom: "acknowledged writes vanish",
         source: "D 6.3",

@@ -51,8 +51,8 @@ pub(super) const FACTS: &[Facts] = &[
     Facts {
         bug: Bug::ReplayAfterSnapshot,
         name: "replay-after-snapshot",
-        summary: "a node that starts applies the entries that it kept from before its snapshot \
-                  once more, without a look at the sessions",
+        summary: "a restarted node reapplies the entries from before its snapshot, without \
+                  checking sessions",
         needs: "restarts after snapshots, and a change of leader",
         symptom: "old values come back, appends take effect twice",
         source: "P 7",
@@ -65,8 +65,8 @@ pub(super) const FACTS: &[Facts] = &[
     Facts {
         bug: Bug::SkipAfterSnapshot,
         name: "skip-after-snapshot",
-        summary: "a node that starts takes its whole log for applied, though its state is that \
-                  of the snapshot",
+        summary: "a restarted node treats its whole log as applied, though it has only the \
+                  snapshot's state",
         needs: "a restart, and a change of leader",
         symptom: "acknowledged writes vanish",
         source: "etcd-io/etcd #13766, #13967 (the index of what was applied, saved ahead of it)",

@@ -95,7 +95,7 @@ impl Cluster {
 }
 
 #[test]
-fn a_request_repeated_under_its_number_is_applied_once_by_whoever_leads() {
+fn a_request_repeated_under_its_number_is_applied_once_by_any_leader() {
     let mut cluster = Cluster::start(3, &["--snapshot-entries", "5"]);
     let session = |number: u64| {
         [

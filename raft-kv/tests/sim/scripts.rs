@@ -155,7 +155,7 @@ fn a_lease_does_not_outlast_a_pause() {
 
 /// While a leader has its lease, it answers reads at once, and no other can be elected.
 #[test]
-fn a_lease_lets_reads_through_and_nobody_be_elected() {
+fn a_lease_allows_reads_and_blocks_elections() {
     let mut lab = Lab::new(3, &members(3, 0), Reads::Lease, Bugs::default());
     lab.elect(0, &[1, 2]);
     lab.reach(0, &[1, 2], 4);
