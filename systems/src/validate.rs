@@ -171,7 +171,7 @@ impl Definition {
             let table = format!("versions.{name:?}");
             if !is_version_name(name) {
                 let why = format!(
-                    "{name:?} is no version's name, expected 1 to 32 letters, digits, dots or dashes"
+                    "{name:?} is not a version name, expected 1 to 32 letters, digits, dots or dashes"
                 );
                 return Err(invalid(table, why));
             }
