@@ -7,7 +7,7 @@ pub enum TemplateError {
     #[error("unknown placeholder {{{0}}}")]
     Unknown(String),
     /// An unmatched brace.
-    #[error("{0:?} has a brace without its partner (hint: {{{{ and }}}} stand for braces)")]
+    #[error("{0:?} has an unmatched brace (hint: {{{{ and }}}} stand for braces)")]
     Brace(String),
 }
 
@@ -64,8 +64,8 @@ mod tests {
             ("{{node}}", Ok("{node}")),
             ("{{{node}}}", Ok("{n1}")),
             ("{nod}", Err("unknown placeholder {nod}")),
-            ("{node", Err("without its partner")),
-            ("node}", Err("without its partner")),
+            ("{node", Err("unmatched brace")),
+            ("node}", Err("unmatched brace")),
         ];
         for (template, expected) in rows {
             match (fill(template, known), expected) {

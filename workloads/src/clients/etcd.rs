@@ -309,7 +309,7 @@ impl Call<'_> {
                 return Ok(());
             }
         }
-        let why = format!("others changed it each of {CHANGES_MAX} times");
+        let why = format!("it was changed concurrently in all {CHANGES_MAX} attempts");
         Err(Class::NotDone(why))
     }
 }
@@ -333,7 +333,7 @@ async fn follow(
 fn key_of(invocation: &Invocation) -> Step<&str> {
     let key = invocation.key.as_ref().and_then(Value::as_text);
     key.filter(|key| !key.is_empty())
-        .ok_or_else(|| Class::NotDone("the key is no text".to_owned()))
+        .ok_or_else(|| Class::NotDone("the key is not a string".to_owned()))
 }
 
 async fn perform(

@@ -154,7 +154,8 @@ impl OverKv {
                 Some(Step::Swap { new, result }) => (new, result),
                 // Nothing was changed, nor will it be.
                 None => {
-                    let why = format!("the store holds {found}, which is none of ours");
+                    let why =
+                        format!("the store holds {found}, which this workload cannot have written");
                     return trail.finish(Outcome::Fail, Some(why.into()));
                 }
             };
@@ -166,7 +167,7 @@ impl OverKv {
                 outcome => return trail.finish(outcome, completion.error),
             }
         }
-        let why = format!("others were faster {ATTEMPTS_MAX} times");
+        let why = format!("lost to concurrent updates {ATTEMPTS_MAX} times");
         trail.finish(Outcome::Fail, Some(why.into()))
     }
 
@@ -207,7 +208,7 @@ impl Trail {
     }
 
     fn not_understood(self, found: &Value) -> Completion {
-        let why = format!("the store holds {found}, which is none of ours");
+        let why = format!("the store holds {found}, which this workload cannot have written");
         self.finish(Outcome::Info, Some(why.into()))
     }
 }

@@ -259,7 +259,7 @@ impl Program {
             );
         }
         if let Some(words) = last_words {
-            why = format!("{why}; the last it said on its standard error: {words:?}");
+            why = format!("{why}; its last output on standard error: {words:?}");
         }
         self.options.complaints.add(why.clone());
         why

@@ -198,7 +198,7 @@ impl RaftKv {
                             continue;
                         }
                         None => {
-                            Class::NotDone(format!("redirected to {address}, where no node is"))
+                            Class::NotDone(format!("redirected to {address}, which is not a node"))
                         }
                     }
                 }

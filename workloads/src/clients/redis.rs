@@ -214,7 +214,7 @@ impl Redis {
                 Ok(address) => {
                     let found = nodes.iter().position(|node| node.address == address);
                     let found = found.ok_or_else(|| {
-                        format!("a Sentinel calls {address} the master, where no node is")
+                        format!("a Sentinel calls {address} the master, which is not a node")
                     })?;
                     self.master = Some(found);
                     return Ok(found);

@@ -52,7 +52,7 @@ impl<'a> Transaction<'a> {
     pub fn new(data: Data, value: &'a Value) -> Result<Self, String> {
         let steps = value.as_list().ok_or("a transaction without steps")?;
         let step = |asked: &'a Value| {
-            let odd = || format!("{asked} is no step of {}", data.workload());
+            let odd = || format!("{asked} is not a step of {}", data.workload());
             let Some([f, Value::Text(key), value]) = asked.as_list() else {
                 return Err(odd());
             };
@@ -146,7 +146,7 @@ impl<'a> Transaction<'a> {
 pub(crate) fn check_answer(data: Data, asked: &Value, answer: &Value) -> Result<(), String> {
     let (asked, answered) = (asked.as_list(), answer.as_list());
     let (Some(asked), Some(answered)) = (asked, answered) else {
-        return Err(format!("{answer} is no list of steps"));
+        return Err(format!("{answer} is not a list of steps"));
     };
     if asked.len() != answered.len() {
         let (found, wanted) = (answered.len(), asked.len());
@@ -247,7 +247,7 @@ mod tests {
     }
 
     #[test]
-    fn what_nobody_asks_for_or_writes_is_refused() {
+    fn unexpected_steps_and_values_are_refused() {
         for (data, odd) in [
             (Data::Lists, "7"),
             (Data::Lists, r#"[["w","a",1]]"#),

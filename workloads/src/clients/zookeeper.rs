@@ -357,7 +357,9 @@ fn natural(zxid: i64) -> Option<u64> {
 }
 
 fn conflict_error() -> Class {
-    Class::NotDone(format!("others changed it each of {CHANGES_MAX} times"))
+    Class::NotDone(format!(
+        "it was changed concurrently in all {CHANGES_MAX} attempts"
+    ))
 }
 
 async fn perform(
@@ -370,7 +372,7 @@ async fn perform(
     let key = key.as_ref().and_then(Value::as_text);
     let path = match key {
         Some(key) if !key.is_empty() => format!("/{}", escaped(key)),
-        _ => return Err(Class::NotDone("the key is no text".to_owned())),
+        _ => return Err(Class::NotDone("the key is not a string".to_owned())),
     };
     let path = path.as_str();
     let refusal = || Class::NotDone(format!("a {f} of the value {value}"));

@@ -80,7 +80,7 @@ impl Found {
     /// Its value.
     pub fn text(&self) -> Result<&str, Class> {
         std::str::from_utf8(&self.value)
-            .map_err(|_| Class::Unknown("a value that is no text".to_owned()))
+            .map_err(|_| Class::Unknown("a value that is not text".to_owned()))
     }
 
     /// Returns the key without `prefix`.

@@ -334,7 +334,7 @@ async fn a_change_that_others_forestalled_is_tried_again_and_then_certainly_not_
     let (found, requests) = run(Data::Kv, lost, &invocation("append", "x")).await;
     assert_eq!(
         (found.as_str(), requests.len()),
-        ("fail n1: others changed it each of 5 times", 10)
+        ("fail n1: it was changed concurrently in all 5 attempts", 10)
     );
     // The read has no effect, but the transaction may have one.
     let (found, _) = run(Data::Kv, [Act::Close], &invocation("append", "x")).await;

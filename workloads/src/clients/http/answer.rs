@@ -162,7 +162,7 @@ impl Heard {
                 let results = steps::results(self.json.as_ref(), pointer, steps, data);
                 results.map_err(|why| format!(": {why}"))
             }
-            (Expected::Steps(..), _) => Err(": it names no place of each step's".to_owned()),
+            (Expected::Steps(..), _) => Err(": it has no pointer to the steps' results".to_owned()),
         }
     }
 

@@ -185,7 +185,7 @@ impl Http {
                     continue;
                 }
                 Some(_) => format!("redirected to {location}, which is not to be asked"),
-                None => format!("redirected to {location}, where no node is"),
+                None => format!("redirected to {location}, which is not a node"),
             };
             return (Class::NotDone(why), None);
         }

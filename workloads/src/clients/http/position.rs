@@ -29,7 +29,7 @@ impl PositionSource {
                 "found {pointer:?}, expected a JSON pointer such as \"/header/revision\""
             )),
             PositionSource::Header(name) if hyper::header::HeaderName::try_from(name).is_err() => {
-                Err(format!("{name:?} is no name of a header"))
+                Err(format!("{name:?} is not a header name"))
             }
             _ => Ok(()),
         }

@@ -153,10 +153,9 @@ impl<'a> Known<'a> {
         let said = |step: &Value| {
             let parts = steps::parts(step);
             let (name, key, value) =
-                parts.ok_or_else(|| format!("{step} is no step of a transaction"))?;
+                parts.ok_or_else(|| format!("{step} is not a step of a transaction"))?;
             let form = forms.get(name);
-            let form =
-                form.ok_or_else(|| format!("nothing says how a step {name:?} is written"))?;
+            let form = form.ok_or_else(|| format!("there is no template for the step {name:?}"))?;
             Known(vec![("key", key), ("value", value)]).json(form)
         };
         let steps = steps.as_list().unwrap_or_default().iter().map(said);
@@ -260,7 +259,7 @@ mod tests {
         let expected = r#"GET /txn [["r","a",null],["append","b",5]]"#;
         check(form, "txn", steps.clone(), expected);
         let form = json!({ "path": "/txn", "json": { "{steps}": { "r": "{key}" } } });
-        let expected = r#"nothing says how a step "append" is written"#;
+        let expected = r#"there is no template for the step "append""#;
         check(form, "txn", steps, expected);
     }
 

@@ -54,7 +54,9 @@ pub(super) fn samples(template: &Json) -> Result<Value, String> {
     }
     let text = template.to_string();
     if forms.is_none() && !text.contains(STEPS) && !text.contains("{value}") {
-        return Err(format!("nothing stands for the steps (hint: {STEPS:?})"));
+        return Err(format!(
+            "the placeholder for the steps is missing (hint: {STEPS:?})"
+        ));
     }
     let is_there = |name: &&str| forms.is_none_or(|forms| forms.contains_key(*name));
     let step = |name: &str| Value::List(vec![name.into(), "key".into(), 1.into()]);
@@ -93,8 +95,9 @@ pub(super) fn results(
     steps: &[Value],
     data: Data,
 ) -> Result<Value, String> {
-    let (list, rest) = split(pointer)
-        .ok_or_else(|| format!("{pointer:?} is no place of each result, such as \"/results/*\""))?;
+    let (list, rest) = split(pointer).ok_or_else(|| {
+        format!("{pointer:?} is not a pointer to each result, such as \"/results/*\"")
+    })?;
     let items = answer.and_then(|answer| answer.pointer(list)?.as_array());
     let items = items.ok_or_else(|| format!("there is no list at {list:?}"))?;
     if items.len() != steps.len() {
@@ -193,7 +196,7 @@ mod tests {
             (
                 "/results",
                 json!({ "results": [] }),
-                r#""/results" is no place of each result, such as "/results/*""#,
+                r#""/results" is not a pointer to each result, such as "/results/*""#,
             ),
         ];
         for (pointer, answer, expected) in lists {

@@ -176,7 +176,7 @@ async fn redirects_are_followed_to_nodes_only_and_not_for_ever() {
     assert_eq!(short(&completion), "ok nil via n1 n2");
     let mut alone = client(&[first.address], NEVER_MS);
     let found = short(&alone.invoke(&read()).await);
-    assert!(found.contains("where no node is"), "{found}");
+    assert!(found.contains("which is not a node"), "{found}");
 
     let listener = TcpListener::bind("127.0.0.1:0").await.expect("a free port");
     let address = listener.local_addr().expect("it is bound");
@@ -263,5 +263,5 @@ async fn a_redirect_may_name_the_node_in_its_body() {
     }
     let lost = Scripted::start([answer(421, "{}")]).await;
     let found = short(&client(&[lost.address], NEVER_MS).invoke(&read()).await);
-    assert!(found.contains("where no node is"), "{found}");
+    assert!(found.contains("which is not a node"), "{found}");
 }

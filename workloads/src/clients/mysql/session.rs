@@ -127,7 +127,7 @@ impl sql::Session for Session {
         until: Instant,
     ) -> Step<Value> {
         let Invocation { f, value, .. } = invocation;
-        let refusal = || Class::NotDone(format!("{f} {value} is no operation of a register"));
+        let refusal = || Class::NotDone(format!("{f} {value} is not an operation of a register"));
         let statement = of_register(invocation).ok_or_else(refusal)?;
         let rows = self.send(&statement, until).await?;
         Ok(match (&**f, rows.first()) {

@@ -25,7 +25,7 @@ pub(super) async fn perform(
         None if data == Data::Bank => "",
         key => match key.as_ref().and_then(Value::as_text) {
             Some(key) => key,
-            None => return Err(Class::NotDone("the key is no text".to_owned())),
+            None => return Err(Class::NotDone("the key is not a string".to_owned())),
         },
     };
     let refusal = || Class::NotDone(format!("a {f} of the value {value}"));

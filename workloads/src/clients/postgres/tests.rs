@@ -133,7 +133,7 @@ async fn postgresql_does_what_it_is_asked() {
                 step("append", "a", 8.into()),
                 step("w", "a", "x".into()),
             ]),
-            r#"fail n1: ["w" "a" "x"] is no step of a transaction"#,
+            r#"fail n1: ["w" "a" "x"] is not a step of a transaction"#,
         ),
         ("txn", list(vec![read("a")]), r#"ok [["r" "a" [5 7]]]"#),
     ];

@@ -55,7 +55,7 @@ impl fmt::Display for RequestError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             RequestError::NotStarted(why) => write!(f, "cannot be started: {why}"),
-            RequestError::Gone(how) => write!(f, "ended without being told to: {how}"),
+            RequestError::Gone(how) => write!(f, "exited unexpectedly: {how}"),
             RequestError::Ended(how) => write!(f, "ended instead of answering: {how}"),
             RequestError::Silent(limit_ms) => write!(f, "no answer within {limit_ms} ms"),
             RequestError::Odd(what) => write!(f, "unexpected answer: {what}"),
@@ -185,7 +185,7 @@ impl Running {
         match timeout(limit, self.child.wait()).await {
             Ok(Ok(status)) => describe(status),
             Ok(Err(error)) => error.to_string(),
-            Err(_) => "it closed its output and runs on".to_owned(),
+            Err(_) => "it closed its output but is still running".to_owned(),
         }
     }
 

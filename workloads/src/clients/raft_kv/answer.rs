@@ -46,7 +46,10 @@ impl Request {
             return Request::transaction(value);
         }
         let key = key.as_ref().and_then(Value::as_text);
-        let path = format!("/kv/{}", path_segment(key.ok_or("the key is no text")?));
+        let path = format!(
+            "/kv/{}",
+            path_segment(key.ok_or("the key is not a string")?)
+        );
         let text = |value| as_json(value).filter(|json| !json.is_null());
         let no_value = || format!("a {f} of the value {value}");
         let look = if stale { "?stale=true" } else { "" };

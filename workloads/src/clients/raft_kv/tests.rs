@@ -239,7 +239,7 @@ async fn redirects_have_an_end() {
     let stranger = refusing().await;
     let server = Scripted::start([redirect(stranger)]).await;
     let completion = client(&[server.address], patient()).invoke(&write(7)).await;
-    let expected = format!("fail n1: redirected to {stranger}, where no node is");
+    let expected = format!("fail n1: redirected to {stranger}, which is not a node");
     assert_eq!(short(&completion), expected);
 }
 

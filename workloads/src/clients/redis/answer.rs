@@ -84,7 +84,7 @@ impl Request {
     ) -> Result<Request, String> {
         let Invocation { f, key, value } = invocation;
         let key = key.as_ref().and_then(Value::as_text);
-        let key = key.ok_or("the key is no text")?.to_owned();
+        let key = key.ok_or("the key is not a string")?.to_owned();
         let refusal = || format!("a {f} of the value {value}");
         let text = |value: &Value| text_of(value).ok_or_else(refusal);
         let element = || element_text(value).ok_or_else(refusal);

@@ -70,7 +70,7 @@ impl Reader<'_> {
             .checked_add(length)
             .and_then(|end| end.checked_add(2))
         else {
-            return Err("an answer without end".to_owned());
+            return Err("an unterminated answer".to_owned());
         };
         let Some(bytes) = self.bytes.get(self.at..end) else {
             return Ok(None);

@@ -210,7 +210,7 @@ async fn outcomes_tell_no_more_than_is_known() {
 }
 
 #[tokio::test]
-async fn an_answer_that_comes_late_is_nobodys() {
+async fn a_late_answer_is_discarded() {
     let server = Server::start([Step::Hang, reply("+OK\r\n")]).await;
     let options = RedisOptions {
         timeout_ms: 300,
@@ -267,7 +267,7 @@ async fn a_change_counts_only_when_enough_replicas_have_it() {
     assert_eq!(
         (found.as_str(), requests),
         ("ok []", 1),
-        "a read waits for nobody"
+        "a read waits for no replica"
     );
 }
 

@@ -99,7 +99,7 @@ async fn take(
     step: &Value,
     until: Instant,
 ) -> Step<Value> {
-    let refusal = || Class::NotDone(format!("{step} is no step of a transaction"));
+    let refusal = || Class::NotDone(format!("{step} is not a step of a transaction"));
     let Access {
         key,
         id,

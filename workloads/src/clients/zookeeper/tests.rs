@@ -295,7 +295,7 @@ async fn outcomes_tell_no_more_than_is_known() {
 }
 
 #[tokio::test]
-async fn an_answer_that_comes_late_is_nobodys() {
+async fn a_late_answer_is_discarded() {
     let server = Server::start([welcome(5), Step::Hang, welcome(6), answer(1, 0)]).await;
     let options = ZookeeperOptions {
         timeout_ms: 300,

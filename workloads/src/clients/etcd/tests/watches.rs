@@ -55,7 +55,7 @@ async fn watch(
 }
 
 #[tokio::test]
-async fn a_watch_goes_on_where_it_was_for_whoever_asks_for_the_next_revision() {
+async fn a_watch_continues_when_the_next_revision_is_requested() {
     let script = [
         Act::WriteAndHang(stream(&[CREATED, FIFTH])),
         changed_at(5),

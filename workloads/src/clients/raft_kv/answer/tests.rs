@@ -64,7 +64,7 @@ fn operations_become_requests() {
     let keyless = Invocation { key: None, ..odd };
     assert_eq!(
         Request::new(&keyless, false),
-        Err("the key is no text".to_owned())
+        Err("the key is not a string".to_owned())
     );
 }
 
