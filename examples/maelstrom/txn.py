@@ -49,7 +49,7 @@ def txn(message):
             node.call("lin-kv", {**swap, "create_if_not_exists": True})
         except RpcError as error:
             if error.code == 22:
-                raise RpcError(30, "somebody else was faster") from None
+                raise RpcError(30, "another transaction committed first") from None
             raise
     return {"type": "txn_ok", "txn": done}
 

@@ -88,7 +88,7 @@ fn parse_node(text: &str) -> Result<(u64, BasicNode), String> {
         .split_once('=')
         .ok_or("this is not of the form ID=IP:PORT")?;
     Ok((
-        id.parse().map_err(|_| "the number before = is none")?,
+        id.parse().map_err(|_| "expected a number before =")?,
         BasicNode::new(address),
     ))
 }
