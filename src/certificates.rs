@@ -31,7 +31,7 @@ pub enum FileError {
         source: io::Error,
     },
     /// The path exists and is not a regular file, so it must not be replaced.
-    #[error("{} is no file, so no certificate is written there", .0.display())]
+    #[error("{} is not a file, so no certificate is written there", .0.display())]
     NoFile(PathBuf),
     /// A line is malformed.
     #[error("{}: line {line}: {problem}", path.display())]

@@ -197,7 +197,7 @@ pub fn judge(
         checks.push(Analysis::Positions.check(&operations, &context));
     }
     if criteria.model.is_none() && criteria.analyses.is_empty() {
-        let reason = "neither a model nor a check of its own says what a correct system does";
+        let reason = "the workload has neither a model nor a check";
         checks.push(Check::unknown("criteria", reason));
     }
     if let (Some(run), true) = (run, is_maelstrom) {
@@ -246,7 +246,7 @@ fn checks_of_run(
     checks.extend(nodes::nodes(operations, nemesis, faults));
     checks.extend(terms::terms(nemesis, faults, has_recovered));
     checks.push(recovery.unwrap_or_else(|| {
-        let reason = "the run ended before it was seen whether the cluster recovers";
+        let reason = "the run ended before recovery could be checked";
         Check::unknown("recovery", reason)
     }));
     checks

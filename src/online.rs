@@ -342,7 +342,7 @@ impl Follower {
         }
         if (self.transactions.as_ref()).is_some_and(|all| is_too_much(all.bytes())) {
             self.transactions = None;
-            let why = "there are too many transactions to judge them again and again";
+            let why = "there are too many transactions to check during the run";
             findings.ended = Some(why.to_owned());
         }
     }

@@ -150,9 +150,8 @@ impl NetworkPlan {
             return Err(error.with_hint("leave out `--network bridge` or `--pcap`"));
         }
         if sandbox == SandboxMode::Plain && *self != NetworkPlan::default() {
-            let error = PlanError::new(
-                "in plain mode there is no network of our own to capture or to choose",
-            );
+            let error =
+                PlanError::new("in plain mode there is no virtual network to capture or to choose");
             return Err(error.with_hint("leave out `--plain`, or `--pcap` and `--network`"));
         }
         Ok(())

@@ -446,8 +446,8 @@ fn criteria(args: &CheckArgs, history: &History) -> Result<Criteria, String> {
             Ok(criteria)
         }
         None => Err(format!(
-            "{} does not say which model it is to be judged by (hint: --model with one of {}; or \
-             --workload, or --check)",
+            "{} does not say which model to check (hint: --model with one of {}; or --workload, \
+             or --check)",
             args.file.display(),
             ModelKind::ALL.map(ModelKind::as_str).join(", ")
         )),
@@ -467,8 +467,8 @@ fn open_accounts(args: &CheckArgs, history: &History, criteria: &mut Criteria) {
         None if !criteria.analyses.is_empty() => {
             criteria.model = None;
             say(format_args!(
-                "whitewater: {file}: the first read does not show what was on the accounts at the start, \
-                 so that only totals and overdrafts are judged (--initial tells, as {{0 10, 1 10}})"
+                "whitewater: {file}: the first read does not show the initial balances, so only \
+                 totals and overdrafts are judged (--initial tells, as {{0 10, 1 10}})"
             ));
         }
         None => {}

@@ -145,7 +145,7 @@ fn typed<T: std::str::FromStr + ToString + Copy>(text: &str, usual: T) -> std::i
     loop {
         match question(text, &usual.to_string())?.parse() {
             Ok(answer) => return Ok(answer),
-            Err(_) => say(format_args!("that will not do")),
+            Err(_) => say(format_args!("invalid answer")),
         }
     }
 }

@@ -42,7 +42,7 @@ impl Source<'_> {
         }
         if !history.passed_over.is_empty() {
             say(format_args!(
-                "whitewater: fields in {} that mean nothing here are passed over: {}",
+                "whitewater: unknown fields in {} are ignored: {}",
                 self.file.display(),
                 history.passed_over.join(", ")
             ));

@@ -89,7 +89,7 @@ pub fn criteria(file: &Path, history: &History) -> Result<(Criteria, String), St
         _ => {
             let options: Vec<String> = fitting.iter().map(Judge::to_string).collect();
             Err(format!(
-                "{}: {operations} of the test {test:?} do not tell what it is to be judged by (hint: {}?)",
+                "{}: {operations} of the test {test:?} do not determine a model or check (hint: {}?)",
                 file.display(),
                 options.join(", or ")
             ))

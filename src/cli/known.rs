@@ -69,7 +69,7 @@ pub fn known(args: &KnownArgs) -> Exit {
             true => fetch(&behaviours),
             false => fail(
                 Exit::Usage,
-                "--fetch: of which behaviour? (hint: name some, or --all)",
+                "--fetch: no behaviour is named (hint: name some, or --all)",
             ),
         };
     }

@@ -173,11 +173,14 @@ fn program(bin: &std::path::Path) -> Result<PathBuf, PlanError> {
     let file = std::fs::metadata(bin)
         .map_err(|error| problem(error.to_string(), "the path of a program that can be run"))?;
     if !file.is_file() {
-        return Err(problem("it is no file".to_owned(), "the path of a program"));
+        return Err(problem(
+            "it is not a file".to_owned(),
+            "the path of a program",
+        ));
     }
     if file.permissions().mode() & 0o111 == 0 {
         let hint = format!("chmod +x {}", bin.display());
-        return Err(problem("it may not be run".to_owned(), &hint));
+        return Err(problem("it is not executable".to_owned(), &hint));
     }
     std::path::absolute(bin).map_err(|error| problem(error.to_string(), "another path"))
 }

@@ -180,7 +180,7 @@ impl Membership for RequestedMembers {
         wait_ms: u64,
     ) -> Result<Value, TargetError> {
         let problem =
-            |why: String| TargetError(format!("failed to change the part of {node}: {why}"));
+            |why: String| TargetError(format!("failed to change the membership of {node}: {why}"));
         let known = self.nodes.iter().find(|known| known.name == node);
         let known = known.ok_or_else(|| problem("there is no such node".to_owned()))?;
         let asked = self.entrance.run(|| {

@@ -32,7 +32,7 @@ impl Membership for RaftKvMembers {
         wait_ms: u64,
     ) -> Result<Value, TargetError> {
         let problem =
-            |why: String| TargetError(format!("failed to change the part of {node}: {why}"));
+            |why: String| TargetError(format!("failed to change the membership of {node}: {why}"));
         let address = self.nodes.iter().find(|known| &*known.name == node);
         let address = address.ok_or_else(|| problem("there is no such node".to_owned()))?;
         let member = format!("{node}={}", address.address.ip());

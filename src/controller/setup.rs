@@ -153,8 +153,8 @@ fn start_cluster(
     });
     if mode == Mode::Plain && plan.network != NetworkPlan::default() {
         return Err(
-            "without a sandbox there is no network of our own to capture or to choose \
-                    (hint: `whitewater doctor` says what this machine lacks)"
+            "without a sandbox there is no virtual network to capture or to choose (hint: \
+                    `whitewater doctor` says what this machine lacks)"
                 .to_owned(),
         );
     }
@@ -281,7 +281,7 @@ pub(super) fn sort_kinds(
         Some(missed) => {
             let others: Vec<String> = available.iter().map(Kind::to_string).collect();
             Err(Failure::unavailable(format!(
-                "{missed}; without it and its like: --faults {}",
+                "{missed}; without the unavailable faults: --faults {}",
                 others.join(",")
             )))
         }

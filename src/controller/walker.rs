@@ -110,7 +110,7 @@ fn inject(walk: &Walk<'_>, injector: &mut Injector, planned: &Planned) -> bool {
 }
 
 fn never_begun(planned: &Planned, condition: &str) -> Fault {
-    let why = format!("what it waits for never came: {condition}");
+    let why = format!("its condition was never met: {condition}");
     Fault {
         id: planned.id,
         kind: planned.action.kind().name().into(),

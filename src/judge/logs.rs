@@ -31,7 +31,7 @@ pub(super) fn logs(nemesis: &[Event]) -> Option<Check> {
             Check::invalid(NAME, format!("{}{more}", first.text))
                 .with_hint("the node's logs are in the run folder, under nodes")
         }
-        (_, None, _) => Check::unknown(NAME, "what was found in the logs is not told"),
+        (_, None, _) => Check::unknown(NAME, "the results of the log search are missing"),
     };
     let told = failures.iter().map(Failure::to_string);
     let details = told.chain(unread.iter().map(|unread| unread.to_string()));

@@ -24,7 +24,7 @@ pub(super) fn nodes(
 ) -> Option<Check> {
     let event = nemesis.iter().find(|event| &*event.f == NODES)?;
     let Some(Value::Map(problems)) = event.value.get("problems") else {
-        return Some(Check::unknown(NAME, "what the nodes said is not told"));
+        return Some(Check::unknown(NAME, "the nodes' reports are missing"));
     };
     let logs = event.value.get("logs");
     let strangers = strangers(&Roles::among(nemesis));

@@ -30,7 +30,7 @@ pub(super) fn availability_of(nemesis: &[Event], ok: u64, count: u64) -> Option<
     const NAME: &str = AVAILABILITY;
     let wanted = last(nemesis, AVAILABILITY)?.get("wanted")?.as_text()?;
     let Ok(availability) = wanted.parse::<Availability>() else {
-        let reason = format!("{wanted:?} is asked for, which is no availability");
+        let reason = format!("{wanted:?} is not a valid availability");
         return Some(Check::unknown(NAME, reason));
     };
     let found = format!("{ok} of {count} operations were acknowledged");

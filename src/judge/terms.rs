@@ -162,7 +162,7 @@ fn rivals(roles: &Roles) -> Vec<String> {
     let count = rivals.len();
     let told = rivals.iter().take(LISTED_MAX).map(|it| {
         format!(
-            "{} said at once that they led, from {} to {}",
+            "{} claimed leadership at the same time, from {} to {}",
             it.nodes.join(" and "),
             seconds(it.from_ns),
             seconds(it.to_ns)

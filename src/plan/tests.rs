@@ -267,7 +267,7 @@ fn profiles_and_weights_reach_the_plan() {
 }
 
 #[test]
-fn a_lonely_node_is_not_cut_off_unless_somebody_asks_for_it() {
+fn a_single_node_is_not_partitioned_unless_requested() {
     let plan = |profile: Option<&str>, faults: Option<&str>| {
         let args = PlanArgs {
             nodes: Some(1),
@@ -282,6 +282,6 @@ fn a_lonely_node_is_not_cut_off_unless_somebody_asks_for_it() {
     assert_eq!(kinds, ["kill", "pause"]);
     for (profile, faults) in [(Some("gentle"), None), (None, Some("kill,partition"))] {
         let error = plan(profile, faults).expect_err("asked for").to_string();
-        assert!(error.contains("so few nodes as 1"), "{error}");
+        assert!(error.contains("a node count of 1"), "{error}");
     }
 }

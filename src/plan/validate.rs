@@ -127,10 +127,10 @@ impl Plan {
             return Ok(());
         }
         let (place, page) = match &self.system.docker {
-            None => ("on hosts", "docs/hosts.md says what there is on hosts"),
+            None => ("on hosts", "docs/hosts.md lists what is supported on hosts"),
             Some(_) => (
                 "in containers",
-                "docs/docker.md says what there is in containers",
+                "docs/docker.md lists what is supported in containers",
             ),
         };
         if let Some(image) = &self.system.docker

@@ -244,14 +244,14 @@ fn times(plan: &Plan, facts: &Facts) -> String {
 /// Renders the counterexample and its explanation.
 fn counterexample(facts: &Facts, found: &Counterexample) -> Markup {
     let confirmed = if found.confirmed {
-        "An exhaustive search of its own confirmed that no order explains them."
+        "An independent exhaustive search confirmed that no order explains them."
     } else {
-        "They are too many for an exhaustive search of their own."
+        "They are too many for an independent exhaustive search."
     };
     let minimal = if found.minimal {
         "None of them can be left out or weakened further."
     } else {
-        "There was no time to leave out everything that does not matter."
+        "Time ran out before the counterexample was minimal."
     };
     html! {
         h2 { "Counterexample" }

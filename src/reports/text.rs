@@ -104,12 +104,12 @@ pub(crate) fn render_with_keys(
     );
     if context.stopped {
         let why = match context.at_violation {
-            true => "at the first violation found while it went on (--keep-going to go on)",
+            true => "at the first violation that the live check found (--keep-going to continue)",
             false => "by request",
         };
         let _ = writeln!(
             text,
-            "the run was ended early, {why}: this is the verdict on what there is of it"
+            "the run was ended early, {why}: the verdict covers the history up to then"
         );
     }
     for (name, value) in [
@@ -154,7 +154,7 @@ fn idle(judged: &Judged) -> Option<String> {
     let is_told = judged.report.verdict == Verdict::Valid && !idle.is_empty();
     is_told.then(|| {
         format!(
-            "not exercised, as nothing gave them occasion: {}",
+            "not exercised, as nothing triggered them: {}",
             idle.join(", ")
         )
     })
@@ -358,7 +358,7 @@ fn shown_rows(count: usize, culprit: usize) -> Range<usize> {
 pub fn still_holds(counterexample: &Counterexample) -> Vec<String> {
     match &counterexample.guarantees {
         Some(guarantees) => guarantees.lines(),
-        None => vec!["weaker guarantees were not looked at".to_owned()],
+        None => vec!["weaker guarantees were not checked".to_owned()],
     }
 }
 

@@ -1,4 +1,4 @@
-//! What needs no cluster: exit codes, help, listings, the commands that the documents show.
+//! Tests that need no cluster: exit codes, help, listings and the commands in the docs.
 
 use std::fs;
 use std::path::Path;
@@ -206,7 +206,7 @@ fn every_command_that_the_documents_show_is_understood() {
                 Ok(_) => continue,
                 Err(error) => error,
             };
-            // A command named without what it needs is no example; help is no mistake.
+            // Accept requests for help, and commands that are mentioned without their arguments.
             let named = [
                 ErrorKind::DisplayHelp,
                 ErrorKind::DisplayVersion,

@@ -56,8 +56,7 @@ fn what_changes_in_etcd_is_watched() {
     assert_nothing_left(store.path());
 }
 
-/// Goal: of a lock whose holders stand still what comes with an old token is refused where it is
-/// checked, and a run in which that happened says so.
+/// Goal: if tokens are checked, a stalled lock holder's writes are refused and the run reports it.
 #[test]
 #[ignore = "slow"]
 fn writes_with_a_token_that_is_old_are_refused_by_etcd() {
@@ -93,7 +92,7 @@ fn writes_with_a_token_that_is_old_are_refused_by_etcd() {
     assert!(history.lines().filter(is_write).count() > 2, "{counts}");
 }
 
-/// Goal: who leads a Redis is what its Sentinels say, as soon as one of them knows.
+/// Goal: the leader of Redis comes from its Sentinels, as soon as one of them knows it.
 #[test]
 #[ignore = "slow"]
 fn the_sentinels_of_redis_say_who_leads() {

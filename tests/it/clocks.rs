@@ -106,11 +106,11 @@ fn every_fault_of_clocks_takes_effect_and_says_so() {
         3_600_000_000,
         500_000
     ));
-    // Told by whichever fault of clocks is healed next.
+    // The next clock fault to be healed reports it.
     let drift = events_of(&run, 2);
     let restarted_us = numbers(&drift[2], "started_since", "after_us");
     assert!(is_near(&restarted_us, 3_600_000_000, 500_000), "{drift:?}");
-    // A fifth of what went by, which was a second at least, and right again.
+    // The drift is a fifth of the elapsed time (at least a second), and healing removes it.
     let lost_us = numbers(&drift[2], "processes", "before_us");
     assert!(lost_us.iter().any(|us| *us < -190_000), "{drift:?}");
     assert!(

@@ -1,5 +1,4 @@
-//! Definitions of systems as files: what their schema says of them, and those that are refused or
-//! cannot run.
+//! System definition files: their schema, and definitions that are invalid or cannot run.
 
 use std::fs;
 use std::net::TcpListener;
@@ -129,7 +128,7 @@ fn what_cannot_run_says_why_and_leaves_nothing() {
 fn a_port_in_use_is_named() {
     let _lock = cluster_lock();
     let taken = TcpListener::bind("127.77.0.1:8123");
-    let _taken = taken.expect("nobody else is there");
+    let _taken = taken.expect("the address is free");
     let said = ["127.77.0.1:8123 is in use by another program"];
     check(&shell("sleep 600", SHELL), &["--plain"], 4, &said);
 }

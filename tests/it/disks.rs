@@ -73,7 +73,7 @@ const EACH: [(u64, &str); 9] = [
         11_000,
         "fault = \"lying-fsync\"; target = \"one\"; path = \"log\"",
     ),
-    // At last: a node that starts on what is left refuses to.
+    // Eventually, a node refuses to start from the remaining data.
     (
         12_500,
         "fault = \"bit-flip\"; target = \"one\"; path = \"log\"; positions = 7",
@@ -124,8 +124,8 @@ fn each_kind_of_fault_shows_its_effect() {
     }
 }
 
-/// A power loss of all nodes at once, again and again, takes what was never synced; from a server
-/// that syncs before it acknowledges it takes nothing that was acknowledged.
+/// Repeated power losses of all nodes drop unsynced data. A server that syncs before it
+/// acknowledges loses no acknowledged write.
 #[test]
 #[ignore = "slow"]
 fn a_power_loss_finds_a_server_that_does_not_sync() {
@@ -191,8 +191,8 @@ fn a_correct_server_is_never_blamed_for_its_disks() {
     }
 }
 
-/// Bug found: nodes that ended because no sync succeeded read, when they were started again, what had
-/// never reached their disks, built on it, and after a power loss refused to start.
+/// Regression: nodes that exited on failed syncs read unsynced data after a restart, built on it,
+/// and refused to start after a power loss.
 #[test]
 #[ignore = "slow"]
 fn after_syncs_that_failed_a_power_loss_takes_nothing_from_the_correct_server() {
@@ -255,7 +255,7 @@ fn where_the_device_cannot_be_opened_the_fault_is_refused_with_the_fix() {
     use std::os::unix::fs::MetadataExt;
     let is_closed = fs::metadata("/dev/fuse").is_ok_and(|facts| facts.mode() & 0o006 != 0o006);
     if !has_namespaces() || !is_closed {
-        eprintln!("skipped: everybody may open /dev/fuse here, or nobody can");
+        eprintln!("skipped: /dev/fuse is open to all users here, or to none");
         return;
     }
     let (_lock, user) = (cluster_lock(), User::new());
@@ -275,11 +275,11 @@ fn where_the_device_cannot_be_opened_the_fault_is_refused_with_the_fix() {
         ),
         (
             &["--disk-faults"],
-            "without it and its like: --faults kill,pause,partition",
+            "without the unavailable faults: --faults kill,pause,partition",
         ),
         (
             &["--profile", "disk"],
-            "without it and its like: --faults kill,partition",
+            "without the unavailable faults: --faults kill,partition",
         ),
     ] {
         let args = [&["run", "--time", "3s"], asked].concat();

@@ -181,7 +181,7 @@ fn etcd_runs_from_an_image_that_has_nothing_else() {
     output.expect(0).says(&["heal partition", "VALID"]);
     engine.assert_nothing_left();
 
-    // What stands in the way of a run is said, and nothing is left.
+    // A run that cannot start reports why and leaves nothing behind.
     let empty = engine.empty();
     let rows: [(&str, &[&str], &[&str]); 4] = [
         (

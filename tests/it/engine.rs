@@ -100,8 +100,8 @@ impl Engine {
         command
     }
 
-    /// The binary where our engine answers and containers are not reached; none of an engine that is not
-    /// ours.
+    /// Runs the binary where the engine is reachable but its containers are not. Returns `None` for
+    /// an external engine.
     pub fn elsewhere(&self, args: &[&str]) -> Option<Command> {
         self.own.as_ref()?;
         let mut command = Command::new("unshare");
@@ -111,7 +111,7 @@ impl Engine {
         Some(command)
     }
 
-    /// What `docker` prints; what it says where it fails.
+    /// Returns the output of `docker`, or its error message.
     pub fn docker(&self, args: &[&str]) -> Result<String, String> {
         let output = self.inside("docker", args).output().unwrap();
         let text = |bytes: &[u8]| String::from_utf8_lossy(bytes).trim().to_owned();
@@ -226,7 +226,7 @@ impl Engine {
         all
     }
 
-    /// What nf_tables has where this process is.
+    /// The nf_tables contents of this process's network namespace.
     pub fn tables(&self, pid: i32) -> String {
         let output = Command::new("nsenter")
             .args([
@@ -242,7 +242,7 @@ impl Engine {
         String::from_utf8_lossy(&output.stdout).into_owned()
     }
 
-    /// Requires that nothing of any run is left on the engine, nor what guards one.
+    /// Asserts that no run left anything on the engine, and that no guardian remains.
     #[track_caller]
     pub fn assert_nothing_left(&self) {
         let kinds: [&[&str]; 4] = [

@@ -1,4 +1,4 @@
-//! `valid` needs evidence: what shows too little is undecided, and a node that is gone is a violation.
+//! `valid` needs evidence: too little gives `unknown`, and a missing node is a violation.
 
 use std::fs;
 use std::path::{Path, PathBuf};

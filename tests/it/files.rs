@@ -10,8 +10,8 @@ fn check(file: &Path, history: &str, args: &[&str]) -> Output {
     whitewater(&[&["check", text(file)], args].concat())
 }
 
-/// Goal: files as people save them get the verdict they deserve, and what was done to read them is
-/// said. Each is small: what, arguments, exit code, words.
+/// Goal: untidy files get the right verdict, and each repair is reported. A case has the content,
+/// arguments, exit code and expected output.
 #[test]
 fn files_as_people_save_them() {
     let folder = store();
@@ -128,7 +128,7 @@ fn files_as_people_save_them() {
             format!("# from n1\n{}", done(0, "write", "5", "5")),
             "--model register",
             0,
-            "lines that begin with # are passed over",
+            "lines that begin with # are ignored",
         ),
         (
             done(0, "acquire", "nil", "nil")
@@ -148,8 +148,7 @@ fn files_as_people_save_them() {
     }
 }
 
-/// Goal: a folder of Jepsen's store is found its history and what judges it, where only one thing
-/// fits.
+/// Goal: the history in a Jepsen store folder is found, and its check is inferred if unambiguous.
 #[test]
 fn folders_of_jepsens_store() {
     let folder = store();
@@ -172,7 +171,7 @@ fn folders_of_jepsens_store() {
                 0\t:invoke\t:write\t[[:w 1 1]]\n0\t:ok\t:write\t[[:w 1 1]]\n";
     let fork = whitewater(&["check", text(&test("long-fork", "history.txt", fork))]);
     fork.says(&["judged by --check rw-register --consistency-model snapshot-isolation"]);
-    // What is asked for counts.
+    // Explicit options take precedence.
     whitewater(&["check", text(&named), "--model", "cas-register"]).expect(0);
     for (name, history, words) in [
         ("etcd sequential", register, "--model register"),

@@ -205,7 +205,7 @@ fn what_a_definition_has_beside_its_program_is_there_on_hosts() {
         let system = ["--system", text(&file), "--store", text(store.path())];
         lab.whitewater(&[&args[..], &system].concat())
     };
-    // The log of the program beside was fetched, and what is a failure was seen in it.
+    // The companion program's log was fetched and searched for failures.
     run(&furnished).expect(1).says(&["n1/own.log:1: I am n1"]);
     let own = only_run(store.path()).join("nodes/n1/own.log");
     assert_eq!(fs::read_to_string(own).unwrap(), "I am n11234\n");

@@ -95,7 +95,7 @@ fn truncated_histories_are_judged_or_refused() {
                 output.says(&[text(&file)]);
             }
         }
-        // In our own format a torn last line is what a sudden end leaves behind.
+        // In the native format, a crash can leave a torn last line.
         assert!(
             refused > 0 || format == "jsonl",
             "{format}: cuts went unnoticed"
@@ -187,7 +187,7 @@ fn what_no_file_can_be_made_of_is_named() {
         .says(&["--model with one of", "cas-register"]);
 }
 
-/// Options that name nothing there is, and what must be said about it.
+/// Options with unknown values, and the expected errors.
 #[test]
 fn unknown_names_are_refused_and_the_nearest_is_suggested() {
     let folder = store();
@@ -356,8 +356,8 @@ fn recorded_cases_are_judged_as_expected_even_cut_off() {
     assert!(kinds.len() >= 3, "{kinds:?}");
 }
 
-/// Values, keys, nodes and processes as no terminal has room for, and what it would obey: the picture
-/// stays within 100 columns, and nothing is obeyed.
+/// With overlong values, keys, nodes and processes, the picture stays within 100 columns. Control
+/// sequences never reach the terminal.
 #[test]
 fn whatever_a_history_holds_its_counterexample_fits_the_terminal() {
     let folder = store();
@@ -451,8 +451,7 @@ fn a_map_is_the_same_in_whatever_order_it_is_written() {
     }
 }
 
-/// Goal: a field whose name is misspelt is not passed over silently; what cannot be read says what to
-/// do.
+/// Goal: a misspelt field is reported, and errors about unreadable input have a hint.
 #[test]
 fn what_is_passed_over_or_cannot_be_read_is_said() {
     let folder = store();
@@ -465,7 +464,7 @@ fn what_is_passed_over_or_cannot_be_read_is_said() {
         )
     };
     let output = check(&file, op(", :kye 3, :debug {:a 1}").as_bytes(), &register).expect(0);
-    output.says(&["that mean nothing here are passed over: debug, kye"]);
+    output.says(&["are ignored: debug, kye"]);
     let json = op(", :time 1.5E9")
         .replace(":kye", "\"kye\"")
         .replace(", ", " ");
@@ -489,7 +488,7 @@ fn what_is_passed_over_or_cannot_be_read_is_said() {
         .says(&["is a folder with no history in it"]);
 }
 
-/// Reading counts too, and memory that the system refuses is no signal.
+/// The limits also apply to reading, and a failed allocation does not end in a signal.
 #[test]
 fn a_check_that_meets_a_limit_is_undecided_and_says_which() {
     let folder = store();
@@ -517,7 +516,7 @@ fn a_check_that_meets_a_limit_is_undecided_and_says_which() {
         limited.arg(command.get_program()).args(command.get_args());
         Running::start(limited).finish()
     };
-    // What the program itself takes; the file alone has more than what is added.
+    // The program's baseline memory. The file alone exceeds the added margin.
     let starts = |kib: &u64| within(*kib, &["--version"]).status.success();
     let own = (1..).map(|step| 4_000 * step).find(starts).unwrap();
     within(own + 2_000, &args)

@@ -220,7 +220,7 @@ impl Lab {
         run(self.holders[usize::from(number)].inside("sh", &["-c", script]))
     }
 
-    /// What nf_tables has on a host.
+    /// The nf_tables contents of a host.
     pub fn tables(&self, number: u8) -> String {
         run(self.holders[usize::from(number)].inside("nft", &["list", "tables"]))
     }

@@ -1,4 +1,4 @@
-//! What a machine can do to a run: no such program, no free port, no place, nodes that end.
+//! Failures of the environment: a missing program, a busy port, a full disk, nodes that exit.
 
 use std::fs;
 use std::net::TcpListener;

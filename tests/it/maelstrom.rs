@@ -40,7 +40,7 @@ fn run(store: &Path, program: &Path, options: &str) -> Output {
     whitewater(&args)
 }
 
-/// Runs examples, a row each: the program, its options, the exit code, what is said.
+/// Runs one example per row: program, options, exit code and expected output.
 pub fn check(rows: &[(&str, &str, i32, &[&str])]) {
     if !has_python() {
         return;
@@ -257,7 +257,7 @@ fn nodes_are_under_every_fault() {
             "{kind}: {output}"
         );
     }
-    // What is stored makes the same run again.
+    // The stored plan reproduces the run.
     whitewater(&["replay", "--store", text(store.path()), text(&folder)]);
     let runs = runs(store.path());
     assert_eq!(runs.len(), 2);

@@ -229,7 +229,7 @@ fn kill_in_the_middle(kind: &str, parameters: &str, network: &str) {
     assert_eq!(ledger.lines().count(), 1, "noted, and not done: {ledger}");
 }
 
-/// Whether the doctor finds what the bridge is built on.
+/// Whether `doctor` finds the bridge's prerequisites.
 fn has_nft() -> bool {
     let abilities = whitewater(&["doctor", "--json"]).json().to_string();
     !abilities.contains("there is no program nft")

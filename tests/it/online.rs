@@ -8,7 +8,7 @@ use crate::support::{
     whitewater,
 };
 
-/// A bug that shows within a second or two: every node answers reads from what it has.
+/// A bug that shows within a second or two: every node serves reads from its local state.
 const BUGGY: [&str; 8] = [
     "--bug",
     "follower-read",

@@ -1,4 +1,4 @@
-//! Runs that come to their end: what they record, what they say, what they keep.
+//! Runs that complete: their histories, output and files.
 
 use std::collections::BTreeSet;
 use std::fs;

@@ -1,4 +1,4 @@
-//! The documented schemas: of the JSON output, held against what is printed, and of definitions.
+//! Checks the documented schemas of the JSON output and of system definitions.
 //!
 //! Understands the part of JSON Schema that the document uses; any other word in it fails.
 

@@ -1,5 +1,5 @@
-//! Runs that are ended from outside: by request, when they heal and judge what there is; by force,
-//! when nothing is left behind.
+//! Runs that are stopped from outside. A graceful stop heals the faults and checks the partial
+//! history. A forced stop leaves nothing behind.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -212,7 +212,7 @@ fn an_interrupted_conversion_leaves_no_partial_file() {
     assert_eq!(files(), 1 + usize::from(output.exists()));
 }
 
-/// What is killed with SIGKILL.
+/// The target of SIGKILL.
 #[derive(Debug, Clone, Copy, PartialEq)]
 enum Victim {
     /// The command that was typed.
@@ -226,7 +226,7 @@ enum Victim {
 }
 
 #[test]
-fn whoever_is_killed_nothing_is_left_and_the_history_can_be_judged() {
+fn whichever_process_is_killed_nothing_is_left_and_the_history_can_be_judged() {
     let sandboxed = has_namespaces();
     for victim in [
         Victim::Command,
@@ -356,7 +356,7 @@ fn nothing_is_left_when_a_command_of_the_system_hangs_and_the_run_is_killed() {
 
 /// As in `whitewater run 2>&1 | head -1`, and when a terminal is gone.
 #[test]
-fn a_run_goes_on_when_nobody_reads_what_it_says() {
+fn a_run_continues_when_its_output_is_not_read() {
     let (_lock, store) = (cluster_lock(), store());
     let args = [
         "run", "--time", "3s", "--nodes", "3", "--faults", "none", "--store",

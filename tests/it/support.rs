@@ -1,5 +1,4 @@
-//! What the tests have in common: the real binary with a limit on its time, stores to be thrown
-//! away, and a look at what is left behind.
+//! Shared test support: the real binary with a timeout, temporary stores and checks for leftovers.
 
 use std::ffi::OsStr;
 use std::fs;
@@ -76,14 +75,14 @@ pub fn run_in(store: &Path, args: &[&str]) -> Output {
     whitewater(&[&["run", "--store", text(store)], args].concat())
 }
 
-/// How a command ended and what it said.
+/// The exit status and output of a command.
 #[derive(Debug)]
 pub struct Output {
     /// How it ended.
     pub status: ExitStatus,
-    /// What it printed.
+    /// Its standard output.
     pub stdout: String,
-    /// What it said besides.
+    /// Its standard error.
     pub stderr: String,
     command: String,
 }
@@ -186,7 +185,7 @@ impl Running {
         while !self.stderr.so_far().contains(text) {
             let ended = self.child.try_wait().unwrap();
             let in_vain = ended.is_some() || Instant::now() > self.deadline;
-            // What was said just before the end is still on its way.
+            // The last output may still be in the pipe.
             if in_vain && !self.stderr.is_open_for(LOOK) && !self.stderr.so_far().contains(text) {
                 let said = self.stderr.so_far();
                 panic!("{}: never said {text:?}, but:\n{said}", self.command);
@@ -225,7 +224,7 @@ impl Drop for Running {
     }
 }
 
-/// What a process writes, read as it comes so that it is never held up.
+/// The output of a process, read continuously so that the process never blocks.
 struct Stream {
     bytes: Arc<Mutex<Vec<u8>>>,
     reader: Option<JoinHandle<()>>,
@@ -289,7 +288,8 @@ pub fn skip(why: &str) {
     eprintln!("skipped {name}: {why}");
 }
 
-/// Whether there is this program; else says what is skipped, and fails where everything must be there.
+/// Returns whether the program is installed. If not, reports the skip, or fails where skips are not
+/// allowed.
 pub fn there_is(program: &str, arg: &str) -> bool {
     let there = Command::new(program).arg(arg).output().is_ok();
     if !there {
@@ -319,11 +319,11 @@ pub fn has_namespaces() -> bool {
 /// An ordinary user with a binary and a folder of their own.
 pub struct User {
     folder: TempDir,
-    /// The user to become; none for the one who runs the tests.
+    /// The user to run as, or `None` for the current user.
     id: Option<u32>,
 }
 
-/// Any number that is no user's here, and not root's.
+/// An unused, non-root user id.
 const SOME_USER: u32 = 54_321;
 
 impl User {

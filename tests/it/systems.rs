@@ -310,7 +310,7 @@ fn the_program_that_init_writes_is_a_client_of_the_tutorials_server() {
         .expect(0)
         .says(&["VALID", "inject kill"]);
     assert!(!output.stderr.contains("left out"), "{output}");
-    // What it cannot do ends the run, and is no verdict on the system.
+    // An unsupported operation ends the run without a verdict on the system.
     let text_of = fs::read_to_string(&client).unwrap();
     fs::write(&client, text_of.replace("\"write\"", "\"put\"")).unwrap();
     let cannot = ["my-kv-client.py does no operation write"];

@@ -31,8 +31,8 @@ fn check_named<'a>(document: &'a Value, name: &str) -> &'a Value {
     found.unwrap_or_else(|| panic!("no check {name}: {document:#}"))
 }
 
-/// Goal: every check of its own is reached from the command line, and says what it found in words
-/// and as data.
+/// Goal: every analysis can be run from the command line, and reports its findings as text and
+/// data.
 #[test]
 fn recorded_histories_are_checked_without_a_model() {
     let folder = store();
@@ -211,7 +211,7 @@ fn every_workload_over_keys_and_values_ends_valid() {
             0,
             "{document:#}"
         );
-        // Judged again from what was recorded, it is the same.
+        // Checking the recorded history again gives the same result.
         let folder = document["run"]["folder"].as_str().unwrap();
         let again = whitewater(&["check", folder, "--json"]).expect(0).json();
         let findings = &check_named(&again, check)["findings"];
@@ -219,7 +219,7 @@ fn every_workload_over_keys_and_values_ends_valid() {
     }
 }
 
-/// Goal: what breaks the server breaks what is made of it, and the workload's own check says so.
+/// Goal: a server bug also breaks the workloads built on the server, and their checks detect it.
 #[test]
 #[ignore = "slow"]
 fn bugs_are_found_by_the_checks_of_workloads() {

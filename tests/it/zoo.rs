@@ -162,7 +162,7 @@ fn a_bug_that_is_found_is_kept_with_its_run_and_one_unknown_is_refused() {
         .says(&["did you mean `follower-read`?"]);
 }
 
-/// Clients notice nothing of these: what finds them says where nodes or answers differ.
+/// Clients do not notice these bugs. Their checks report where nodes or answers differ.
 #[test]
 #[ignore = "slow"]
 fn contradictions_between_replicas_and_between_positions_are_named() {
@@ -248,7 +248,7 @@ fn members_come_and_go_as_the_leader_reports_it() {
     assert!(injected.iter().all(|fault| fault["effective"] == true));
 }
 
-/// Says it whether or not the test harness keeps what tests print: it is wanted in any case.
+/// Prints even when the test harness captures output.
 fn say(line: &str) {
     // A closed output does not fail the test.
     let _ = writeln!(std::io::stderr().lock(), "{line}");

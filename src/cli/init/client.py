@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """The client of NAME for Whitewater: one line of JSON in, one line out (docs/clients.md).
 
-Whitewater starts one of these for each client. What of it is about your system is in `operate`. Try it by hand,
+Whitewater starts one of these for each client. The system-specific code is in `operate`. Try it by hand,
 with a server on 127.0.0.1:PORT:
 
     $ python3 NAME-client.py
@@ -16,11 +16,11 @@ import urllib.parse
 
 
 class Fail(Exception):
-    """The operation did nothing and never will: a promise. When in doubt, Info."""
+    """The operation had no effect and never will. When in doubt, raise Info."""
 
 
 class Info(Exception):
-    """Nobody knows whether it did. Never wrong. Do not send it again: that would be a second operation."""
+    """The outcome is unknown. Always safe to report. Do not retry: that would be a second operation."""
 
 
 class Client:
@@ -36,7 +36,7 @@ class Client:
         if f == "read":
             status, answer = self.request("GET", path)
             if status == 404:
-                return None  # Nothing there is something that was seen.
+                return None  # A missing key is a successful read.
             return self.expect(status, answer, "value")
         if f == "write":
             status, answer = self.request("PUT", path, {"value": value})
@@ -44,13 +44,13 @@ class Client:
         if f == "cas":
             old, new = value
             status, answer = self.request("POST", path + "/cas", {"old": old, "new": new})
-            # False, since another value was there, is something that was seen: no Fail.
+            # A mismatch is an observation: return False instead of raising Fail.
             return self.expect(status, answer, "swapped")
         # Ends the run: a client that cannot do its work says nothing about the system.
         sys.exit(f"NAME-client.py does no operation {f}: write it in `operate`")
 
     def expect(self, status, answer, field=None):
-        """A field of an answer that is a success; any other answer leaves the outcome unknown."""
+        """Returns a field of a successful answer. Any other answer leaves the outcome unknown."""
         # If some answers of your server promise that nothing was done, and never will be:
         # if status == 503: raise Fail(f"answer {status}")
         if status != 200 or not isinstance(answer, dict) or (field and field not in answer):
@@ -84,7 +84,7 @@ def main():
             return
         answer = {"type": "ok", "id": asked["id"]}
         if asked["type"] == "open":
-            # At the start, and again after each operation of unknown outcome: everything anew.
+            # Sent at the start and after each unknown outcome: reset all state.
             client = Client(asked)
         else:
             try:

@@ -51,7 +51,7 @@ impl Run<'_> {
                 .piped()
                 .map_or(Ok(()), |cluster| cluster.nodes().await_inits())
         } else {
-            Err("a fault could not be taken back (hint: the history says which and why)".to_owned())
+            Err("a fault could not be healed (hint: the history says which and why)".to_owned())
         }
     }
 
