@@ -207,7 +207,7 @@ fn deposed_leader(scene: &Scene<'_>) -> Option<Finding> {
 
 /// The culprit came from a leader of an older term than the operation that it missed.
 fn deposed(scene: &Scene<'_>) -> Option<String> {
-    let (missed, culprit) = scene.pair()?;
+    let (missed, culprit) = scene.outdated()?;
     let (new, old) = (
         scene.role(missed)?,
         scene.role(culprit).filter(|role| role.leads)?,
@@ -269,7 +269,7 @@ fn diverged_replicas(scene: &Scene<'_>) -> Option<Finding> {
 /// A follower's read missed an operation of the same or a later term, which its leader has.
 fn follower_read(scene: &Scene<'_>) -> Option<Finding> {
     let (missed, culprit) = scene
-        .pair()
+        .outdated()
         .filter(|(missed, culprit)| missed.node != culprit.node)?;
     let role = scene
         .role(culprit)
@@ -312,7 +312,8 @@ fn restart(scene: &Scene<'_>) -> Option<Finding> {
             .is_some_and(|it| it.time_ns >= missed.invoked.time_ns)
             || &*fault.kind == CrashPoint.name()
     });
-    let fault = decisive(scene, &faults, culprit)?;
+    // The restart of other nodes also brings an election, and the evidence cannot tell the two apart.
+    let fault = faults.iter().find(|fault| hits(fault, culprit))?;
     Some((
         "An acknowledged update is missing after a restart".to_owned(),
         vec![format!("In between came {}", scene.name(fault))],

@@ -93,6 +93,28 @@ impl<'a> Scene<'a> {
         self.missed.as_ref().zip(self.culprit.as_ref())
     }
 
+    /// Like `pair`, but also for an answer from an older log position, whatever its value.
+    pub fn outdated(&self) -> Option<(&Operation, &Operation)> {
+        self.pair().or_else(|| {
+            let first = self
+                .violated("positions")?
+                .findings
+                .as_ref()?
+                .anomalies
+                .first()?;
+            let is_shown = self.operations.iter().all(|shown| {
+                first
+                    .operations
+                    .iter()
+                    .any(|it| it.index == shown.invoked.index)
+            });
+            self.missed
+                .as_ref()
+                .zip(self.culprit.as_ref())
+                .filter(|_| is_shown && first.kind == "went back")
+        })
+    }
+
     /// Returns when the violation showed, or the end of the history.
     pub fn time_ns(&self) -> u64 {
         let of_terms = || {

@@ -107,6 +107,10 @@ fn the_first_cause_follows_from_the_evidence() {
         ("n2 follows 2; n2 get a", Some("follower-read")),
         ("n3 leads 3; n2 follows 3; n2 get a", Some("leader-change")),
         ("n1 kill; n2 leads 3; n2 get a", Some("leader-change")),
+        (
+            "n1 kill; n3 kill; n2 leads 3; n2 get a",
+            Some("leader-change"),
+        ),
         ("n1 kill; n1 leads 3; n1 get a", Some("restart")),
         ("n1 power-loss; n1 leads 3; n1 get a", Some("restart")),
         (
