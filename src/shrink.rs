@@ -24,6 +24,32 @@ pub(crate) struct Shrunk {
     pub plan: Plan,
     /// Whether every further step was tried.
     pub is_complete: bool,
+    /// The plans accepted before it, and the rate that all were to reach.
+    earlier: Vec<Plan>,
+    target: f64,
+}
+
+impl Shrunk {
+    /// Measures the plan with new runs, since those that chose it overstate its rate. Undoes steps
+    /// that prove to have been accepted by luck.
+    pub fn confirm(
+        &mut self,
+        times: u64,
+        trial: &mut dyn FnMut(&Plan, u64) -> Option<Vec<bool>>,
+    ) -> Rate {
+        let mut rate = Rate::default();
+        while rate.runs < times
+            && let Some(runs) = trial(&self.plan, times - rate.runs)
+        {
+            runs.into_iter().for_each(|has_failed| rate.add(has_failed));
+            if rate.reaches(self.target / 2.0) == Some(false)
+                && let Some(plan) = self.earlier.pop()
+            {
+                (self.plan, rate) = (plan, Rate::default());
+            }
+        }
+        rate
+    }
 }
 
 /// Returns `None` if the failure did not reproduce. `accepted` is told each better plan.
@@ -42,14 +68,17 @@ pub(crate) fn shrink(
         .into_iter()
         .find_map(|target| Some((target, search.first(guesses.clone(), target)?)))?;
     accepted(&plan, rate);
+    let mut earlier = Vec::new();
     for step in steps::ALL {
         while let Some((smaller, rate)) = search.first(step(&plan, original), target) {
-            plan = smaller;
+            earlier.push(std::mem::replace(&mut plan, smaller));
             accepted(&plan, rate);
         }
     }
     Some(Shrunk {
         plan,
+        earlier,
+        target,
         is_complete: !search.is_over,
     })
 }

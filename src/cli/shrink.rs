@@ -67,20 +67,16 @@ pub fn shrink(args: &ShrinkArgs) -> Result<Exit, Exit> {
             );
         },
     );
-    let Some(shrunk) = shrunk else {
+    let Some(mut shrunk) = shrunk else {
         let why = format!(
             "the failure reproduces too rarely: {} runs (hint: a longer --time, or more --jobs)",
             bench.all
         );
         return Err(bench.error.unwrap_or_else(|| fail(Exit::Undecided, why)));
     };
-    // New runs: those that chose the plan overstate its rate.
-    let mut rate = Rate::default();
-    while rate.runs < args.times
-        && let Some(runs) = bench.run(&shrunk.plan, args.times - rate.runs, args.time)
-    {
-        runs.into_iter().for_each(|has_failed| rate.add(has_failed));
-    }
+    let rate = shrunk.confirm(args.times, &mut |plan, wanted| {
+        bench.run(plan, wanted, args.time)
+    });
     save(&shrunk.plan, format!("Fails {}.", rate.with_interval()))?;
     if !shrunk.is_complete {
         inform("not every step was tried (hint: a longer --time)");

@@ -9,6 +9,9 @@ use crate::plan::{FaultPlan, Plan};
 const MARGIN_MS: u64 = 1_500;
 /// Shorter times are not worth the runs that it takes to halve them.
 const GRAIN_MS: u64 = 500;
+/// A guess keeps at most this many timed faults in a row.
+const WINDOW: usize = 3;
+const WINDOWS_MAX: usize = 8;
 
 type Step = fn(&Plan, &Original) -> Vec<Plan>;
 
@@ -23,13 +26,13 @@ pub(super) const ALL: [Step; 7] = [
     less_time,
 ];
 
-/// Returns the plans with only the last faults before the violation, smallest first.
+/// Returns plans with a few consecutive faults, going back from the violation, and then with all.
 pub(super) fn guesses(original: &Original) -> Vec<Plan> {
     let mut ids: Vec<u64> = original.played.keys().copied().collect();
     ids.sort_by_key(|id| original.played[id].begin_ms);
     let scenes = original.plan.scenes();
     let mut starts: Vec<usize> = match scenes {
-        [] => [1, 2, 3, 6]
+        [] => [1, 2, WINDOW]
             .map(|count| ids.len().saturating_sub(count))
             .to_vec(),
         _ => scenes
@@ -47,7 +50,11 @@ pub(super) fn guesses(original: &Original) -> Vec<Plan> {
             kept.first()
                 .and_then(|id| original.played[id].leader.as_deref()),
         );
-        plan.duration_ms = original.shown_ms + MARGIN_MS;
+        plan.duration_ms = MARGIN_MS
+            + match kept.last() == ids.last() {
+                true => original.shown_ms,
+                false => plan.schedule.faults.iter().map(end_ms).max().unwrap_or(0),
+            };
         if scenes.is_empty() {
             let ends = plan.schedule.faults.iter().map(end_ms);
             plan.duration_ms = ends
@@ -65,6 +72,14 @@ pub(super) fn guesses(original: &Original) -> Vec<Plan> {
         .into_iter()
         .map(|start| with(&ids[start..], lead_ms(start)))
         .collect();
+    if scenes.is_empty() {
+        // Damage may show long after its cause, e.g. only in the final reads.
+        let earlier = (0..ids.len().saturating_sub(WINDOW))
+            .rev()
+            .step_by(2)
+            .take(WINDOWS_MAX);
+        guesses.extend(earlier.map(|start| with(&ids[start..start + WINDOW], lead_ms(start))));
+    }
     // A race shows at a random time, so only the whole run may be long enough.
     guesses.extend([with(&ids, 0), keep(&original.plan, original, |_| true)]);
     guesses

@@ -38,7 +38,9 @@ fn only_what_the_failure_needs_is_left() {
         let fails = |plan: &Plan| {
             needed.iter().all(|id| ids(plan).contains(id)) && plan.workload.clients >= 3
         };
-        let Shrunk { plan, is_complete } = shrink(
+        let Shrunk {
+            plan, is_complete, ..
+        } = shrink(
             &original,
             &mut |plan| Some(vec![fails(plan)]),
             &mut |_, _| {},
@@ -85,5 +87,15 @@ fn nothing_is_claimed_without_failing_runs() {
     assert_eq!(
         (cut_short.is_complete, ids(&cut_short.plan).len()),
         (false, 1)
+    );
+}
+
+#[test]
+fn a_lucky_step_is_undone() {
+    let mut shrunk = shrink(&original(&[], 1), &mut |_| Some(vec![true]), &mut |_, _| {}).unwrap();
+    let rate = shrunk.confirm(20, &mut |plan, _| Some(vec![plan.workload.clients > 1]));
+    assert_eq!(
+        (shrunk.plan.workload.clients, rate.to_string()),
+        (3, "20 of 20".to_owned())
     );
 }

@@ -156,7 +156,7 @@ mod tests {
     fn first_seed(bug: Bug) -> u64 {
         match bug {
             Bug::VoteLogLengthOnly => 218,
-            Bug::FsyncAfterReply => 81,
+            Bug::FsyncAfterReply => 198,
             Bug::LeaseByWallClock => 60,
             Bug::StaleRead => 41,
             Bug::InstallRollsBack => 26,
