@@ -253,3 +253,28 @@ fn say(line: &str) {
     // A closed output does not fail the test.
     let _ = writeln!(std::io::stderr().lock(), "{line}");
 }
+
+/// The histories were recorded by `whitewater zoo`. A new run may show its bug in another way.
+#[test]
+fn each_cause_is_named_for_a_bug_of_the_zoo() {
+    for (bug, cause) in [
+        ("forget-vote", "two-leaders"),
+        ("forget-term", "forgotten-term"),
+        ("replay-after-snapshot", "applied-twice"),
+        ("lease-by-wall-clock", "clock-fault"),
+        ("non-voter-counted", "member-change"),
+        ("stale-read", "deposed-leader"),
+        ("ignore-crc", "damaged-data"),
+        ("fsync-after-reply", "power-loss"),
+        ("follower-read", "follower-read"),
+        ("skip-after-snapshot", "restart"),
+        ("ack-before-commit", "leader-change"),
+        ("keep-conflict", "diverged-replicas"),
+        ("cas-at-propose", "race"),
+        ("fixed-election-timeout", "no-leader"),
+    ] {
+        let file = format!("{}/tests/causes/{bug}.bin.gz", env!("CARGO_MANIFEST_DIR"));
+        let verdict = whitewater(&["check", "--json", &file]).expect(1).json();
+        assert_eq!(verdict["causes"][0]["name"], cause, "{bug}");
+    }
+}

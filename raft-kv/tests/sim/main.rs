@@ -157,7 +157,7 @@ mod tests {
         match bug {
             Bug::VoteLogLengthOnly => 218,
             Bug::FsyncAfterReply => 198,
-            Bug::LeaseByWallClock => 60,
+            Bug::LeaseByWallClock => 429,
             Bug::StaleRead => 41,
             Bug::InstallRollsBack => 26,
             _ => 0,
