@@ -12,8 +12,11 @@ use crate::plan::Plan;
 use crate::rate::Rate;
 pub(crate) use original::Original;
 
-/// The failure rates to aim for. A lower one is tried if no guess reaches the higher.
+/// The failure rates to aim for. The first guess to reach one sets it for all steps.
 const TARGETS: [f64; 3] = [0.7, 0.3, 0.1];
+
+/// About what a run takes besides its workload.
+const OVERHEAD_MS: u64 = 3_000;
 
 /// Runs a plan once or more and says which runs failed. `None` ends the search.
 pub(crate) type Trial<'a> = dyn FnMut(&Plan) -> Option<Vec<bool>> + 'a;
@@ -63,10 +66,7 @@ pub(crate) fn shrink(
         tried: Vec::new(),
         is_over: false,
     };
-    let guesses = steps::guesses(original);
-    let (target, (mut plan, rate)) = TARGETS
-        .into_iter()
-        .find_map(|target| Some((target, search.first(guesses.clone(), target)?)))?;
+    let (mut plan, rate, target) = search.start(steps::guesses(original))?;
     accepted(&plan, rate);
     let mut earlier = Vec::new();
     for step in steps::ALL {
@@ -91,26 +91,67 @@ struct Search<'a, 'b> {
 }
 
 impl Search<'_, '_> {
+    /// Races the guesses: the next run goes to the one that promises the most failures per second.
+    /// Returns the first to reach a target, with that target.
+    fn start(&mut self, mut guesses: Vec<Plan>) -> Option<(Plan, Rate, f64)> {
+        guesses.retain(|plan| plan.validate().is_ok());
+        // Each guess is held to the highest target that it has not missed.
+        let target = |rate: Rate| {
+            TARGETS
+                .into_iter()
+                .find(|it| rate.reaches(*it) != Some(false))
+        };
+        loop {
+            let cost = |plan: &&Plan| {
+                let rate = self.rate(plan);
+                (plan.duration_ms + OVERHEAD_MS) * (rate.runs + 1) / (4 * rate.failed + 1)
+            };
+            let plan = guesses
+                .iter()
+                .filter(|plan| target(self.rate(plan)).is_some())
+                .min_by_key(cost)?;
+            let rate = self.run(plan)?;
+            if let Some(target) = target(rate).filter(|it| rate.reaches(*it) == Some(true)) {
+                return Some((plan.clone(), rate, target));
+            }
+        }
+    }
+
     /// Returns the first plan that fails at the target rate.
     fn first(&mut self, plans: Vec<Plan>, target: f64) -> Option<(Plan, Rate)> {
         plans
             .into_iter()
             .filter(|plan| plan.validate().is_ok())
             .find_map(|plan| {
-                let mut rate = self
-                    .tried
-                    .iter()
-                    .rfind(|(it, _)| *it == plan)
-                    .map_or_else(Rate::default, |(_, rate)| *rate);
-                while rate.reaches(target).is_none() && !self.is_over {
-                    let runs = (self.trial)(&plan);
-                    self.is_over = runs.is_none();
-                    runs.into_iter()
-                        .flatten()
-                        .for_each(|has_failed| rate.add(has_failed));
+                let mut rate = self.rate(&plan);
+                while rate.reaches(target).is_none() {
+                    rate = self.run(&plan)?;
                 }
-                self.tried.push((plan.clone(), rate));
                 rate.reaches(target)?.then_some((plan, rate))
             })
+    }
+
+    fn rate(&self, plan: &Plan) -> Rate {
+        self.tried
+            .iter()
+            .find(|(it, _)| it == plan)
+            .map_or_else(Rate::default, |(_, rate)| *rate)
+    }
+
+    /// Runs a plan and returns its rate so far, or `None` once the search is over.
+    fn run(&mut self, plan: &Plan) -> Option<Rate> {
+        let runs = if self.is_over {
+            None
+        } else {
+            (self.trial)(plan)
+        };
+        self.is_over = runs.is_none();
+        let mut rate = self.rate(plan);
+        runs?
+            .into_iter()
+            .for_each(|has_failed| rate.add(has_failed));
+        self.tried.retain(|(it, _)| it != plan);
+        self.tried.push((plan.clone(), rate));
+        Some(rate)
     }
 }

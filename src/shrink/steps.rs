@@ -1,4 +1,4 @@
-//! The smaller plans that are worth trying. Each step is strictly smaller, so the search ends.
+//! The smaller plans that are worth trying. Each of the steps is strictly smaller, so the search ends.
 
 use faults::{Name, Planned};
 
@@ -80,9 +80,27 @@ pub(super) fn guesses(original: &Original) -> Vec<Plan> {
             .take(WINDOWS_MAX);
         guesses.extend(earlier.map(|start| with(&ids[start..start + WINDOW], lead_ms(start))));
     }
+    // Most bugs need an election, which the original faults may have caused only by luck.
+    let harsher: Vec<Plan> = guesses
+        .iter()
+        .filter(|_| scenes.is_empty())
+        .map(at_leaders)
+        .collect();
+    guesses.extend(harsher);
     // A race shows at a random time, so only the whole run may be long enough.
     guesses.extend([with(&ids, 0), keep(&original.plan, original, |_| true)]);
     guesses
+}
+
+/// Aims each fault at the leader of its moment.
+fn at_leaders(plan: &Plan) -> Plan {
+    changed(plan, |it| {
+        for fault in &mut it.schedule.faults {
+            fault.order = std::iter::once(format!("leader@{}", fault.id).into())
+                .chain(plan.system.nodes.clone())
+                .collect();
+        }
+    })
 }
 
 /// Returns the plan with an explicit schedule of some of its faults.
