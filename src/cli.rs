@@ -9,7 +9,9 @@ mod campaign;
 mod check;
 mod convert;
 mod demo;
+#[cfg(target_os = "linux")]
 mod doctor;
+#[cfg(target_os = "linux")]
 mod heal;
 mod init;
 mod input;
@@ -28,12 +30,11 @@ mod systems;
 mod zoo;
 
 use std::ffi::OsString;
-use std::path::PathBuf;
 use std::process::ExitCode;
 
 use clap::Parser;
 
-use crate::controller::{self, CONDUCTOR};
+use crate::controller;
 use crate::reports::colour;
 use crate::reports::progress::{self, say};
 use crate::reports::terminal::harmless;
@@ -62,13 +63,8 @@ impl From<End> for ExitCode {
 pub fn run(args: impl IntoIterator<Item = OsString>) -> End {
     let mut args: Vec<OsString> = args.into_iter().collect();
     // This process may be a sandbox stage. Check before any thread starts.
-    if let Some(code) = cluster::hidden::run(args.iter().cloned()) {
+    if let Some(code) = controller::run_stage(&args) {
         return End::Stage(code);
-    }
-    if let [_, first, folder] = &args[..]
-        && first == CONDUCTOR
-    {
-        return End::Stage(controller::conduct_inside(&PathBuf::from(folder)));
     }
     if let Some(problem) = pasted_dash(&args) {
         return End::Command(fail(Exit::Usage, problem));
@@ -90,6 +86,9 @@ pub fn run(args: impl IntoIterator<Item = OsString>) -> End {
             });
         }
     };
+    if !cfg!(target_os = "linux") && starts_nodes(&cli.command) {
+        return End::Command(not_run(crate::NEEDS_LINUX));
+    }
     let options = args
         .iter()
         .skip(1)
@@ -117,12 +116,33 @@ pub fn run(args: impl IntoIterator<Item = OsString>) -> End {
         Command::Known(args) => known::known(&args),
         Command::Systems(args) => systems::systems(&args),
         Command::Init(args) => init::init(&args),
+        #[cfg(target_os = "linux")]
         Command::Doctor(args) => doctor::doctor(&args),
+        #[cfg(target_os = "linux")]
         Command::Heal(args) => heal::heal(&args),
+        #[cfg(not(target_os = "linux"))]
+        Command::Doctor(_) | Command::Heal(_) => not_run(crate::NEEDS_LINUX),
         Command::Completions(args) => manual::completions(&args),
         Command::Man(args) => manual::man(&args),
         Command::RaftKv(args) => return End::Stage(raft_kv::cli::run(args)),
     })
+}
+
+/// Whether a command starts nodes, or fetches their programs.
+fn starts_nodes(command: &Command) -> bool {
+    match command {
+        Command::Campaign(args) => args.spread.emit.is_none(),
+        Command::Known(args) => args.all || args.fetch || !args.behaviours.is_empty(),
+        Command::Run(_)
+        | Command::Replay(_)
+        | Command::Shrink(_)
+        | Command::Bisect(_)
+        | Command::Maelstrom(_)
+        | Command::Demo(_)
+        | Command::Zoo(_)
+        | Command::RaftKv(_) => true,
+        _ => false,
+    }
 }
 
 /// Names an option in which a web page or a word processor has replaced hyphens by a dash.

@@ -9,6 +9,7 @@ pub mod notice;
 
 mod clock;
 mod commands;
+mod conducted;
 mod conductor;
 mod driven;
 mod driver;
@@ -42,7 +43,8 @@ use cluster::{Mode, Sandbox};
 use crate::interrupt::Interrupt;
 use crate::plan::{Plan, SandboxMode};
 use crate::store::RunFolder;
-use notice::{Failure, Notice, UnavailableFault};
+pub use conducted::Conducted;
+use notice::Notice;
 use watchdog::{PULSE, Watchdog};
 
 /// The first argument that makes this program run as the conductor inside a sandbox.
@@ -51,15 +53,12 @@ pub const CONDUCTOR: &str = "__conductor";
 /// How much of the conductor's standard error is kept.
 const STDERR_BYTES_MAX: u64 = 64 * 1024;
 
-/// The outcome of conducting a run.
-#[derive(Debug, Default)]
-pub struct Conducted {
-    /// Why the run failed to start or to finish.
-    pub failure: Option<Failure>,
-    /// The fault kinds that could not be injected.
-    pub unavailable: Vec<UnavailableFault>,
-    /// Whether the run stopped early on request.
-    pub stopped: bool,
+/// Runs the stage of a run that `args` name, if any. Call this before any thread starts.
+pub(crate) fn run_stage(args: &[OsString]) -> Option<ExitCode> {
+    cluster::hidden::run(args.iter().cloned()).or_else(|| match args {
+        [_, first, folder] if first == CONDUCTOR => Some(conduct_inside(Path::new(folder))),
+        _ => None,
+    })
 }
 
 /// Executes a run, from starting the nodes to stopping them, and records it in `folder`.

@@ -9,7 +9,7 @@ use std::thread::{self, ThreadId};
 use std::time::{Duration, Instant};
 
 use checkers::Cancel;
-use tokio::signal::unix::{SignalKind, signal};
+use tokio::runtime::Runtime;
 
 /// Creating this file in a run folder stops the run early. Any process may create it.
 pub const STOP_FILE: &str = "stop";
@@ -45,10 +45,19 @@ impl Interrupt {
         let runtime = tokio::runtime::Builder::new_current_thread()
             .enable_all()
             .build()?;
+        interrupt.subscribe(&runtime)?;
+        let named = thread::Builder::new().name("signals".to_owned());
+        named.spawn(move || runtime.block_on(std::future::pending::<()>()))?;
+        Ok(interrupt)
+    }
+
+    #[cfg(unix)]
+    fn subscribe(&self, runtime: &Runtime) -> io::Result<()> {
+        use tokio::signal::unix::{SignalKind, signal};
         let mut kinds = vec![SignalKind::interrupt(), SignalKind::terminate()];
         kinds.extend((!ignores_hangups()).then(SignalKind::hangup));
         for kind in kinds {
-            let (_inside, shared) = (runtime.enter(), interrupt.clone());
+            let (_inside, shared) = (runtime.enter(), self.clone());
             let mut signals = signal(kind)?;
             runtime.spawn(async move {
                 while signals.recv().await.is_some() {
@@ -56,9 +65,19 @@ impl Interrupt {
                 }
             });
         }
-        let named = thread::Builder::new().name("signals".to_owned());
-        named.spawn(move || runtime.block_on(std::future::pending::<()>()))?;
-        Ok(interrupt)
+        Ok(())
+    }
+
+    #[cfg(windows)]
+    fn subscribe(&self, runtime: &Runtime) -> io::Result<()> {
+        let (_inside, shared) = (runtime.enter(), self.clone());
+        let mut signals = tokio::signal::windows::ctrl_c()?;
+        runtime.spawn(async move {
+            while signals.recv().await.is_some() {
+                shared.interrupt(true);
+            }
+        });
+        Ok(())
     }
 
     /// Returns whether a stop was requested.

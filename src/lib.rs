@@ -5,9 +5,13 @@
 //! checks it against its [`criteria`] afterwards, and [`reports`] present the verdict. [`run`] does
 //! all of these steps.
 
+// Portable modules have parts that only a run uses.
+#![cfg_attr(not(target_os = "linux"), allow(dead_code))]
+
 pub mod campaign;
 pub mod certificates;
 pub mod cli;
+#[cfg_attr(not(target_os = "linux"), path = "controller/elsewhere.rs")]
 pub mod controller;
 pub mod coverage;
 pub mod criteria;
@@ -48,6 +52,10 @@ use judge::Judged;
 use plan::Plan;
 use store::{RunFolder, StoreError};
 use violations::Violations;
+
+/// Why no cluster starts on other systems.
+const NEEDS_LINUX: &str = "clusters need Linux (hint: use a Linux machine, a virtual machine or WSL 2; \
+    `check`, `convert`, `merge`, `runs` and `serve` work here on what it records)";
 
 /// The result of a run.
 #[derive(Debug)]

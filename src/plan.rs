@@ -170,6 +170,7 @@ pub enum NetworkBackend {
     Bridge,
 }
 
+#[cfg(target_os = "linux")]
 impl From<NetworkBackend> for cluster::Backend {
     fn from(backend: NetworkBackend) -> Self {
         match backend {

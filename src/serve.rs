@@ -96,6 +96,10 @@ fn names_this_machine<B>(request: &Request<B>) -> bool {
 /// Resolves a URL path, following symlinks. Returns `None` unless the result is inside the store.
 fn locate(store: &Path, url_path: &str) -> Option<PathBuf> {
     let decoded = percent_decode_str(url_path).decode_utf8().ok()?;
+    // A drive or a share would replace the store, and resolving a share connects to its host.
+    if cfg!(windows) && decoded.contains(['\\', ':']) {
+        return None;
+    }
     let path = store
         .join(decoded.trim_start_matches('/'))
         .canonicalize()

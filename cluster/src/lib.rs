@@ -14,34 +14,59 @@
 //!
 //! A program that uses this crate must call [`hidden::run`] first in `main`. The crate re-executes
 //! the program for the sandbox stages, the node inits and the doctor's trials.
+//!
+//! Other systems than Linux get only [`programs`], [`remote::Host`] and the rules of a link.
 
+// Portable modules have parts that only a run uses.
+#![cfg_attr(not(target_os = "linux"), allow(dead_code))]
+
+#[cfg(target_os = "linux")]
 pub mod doctor;
+#[cfg(target_os = "linux")]
 pub mod hidden;
+#[cfg(target_os = "linux")]
 pub mod network;
+#[cfg(target_os = "linux")]
 pub mod node;
 pub mod programs;
+#[cfg_attr(not(target_os = "linux"), path = "remote/elsewhere.rs")]
 pub mod remote;
+#[cfg(target_os = "linux")]
 pub mod sandbox;
+#[cfg_attr(not(target_os = "linux"), path = "switch/elsewhere.rs")]
 pub mod switch;
 
+#[cfg(target_os = "linux")]
 mod clock;
+#[cfg(target_os = "linux")]
 mod cluster;
+#[cfg(target_os = "linux")]
 mod disk;
+#[cfg(target_os = "linux")]
 mod error;
+#[cfg(target_os = "linux")]
 mod init;
+#[cfg(target_os = "linux")]
 mod lifeline;
+#[cfg(target_os = "linux")]
 mod mode;
+#[cfg(target_os = "linux")]
 mod program;
+#[cfg(target_os = "linux")]
 mod versions;
+#[cfg(target_os = "linux")]
 mod watched;
 
-pub use cluster::{Cluster, ClusterSpec, Teardown};
-pub use error::{ClusterError, SystemCall};
-pub use lifeline::end_with_parent;
-pub use mode::Mode;
-pub use network::{Addresses, Backend, Entrance, NetworkSpec};
-pub use node::{ExitCallback, NodeCommand, NodeExit, NodeSpec, Readiness, StartCallback, User};
-pub use program::{Pipes, Program, ProgramSpec};
-pub use sandbox::{SETUP_FAILED, Sandbox, SandboxChild};
-pub use switch::CaptureSpec;
-pub use versions::VersionSpec;
+#[cfg(target_os = "linux")]
+pub use {
+    cluster::{Cluster, ClusterSpec, Teardown},
+    error::{ClusterError, SystemCall},
+    lifeline::end_with_parent,
+    mode::Mode,
+    network::{Addresses, Backend, Entrance, NetworkSpec},
+    node::{ExitCallback, NodeCommand, NodeExit, NodeSpec, Readiness, StartCallback, User},
+    program::{Pipes, Program, ProgramSpec},
+    sandbox::{SETUP_FAILED, Sandbox, SandboxChild},
+    switch::CaptureSpec,
+    versions::VersionSpec,
+};

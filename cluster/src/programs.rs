@@ -1,6 +1,5 @@
 //! Finds executables on this machine.
 
-use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
 
 /// Folders that an ordinary user's PATH often lacks.
@@ -38,9 +37,12 @@ fn expand(path: &Path) -> Option<PathBuf> {
     found.into_iter().max()
 }
 
-fn is_program(path: &Path) -> bool {
-    path.metadata()
-        .is_ok_and(|file| file.is_file() && file.permissions().mode() & 0o111 != 0)
+/// Returns whether the path is a file that may be executed.
+pub fn is_program(path: &Path) -> bool {
+    let file = path.metadata().ok();
+    #[cfg(unix)]
+    let file = file.filter(|it| std::os::unix::fs::MetadataExt::mode(it) & 0o111 != 0);
+    file.is_some_and(|it| it.is_file())
 }
 
 #[cfg(test)]

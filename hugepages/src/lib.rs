@@ -11,15 +11,20 @@ use std::alloc::{GlobalAlloc, Layout, System};
 use std::sync::OnceLock;
 
 /// The size of a huge page on current processors.
+#[cfg(target_os = "linux")]
 const HUGE_BYTES: usize = 2 << 20;
 
 /// The smallest block that gets huge pages. It contains a whole huge page at any alignment, and one
 /// page adds at most half to its size.
+#[cfg(target_os = "linux")]
 const LARGE_BYTES: usize = 2 * HUGE_BYTES;
 
 /// The system allocator, with huge pages for blocks of 4 MiB or more if the kernel has them.
 #[derive(Debug, Clone, Copy, Default)]
 pub struct HugePages;
+
+/// Windows has this descriptor too, but no name for it.
+const STDOUT: libc::c_int = 1;
 
 /// The message and exit code for a failed allocation.
 static LAST_WORDS: OnceLock<(String, u8)> = OnceLock::new();
@@ -39,7 +44,7 @@ fn given(block: *mut u8) -> *mut u8 {
         // This code must not allocate or wait for any of the program's locks.
         // SAFETY: `text` lives as long as the program, which exits here.
         unsafe {
-            libc::write(libc::STDOUT_FILENO, text.as_ptr().cast(), text.len());
+            libc::write(STDOUT, text.as_ptr().cast(), text.len() as _);
             libc::_exit(i32::from(*code));
         }
     }
@@ -78,6 +83,7 @@ unsafe impl GlobalAlloc for HugePages {
 
 /// Requests huge pages for the aligned part of a large block. On a kernel without them the request
 /// fails harmlessly.
+#[cfg(target_os = "linux")]
 #[inline]
 fn advise(block: *mut u8, size: usize) {
     if size < LARGE_BYTES || block.is_null() {
@@ -92,6 +98,9 @@ fn advise(block: *mut u8, size: usize) {
         libc::madvise(block.add(into).cast(), end - begin, libc::MADV_HUGEPAGE);
     }
 }
+
+#[cfg(not(target_os = "linux"))]
+fn advise(_: *mut u8, _: usize) {}
 
 #[cfg(test)]
 mod tests {

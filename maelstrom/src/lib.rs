@@ -10,8 +10,12 @@
 //!
 //! The network also hosts the services `lin-kv`, `seq-kv`, `lww-kv` and `lin-tso`.
 
+// Portable modules have parts that only a run uses.
+#![cfg_attr(not(target_os = "linux"), allow(dead_code))]
+
 mod challenges;
 mod client;
+#[cfg(target_os = "linux")]
 mod cluster;
 mod errors;
 mod exact;
@@ -20,18 +24,21 @@ mod latency;
 mod link;
 mod message;
 mod net;
+#[cfg(target_os = "linux")]
 mod nodes;
 mod options;
 mod print;
 mod services;
 mod session;
 mod stats;
+#[cfg(target_os = "linux")]
 mod target;
 mod topology;
 #[doc(hidden)]
 #[deprecated(note = "use `Challenge`, which is a `workloads::Workload`, and `NodeClient`")]
 pub mod workloads;
 
+#[cfg(target_os = "linux")]
 pub use crate::cluster::{Cluster, ClusterSpec, OpenError};
 pub use challenges::{CHALLENGES, Challenge};
 pub use client::{CallError, Client};
@@ -40,6 +47,7 @@ pub use journal::Shown;
 pub use latency::{Latency, LatencyDist};
 pub use message::{Body, Malformed, Message};
 pub use net::{NODES_MAX, Net};
+#[cfg(target_os = "linux")]
 pub use nodes::{Nodes, NodesSpec, StartError};
 pub use options::{Availability, MaelstromOptions, Partitions, fraction_ppm};
 pub use print::Print;

@@ -116,6 +116,9 @@ pub fn suggest<'a>(
 /// Fails if the folder contains no history.
 pub fn history_file(file: &Path) -> Result<PathBuf, String> {
     if file == Path::new("-") {
+        if cfg!(windows) {
+            return Err("`-` does not work on Windows (hint: name a file)".to_owned());
+        }
         return Ok(PathBuf::from("/dev/stdin"));
     }
     if !file.is_dir() {

@@ -163,7 +163,6 @@ fn nodes(args: &MaelstromArgs) -> Result<Vec<Name>, PlanError> {
 
 /// The program: a file, or a name to be searched for in PATH.
 fn program(bin: &std::path::Path) -> Result<PathBuf, PlanError> {
-    use std::os::unix::fs::PermissionsExt;
     if bin.components().count() == 1 && !bin.exists() {
         return Ok(bin.to_owned());
     }
@@ -178,7 +177,7 @@ fn program(bin: &std::path::Path) -> Result<PathBuf, PlanError> {
             "the path of a program",
         ));
     }
-    if file.permissions().mode() & 0o111 == 0 {
+    if !cluster::programs::is_program(bin) {
         let hint = format!("chmod +x {}", bin.display());
         return Err(problem("it is not executable".to_owned(), &hint));
     }

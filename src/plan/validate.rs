@@ -115,7 +115,8 @@ impl Plan {
                 return Err(PlanError::new("--data-dir is for --hosts")
                     .with_hint("on this machine, the data is in the run folder: see --store"));
             }
-            Some(folder) if folder.is_relative() => {
+            // A path on a Linux host, which Windows would call relative for lack of a drive.
+            Some(folder) if !folder.has_root() => {
                 return Err(PlanError::new("--data-dir must be an absolute path"));
             }
             None if self.system.keep_data => {

@@ -133,5 +133,6 @@ fn name(path: &Path) -> String {
 
 fn url(store: &Path, path: &Path) -> String {
     let inside = path.strip_prefix(store).unwrap_or(path).to_string_lossy();
+    let inside = inside.replace(std::path::MAIN_SEPARATOR, "/");
     format!("/{}", utf8_percent_encode(&inside, ESCAPED))
 }

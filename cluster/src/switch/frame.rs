@@ -5,7 +5,9 @@
 
 use std::ops::Range;
 
-use super::socket::OFFLOAD_HEADER_BYTES;
+/// The size of the header before each frame read or written (virtio_net.h). It says how to segment
+/// a frame larger than the MTU, and whether its checksum is still to be computed.
+pub(super) const OFFLOAD_HEADER_BYTES: usize = 10;
 
 const ETHERNET_HEADER_BYTES: usize = 14;
 const IP: usize = OFFLOAD_HEADER_BYTES + ETHERNET_HEADER_BYTES;

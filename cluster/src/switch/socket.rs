@@ -9,14 +9,11 @@ use nix::net::if_::if_nametoindex;
 use nix::sys::socket::{getsockopt, sockopt};
 use nix::unistd::{read, write};
 
+pub(super) use super::frame::OFFLOAD_HEADER_BYTES;
 use super::ring::Ring;
 use crate::error::{For, SystemCall};
 use crate::network::Entrance;
 use crate::network::links::switch_interface;
-
-/// The size of the header before each frame read or written (virtio_net.h). It says how to segment
-/// a frame larger than the MTU, and whether its checksum is still to be computed.
-pub(super) const OFFLOAD_HEADER_BYTES: usize = 10;
 
 /// From linux/if_packet.h.
 const PACKET_STATISTICS: libc::c_int = 6;

@@ -7,6 +7,7 @@ use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::Duration;
 
+#[cfg(target_os = "linux")]
 use nix::sys::socket::{setsockopt, sockopt};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::{TcpListener, TcpSocket, TcpStream};
@@ -27,6 +28,7 @@ const CONNECT_TIMEOUT: Duration = Duration::from_millis(300);
 const WRITE_TIMEOUT: Duration = Duration::from_millis(500);
 /// A connection is dropped if its data stays unacknowledged for this long. Otherwise, TCP's backoff
 /// would delay recovery from a partition by about as long as the partition lasted.
+#[cfg(target_os = "linux")]
 const UNACKNOWLEDGED_MS_MAX: u32 = 500;
 /// An incoming connection is closed after being idle for this long.
 const IDLE_TIMEOUT: Duration = Duration::from_secs(600);
@@ -121,6 +123,7 @@ async fn connect(local: SocketAddr, to: SocketAddr) -> io::Result<TcpStream> {
     socket.bind(SocketAddr::new(local.ip(), 0))?;
     let stream = timeout(CONNECT_TIMEOUT, socket.connect(to)).await??;
     stream.set_nodelay(true)?;
+    #[cfg(target_os = "linux")]
     setsockopt(&stream, sockopt::TcpUserTimeout, &UNACKNOWLEDGED_MS_MAX)?;
     Ok(stream)
 }

@@ -7,8 +7,6 @@ use std::path::PathBuf;
 use std::process::{ExitStatus, Stdio};
 use std::time::Duration;
 
-use nix::sys::signal::{Signal, killpg};
-use nix::unistd::Pid;
 use tokio::io::{AsyncBufReadExt, AsyncReadExt, AsyncWriteExt, BufReader};
 use tokio::process::{Child, ChildStdin, ChildStdout, Command};
 use tokio::time::timeout;
@@ -67,7 +65,8 @@ impl fmt::Display for RequestError {
 #[derive(Debug)]
 pub(super) struct Running {
     child: Child,
-    group: Option<Pid>,
+    #[cfg(target_os = "linux")]
+    group: Option<i32>,
     /// `None` after `close`.
     stdin: Option<ChildStdin>,
     stdout: BufReader<ChildStdout>,
@@ -94,22 +93,23 @@ impl Running {
         if let Some(folder) = &options.folder {
             command.current_dir(folder);
         }
+        #[cfg(target_os = "linux")]
+        command.process_group(0);
         let mut child = command
             .args(arguments)
             .stdin(Stdio::piped())
             .stdout(Stdio::piped())
             .stderr(stderr)
-            .process_group(0)
             .kill_on_drop(true)
             .spawn()
             .map_err(refused)?;
-        let group = child.id().and_then(|pid| i32::try_from(pid).ok());
         let (Some(stdin), Some(stdout)) = (child.stdin.take(), child.stdout.take()) else {
             return Err(RequestError::NotStarted("it has no pipes".to_owned()));
         };
         Ok(Running {
+            #[cfg(target_os = "linux")]
+            group: child.id().and_then(|pid| i32::try_from(pid).ok()),
             child,
-            group: group.map(Pid::from_raw),
             stdin: Some(stdin),
             stdout: BufReader::new(stdout),
             asked: 0,
@@ -218,11 +218,14 @@ impl Running {
     }
 }
 
+#[cfg(target_os = "linux")]
 impl Drop for Running {
     fn drop(&mut self) {
+        use nix::sys::signal::{Signal, killpg};
+        use nix::unistd::Pid;
         // Kill the group to include the children of a shell or interpreter. It may already be gone.
         if let Some(group) = self.group {
-            let _ = killpg(group, Signal::SIGKILL);
+            let _ = killpg(Pid::from_raw(group), Signal::SIGKILL);
         }
     }
 }

@@ -1,0 +1,7 @@
+//! The rules of a link. The switch that applies them to packets needs Linux.
+
+pub use rules::{Decision, LinkRule};
+
+mod chance;
+mod frame;
+mod rules;
