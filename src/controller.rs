@@ -11,6 +11,7 @@ mod clock;
 mod commands;
 mod conducted;
 mod conductor;
+mod delegate;
 mod driven;
 mod driver;
 mod exits;
@@ -44,6 +45,7 @@ use crate::interrupt::Interrupt;
 use crate::plan::{Plan, SandboxMode};
 use crate::store::RunFolder;
 pub use conducted::Conducted;
+pub use delegate::set_program;
 use notice::Notice;
 use watchdog::{PULSE, Watchdog};
 
@@ -57,6 +59,9 @@ const STDERR_BYTES_MAX: u64 = 64 * 1024;
 pub(crate) fn run_stage(args: &[OsString]) -> Option<ExitCode> {
     cluster::hidden::run(args.iter().cloned()).or_else(|| match args {
         [_, first, folder] if first == CONDUCTOR => Some(conduct_inside(Path::new(folder))),
+        [_, first, version, folder] if first == delegate::SUBCOMMAND => {
+            Some(delegate::serve(version, Path::new(folder)))
+        }
         _ => None,
     })
 }
@@ -83,6 +88,31 @@ pub fn conduct(
         watch(notice);
     };
     interrupt.set_run(Some(folder.path()));
+    let ended = if cluster::hidden::is_serving() {
+        conduct_here(plan, folder, &mut watch)
+    } else {
+        delegate::conduct(folder, &mut watch);
+        None
+    };
+    interrupt.set_run(None);
+    let (status, said) = ended.unwrap_or_default();
+    if conducted.failure.is_none() && !finished {
+        let text = format!("the controller ended before the run did{status}");
+        conducted.failure = Some(text.into());
+    }
+    if let (Some(failure), false) = (&mut conducted.failure, said.is_empty()) {
+        let text = &mut failure.text;
+        text.push_str(&format!("; the controller said: {said}"));
+    }
+    conducted
+}
+
+/// Conducts the run with this executable, in a sandbox if it needs one and can have one.
+fn conduct_here(
+    plan: &Plan,
+    folder: &RunFolder,
+    watch: &mut dyn FnMut(&Notice),
+) -> Option<(String, String)> {
     // Nodes on hosts, in containers or on pipes need no sandbox: their faults do not touch this
     // machine's network.
     let wants_sandbox =
@@ -97,23 +127,12 @@ pub fn conduct(
             text: format!("no sandbox: {why}"),
         });
     }
-    let ended = if mode == Mode::Sandbox {
-        conduct_in_sandbox(plan, folder, &mut watch)
+    if mode == Mode::Sandbox {
+        conduct_in_sandbox(plan, folder, watch)
     } else {
-        conductor::conduct(plan, folder, Mode::Plain, &mut watch);
+        conductor::conduct(plan, folder, Mode::Plain, watch);
         None
-    };
-    interrupt.set_run(None);
-    let (status, said) = ended.unwrap_or_default();
-    if conducted.failure.is_none() && !finished {
-        let text = format!("the controller ended before the run did{status}");
-        conducted.failure = Some(text.into());
     }
-    if let (Some(failure), false) = (&mut conducted.failure, said.is_empty()) {
-        let text = &mut failure.text;
-        text.push_str(&format!("; the controller said: {said}"));
-    }
-    conducted
 }
 
 /// Re-executes this program in a sandbox and forwards its notices until it exits. Returns its exit
@@ -193,12 +212,6 @@ fn pass_on(
 /// Inside the sandbox: conducts the run of this folder and prints notices. The exit code only says
 /// whether the conductor itself worked.
 pub fn conduct_inside(folder: &Path) -> ExitCode {
-    let print = &mut |notice: &Notice| {
-        let mut line = serde_json::to_vec(notice).unwrap_or_default();
-        line.push(b'\n');
-        // If the reader is gone, the sandbox is about to be killed anyway.
-        let _ = std::io::stdout().lock().write_all(&line);
-    };
     // Ctrl-C reaches this process too, which must survive to heal the faults. The outer command
     // handles the signal by creating the stop file.
     if let Err(error) = Interrupt::listen() {
@@ -215,7 +228,7 @@ pub fn conduct_inside(folder: &Path) -> ExitCode {
     let opened = RunFolder::open(folder).and_then(|folder| Ok((folder.plan()?, folder)));
     match opened {
         Ok((plan, folder)) => {
-            conductor::conduct(&plan, &folder, Mode::Sandbox, print);
+            conductor::conduct(&plan, &folder, Mode::Sandbox, &mut print);
             ExitCode::SUCCESS
         }
         Err(error) => {
@@ -223,4 +236,12 @@ pub fn conduct_inside(folder: &Path) -> ExitCode {
             ExitCode::FAILURE
         }
     }
+}
+
+/// Sends a notice to the process that started this one.
+fn print(notice: &Notice) {
+    let mut line = serde_json::to_vec(notice).unwrap_or_default();
+    line.push(b'\n');
+    // If the reader is gone, this process is about to be killed anyway.
+    let _ = std::io::stdout().lock().write_all(&line);
 }

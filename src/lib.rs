@@ -83,6 +83,9 @@ pub struct Outcome {
 
 /// Runs a plan and checks the recorded history.
 ///
+/// In a `#[test]`, or any program whose `main` does not begin with [`cli::run`], the `whitewater`
+/// command starts the cluster. It is taken from the variable `WHITEWATER`, or else from `PATH`.
+///
 /// # Errors
 /// Fails if the run folder cannot be created, before anything starts. Later failures are reported
 /// in the outcome, with the verdict on the history up to then.

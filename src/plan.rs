@@ -522,6 +522,15 @@ impl Plan {
         Ok(plan)
     }
 
+    /// Makes a plan from options of `whitewater run`. `seed` applies unless they set one.
+    ///
+    /// # Errors
+    /// Fails if the options are invalid.
+    pub fn from_options(options: &[&str], seed: u64) -> Result<Self, PlanError> {
+        let args = parse_options(options).map_err(PlanError::new)?;
+        make(&args.plan, args.time, seed)
+    }
+
     pub(crate) fn parse(text: &str) -> Result<Self, PlanError> {
         parse::toml(text)
     }

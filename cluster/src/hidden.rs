@@ -55,6 +55,11 @@ pub fn run(args: impl IntoIterator<Item = OsString>) -> Option<ExitCode> {
     })
 }
 
+/// Returns whether this program has called [`run`]. A test with the standard harness has not.
+pub fn is_serving() -> bool {
+    IS_SERVING.load(Ordering::Acquire)
+}
+
 /// Why a hidden stage failed before doing its work.
 #[derive(Debug, thiserror::Error)]
 #[error("{message}")]
@@ -78,7 +83,7 @@ impl StageError {
 /// Fails if the program has not called [`run`]. The child would run its normal `main` instead of
 /// the stage, and might re-execute itself forever.
 pub(crate) fn stage_command(stage: &str) -> io::Result<Command> {
-    if !IS_SERVING.load(Ordering::Acquire) {
+    if !is_serving() {
         return Err(io::Error::other(
             "this program does not call cluster::hidden::run first thing in its main",
         ));

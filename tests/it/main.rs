@@ -26,6 +26,7 @@ mod kernel;
 mod kills;
 mod known;
 mod lab;
+mod library;
 mod long;
 mod machine;
 mod maelstrom;
