@@ -6,12 +6,16 @@ use std::process::{Command, Output};
 use raft_kv::Bug;
 
 fn run(arguments: &[&str]) -> (Option<i32>, String, String) {
-    let program = env!("CARGO_BIN_EXE_raft-kv");
+    let program = env!("CARGO_BIN_EXE_whitewater");
     let Output {
         status,
         stdout,
         stderr,
-    } = Command::new(program).args(arguments).output().unwrap();
+    } = Command::new(program)
+        .arg("raft-kv")
+        .args(arguments)
+        .output()
+        .unwrap();
     let text = |bytes| String::from_utf8(bytes).unwrap();
     (status.code(), text(stdout), text(stderr))
 }

@@ -86,7 +86,8 @@ impl Cluster {
             .append(true)
             .open(self.folder.path().join(format!("{node}.log")))
             .unwrap();
-        let child = Command::new(env!("CARGO_BIN_EXE_raft-kv"))
+        let child = Command::new(env!("CARGO_BIN_EXE_whitewater"))
+            .arg("raft-kv")
             .args(["--node", node, "--cluster", &cluster.join(",")])
             .args(["--client-port", &self.client_port.to_string()])
             .args(["--peer-port", &self.peer_port.to_string()])

@@ -1,13 +1,13 @@
 //! Measures the throughput of five real nodes on loopback. Ten closed-loop clients use sixteen
 //! keys, first with only reads, then with half writes, then with only writes.
 //!
-//! `cargo bench -p raft-kv --bench throughput`
+//! `cargo bench --bench raft-kv`
 
 #[expect(
     clippy::unwrap_used,
     reason = "a bench that cannot start its nodes has nothing to say"
 )]
-#[path = "../tests/it/support.rs"]
+#[path = "../tests/raft-kv/support.rs"]
 mod support;
 
 use std::net::SocketAddr;
