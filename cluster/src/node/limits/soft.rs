@@ -7,6 +7,7 @@ use std::io;
 use faults::LimitShown;
 use histories::Value;
 use nix::errno::Errno;
+use nix::sys::resource::Resource;
 use nix::unistd::Pid;
 
 use super::{Limited, number};
@@ -172,10 +173,11 @@ struct Reading {
 }
 
 impl SoftLimit {
-    fn number(self) -> libc::__rlimit_resource_t {
+    /// Callers cast it, because glibc and musl give its number different types.
+    fn resource(self) -> Resource {
         match self {
-            SoftLimit::Data => libc::RLIMIT_DATA,
-            SoftLimit::Files => libc::RLIMIT_NOFILE,
+            SoftLimit::Data => Resource::RLIMIT_DATA,
+            SoftLimit::Files => Resource::RLIMIT_NOFILE,
         }
     }
 
@@ -298,7 +300,7 @@ fn prlimit(
     };
     let new = new.as_ref().map_or(std::ptr::null(), std::ptr::from_ref);
     // SAFETY: `new` is null or points to a limit that outlives the call. `old` is a writable local.
-    let done = unsafe { libc::prlimit(pid.as_raw(), limit.number(), new, &raw mut old) };
+    let done = unsafe { libc::prlimit(pid.as_raw(), limit.resource() as _, new, &raw mut old) };
     match Errno::result(done) {
         Ok(_) => Ok(Some(old)),
         Err(Errno::ESRCH) => Ok(None),
