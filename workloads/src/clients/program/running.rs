@@ -191,7 +191,10 @@ impl Running {
 
     /// Sends `close` and waits briefly for the program to exit.
     pub fn close(mut self) {
+        #[cfg(unix)]
         let stdin = self.stdin.take().map(ChildStdin::into_owned_fd);
+        #[cfg(windows)]
+        let stdin = self.stdin.take().map(ChildStdin::into_owned_handle);
         if let Some(Ok(stdin)) = stdin {
             // A program that does not read it finds its input closed, or is killed.
             let _ = File::from(stdin).write_all(b"{\"type\":\"close\"}\n");
