@@ -170,6 +170,7 @@ pub enum NetworkBackend {
     Bridge,
 }
 
+#[cfg(target_os = "linux")]
 impl From<NetworkBackend> for cluster::Backend {
     fn from(backend: NetworkBackend) -> Self {
         match backend {
@@ -519,6 +520,15 @@ impl Plan {
             make::draw_for_file(&mut plan, &text).map_err(|error| error.in_file(file, None))?;
         }
         Ok(plan)
+    }
+
+    /// Makes a plan from options of `whitewater run`. `seed` applies unless they set one.
+    ///
+    /// # Errors
+    /// Fails if the options are invalid.
+    pub fn from_options(options: &[&str], seed: u64) -> Result<Self, PlanError> {
+        let args = parse_options(options).map_err(PlanError::new)?;
+        make(&args.plan, args.time, seed)
     }
 
     pub(crate) fn parse(text: &str) -> Result<Self, PlanError> {
