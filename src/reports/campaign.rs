@@ -284,7 +284,7 @@ pub fn write(summary: &Summary, folder: &Path, junit: &Path) -> Vec<String> {
     complaints
 }
 
-/// Like [`write`], without the JUnit XML.
+/// Like `write`, without the JUnit XML.
 pub(crate) fn save(summary: &Summary, folder: &Path) -> Vec<String> {
     let files = [
         (SUMMARY_FILE, super::json::to_text(summary)),

@@ -158,7 +158,9 @@ mod tests {
             Bug::VoteLogLengthOnly => 218,
             Bug::FsyncAfterReply => 198,
             Bug::LeaseByWallClock => 429,
-            Bug::StaleRead => 41,
+            Bug::StaleRead => 99,
+            Bug::NonVoterCounted => 42,
+            Bug::LeaseTooLong => 17,
             Bug::InstallRollsBack => 26,
             _ => 0,
         }

@@ -1,4 +1,4 @@
-//! One node on its own, like `whitewater raft-kv`. It is an example because `cargo install --git`
+//! One node on its own, like `whitewater raft-kv`. It is in this package because `cargo install --git`
 //! needs a package name if two packages of a repository have binaries.
 
 use std::process::ExitCode;
