@@ -495,7 +495,7 @@ args = ["{data}"]
         check("client = 80", "client = 0", "6: `ports.client`|found 0");
         check("client = 80", "client = 70000", "6: `client`|70000");
         check("{data}", "{dat}", "8: `node.args.0`|did you mean {data}?");
-        check("{data}", "{data", "8: `node.args.0`|without its partner");
+        check("{data}", "{data", "8: `node.args.0`|unmatched brace");
         check(
             "[client.raft-kv]",
             "[client.raftkv]",

@@ -129,11 +129,9 @@ fn every_system_workload_and_profile_makes_plans() {
 fn a_system_without_timing_is_measured_and_else_gets_single_faults() {
     let mut experiments = experiments("--system zookeeper").expect("experiments");
     let mut scenes = || {
-        experiments
-            .next(1, u64::MAX)
-            .expect("a plan")
-            .scenes()
-            .to_vec()
+        let plan = experiments.next(1, u64::MAX).expect("a plan");
+        experiments.measurings += 1;
+        plan.scenes().to_vec()
     };
     assert_eq!(
         [scenes()[0].scenario, scenes()[0].scenario],
