@@ -310,7 +310,7 @@ fn judge_writes(key: &Value, operations: &[&Operation], tally: &mut Tally) {
 mod tests {
     #[test]
     fn a_failed_release_ends_the_hold_only_if_the_lock_was_lost() {
-        let mut release = crate::testing::operations("0 release nil -> x @2 3").remove(0);
+        let mut release = crate::testing::operations("0 release nil 2 x").remove(0);
         for (error, ends) in [
             (":not-held", true),
             ("not-lock-owner", true),
