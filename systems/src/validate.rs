@@ -535,7 +535,7 @@ args = ["{data}"]
         check(
             "",
             "[versions.\"a b\"]",
-            "10: `versions.\"a b\"`|no version's name",
+            "10: `versions.\"a b\"`|not a version name",
         );
         check("", "[versions.new]", "10: `versions.\"new\"`|no number");
         let requests = |last: &str| {
