@@ -15,6 +15,7 @@ mod sequence;
 mod settings;
 mod shard;
 mod summary;
+mod untried;
 
 use std::path::Path;
 
@@ -31,9 +32,7 @@ pub(crate) use runner::{Progress, Rules, Runner};
 pub use shard::Shard;
 pub(crate) use summary::SUMMARY_FILE;
 pub use summary::{CellSummary, Summary};
-
-/// The remarks that list what a campaign did not reach.
-pub(crate) const GAPS: [&str; 2] = ["scenarios not played", "faults not exercised"];
+pub use untried::Untried;
 
 /// A run count at or above this value means as many runs as fit the time budget.
 pub(crate) const RUNS_UNLIMITED: u64 = 1_000_000;

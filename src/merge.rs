@@ -6,7 +6,7 @@ mod sources;
 #[cfg(test)]
 mod tests;
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
 use checkers::Verdict;
@@ -45,7 +45,6 @@ pub(crate) fn join(mut parts: Vec<Summary>) -> Summary {
         .map(|it| it.undecided_percent)
         .reduce(f64::min)
         .unwrap_or(0.0);
-    all.remarks = remarks(&parts);
     for part in parts {
         all.began = all.began.min(part.began);
         all.elapsed_ms = all.elapsed_ms.max(part.elapsed_ms);
@@ -54,8 +53,17 @@ pub(crate) fn join(mut parts: Vec<Summary>) -> Summary {
         all.problems.extend(part.problems);
         all.cells.extend(part.cells);
         all.runs.extend(part.runs);
+        all.remarks.extend(part.remarks);
         all.note(part.failures);
+        for (cell, untried) in part.untried {
+            all.untried
+                .entry(cell)
+                .and_modify(|it| it.intersect(&untried))
+                .or_insert(untried);
+        }
     }
+    all.remarks.sort();
+    all.remarks.dedup();
     all.cells
         .sort_by_key(|it| (it.name.clone(), it.version.clone()));
     all.cells
@@ -86,40 +94,6 @@ fn gaps(parts: &[Summary]) -> Vec<String> {
         })
     });
     gaps.collect()
-}
-
-/// Joins the remarks. Of a list such as the faults not exercised, only what all parts name is left.
-fn remarks(parts: &[Summary]) -> Vec<String> {
-    let joined = parts
-        .iter()
-        .flat_map(|part| part.remarks.iter().map(move |it| (part, it)))
-        .filter_map(|(part, remark)| {
-            let Some((what, names)) = remark
-                .rsplit_once(": ")
-                .filter(|(what, _)| crate::campaign::GAPS.iter().any(|it| what.ends_with(it)))
-            else {
-                return Some(remark.clone());
-            };
-            let cell = what
-                .rsplit_once(": ")
-                .map(|(cell, _)| cell)
-                .or(part.cells.first().map(|it| &*it.name))?;
-            let runs = parts
-                .iter()
-                .flat_map(|it| &it.runs)
-                .filter(|run| run.cell == cell);
-            let done: BTreeSet<&str> = runs
-                .flat_map(|run| {
-                    run.exercised
-                        .iter()
-                        .map(String::as_str)
-                        .chain(run.scenarios.iter().map(|it| it.name()))
-                })
-                .collect();
-            let left: Vec<&str> = names.split(", ").filter(|it| !done.contains(it)).collect();
-            (!left.is_empty()).then(|| format!("{what}: {}", left.join(", ")))
-        });
-    Vec::from_iter(joined.collect::<BTreeSet<_>>())
 }
 
 /// Copies each failure's example to `F1`, `F2` and so on, and the first undecided runs to `U1` and

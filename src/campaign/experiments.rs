@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use faults::{Kind, Profile, Scenario, Schedule, Timing};
 
 use super::decks::Decks;
-use super::{GAPS, RunSummary, measure, settings};
+use super::{RunSummary, Untried, measure, settings};
 use crate::Outcome;
 use crate::cli::args::PlanArgs;
 use crate::plan::{self, DiskKind, Plan, PlanError, ScenarioPlan, scenarios};
@@ -114,7 +114,11 @@ impl Experiments {
     }
 
     /// Returns campaign-wide remarks for the summary.
-    pub(super) fn remarks(&self) -> Vec<String> {
+    pub(super) fn remarks(&self) -> &[String] {
+        &self.remarks
+    }
+
+    pub(super) fn untried(&self) -> Untried {
         let fits = |it: Scenario| {
             self.sizes
                 .iter()
@@ -124,20 +128,16 @@ impl Experiments {
             .drawn
             .iter()
             .filter(|(it, _)| !self.played.contains(it) && fits(**it));
-        let unplayed: Vec<&str> = unplayed.map(|(it, _)| it.name()).collect();
         let idle = self
             .base
             .faults
             .kinds
             .keys()
             .filter(|kind| !self.exercised.contains(kind));
-        let idle: Vec<&str> = idle.map(|kind| kind.name()).collect();
-        let gaps = GAPS
-            .iter()
-            .zip([unplayed, idle])
-            .filter(|(_, names)| !names.is_empty());
-        let gaps = gaps.map(|(what, names)| format!("{what}: {}", names.join(", ")));
-        self.remarks.iter().cloned().chain(gaps).collect()
+        Untried {
+            scenarios: unplayed.map(|(it, _)| it.name().to_owned()).collect(),
+            faults: idle.map(|kind| kind.name().to_owned()).collect(),
+        }
     }
 
     /// Returns the next run's plan. Chooses a long run only if enough time remains.

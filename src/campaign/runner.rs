@@ -255,13 +255,13 @@ impl<'a> Runner<'a> {
         let summary = &mut self.summary;
         summary.unfinished = interrupt.asked();
         for cell in &self.cells {
-            let remarks = cell.experiments.iter().flat_map(|it| it.remarks());
-            summary
-                .remarks
-                .extend(remarks.map(|remark| match self.cells.len() {
-                    1 => remark,
-                    _ => format!("{}: {remark}", cell.summary.name),
-                }));
+            let (name, Some(experiments)) = (&cell.summary.name, &cell.experiments) else {
+                continue;
+            };
+            for remark in experiments.remarks() {
+                summary.remarks.push(summary.about(name, remark));
+            }
+            summary.untried.insert(name.clone(), experiments.untried());
         }
         if summary.runs.is_empty() && !summary.unfinished {
             let time_ms = self.rules.time_ms;

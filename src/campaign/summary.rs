@@ -8,7 +8,7 @@ use std::time::SystemTime;
 use checkers::Verdict;
 use serde::{Deserialize, Serialize};
 
-use super::{Failure, RunSummary, Shard};
+use super::{Failure, RunSummary, Shard, Untried};
 use crate::cli::exit::Exit;
 use crate::signature::Signature;
 
@@ -68,9 +68,12 @@ pub struct Summary {
     /// Why the campaign is incomplete, e.g. a missing shard.
     #[serde(default)]
     pub problems: Vec<String>,
-    /// Notes on measured timings and on untried scenarios and faults.
+    /// Notes, e.g. on measured timings.
     #[serde(default)]
     pub remarks: Vec<String>,
+    /// What no run reached, by cell.
+    #[serde(default)]
+    pub untried: BTreeMap<String, Untried>,
     /// The result of each run.
     pub runs: Vec<RunSummary>,
 }
@@ -115,6 +118,7 @@ impl Summary {
             failures: Vec::new(),
             problems: Vec::new(),
             remarks: Vec::new(),
+            untried: BTreeMap::new(),
             runs: Vec::new(),
         }
     }
@@ -190,6 +194,14 @@ impl Summary {
         self.against = Some(earlier.versions()).filter(|it| !it.is_empty());
         self.note(earlier.failures.iter().filter_map(Failure::remembered));
         self.conclude();
+    }
+
+    /// Puts the cell's name before a remark, unless it is the only cell.
+    pub(crate) fn about(&self, cell: &str, remark: &str) -> String {
+        match self.cells.len() {
+            1 => remark.to_owned(),
+            _ => format!("{cell}: {remark}"),
+        }
     }
 
     /// Lists the systems with their versions.

@@ -140,3 +140,14 @@ fn the_first_releases_summary_is_read() {
     );
     assert_eq!(read.failures[0].folder, Some(folder.path().join("run-4")));
 }
+
+#[test]
+fn a_fault_is_untried_only_if_no_shard_exercised_it() {
+    let parts = [("1/2", ["kill", "pause"]), ("2/2", ["loss", "pause"])].map(|(name, idle)| {
+        let mut part = shard(name, "a. b.");
+        part.untried.entry("a".to_owned()).or_default().faults = idle.map(String::from).into();
+        part
+    });
+    let text = campaign::render(&join(parts.into()));
+    assert!(text.contains("a: faults not exercised: pause\n"), "{text}");
+}

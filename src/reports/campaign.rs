@@ -147,9 +147,14 @@ fn notes(summary: &Summary) -> Vec<String> {
         .iter()
         .filter_map(|run| not_tried(&run.unavailable))
         .collect();
+    let untried = summary
+        .untried
+        .iter()
+        .flat_map(|(cell, it)| it.lines().map(|line| summary.about(cell, &line)));
     let mut notes: Vec<String> = lost
         .into_iter()
         .chain(summary.remarks.clone())
+        .chain(untried)
         .chain(summary.problems.clone())
         .collect();
     let untested = summary
