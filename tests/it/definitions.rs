@@ -6,7 +6,8 @@ use std::path::{Path, PathBuf};
 
 use crate::schema::assert_fits;
 use crate::support::{
-    Output, assert_nothing_left, cluster_lock, command, run_in, store, text, whitewater,
+    Output, assert_nothing_left, cluster_lock, command, exclusive_lock, run_in, store, text,
+    whitewater,
 };
 use crate::systems::example;
 
@@ -126,7 +127,7 @@ fn what_cannot_run_says_why_and_leaves_nothing() {
 
 #[test]
 fn a_port_in_use_is_named() {
-    let _lock = cluster_lock();
+    let _lock = exclusive_lock();
     let taken = TcpListener::bind("127.77.0.1:8123");
     let _taken = taken.expect("the address is free");
     let said = ["127.77.0.1:8123 is in use by another program"];

@@ -7,8 +7,8 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 
 use crate::support::{
-    BINARY, Running, assert_nothing_left, cluster_lock, command, only_run, read_json, run_in, skip,
-    store, text, whitewater,
+    BINARY, Running, assert_nothing_left, cluster_lock, command, exclusive_lock, only_run,
+    read_json, run_in, skip, store, text, whitewater,
 };
 
 /// A program that serves as a node, as a shell script.
@@ -109,7 +109,7 @@ fn a_node_that_ends_by_itself_leaves_the_verdict_open() {
 
 #[test]
 fn a_port_in_use_is_named() {
-    let (_lock, store) = (cluster_lock(), store());
+    let (_lock, store) = (exclusive_lock(), store());
     let _taken = TcpListener::bind("127.77.0.1:8080").unwrap();
     run_in(store.path(), &["--plain", "--time", "3s", "--nodes", "3"])
         .expect(4)

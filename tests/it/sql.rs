@@ -20,7 +20,7 @@ fn run(installed: &str, store: &Path, options: &str) -> Option<Output> {
         skip(&format!("this needs {installed} and a sandbox"));
         return None;
     }
-    let _alone = cluster_lock();
+    let _lock = cluster_lock();
     let options = format!("--workload list-append --faults none --timeout 10s {options}");
     let output = run_in(store, &options.split_whitespace().collect::<Vec<_>>());
     assert_nothing_left(store);

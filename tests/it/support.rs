@@ -6,7 +6,7 @@ use std::io::Read;
 use std::os::unix::process::CommandExt;
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, ExitStatus, Stdio};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex, PoisonError, RwLock, RwLockReadGuard, RwLockWriteGuard};
 use std::thread::{self, JoinHandle};
 use std::time::{Duration, Instant};
 
@@ -39,11 +39,16 @@ pub const ONE_OF_EACH: [&str; 10] = [
 /// How often something waited for is looked at.
 const LOOK: Duration = Duration::from_millis(10);
 
-/// Only one cluster at a time: several would slow each other down beyond their limits, and in plain
-/// mode all have the same addresses.
-pub fn cluster_lock() -> MutexGuard<'static, ()> {
-    static CLUSTER: Mutex<()> = Mutex::new(());
-    CLUSTER.lock().unwrap_or_else(PoisonError::into_inner)
+static CLUSTERS: RwLock<()> = RwLock::new(());
+
+/// Held by every test with a cluster. Such tests run side by side.
+pub fn cluster_lock() -> RwLockReadGuard<'static, ()> {
+    CLUSTERS.read().unwrap_or_else(PoisonError::into_inner)
+}
+
+/// Held instead by a test that needs fixed addresses, or all the processors.
+pub fn exclusive_lock() -> RwLockWriteGuard<'static, ()> {
+    CLUSTERS.write().unwrap_or_else(PoisonError::into_inner)
 }
 
 /// A folder to keep runs in, removed with everything when dropped.

@@ -186,7 +186,7 @@ const SHORT: [&str; 12] = [
 #[test]
 #[ignore = "slow"]
 fn every_workload_over_keys_and_values_ends_valid() {
-    let _alone = cluster_lock();
+    let _lock = cluster_lock();
     for (workload, check, counted) in [
         ("set", "set", "read"),
         ("append", "log", "read"),
@@ -235,7 +235,7 @@ fn bugs_are_found_by_the_checks_of_workloads() {
     if !has_namespaces() {
         return;
     }
-    let _alone = cluster_lock();
+    let _lock = cluster_lock();
     let rows: [(&str, &str, &[&str]); 3] = [
         // A deposed leader that serves from its own log wins terms that others win, too.
         (
@@ -283,7 +283,7 @@ fn transactions_run_on_tables_of_any_shape() {
     if fs::read_dir("/usr/lib/postgresql").is_err() || !has_namespaces() {
         return skip("PostgreSQL in a sandbox is not possible here");
     }
-    let _alone = cluster_lock();
+    let _lock = cluster_lock();
     for (workload, shape) in [
         (
             "list-append",

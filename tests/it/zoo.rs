@@ -71,7 +71,7 @@ fn bugs_are_found_and_the_correct_server_is_never_blamed() {
     if !has_namespaces() {
         return;
     }
-    let _one_at_a_time = cluster_lock();
+    let _lock = cluster_lock();
     for (options, seed) in CORRECT {
         let (store, seed) = (store(), seed.to_string());
         let mut args = vec!["--json", "--time", CORRECT_TIME, "--seed", &seed];

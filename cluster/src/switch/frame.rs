@@ -315,7 +315,7 @@ pub(super) mod tests {
                 let mut wrong = whole.clone();
                 assert!(packet.corrupt(&mut wrong, chance, false));
                 assert!(!is_right(&wrong), "the receiver must notice: {chance:x}");
-                assert_eq!(wrong[0], 0, "nobody else is to compute the checksum");
+                assert_eq!(wrong[0], 0, "checksum offload must be off");
 
                 let mut repaired = whole.clone();
                 assert!(packet.corrupt(&mut repaired, chance, true));

@@ -204,7 +204,7 @@ fn losses_combine() {
 }
 
 #[test]
-fn delays_add_up_and_keep_nobody_waiting() {
+fn delays_add_up_and_do_not_block_other_packets() {
     let mut lab = Lab::with(&[delay(3, 0, true), delay(4, 0, true)]);
     lab.send(0..3);
     lab.table
