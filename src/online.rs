@@ -398,10 +398,7 @@ pub fn confirm(judged: Judged, findings: &Findings) -> Judged {
         .iter()
         .find(|check| check.name == violation.check)
         .map_or(Verdict::Unknown, |check| check.verdict);
-    let found = format!(
-        "while the run went on a violation was found ({})",
-        violation.text
-    );
+    let found = format!("the live check found a violation ({})", violation.text);
     let check = match whole {
         Verdict::Invalid => return judged,
         Verdict::Valid => Check::unknown(

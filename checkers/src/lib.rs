@@ -37,7 +37,7 @@
 //! }
 //! assert_eq!(
 //!     shown.explanation,
-//!     ["value out of nowhere: the read of 2 by process 1 is of a value that nothing wrote"]
+//!     ["value out of nowhere: the read of 2 by process 1 returned a value that was never written"]
 //! );
 //! # Ok(())
 //! # }

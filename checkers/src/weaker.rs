@@ -171,7 +171,7 @@ impl Guarantees {
             .map(|finding| finding.guarantee.as_str())
             .collect();
         let mut lines = vec![match holding.is_empty() {
-            true => "of the weaker guarantees none is known to hold".to_owned(),
+            true => "no weaker guarantee is known to hold".to_owned(),
             false => format!("weaker guarantees that still hold: {}", holding.join(", ")),
         }];
         for (word, standing) in [
@@ -403,7 +403,7 @@ impl<M: Model> Reporter<'_, M> {
         match cause {
             Cause::FromNothing(read) => (
                 format!(
-                    "{} is of a value that nothing had written{}",
+                    "{} returned a value that had not been written{}",
                     self.name(read),
                     match guarantee {
                         Guarantee::SequentialConsistency => "",
@@ -414,15 +414,14 @@ impl<M: Model> Reporter<'_, M> {
             ),
             Cause::Overwritten(read) => (
                 format!(
-                    "{} is neither of a last write before it nor of one that it overlaps",
+                    "{} saw neither a latest write nor a concurrent one",
                     self.name(read)
                 ),
                 vec![read],
             ),
             Cause::NoOther(call) => (
                 format!(
-                    "{} can have found no other, neither of a last write before it nor of one \
-                     that it overlaps",
+                    "{} reported a mismatch, but no latest or concurrent write has another value",
                     self.name(call)
                 ),
                 vec![call],
@@ -430,10 +429,10 @@ impl<M: Model> Reporter<'_, M> {
             Cause::Pair(first, second) => {
                 let (first_name, second_name) = (self.name(first), self.name(second));
                 let words = match guarantee {
-                    Guarantee::MonotonicReads => "is of an older write than, before it,",
-                    Guarantee::ReadYourWrites => "is of an older write than its process' own,",
+                    Guarantee::MonotonicReads => "saw an older write than an earlier read,",
+                    Guarantee::ReadYourWrites => "saw an older write than its process's own,",
                     Guarantee::WritesFollowReads => "is older than what its process read before,",
-                    _ => "would have to come before, of the same process,",
+                    _ => "would have to precede an earlier operation of its process,",
                 };
                 (
                     format!("{second_name} {words} {first_name}"),
@@ -443,13 +442,9 @@ impl<M: Model> Reporter<'_, M> {
             Cause::Behind(first, second) => {
                 let (first_name, second_name) = (self.name(first), self.name(second));
                 let words = match guarantee {
-                    Guarantee::ComparableReads => {
-                        "and, before it, each found what the other did not:"
-                    }
-                    Guarantee::MonotonicReads => {
-                        "does not show all that, before it, its process found:"
-                    }
-                    _ => "does not show, of its own process,",
+                    Guarantee::ComparableReads => "is neither a subset nor a superset of",
+                    Guarantee::MonotonicReads => "lacks part of its process's earlier read,",
+                    _ => "misses its process's own update,",
                 };
                 let words = format!("{second_name} {words} {first_name}");
                 (words, vec![first, second])

@@ -335,7 +335,7 @@ pub(super) fn say_what_is_unknown(tally: &mut Tally) {
         tally.unknown("no add was acknowledged");
     } else if unread > 0 {
         tally.unknown(format!(
-            "never looked for again, for no read began after their add: {unread} of {}",
+            "unchecked, as no read began after their add: {unread} of {}",
             amount(acknowledged, "acknowledged element")
         ));
     }

@@ -86,7 +86,7 @@ fn judge(follower: &OnlinePositions, operations: &Operations<'_>, mut tally: Tal
     }
     if readings.may_reads_be_states() {
         tally.unknown(format!(
-            "{first}, unless the position of a read is how far the state went"
+            "{first}, unless a read's position is the applied index"
         ));
         return tally.finish().with_hint(
             "if it is, name it \"as_of\" instead of \"position\"; if not, record \"as_of\" besides",
@@ -119,7 +119,7 @@ fn judge(follower: &OnlinePositions, operations: &Operations<'_>, mut tally: Tal
 /// Adds a note that the positions of reads were interpreted as `as_of`.
 fn with_reads_as_states(mut check: Check) -> Check {
     check.details.push(
-        "the position of a read is how far the state went here, and not that of the change which wrote \
+        "a read's position is the applied index here, and not that of the change which wrote \
          the value: judged as \"as_of\", the name it should have"
             .to_owned(),
     );

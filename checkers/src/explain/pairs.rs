@@ -184,7 +184,7 @@ impl<M: Model> Story<'_, '_, M> {
         })?;
         let ago = self.gap(self.operation(first).ended?, self.operation(second).invoked);
         Some(format!(
-            "{} is of a value already overwritten: {}, which ended {ago} before it began, found \
+            "{} returned an overwritten value: {}, which ended {ago} before it began, found \
              another",
             self.named(second),
             self.named(first)
@@ -203,7 +203,7 @@ impl<M: Model> Story<'_, '_, M> {
             let ((one, earlier), (other, later)) = (marks(first)?, marks(second)?);
             (one == other && later.is_behind(&earlier, &removed)).then(|| {
                 format!(
-                    "{} does not show {}, which was over before it began",
+                    "{} does not show {}, which ended before it began",
                     self.named(second),
                     self.named(first)
                 )

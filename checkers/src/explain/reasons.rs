@@ -78,7 +78,7 @@ pub(crate) fn reasons<M: Model>(
     {
         let index = operations.packed(first.source as usize).invoked.index;
         reasons.push(format!(
-            "this is so whatever the value was before operation {index} began"
+            "this holds for any value before operation {index} began"
         ));
     }
     if reasons.len() > REASONS_MAX {
@@ -176,11 +176,11 @@ impl<M: Model> Story<'_, '_, M> {
         }
         let unwritten = match failed.first() {
             Some(writer) => format!(
-                "{subject} is of a value that only operation {} of process {} would have \
+                "{subject} returned a value that only operation {} of process {} would have \
                  written, which failed and so must never take effect",
                 writer.operation.invoked.index, writer.operation.process
             ),
-            None => format!("{subject} is of a value that nothing wrote"),
+            None => format!("{subject} returned a value that was never written"),
         };
         Some((Pattern::OutOfNowhere, unwritten))
     }
@@ -253,7 +253,7 @@ impl<M: Model> Story<'_, '_, M> {
             (taken, put) if taken <= put => None,
             (_, 0) => {
                 let why = match late.iter().min_by_key(|put| put.invoked.index) {
-                    None => format!("{subject} is of a value that nothing put in"),
+                    None => format!("{subject} returned a value that was never added"),
                     Some(first) => format!(
                         "{subject} ended {} before the first {} of {shown}, by {}, began",
                         self.gap(taker.ended?, first.invoked),
@@ -305,7 +305,7 @@ impl<M: Model> Story<'_, '_, M> {
             None => format!("(nothing writes {shown}, the initial value)"),
         };
         Some(format!(
-            "{subject} is of a value already overwritten: the write of {} by {} {before} ended \
+            "{subject} returned an overwritten value: the write of {} by {} {before} ended \
              {ago} before it began",
             brief(&overwriter.value.to_string()),
             who(&overwriter.operation)

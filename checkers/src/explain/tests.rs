@@ -169,7 +169,7 @@ fn what_was_taken_too_often_is_said() {
     let rows = [
         (
             "0 enqueue 1 -> nil @0 1; 2 dequeue nil -> ? @2 ?; 1 dequeue nil -> 7 @4 5",
-            "value out of nowhere: the dequeue of 7 by process 1 is of a value that nothing put in",
+            "value out of nowhere: the dequeue of 7 by process 1 returned a value that was never added",
         ),
         (
             "0 enqueue 7 -> x @0 1; 1 dequeue nil -> 7 @4 5; 0 enqueue 7 -> nil @8 9",
@@ -285,7 +285,7 @@ fn a_stale_read_in_a_long_history_is_shown_alone() {
     assert!(found.core.iter().all(|core| !core.weakened));
     assert_eq!(
         found.explanation[0],
-        "stale read: the read of 150 by process 3 on n3 is of a value already overwritten: the write of \
+        "stale read: the read of 150 by process 3 on n3 returned an overwritten value: the write of \
          151 by process 0 on n0 began after every write of 150 had ended and ended 1 ms before it \
          began"
     );
@@ -296,7 +296,7 @@ fn each_kind_of_violation_has_its_words() {
     let rows = [
         (
             "0 w 1 0 1; 1 r 5 2 3",
-            "the read of 5 by process 1 on n1 is of a value that nothing wrote",
+            "the read of 5 by process 1 on n1 returned a value that was never written",
         ),
         (
             "1 r 5 2 3; 0 w 5 6 7",
@@ -312,12 +312,12 @@ fn each_kind_of_violation_has_its_words() {
         ),
         (
             "0 w 1 0 9; 1 r 1 1 2; 2 r 0 3 4",
-            "the read of 0 by process 2 on n2 is of a value already overwritten: the read of 1 by \
+            "the read of 0 by process 2 on n2 returned an overwritten value: the read of 1 by \
              process 1 on n1, which ended 1 ms before it began, found another",
         ),
         (
             "0 c 5:1 0 1",
-            "the cas from 5 to 1 by process 0 on n0 is of a value that nothing wrote",
+            "the cas from 5 to 1 by process 0 on n0 returned a value that was never written",
         ),
         (
             "0 m 0:1 0 1",

@@ -74,8 +74,8 @@ pub(super) fn check(facts: &Facts, guarantee: Guarantee, budget: &Budget) -> Ans
 /// Returns the reason for leaving a guarantee undecided when reads have ambiguous sources.
 pub(super) fn several_writers(reads: u64) -> String {
     match reads {
-        1 => "1 read is of a value that was written more than once".to_owned(),
-        reads => format!("{reads} reads are of values that were written more than once"),
+        1 => "1 read returned a value that was written more than once".to_owned(),
+        reads => format!("{reads} reads returned values that were written more than once"),
     }
 }
 

@@ -322,15 +322,13 @@ fn what_each_kind_of_violation_leaves() {
             "a stale read after a fresh one",
             "0 w 1 0 1; 0 w 2 2 3; 1 r 2 4 5; 1 r 1 6 7",
             "---yf",
-            "broken: monotonic reads: the read of 1 by process 1 (operation 6) is of an older \
-             write than, before it, the read of 2 by process 1 (operation 4)",
+            "broken: monotonic reads: the read of 1 by process 1 (operation 6) saw an older write than an earlier read, the read of 2 by process 1 (operation 4)",
         ),
         (
             "a stale read of one's own",
             "0 w 1 0 1; 0 w 2 2 3; 0 r 1 4 5",
             "--m-f",
-            "broken: read your writes: the read of 1 by process 0 (operation 4) is of an older \
-             write than its process' own, the write of 2 by process 0 (operation 2)",
+            "broken: read your writes: the read of 1 by process 0 (operation 4) saw an older write than its process's own, the write of 2 by process 0 (operation 2)",
         ),
         (
             "a lost update",
@@ -361,27 +359,26 @@ fn what_each_kind_of_violation_leaves() {
             "a read of nothing",
             "0 w 1 0 1; 1 r 7 2 3",
             "-----",
-            "the read of 7 by process 1 (operation 2) is of a value that nothing had written",
+            "the read of 7 by process 1 (operation 2) returned a value that had not been written",
         ),
         (
             "a read of what comes later",
             "0 w 1 0 1; 1 r 7 2 3; 0 w 7 4 5",
             "S----",
-            "the read of 7 by process 1 (operation 2) is of a value that nothing had written by \
+            "the read of 7 by process 1 (operation 2) returned a value that had not been written by \
              then",
         ),
         (
             "a read of what failed",
             "0 w 7 0 x; 1 r 7 2 3",
             "-----",
-            "is of a value that nothing had written",
+            "returned a value that had not been written",
         ),
         (
             "values that come back",
             "0 w 1 0 1; 0 w 2 2 3; 0 w 1 4 5; 0 w 3 6 7; 1 r 1 8 9",
             "S-???",
-            "not decided: monotonic reads, read your writes, writes follow reads: 1 read is of a \
-             value that was written more than once",
+            "not decided: monotonic reads, read your writes, writes follow reads: 1 read returned a value that was written more than once",
         ),
         (
             "a write that turns back",
@@ -413,10 +410,8 @@ fn the_lines_name_what_holds_what_is_broken_and_what_is_not_decided() {
         found.lines(),
         [
             "weaker guarantees that still hold: sequential consistency",
-            "broken: regular register: the read of 0 by process 3 (operation 6) is neither of a \
-             last write before it nor of one that it overlaps",
-            "not decided: monotonic reads, read your writes, writes follow reads: 1 read is of a \
-             value that was written more than once",
+            "broken: regular register: the read of 0 by process 3 (operation 6) saw neither a latest write nor a concurrent one",
+            "not decided: monotonic reads, read your writes, writes follow reads: 1 read returned a value that was written more than once",
             "the stalest read was 3 writes and 5.0 ms behind (operation 6 of process 3 on n3)",
             "the longest out of date was 1 write and 15.0 ms behind (operation 60 of process 1 on \
              n1)",

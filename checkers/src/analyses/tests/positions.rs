@@ -440,13 +440,13 @@ fn sentences() {
             "n1 write k 17 _ 5, n1 read k _ 17 6",
             Unknown,
             "key \"k\": 17 has position 5 through n1 (at 0.500 s), and 6 through n1 (at 1.500 s), unless \
-             the position of a read is how far the state went",
+             a read's position is the applied index",
         ),
         (
             "n1 write a 17 _ 5, n1 write b 18 _ 6, n2 read a _ 17 6",
             Unknown,
             "the write of 18 on key \"b\" and the read of 17 on key \"a\" both have position 6, through n1 (at \
-             1.500 s) and n2 (at 2.500 s), unless the position of a read is how far the state went",
+             1.500 s) and n2 (at 2.500 s), unless a read's position is the applied index",
         ),
         // The reads also report `as_of`, which rules that out.
         (

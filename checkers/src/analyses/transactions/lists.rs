@@ -492,7 +492,7 @@ impl Judge<'_, '_> {
                     .anomaly("dirty-update", self.txns, Some(key), &by, |names| {
                         let [element, before] = [element, before].map(|it| self.txns.value(it));
                         format!(
-                            "{} wrote {element} after {before}, which {} wrote, and that was aborted",
+                            "{} wrote {element} after {before}, which {} wrote before it aborted",
                             names[0], names[1]
                         )
                     });

@@ -97,7 +97,7 @@ impl Report {
     pub fn aborted(&mut self, txns: &Txns<'_>, (key, value): (u32, Packed), by: [u32; 2]) {
         self.anomaly("G1a", txns, Some(key), &by, |names| {
             let (reader, writer, value) = (&names[0], &names[1], txns.value(value));
-            format!("{reader} read {value}, which {writer} wrote, and that was aborted")
+            format!("{reader} read {value}, which {writer} wrote before it aborted")
         });
     }
 
