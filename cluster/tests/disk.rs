@@ -1,14 +1,16 @@
 //! Tests disk faults with real processes. Each test runs as the controller of a sandbox.
 
+mod node;
+
 use std::fs;
 use std::process::ExitCode;
 
-use cluster::{Cluster, Mode, Readiness, Sandbox};
-use faults::{Crash, Damage, DiskOperation, DiskRule, Disks, Spot, Target};
+use cluster::Sandbox;
+use faults::{Crash, Damage, DiskOperation, DiskRule, Spot, Target};
 use histories::Value;
 
-use crate::shell::Shell;
-use crate::support::{Seen, Started, Test, args, eventually, gone, succeed};
+use self::node::Node;
+use crate::support::{Test, args, eventually, gone, succeed};
 
 macro_rules! tests {
     ($($name:ident),* $(,)?) => {
@@ -46,79 +48,6 @@ fn in_sandbox(name: &str) {
     let child = Sandbox::new(args(&["disk", name])).enter().unwrap();
     let status = child.wait();
     assert!(status.success(), "{name} ended with {status}");
-}
-
-/// One node with a FUSE disk and a shell.
-struct Node {
-    started: Started,
-    shell: Shell,
-}
-
-impl Node {
-    fn new() -> Self {
-        let readiness = Readiness::Started;
-        let started = Started::on_disks(Mode::Sandbox, &["n1"], &["shell"], &readiness);
-        let shell = Shell::new(&started.folder.path().join("n1"));
-        started.cluster();
-        Node { started, shell }
-    }
-
-    fn cluster(&self) -> &Cluster {
-        self.started.cluster()
-    }
-
-    fn disks(&self) -> &dyn Disks {
-        self.cluster().disks().unwrap()
-    }
-
-    fn restart(&self) {
-        self.cluster().start("n1").unwrap();
-    }
-
-    /// Cuts the power, starts the node again, and gives the evidence.
-    fn lose_power(&self) -> Value {
-        let evidence = self.disks().lose_power("n1", 0).unwrap();
-        self.restart();
-        evidence
-    }
-
-    fn impose(&self, fault: u64, rule: DiskRule) {
-        self.disks().impose("n1", fault, &rule).unwrap();
-    }
-
-    fn lift(&self, fault: u64) -> Value {
-        self.disks().lift("n1", fault).unwrap()
-    }
-
-    /// Waits until the node sleeps in an fsync and the disk has seen the request. The kernel wakes
-    /// the FUSE threads before the node sleeps, so they have seen it once they sleep again.
-    fn awaits_fsync(&self) {
-        let pid = self.cluster().node_pids("n1").unwrap()[0];
-        let call = format!("{} ", libc::SYS_fsync);
-        eventually("the fsync has begun", || {
-            let now = fs::read_to_string(format!("/proc/{pid}/syscall"));
-            let is_called = now.is_ok_and(|now| now.starts_with(&call));
-            let sleeps = Seen::of(pid).is_some_and(|node| matches!(&*node.state, "S" | "D"));
-            is_called && sleeps && disks_sleep()
-        });
-    }
-
-    /// Sends a command that crashes the node, and waits until the node is dead.
-    fn dies_of(&self, command: &str) {
-        let number = self.shell.begin(command);
-        eventually("the node is dead", || {
-            self.cluster().node_pids("n1").unwrap().is_empty()
-        });
-        self.shell.forget(number);
-    }
-}
-
-/// Returns whether all our FUSE threads are asleep.
-fn disks_sleep() -> bool {
-    let threads = fs::read_dir("/proc/self/task").unwrap();
-    let stat = |thread: fs::DirEntry| fs::read_to_string(thread.path().join("stat")).ok();
-    let mut stats = threads.filter_map(|thread| stat(thread.ok()?));
-    stats.all(|stat| !stat.contains("(fuser") || stat.contains(") S"))
 }
 
 fn number(evidence: &Value, name: &str) -> i64 {

@@ -1,9 +1,9 @@
 //! The cluster on real processes, namespaces and packets.
 //!
 //! This binary is the test runner, the program of every node, and every hidden stage of the
-//! sandbox. As root it runs everything a second time as an ordinary user. Where a machine refuses
-//! namespaces the tests that need them are skipped with the reason, unless `CI` is set: then they
-//! fail.
+//! sandbox. Root's second pass, as an ordinary user, counts as slow: it needs `--include-ignored`.
+//! Where a machine refuses namespaces the tests that need them are skipped with the reason, unless
+//! `CI` is set: then they fail.
 
 // Everything here is a test, though no `#[test]` says so: it fails by panicking.
 #![allow(clippy::unwrap_used)]
@@ -50,7 +50,7 @@ fn main() -> ExitCode {
     }
 }
 
-/// Runs all tests as the current user and, if that is root, also as an ordinary user.
+/// Runs all tests as the current user, as an ordinary user, or as both.
 fn run_suites(args: &[&str]) -> ExitCode {
     let filters: Vec<&str> = args
         .iter()
@@ -58,11 +58,11 @@ fn run_suites(args: &[&str]) -> ExitCode {
         .filter(|arg| !arg.starts_with('-'))
         .collect();
     let own = nix::unistd::geteuid().as_raw();
-    let users = if own == 0 {
-        vec![own, ORDINARY_USER]
-    } else {
-        vec![own]
-    };
+    let is_only_slow = args.contains(&"--ignored");
+    let mut users = Vec::from_iter((!is_only_slow).then_some(own));
+    if own == 0 && (is_only_slow || args.contains(&"--include-ignored")) {
+        users.push(ORDINARY_USER);
+    }
     let failed: Vec<u32> = users
         .into_iter()
         .filter(|user| !run_suite_as(*user, &filters))

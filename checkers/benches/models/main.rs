@@ -15,6 +15,7 @@ use checkers::{Cancel, Limits, ModelOptions, Pattern, Verdict, linearizability};
 
 mod objects;
 mod simulate;
+mod state;
 
 use objects::Object;
 use simulate::{Load, simulate};

@@ -7,7 +7,8 @@ use std::collections::BinaryHeap;
 use histories::{Events, History, Operation, Outcome, Point, Position, Value};
 use seeds::{Purpose, Stream};
 
-use crate::objects::{Answer, Object, Request, State};
+use crate::objects::Object;
+use crate::state::{Answer, Request, State};
 
 const LATENCY_MEAN_NS: u64 = 1_000_000;
 /// The client ID of an abandoned operation.

@@ -131,3 +131,28 @@ async fn a_node_without_a_majority_is_watched_on_and_a_silent_one_is_not() {
     assert_eq!(found, ["ok []", "ok []"]);
     assert_eq!(asked, ["watch", "kv/range", "watch", "kv/range"]);
 }
+
+#[tokio::test]
+async fn a_watch_resumes_at_the_revision_of_a_compaction() {
+    use crate::{Context, KeyRing, Workload, watch::Watch};
+
+    let compacted = stream(&[r#"{"result":{"canceled":true,"compact_revision":"7"}}"#]);
+    let (found, _) = watch(
+        NEVER_MS,
+        [Act::WriteAndClose(compacted), changed_at(9)],
+        &[1],
+    )
+    .await;
+    let context = Context {
+        client: 1,
+        clients: 2,
+        keys: KeyRing::new(1, 100).into(),
+    };
+    let mut generator = Watch.generator(1, &context, &Watch.defaults());
+    let first = generator.next(&context);
+    generator.observe_error(&first, &found[0]);
+    assert_eq!(
+        [first.value, generator.next(&context).value].map(|it| it.as_int()),
+        [Some(1), Some(7)]
+    );
+}

@@ -1,0 +1,83 @@
+//! The node that the disk tests drive.
+
+use std::fs;
+
+use cluster::{Cluster, Mode, Readiness};
+use faults::{DiskRule, Disks, Target};
+use histories::Value;
+
+use crate::shell::Shell;
+use crate::support::{Seen, Started, eventually};
+
+/// One node with a FUSE disk and a shell.
+pub struct Node {
+    pub started: Started,
+    pub shell: Shell,
+}
+
+impl Node {
+    pub fn new() -> Self {
+        let readiness = Readiness::Started;
+        let started = Started::on_disks(Mode::Sandbox, &["n1"], &["shell"], &readiness);
+        let shell = Shell::new(&started.folder.path().join("n1"));
+        started.cluster();
+        Node { started, shell }
+    }
+
+    pub fn cluster(&self) -> &Cluster {
+        self.started.cluster()
+    }
+
+    pub fn disks(&self) -> &dyn Disks {
+        self.cluster().disks().unwrap()
+    }
+
+    pub fn restart(&self) {
+        self.cluster().start("n1").unwrap();
+    }
+
+    /// Cuts the power, starts the node again, and gives the evidence.
+    pub fn lose_power(&self) -> Value {
+        let evidence = self.disks().lose_power("n1", 0).unwrap();
+        self.restart();
+        evidence
+    }
+
+    pub fn impose(&self, fault: u64, rule: DiskRule) {
+        self.disks().impose("n1", fault, &rule).unwrap();
+    }
+
+    pub fn lift(&self, fault: u64) -> Value {
+        self.disks().lift("n1", fault).unwrap()
+    }
+
+    /// Waits until the node sleeps in an fsync and the disk has seen the request. The kernel wakes
+    /// the FUSE threads before the node sleeps, so they have seen it once they sleep again.
+    pub fn awaits_fsync(&self) {
+        let pid = self.cluster().node_pids("n1").unwrap()[0];
+        let call = format!("{} ", libc::SYS_fsync);
+        eventually("the fsync has begun", || {
+            let now = fs::read_to_string(format!("/proc/{pid}/syscall"));
+            let is_called = now.is_ok_and(|now| now.starts_with(&call));
+            let sleeps = Seen::of(pid).is_some_and(|node| matches!(&*node.state, "S" | "D"));
+            is_called && sleeps && disks_sleep()
+        });
+    }
+
+    /// Sends a command that crashes the node, and waits until the node is dead.
+    pub fn dies_of(&self, command: &str) {
+        let number = self.shell.begin(command);
+        eventually("the node is dead", || {
+            self.cluster().node_pids("n1").unwrap().is_empty()
+        });
+        self.shell.forget(number);
+    }
+}
+
+/// Returns whether all our FUSE threads are asleep.
+fn disks_sleep() -> bool {
+    let threads = fs::read_dir("/proc/self/task").unwrap();
+    let stat = |thread: fs::DirEntry| fs::read_to_string(thread.path().join("stat")).ok();
+    let mut stats = threads.filter_map(|thread| stat(thread.ok()?));
+    stats.all(|stat| !stat.contains("(fuser") || stat.contains(") S"))
+}
