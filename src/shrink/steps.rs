@@ -291,8 +291,10 @@ fn fewer_nodes(plan: &Plan, _: &Original) -> Vec<Plan> {
         .collect()
 }
 
+/// Keeps two clients. A run without concurrency is never valid, so it could not show a fix.
 fn fewer_clients(plan: &Plan, _: &Original) -> Vec<Plan> {
     fewer(plan.workload.clients)
+        .filter(|count| *count >= 2)
         .map(|count| changed(plan, |it| it.workload.clients = count))
         .collect()
 }

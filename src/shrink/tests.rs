@@ -90,7 +90,8 @@ fn nothing_is_claimed_without_failing_runs() {
 #[test]
 fn a_lucky_step_is_undone() {
     let mut shrunk = shrink(&original(&[], 1), &mut |_| Some(vec![true]), &mut |_, _| {}).unwrap();
-    let rate = shrunk.confirm(20, &mut |plan, _| Some(vec![plan.workload.clients > 1]));
+    assert_eq!(shrunk.plan.workload.clients, 2);
+    let rate = shrunk.confirm(20, &mut |plan, _| Some(vec![plan.workload.clients > 2]));
     assert_eq!(
         (shrunk.plan.workload.clients, rate.to_string()),
         (3, "20 of 20".to_owned())

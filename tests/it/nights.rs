@@ -152,7 +152,7 @@ fn a_failure_goes_from_the_night_to_its_commit() {
         printf '#!/bin/sh\nexec %s raft-kv "$@" %s\n#%s\n' "$(command -v whitewater)" "${version#?}" "$version" > source
         git add source; git -c user.name=a -c user.email=a@example.org commit -qm "$version"; done; install source node"#;
     sh(here, history).expect(0);
-    let campaign = "binary = './node'\nruns = 2\nreplays = 1\nfixed = true\nnodes = 3\nclients = 2\nrate = 200\nfaults = 'none'\nrun-time = '1s'";
+    let campaign = "binary = './node'\nruns = 2\nreplays = 1\nfixed = true\nnodes = 3\nclients = 4\nfaults = 'none'\nrun-time = '1s'";
     fs::write(here.join("nightly.toml"), campaign).unwrap();
     sh(
         here,
@@ -182,9 +182,9 @@ fn a_failure_goes_from_the_night_to_its_commit() {
         .says(&["invalid 2 of 2 (100 %, 95 % interval 34 to 100 %)"]);
     sh(here, "whitewater shrink merged/F1 --times 2 --jobs 2")
         .expect(0)
-        .says(&["2 clients to 1", "merged/F1/shrunk.toml"]);
+        .says(&["4 clients to 2", "merged/F1/shrunk.toml"]);
     let head = sh(here, "git rev-parse --short HEAD").stdout;
-    sh(here, "whitewater bisect merged/F1/shrunk.toml --good HEAD~3 --build '! grep ^#2 source && install source node' --times 4 --jobs 4")
+    sh(here, "whitewater bisect merged/F1/shrunk.toml --good HEAD~3 --build '! grep ^#2 source && install source node' --times 4 --jobs 2")
         .expect(0)
         .says(&["skipped: the build failed", &format!("first bad: {} (0 of ", head.trim())]);
     sh(
