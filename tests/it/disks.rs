@@ -8,8 +8,8 @@ use nix::sys::signal::Signal;
 use serde_json::{Value, json};
 
 use crate::support::{
-    Running, User, assert_nothing_left, cluster_lock, command, has_namespaces, interfaces, mounts,
-    only_run, run_in, skip, store, text,
+    Running, User, assert_nothing_left, cluster_lock, command, exclusive_lock, has_namespaces,
+    interfaces, mounts, only_run, run_in, skip, store, text,
 };
 
 /// Whether nodes can have disks of their own here; says so where they cannot.
@@ -199,9 +199,9 @@ fn after_syncs_that_failed_a_power_loss_takes_nothing_from_the_correct_server() 
     if !has_disks() {
         return;
     }
-    let (_lock, store) = (cluster_lock(), store());
+    let (_lock, store) = (exclusive_lock(), store());
     let schedule = "raft-kv/schedules/broken-disks-and-power-out.toml";
-    let args = ["--schedule", schedule, "--time", "6s", "--seed", "1"];
+    let args = ["--schedule", schedule, "--time", "8s", "--seed", "1"];
     run_in(store.path(), &args).expect(0);
 }
 

@@ -101,7 +101,10 @@ fn hosts_have_disks_captures_teardown_and_a_data_folder() {
     assert!(
         lab.shell(
             0,
-            &format!("tcpdump -n -c 1 -r - host 10.99.0.2 < {}", text(&capture))
+            &format!(
+                "tcpdump -n -c 1 -r - tcp and dst host 10.99.0.1 < {}",
+                text(&capture)
+            )
         )
         .contains("10.99.0.1")
     );

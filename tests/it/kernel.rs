@@ -6,8 +6,8 @@ use std::process::Command;
 
 use crate::disks::has_disks;
 use crate::support::{
-    BINARY, Output, Running, User, cluster_lock, has_namespaces, only_run, run_in, store, text,
-    there_is,
+    BINARY, Output, Running, User, cluster_lock, exclusive_lock, has_namespaces, only_run, run_in,
+    store, text, there_is,
 };
 
 /// Writes a definition of raft-kv with a program of `kernel.py` beside it, and a schedule whose
@@ -126,7 +126,7 @@ fn the_switch_loses_nothing_without_root() {
         return;
     }
     for program in ["segments {node.ip} {first.ip}", "bulk {node.ip} {first.ip}"] {
-        let (_lock, user) = (cluster_lock(), User::new());
+        let (_lock, user) = (exclusive_lock(), User::new());
         let output = assert_kept(user.command(&[]), user.folder(), program, &[]);
         assert!(!output.stdout.contains("switch lost"), "{output}");
     }

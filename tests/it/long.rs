@@ -2,7 +2,7 @@
 
 use serde_json::Value;
 
-use crate::support::{cluster_lock, only_run, run_in, store, text, whitewater};
+use crate::support::{exclusive_lock, only_run, run_in, store, text, whitewater};
 
 #[test]
 #[ignore = "slow"]
@@ -13,17 +13,23 @@ fn parts_and_the_whole_agree() {
             0,
         ),
         ("--faults none --workload set --availability 0.5", 0),
-        ("--faults none --bug follower-read --keep-going", 1),
+        (
+            "--faults none --bug cas-at-propose --keys 1 --keep-going",
+            1,
+        ),
     ];
     for (options, code) in rows {
-        let (_lock, store) = (cluster_lock(), store());
-        let options = format!(
-            "--nodes 3 --time 5s --seed 3 --ops-per-key 100 --check-memory 1 --json {options}"
-        );
-        let split = run_in(store.path(), &options.split(' ').collect::<Vec<_>>())
-            .expect(code)
-            .says(&["was split by key"])
-            .json();
+        let _lock = exclusive_lock();
+        // A slower machine needs longer to record that much.
+        let mut runs = [5, 15, 45].into_iter().map(|seconds| {
+let store = store();
+let options = format!("--nodes 3 --time {seconds}s --seed 3 --ops-per-key 100 --check-memory 1 --json {options}");
+(run_in(store.path(), &options.split(' ').collect::<Vec<_>>()), store)
+});
+        let (split, store) = runs
+            .find(|(it, _)| it.stdout.contains("was split by key"))
+            .unwrap();
+        let split = split.expect(code).json();
         let whole = whitewater(&["check", text(&only_run(store.path())), "--json"])
             .expect(code)
             .json();

@@ -4,8 +4,8 @@ use std::path::Path;
 
 use crate::schema::assert_documented;
 use crate::support::{
-    Output, assert_nothing_left, cluster_lock, command, only_run, read_json, run_in, store, text,
-    whitewater,
+    Output, assert_nothing_left, cluster_lock, command, exclusive_lock, only_run, read_json,
+    run_in, store, text, whitewater,
 };
 
 /// A bug that shows within a second or two: every node serves reads from its local state.
@@ -72,8 +72,8 @@ fn a_violation_ends_the_run_early() {
 #[test]
 #[ignore = "slow"]
 fn a_run_that_is_to_keep_going_goes_on_to_its_end_and_so_does_its_replay() {
-    let (_lock, store) = (cluster_lock(), store());
-    let args = ["--time", "4s", "--plain", "--keep-going"];
+    let (_lock, store) = (exclusive_lock(), store());
+    let args = ["--time", "4s", "--plain", "--keep-going", "--keys", "1"];
     let output = buggy(store.path(), &args).says(&["violation: ", "in violation", "INVALID"]);
     let run = only_run(store.path());
     assert!(recorded_s(&run) >= 4.0, "{output}");

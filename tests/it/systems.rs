@@ -5,7 +5,8 @@ use std::path::{Path, PathBuf};
 
 use crate::schema::assert_fits;
 use crate::support::{
-    assert_nothing_left, cluster_lock, only_run, run_in, store, text, there_is, whitewater,
+    assert_nothing_left, cluster_lock, exclusive_lock, only_run, run_in, store, text, there_is,
+    whitewater,
 };
 
 /// What is in the folder of examples.
@@ -339,7 +340,7 @@ fn members_come_and_go_by_the_requests_of_a_definition() {
     if !there_is("python3", "--version") {
         return;
     }
-    let (_lock, folder) = (cluster_lock(), store());
+    let (_lock, folder) = (exclusive_lock(), store());
     let raft_kv = Path::new(env!("CARGO_MANIFEST_DIR")).join("systems/raft-kv.toml");
     let by_requests = r#"[members.requests]
 add = { http = { method = "POST", path = "/members", body = '{{"add":"{node.name}={node.ip}"}}' } }

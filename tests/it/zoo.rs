@@ -67,7 +67,7 @@ const UNDECIDED: i32 = 3;
 
 #[test]
 #[ignore = "slow"]
-fn bugs_are_found_and_the_correct_server_is_never_blamed() {
+fn a_correct_server_is_never_blamed() {
     if !has_namespaces() {
         return;
     }
@@ -93,6 +93,15 @@ fn bugs_are_found_and_the_correct_server_is_never_blamed() {
             start.elapsed().as_secs_f64()
         ));
     }
+}
+
+#[test]
+#[ignore = "slow"]
+fn bugs_are_found_by_their_recipes() {
+    if !has_namespaces() {
+        return;
+    }
+    let _lock = cluster_lock();
     let all = std::env::var("ZOO").is_ok_and(|which| which == "all");
     let missed: Vec<Bug> = Bug::ALL
         .into_iter()
