@@ -80,12 +80,18 @@ impl Problem {
         name: &str,
         known: impl IntoIterator<Item = &'a str> + Clone,
     ) -> Self {
+        const LISTED_MAX: usize = 20;
         let list: Vec<&str> = known.clone().into_iter().collect();
-        let problem = Problem::new(format!(
-            "unknown {what} `{name}`, expected one of {}",
-            list.join(", ")
-        ));
-        match nearest(name, known) {
+        let near = nearest(name, known);
+        // A long list would bury the hint.
+        let problem = Problem::new(match near.is_some() && list.len() > LISTED_MAX {
+            true => format!("unknown {what} `{name}`"),
+            false => format!(
+                "unknown {what} `{name}`, expected one of {}",
+                list.join(", ")
+            ),
+        });
+        match near {
             Some(candidate) => problem.with_hint(format!("did you mean `{candidate}`?")),
             None => problem,
         }

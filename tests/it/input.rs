@@ -207,7 +207,7 @@ fn unknown_names_are_refused_and_the_nearest_is_suggested() {
         (&["check", file, "--nil-reads", "anny"], &["anny", "any"]),
         (
             &["run", "--bug", "stale-reed"],
-            &["stale-reed", "did you mean `stale-read`"],
+            &["`stale-reed` (hint: did you mean `stale-read`?)"],
         ),
         (
             &["run", "--bug", "zzzzzzzzzz"],
