@@ -3,6 +3,7 @@
 //! `KILLS=1000 cargo test --test it kills:: -- --ignored` makes that many kills.
 
 use std::process::Command;
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::thread;
 use std::time::Duration;
 
@@ -16,7 +17,9 @@ use crate::support::{
     processes_with, runs, text,
 };
 
-const MODES: u64 = 6;
+/// Each mode gets at least this many kills, and then shares the rest with the others.
+const KILLS_MIN: u64 = 2;
+static KILLS_BEGUN: AtomicU64 = AtomicU64::new(0);
 /// Faults follow each other closely, so that most kills meet one.
 const RUN: &str = "run --nodes 3 --rate 50 --time 1m --fault-interval 100ms --fault-duration 300ms --faults kill,pause,cpu-quota";
 
@@ -91,10 +94,13 @@ fn kill_often(
     command: &dyn Fn(&[&str]) -> Command,
     check: &dyn Fn(),
 ) {
-    let kills = std::env::var("KILLS").map_or(2 * MODES, |count| count.parse().unwrap());
+    let kills = std::env::var("KILLS").map_or(0, |count| count.parse().unwrap());
     let mut moments = Stream::new(1, Purpose::Campaign, mode);
     let store = user.folder().join(format!("store-{mode}"));
-    for seed in 0..kills.div_ceil(MODES) {
+    for seed in 0.. {
+        if KILLS_BEGUN.fetch_add(1, Ordering::Relaxed) >= kills && seed >= KILLS_MIN {
+            return println!("{seed} kills of: {options}");
+        }
         let options =
             options.replacen(' ', &format!(" --store {} --seed {seed} ", text(&store)), 1);
         let mut running = Running::start(command(&options.split(' ').collect::<Vec<_>>()));
