@@ -353,7 +353,7 @@ fn what_each_kind_of_violation_leaves() {
             "new and old, by turns",
             "0 w 1 0 9; 1 w 2 1 8; 2 r 1 2 3; 2 r 2 4 5; 2 r 1 6 7; 2 r 2 10 11",
             "-R-yf",
-            "broken: monotonic reads: the read of 1 by process 2 (operation 6) is of an older",
+            "broken: monotonic reads: the read of 1 by process 2 (operation 6) saw an older",
         ),
         (
             "a read of nothing",
@@ -390,8 +390,7 @@ fn what_each_kind_of_violation_leaves() {
             "a failed compare-and-set that should have swapped",
             "0 w 5 0 1; 1 m 5:6 2 3",
             "S-myf",
-            "the cas that found another value than 5 by process 1 (operation 2) can have found no \
-             other",
+            "the cas that found another value than 5 by process 1 (operation 2) reported a mismatch",
         ),
     ] {
         let found = judged(row);
