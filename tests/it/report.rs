@@ -69,7 +69,7 @@ fn a_failing_run_shows_its_cause_its_logs_and_its_capture() {
     if !has_namespaces() {
         return;
     }
-    let (_lock, store) = (cluster_lock(), store());
+    let _lock = cluster_lock();
     let options = [
         "--bug",
         "follower-read",
@@ -78,10 +78,17 @@ fn a_failing_run_shows_its_cause_its_logs_and_its_capture() {
         "--faults",
         "none",
         "--pcap",
+        "--keys",
+        "1",
     ];
-    run_in(store.path(), &options)
-        .expect(1)
-        .says(&["A follower answered a read", "found in violation: "]);
+    // Log positions can give the bug away, and stop the run, before any value does.
+    let mut runs = (0..10)
+        .map(|_| store())
+        .map(|store| (run_in(store.path(), &options).expect(1), store));
+    let (output, store) = runs
+        .find(|(it, _)| it.stdout.contains("INVALID: key "))
+        .unwrap();
+    output.says(&["A follower answered a read", "found in violation: "]);
     let listed = |cause| whitewater(&["runs", "--store", text(store.path()), "--cause", cause]);
     listed("follower-read").says(&["invalid", "raft-kv"]);
     listed("restart").says(&["no such runs"]);
