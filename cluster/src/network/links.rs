@@ -36,6 +36,8 @@ const PREFIX_BITS: u8 = 24;
 const WINDOWS_PER_BUFFER: usize = 16;
 /// A full segment's share of that buffer, with the kernel's bookkeeping.
 const SEGMENT_BYTES: usize = 2304;
+/// The payload of a full segment.
+const PAYLOAD_BYTES: u32 = 1448;
 /// The lowest cap on a congestion window, in segments.
 const WINDOW_SEGMENTS_MIN: usize = 24;
 /// The congestion window among a route's metrics (linux/rtnetlink.h).
@@ -145,6 +147,9 @@ pub(crate) fn fit_to_switch(hosts: &[Host], buffer_bytes: usize) -> Result<(), C
             route.attributes.push(RouteAttribute::Metrics(vec![
                 RouteMetric::Lock(1 << RTAX_CWND),
                 RouteMetric::Cwnd(segments),
+                // Newer kernels ignore that lock for the first connections to a peer, so the receive
+                // window is capped too. Autotuning can double it.
+                RouteMetric::Window(segments * PAYLOAD_BYTES / 2),
             ]));
             runtime()?.block_on(async {
                 let netlink = Netlink::open()?;
