@@ -6,6 +6,7 @@ again.
 """
 
 import sys
+import time
 
 from node import Node
 
@@ -59,6 +60,12 @@ def read(_):
     return {"type": "read_ok", "messages": messages, "value": messages}
 
 
+def gossip_all():
+    tell(set(known))
+    # All nodes share one machine, so a large cluster gossips less often.
+    time.sleep(len(node.ids) / 250)
+
+
 if not broken:
-    node.every(0.2, lambda: tell(set(known)))
+    node.every(0.2, gossip_all)
 node.run()
