@@ -494,6 +494,8 @@ fn a_local_contradiction_is_found_beside_what_no_search_gets_through() {
     let options = ModelOptions::new(ModelKind::Kv);
     let limits = Limits {
         memory_bytes: 512 << 20,
+        // The memory must end the search, however slow the machine is.
+        time_ms: 3_600_000,
         ..Limits::default()
     };
     let judgement = judge_within(&options, &operations, &limits, &Cancel::new()).unwrap();
