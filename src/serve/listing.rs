@@ -103,12 +103,15 @@ fn table(store: &Path, entries: &[Entry]) -> Markup {
     ];
     html! {
         section.wide { table {
-            tr { @for field in FIELDS { th { (field) } } th { "open" } }
+            tr { @for field in FIELDS { th { (field) } } }
             @for Entry { path, fields: [verdict, others @ ..], reason } in entries {
                 tr.nowrap {
                     td { span.badge.(verdict) { (verdict) } }
-                    @for field in others { td title=(field) { (shortened(field, 30)) } }
-                    td {
+                    @for field in others { td title=(field) { (shortened(field, 24)) } }
+                }
+                tr {
+                    td {}
+                    td colspan=(others.len()) {
                         @for (file, text) in files {
                             @if path.join(file).is_file() { a href=(url(store, &path.join(file))) { (text) } " " }
                         }
@@ -116,9 +119,9 @@ fn table(store: &Path, entries: &[Entry]) -> Markup {
                             (if path.join("campaign.json").exists() { "campaign" } else { "logs and files" })
                         }
                         " " a href={ (url(store, path)) "?archive" } download={ (name(path)) ".tar" } { "archive" }
+                        @if let Some(reason) = reason { " " span.muted { (reason) } }
                     }
                 }
-                @if let Some(reason) = reason { tr { td {} td.muted colspan="9" { (reason) } } }
             }
         } }
     }
