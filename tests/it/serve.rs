@@ -73,7 +73,7 @@ fn it_serves_the_store_and_no_path_leads_out_of_it() {
             "GET /?verdict=valid&sort=seed",
             address,
             200,
-            "<th>open</th></tr></table>",
+            "<th>cause</th></tr></table>",
         ),
         ("GET /?verdict=running", address, 200, "1.5 of 30.0 s"),
         ("GET /a%20run?archive", address, 200, "the report"),
