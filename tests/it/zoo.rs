@@ -281,6 +281,7 @@ fn each_cause_is_named_for_a_bug_of_the_zoo() {
         ("keep-conflict", "diverged-replicas"),
         ("cas-at-propose", "race"),
         ("fixed-election-timeout", "no-leader"),
+        ("fixed-election-timeout-with-lag", "no-leader"),
     ] {
         let file = format!("{}/tests/causes/{bug}.bin.gz", env!("CARGO_MANIFEST_DIR"));
         let verdict = whitewater(&["check", "--json", &file]).expect(1).json();
