@@ -22,10 +22,10 @@ fn parts_and_the_whole_agree() {
         let _lock = exclusive_lock();
         // A slower machine needs longer to record that much.
         let mut runs = [5, 15, 45].into_iter().map(|seconds| {
-let store = store();
-let options = format!("--nodes 3 --time {seconds}s --seed 3 --ops-per-key 100 --check-memory 1 --json {options}");
-(run_in(store.path(), &options.split(' ').collect::<Vec<_>>()), store)
-});
+            let store = store();
+            let options = format!("--nodes 3 --time {seconds}s --seed 3 --ops-per-key 100 --check-memory 1 --json {options}");
+            (run_in(store.path(), &options.split(' ').collect::<Vec<_>>()), store)
+        });
         let (split, store) = runs
             .find(|(it, _)| it.stdout.contains("was split by key"))
             .unwrap();
