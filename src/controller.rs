@@ -25,6 +25,7 @@ mod replicas;
 mod serving;
 mod setup;
 mod signal;
+mod stall;
 mod system;
 mod versions;
 mod view;

@@ -17,6 +17,7 @@ use crate::plan::of_maelstrom::SYSTEM;
 pub use crate::roles::LEADER;
 use crate::units::ms;
 
+mod deadlines;
 mod environment;
 mod exits;
 mod logs;
@@ -113,6 +114,7 @@ pub fn judge(
     if run.is_some() {
         checks.extend(checks_of_run(&operations, &nemesis, &faults));
         checks.extend(checkers::replicas(&operations, &nemesis, &faults));
+        deadlines::excuse(&mut checks, &nemesis);
     }
     checks.extend(of_maelstrom::availability(&nemesis, &operations));
     let consistency = consistency(criteria, &nemesis);

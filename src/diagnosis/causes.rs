@@ -257,10 +257,7 @@ fn power_loss(scene: &Scene<'_>) -> Option<Finding> {
 }
 
 fn diverged_replicas(scene: &Scene<'_>) -> Option<Finding> {
-    // In a cluster that did not recover, a node may only lag.
-    scene
-        .violated("replicas")
-        .filter(|_| scene.violated("recovery").is_none())?;
+    scene.violated("replicas")?;
     let fact = "The nodes' states still differed when every fault was healed and no client wrote"
         .to_owned();
     Some((

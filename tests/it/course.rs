@@ -2,8 +2,13 @@
 
 use std::fs;
 
-use crate::maelstrom::{check, has_python};
-use crate::support::{cluster_lock, only_run, read_json, run_in, store, text, whitewater};
+use nix::sys::signal::Signal;
+
+use crate::maelstrom::{check, example, has_python};
+use crate::support::{
+    Running, cluster_lock, command, eventually, only_run, read_json, run_in, store, text,
+    whitewater,
+};
 
 #[test]
 #[ignore = "slow"]
@@ -99,6 +104,39 @@ fn recovery_is_only_reported_unless_a_limit_is_given() {
         0,
         &["not serving again", "--recovery-limit"],
     )]);
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_deadline_missed_on_a_stalled_machine_is_no_violation() {
+    if !has_python() {
+        return;
+    }
+    let (_lock, store) = (cluster_lock(), store());
+    let mut command = command(&[
+        "maelstrom",
+        "--store",
+        text(store.path()),
+        "--bin",
+        text(&example("quirks.py")),
+    ]);
+    command.args(
+        "-w echo --node-count 1 --time-limit 2 --rate 100 --recovery-limit 3s gives-up".split(' '),
+    );
+    let mut running = Running::start(command);
+    running.await_said("healing");
+    // The stall itself: the controller is stopped nine tenths of the time.
+    eventually("the deadline", || {
+        for (signal, ms) in [(Signal::SIGSTOP, 450), (Signal::SIGCONT, 50)] {
+            running.signal(signal);
+            std::thread::sleep(std::time::Duration::from_millis(ms));
+        }
+        running.has_said("not serving again")
+    });
+    running
+        .finish()
+        .expect(3)
+        .says(&["the machine was stalled for", "did not serve again"]);
 }
 
 #[test]

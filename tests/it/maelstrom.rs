@@ -27,7 +27,7 @@ pub fn has_python() -> bool {
     is_there
 }
 
-fn example(name: &str) -> PathBuf {
+pub fn example(name: &str) -> PathBuf {
     let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("examples/maelstrom");
     folder.join(name)
 }

@@ -184,14 +184,19 @@ impl Running {
         signal::killpg(self.pid(), signal).unwrap();
     }
 
+    /// Whether standard error has this text so far.
+    pub fn has_said(&self, text: &str) -> bool {
+        self.stderr.so_far().contains(text)
+    }
+
     /// Waits until something is said on standard error.
     #[track_caller]
     pub fn await_said(&mut self, text: &str) {
-        while !self.stderr.so_far().contains(text) {
+        while !self.has_said(text) {
             let ended = self.child.try_wait().unwrap();
             let in_vain = ended.is_some() || Instant::now() > self.deadline;
             // The last output may still be in the pipe.
-            if in_vain && !self.stderr.is_open_for(LOOK) && !self.stderr.so_far().contains(text) {
+            if in_vain && !self.stderr.is_open_for(LOOK) && !self.has_said(text) {
                 let said = self.stderr.so_far();
                 panic!("{}: never said {text:?}, but:\n{said}", self.command);
             }

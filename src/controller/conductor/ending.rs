@@ -15,7 +15,7 @@ use super::super::replicas::Digests;
 use super::super::serving::{self, Served};
 use super::super::setup::RECOVERY_LIMIT_MIN_MS;
 use super::super::signal::Phase;
-use super::super::walker;
+use super::super::{stall, walker};
 use super::{LOOK_MS, Run};
 use crate::judge::of_maelstrom::SETTLED;
 use crate::judge::{NODES, RECOVERY, REPLICAS};
@@ -74,18 +74,20 @@ impl Run<'_> {
         let limit_ms = self.recovery_limit_ms();
         let healed = Instant::now();
         let limit = Duration::from_millis(limit_ms);
-        let came = loop {
-            let left = limit.saturating_sub(healed.elapsed());
-            let look = left.min(Duration::from_millis(LOOK_MS));
-            match recoveries.recv_timeout(look) {
-                Ok(()) => break true,
-                // Broken clients cannot observe a recovery.
-                Err(_) if self.is_broken() => return None,
-                Err(mpsc::RecvTimeoutError::Timeout) if look < left => {}
-                Err(_) => break false,
+        let (came, stall) = stall::measured(|| {
+            loop {
+                let left = limit.saturating_sub(healed.elapsed());
+                let look = left.min(Duration::from_millis(LOOK_MS));
+                match recoveries.recv_timeout(look) {
+                    Ok(()) => return Some(true),
+                    // Broken clients cannot observe a recovery.
+                    Err(_) if self.is_broken() => return None,
+                    Err(mpsc::RecvTimeoutError::Timeout) if look < left => {}
+                    Err(_) => return Some(false),
+                }
             }
-        };
-        let took_ms = ms(healed.elapsed());
+        });
+        let (came, took_ms) = (came?, ms(healed.elapsed()));
         let took = if came {
             Value::Int(took_ms.cast_signed())
         } else {
@@ -95,6 +97,7 @@ impl Run<'_> {
             ("limit_ms".into(), Value::Int(limit_ms.cast_signed())),
             ("took_ms".into(), took),
         ];
+        fields.extend(stall);
         // Maelstrom does not require recovery.
         if self.plan.maelstrom.is_some() && self.plan.faults.recovery_limit_ms == 0 {
             fields.push(("decides".into(), false.into()));
@@ -119,9 +122,10 @@ impl Run<'_> {
         let limit_ms = limit_ms.max(system.definition.ready.limit_ms);
         let is_over = || self.signal.phase() >= Phase::Over || self.is_broken();
         let entrance = self.cluster.control_entrance();
-        let problems = entrance.run(|| serving::await_all(&nodes, limit_ms, &is_over));
+        let (problems, stall) =
+            stall::measured(|| entrance.run(|| serving::await_all(&nodes, limit_ms, &is_over)));
         let problems = problems.map_err(|error| error.to_string())?;
-        let (mut told, mut logs, mut without_data) = (Vec::new(), Vec::new(), Vec::new());
+        let (mut answers, mut logs, mut without_data) = (Vec::new(), Vec::new(), Vec::new());
         for (at, problem) in problems.iter().enumerate() {
             let place = system.place(at);
             let name = || Value::from(&*place.name);
@@ -133,16 +137,17 @@ impl Run<'_> {
             if self.plan.system.is_here() && !holds_data(&place.folder) {
                 without_data.push(name());
             }
-            told.push((name(), problem.as_deref().map_or(Value::Nil, Value::from)));
+            answers.push((name(), problem.as_deref().map_or(Value::Nil, Value::from)));
         }
-        let value = Value::Map(vec![
+        let mut fields = vec![
             ("limit_ms".into(), Value::Int(limit_ms.cast_signed())),
-            ("problems".into(), Value::Map(told)),
+            ("problems".into(), Value::Map(answers)),
             ("logs".into(), Value::Map(logs)),
             ("without_data".into(), Value::List(without_data)),
-        ]);
+        ];
+        fields.extend(stall);
         // If the history cannot be written, the clients stop the run.
-        let _ = self.recorder.note(NODES, value);
+        let _ = self.recorder.note(NODES, Value::Map(fields));
         Ok(())
     }
 
@@ -176,9 +181,10 @@ impl Run<'_> {
             let _ = self.recorder.note(SETTLED, Value::Nil);
         }
         let mut reads = driving.workload.final_reads(&driving.keys);
-        let digests = self.compare_digests()?;
+        let (digests, stall) = stall::measured(|| self.compare_digests());
+        let digests = digests?;
         if self.system.is_some() {
-            self.note_rest(reads.len(), digests.as_ref());
+            self.note_rest(reads.len(), digests.as_ref(), stall);
         }
         self.phase(&match reads.len() as u64 {
             0 => "last reads".to_owned(),
@@ -228,13 +234,18 @@ impl Run<'_> {
     }
 
     /// Records that the cluster is quiescent, along with the digests.
-    fn note_rest(&self, keys: usize, digests: Option<&Digests>) {
+    fn note_rest(&self, keys: usize, digests: Option<&Digests>, stall: [(Value, Value); 2]) {
         let nodes = self.nodes.iter().map(|node| Value::Text(node.name.clone()));
         let mut fields = vec![
             ("keys".into(), Value::Int(keys as i64)),
             ("nodes".into(), Value::List(nodes.collect())),
         ];
-        fields.extend(digests.into_iter().flat_map(Digests::to_fields));
+        fields.extend(
+            digests
+                .into_iter()
+                .flat_map(Digests::to_fields)
+                .chain(stall),
+        );
         // If the history cannot be written, the clients stop the run.
         let _ = self.recorder.note(REPLICAS, Value::Map(fields));
     }

@@ -1,0 +1,79 @@
+//! Withdraws a violation that rests on a deadline which the nodes had no fair chance to meet.
+
+use checkers::{Check, Verdict};
+use histories::Event;
+
+use super::of_maelstrom::last;
+use super::{NODES, RECOVERY, REPLICAS};
+
+/// Shorter stalls are common on shared machines, and default deadlines are far longer.
+const STALL_MIN_MS: u64 = 1_000;
+
+/// Turns such violations into `unknown`, and keeps what they found in the details.
+pub(super) fn excuse(checks: &mut [Check], nemesis: &[Event]) {
+    let is_down = last(nemesis, RECOVERY)
+        .and_then(|it| it.get("took_ms"))
+        .is_some_and(|it| it.is_nil());
+    for check in checks {
+        // Each of these checks has the name of its event.
+        if check.verdict != Verdict::Invalid || ![RECOVERY, NODES, REPLICAS].contains(&check.name) {
+            continue;
+        }
+        let number = |field| last(nemesis, check.name)?.get(field)?.as_u64();
+        let excused = match number("stalled_ms").zip(number("waited_ms")) {
+            Some((stalled_ms, waited_ms)) if stalled_ms >= STALL_MIN_MS.max(waited_ms / 2) => {
+                let why = format!(
+                    "the machine was stalled for {stalled_ms} of the {waited_ms} ms that the nodes had"
+                );
+                Check::unknown(check.name, why)
+                    .with_hint("run less at the same time, such as with a lower --jobs")
+            }
+            _ if check.name == REPLICAS && is_down => Check::unknown(
+                check.name,
+                "the cluster did not recover, so a node that differs may only lag",
+            ),
+            _ => continue,
+        };
+        let found = check
+            .reason
+            .take()
+            .into_iter()
+            .chain(check.details.drain(..));
+        *check = excused.with_details(found.collect());
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use histories::edn::parse_value;
+
+    use super::*;
+    use crate::roles::tests::nemesis;
+
+    #[test]
+    fn only_a_missed_deadline_is_excused() {
+        use Verdict::{Invalid, Unknown};
+        let stall = |stalled, waited| format!(r#"{{"stalled_ms" {stalled} "waited_ms" {waited}}}"#);
+        let took = |time| format!(r#"{{"took_ms" {time}}}"#);
+        for (name, event, value, expected) in [
+            (RECOVERY, RECOVERY, stall(5_000, 10_000), Unknown),
+            (RECOVERY, RECOVERY, stall(4_999, 10_000), Invalid),
+            (RECOVERY, RECOVERY, stall(400, 500), Invalid),
+            (RECOVERY, NODES, stall(9_000, 10_000), Invalid),
+            (NODES, NODES, stall(9_000, 10_000), Unknown),
+            (REPLICAS, REPLICAS, stall(4_000, 5_000), Unknown),
+            ("terms", RECOVERY, stall(9_000, 10_000), Invalid),
+            (RECOVERY, RECOVERY, took("nil"), Invalid),
+            (REPLICAS, RECOVERY, took("nil"), Unknown),
+            (REPLICAS, RECOVERY, took("5"), Invalid),
+        ] {
+            let mut checks = [Check::invalid(name, "missed")];
+            excuse(
+                &mut checks,
+                &[nemesis(1, event, parse_value(&value).unwrap())],
+            );
+            assert_eq!(checks[0].verdict, expected, "{name}: {event} {value}");
+            assert_eq!(checks[0].details == ["missed"], expected == Unknown);
+        }
+    }
+}
