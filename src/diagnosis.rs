@@ -44,33 +44,32 @@ pub fn diagnose(history: &History, report: &Report) -> Vec<Cause> {
         return Vec::new();
     }
     let scene = Scene::new(history, report);
-    let cause = |name, (title, facts): causes::Finding| {
-        let facts = if facts.is_empty() {
-            scene.nearest_fault().into_iter().collect()
-        } else {
-            facts
-        };
-        Cause {
-            name,
-            title,
-            evidence: scene
-                .contradiction()
-                .into_iter()
-                .chain(facts)
-                .map(|fact| fact + ".")
-                .collect(),
-            operations: scene.operations.iter().map(|it| it.invoked.index).collect(),
-        }
-    };
-    let mut found: Vec<Cause> = causes::ALL
-        .iter()
-        .filter_map(|(name, test)| Some(cause(name, test(&scene)?)))
+    fitting(&scene)
+        .or_else(|| Scene::of_positions(history, report).find_map(|it| fitting(&it)))
+        .unwrap_or_else(|| {
+            let finding = ("No known cause fits".to_owned(), Vec::new());
+            vec![cause(&scene, "unknown", finding)]
+        })
+}
+
+/// Returns the causes that fit a scene, if there are any.
+fn fitting(scene: &Scene<'_>) -> Option<Vec<Cause>> {
+    let all = causes::ALL.iter();
+    let found: Vec<Cause> = all
+        .filter_map(|(name, test)| Some(cause(scene, name, test(scene)?)))
         .collect();
-    if found.is_empty() {
-        found.push(cause(
-            "unknown",
-            ("No known cause fits".to_owned(), Vec::new()),
-        ));
+    (!found.is_empty()).then_some(found)
+}
+
+fn cause(scene: &Scene<'_>, name: &'static str, (title, mut facts): causes::Finding) -> Cause {
+    if facts.is_empty() {
+        facts.extend(scene.nearest_fault());
     }
-    found
+    let evidence = scene.contradiction().into_iter().chain(facts);
+    Cause {
+        name,
+        title,
+        evidence: evidence.map(|fact| fact + ".").collect(),
+        operations: scene.operations.iter().map(|it| it.invoked.index).collect(),
+    }
 }

@@ -11,6 +11,8 @@ use crate::units::{seconds, span};
 
 /// Roles are polled, so a change is recorded up to this long after it happened.
 const ROLE_LAG_NS: u64 = 250_000_000;
+/// The anomaly of an answer from an older log position.
+const WENT_BACK: &str = "went back";
 const OPERATION_COLUMNS_MAX: usize = 48;
 
 /// A violation and its surroundings.
@@ -27,36 +29,39 @@ pub(crate) struct Scene<'a> {
     pub culprit: Option<Operation>,
     /// The acknowledged operation that the culprit should have seen.
     pub missed: Option<Operation>,
+    /// The anomaly that the operations are from, unless they are from the counterexample.
+    anomaly: Option<&'a Anomaly>,
 }
 
 impl<'a> Scene<'a> {
+    /// Returns the scene of the counterexample, or else of the first anomaly.
     pub fn new(history: &'a History, report: &'a Report) -> Self {
-        let (operations, culprit) = match &report.counterexample {
-            Some(found) => (
-                found.core.iter().map(|it| it.operation.clone()).collect(),
-                found.culprit,
-            ),
-            None => {
-                let mut anomalies = report
-                    .checks
-                    .iter()
-                    .filter_map(|it| it.findings.as_ref())
-                    .flat_map(|it| &it.anomalies);
-                let operations = anomalies
-                    .find(|it| it.is_violation)
-                    .map_or_else(Vec::new, |it| witnesses(history, it));
-                let last = operations.len().saturating_sub(1);
-                (operations, last)
-            }
+        let anomaly = anomalies(report)
+            .next()
+            .filter(|_| report.counterexample.is_none());
+        Scene::of(history, report, anomaly)
+    }
+
+    /// Returns the scenes of answers from an older log position. Unlike a counterexample, each shows
+    /// which answer was the wrong one.
+    pub fn of_positions(history: &'a History, report: &'a Report) -> impl Iterator<Item = Self> {
+        anomalies(report)
+            .filter(|it| it.kind == WENT_BACK)
+            .map(|it| Scene::of(history, report, Some(it)))
+    }
+
+    fn of(history: &'a History, report: &'a Report, anomaly: Option<&'a Anomaly>) -> Self {
+        let counterexample = report.counterexample.as_ref().filter(|_| anomaly.is_none());
+        let operations = match counterexample {
+            Some(found) => found.core.iter().map(|it| it.operation.clone()).collect(),
+            None => anomaly.map_or_else(Vec::new, |it| witnesses(history, it)),
         };
+        let culprit = counterexample.map_or(operations.len().saturating_sub(1), |it| it.culprit);
         let culprit = operations
             .get(culprit)
             .filter(|it| it.outcome == Outcome::Ok)
             .cloned();
-        let pattern = report
-            .counterexample
-            .as_ref()
-            .and_then(Counterexample::pattern);
+        let pattern = counterexample.and_then(Counterexample::pattern);
         let missed = culprit.as_ref().and_then(|culprit| {
             let rival = operations
                 .iter()
@@ -76,6 +81,7 @@ impl<'a> Scene<'a> {
             missed: missed.cloned(),
             culprit,
             operations,
+            anomaly,
         }
     }
 
@@ -89,30 +95,13 @@ impl<'a> Scene<'a> {
 
     /// Returns the missed operation and the culprit of a history that is not linearizable.
     pub fn pair(&self) -> Option<(&Operation, &Operation)> {
-        self.report.counterexample.as_ref()?;
-        self.missed.as_ref().zip(self.culprit.as_ref())
+        self.outdated().filter(|_| self.anomaly.is_none())
     }
 
     /// Like `pair`, but also for an answer from an older log position, whatever its value.
     pub fn outdated(&self) -> Option<(&Operation, &Operation)> {
-        self.pair().or_else(|| {
-            let first = self
-                .violated("positions")?
-                .findings
-                .as_ref()?
-                .anomalies
-                .first()?;
-            let is_shown = self.operations.iter().all(|shown| {
-                first
-                    .operations
-                    .iter()
-                    .any(|it| it.index == shown.invoked.index)
-            });
-            self.missed
-                .as_ref()
-                .zip(self.culprit.as_ref())
-                .filter(|_| is_shown && first.kind == "went back")
-        })
+        let pair = self.missed.as_ref().zip(self.culprit.as_ref());
+        pair.filter(|_| self.anomaly.is_none_or(|it| it.kind == WENT_BACK))
     }
 
     /// Returns when the violation showed, or the end of the history.
@@ -249,6 +238,14 @@ impl<'a> Scene<'a> {
             .as_ref()
             .map_or(0, |run| run.nodes.len())
     }
+}
+
+/// Returns the anomalies that are violations.
+fn anomalies(report: &Report) -> impl Iterator<Item = &Anomaly> {
+    let findings = report.checks.iter().filter_map(|it| it.findings.as_ref());
+    findings
+        .flat_map(|it| &it.anomalies)
+        .filter(|it| it.is_violation)
 }
 
 /// Returns the last acknowledged operation before the culprit, or else one that overlaps it.

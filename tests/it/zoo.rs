@@ -152,18 +152,18 @@ fn a_bug_that_is_found_is_kept_with_its_run_and_one_unknown_is_refused() {
         text(store.path()),
         "--junit",
         text(&junit),
-        "follower-read",
+        "cas-at-propose",
     ])
     .expect(VALID)
-    .says(&["follower-read: found after"]);
+    .says(&["cas-at-propose: found after"]);
     let row = output.json()[0].clone();
     assert_eq!(
         (&row["bug"], &row["status"]),
-        (&"follower-read".into(), &"found".into())
+        (&"cas-at-propose".into(), &"found".into())
     );
     assert!(row["counterexample_operations"].as_u64().unwrap() > 0);
     let xml = fs::read_to_string(&junit).unwrap();
-    assert!(xml.contains("name=\"follower-read\""), "{xml}");
+    assert!(xml.contains("name=\"cas-at-propose\""), "{xml}");
     fs::remove_file(junit).unwrap();
     assert_eq!(row["folder"], text(&only_run(store.path())));
     whitewater(&["zoo", "follower-reed"])
@@ -276,6 +276,7 @@ fn each_cause_is_named_for_a_bug_of_the_zoo() {
         ("ignore-crc", "damaged-data"),
         ("fsync-after-reply", "power-loss"),
         ("follower-read", "follower-read"),
+        ("follower-read-by-positions", "follower-read"),
         ("skip-after-snapshot", "restart"),
         ("ack-before-commit", "leader-change"),
         ("keep-conflict", "diverged-replicas"),
