@@ -11,7 +11,9 @@ use tempfile::TempDir;
 use crate::support::{LIMIT, eventually, store, text, there_is};
 
 /// The protocol uses descriptors 3 and 4. No name is resolved, so the browser reaches nothing.
-const START: &str = "exec chromium --headless --no-sandbox --disable-gpu --no-first-run --no-proxy-server \
+/// Its sandbox does not start as root.
+const START: &str = "exec chromium --headless $([ $(id -u) != 0 ] || echo --no-sandbox) \
+    --disable-gpu --no-first-run --no-proxy-server \
     --disable-background-networking --disable-component-update --host-resolver-rules='MAP * ~NOTFOUND' \
     --window-size=1280,900 --remote-debugging-pipe --user-data-dir=\"$0\" about:blank 3<&0 4>&1 >/dev/null 2>&1";
 

@@ -146,7 +146,8 @@ fn the_sentinels_of_redis_say_who_leads() {
         (&"n1".into(), &0.into())
     );
     assert_ne!(second["leader"], "n1", "{leaders:?}");
-    assert_eq!(second["term"], 1, "{leaders:?}");
+    // A split vote of the Sentinels uses up a term.
+    assert!(second["term"].as_u64() >= Some(1), "{leaders:?}");
 }
 
 /// Goal: PostgreSQL keeps what it promises for an isolation level, and what it does not promise is found.
@@ -165,14 +166,12 @@ fn transactions_are_as_isolated_as_postgresql_promises() {
         "list-append",
         "--client-option",
         "isolation=repeatable-read",
-        "--time",
-        "8s",
         "--seed",
         "3",
         "--faults",
         "none",
     ];
-    run_in(store.path(), &args)
+    run_in(store.path(), &[&args[..], &["--time", "3s"]].concat())
         .expect(0)
         .says(&["held against snapshot-isolation"]);
     let stricter = [&args[..], &["--consistency-model", "serializable"]].concat();

@@ -82,22 +82,12 @@ fn a_run_in_containers_is_valid_with_each_fault_and_a_bug_is_found() {
     whitewater(&["check", text(&run)]).expect(0);
 
     let buggy = crate::support::store();
-    let args = [
-        "--nodes",
-        "3",
-        "--time",
-        "20s",
-        "--seed",
-        "3",
-        "--bug",
-        "stale-read",
-        "--faults",
-        "partition",
-        "--fault-interval",
-        "1s",
-        "--fault-duration",
-        "800ms",
-    ];
+    let args = "--nodes 3 --time 60s --bug stale-read --schedule";
+    let schedule = concat!(
+        env!("CARGO_MANIFEST_DIR"),
+        "/raft-kv/schedules/leaders-cut-off.toml"
+    );
+    let args = Vec::from_iter(args.split(' ').chain([schedule]));
     run_in_containers(&engine, &image, buggy.path(), &args)
         .expect(1)
         .says(&["INVALID"]);

@@ -4,6 +4,7 @@
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
+use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use tempfile::TempDir;
 
@@ -20,6 +21,8 @@ pub struct Engine {
     folder: TempDir,
     /// Holds the namespaces in which our own engine runs, until its input ends.
     own: Option<Child>,
+    /// Tests take turns on the machine's engine, since each would see the others' containers.
+    _turn: Option<MutexGuard<'static, ()>>,
 }
 
 impl Engine {
@@ -35,7 +38,13 @@ impl Engine {
         let tried = Command::new("docker").arg("info").output();
         if tried.is_ok_and(|tried| tried.status.success()) {
             let folder = tempfile::tempdir().unwrap();
-            return Some(Engine { folder, own: None });
+            static TURN: Mutex<()> = Mutex::new(());
+            let _turn = Some(TURN.lock().unwrap_or_else(PoisonError::into_inner));
+            return Some(Engine {
+                folder,
+                own: None,
+                _turn,
+            });
         }
         skip(&match missing {
             Some(program) => format!("no Docker engine answers, and there is no program {program}"),
@@ -66,6 +75,7 @@ impl Engine {
         let engine = Engine {
             folder,
             own: Some(own),
+            _turn: None,
         };
         let (mut answers, mut ended) = (false, false);
         eventually("an engine answers or ends", || {
@@ -219,10 +229,16 @@ impl Engine {
         lines.filter_map(process).collect()
     }
 
-    /// The processes of the binary under test that guard runs in containers.
+    /// The processes of the binary under test that guard runs on this engine.
     pub fn guardians(&self) -> Vec<(i32, String)> {
         let mut all = processes_with(Path::new("__cluster container-guardian"));
-        all.retain(|(_, line)| line.starts_with(BINARY));
+        // Other tests have engines and guardians of their own.
+        let is_ours = |pid| {
+            let environment = fs::read(format!("/proc/{pid}/environ")).unwrap_or_default();
+            self.own.is_none()
+                || String::from_utf8_lossy(&environment).contains(text(self.folder.path()))
+        };
+        all.retain(|(pid, line)| line.starts_with(BINARY) && is_ours(*pid));
         all
     }
 

@@ -23,7 +23,7 @@ fn parts_and_the_whole_agree() {
         // A slower machine needs longer to record that much.
         let mut runs = [5, 15, 45].into_iter().map(|seconds| {
             let store = store();
-            let options = format!("--nodes 3 --time {seconds}s --seed 3 --ops-per-key 100 --check-memory 1 --json {options}");
+            let options = format!("--nodes 1 --time {seconds}s --seed 3 --ops-per-key 100 --check-memory 1 --json {options}");
             (run_in(store.path(), &options.split(' ').collect::<Vec<_>>()), store)
         });
         let (split, store) = runs

@@ -109,11 +109,17 @@ fn args<'a>(schedule: &'a Path, store: &'a Path) -> Vec<&'a str> {
 }
 
 fn check_evidence(command: Command, store: &Path, rows: &[Row]) {
-    Running::start(command).finish().expect(0).says(&["VALID"]);
+    let output = Running::start(command).finish();
     let run = only_run(store);
     let history = histories::read_file(&run.join("history.jsonl"), None).unwrap();
     let faults = history.faults();
-    assert_eq!(faults.len(), rows.len());
+    assert_eq!(faults.len(), rows.len(), "{output}");
+    // A node with a gap among its descriptors can still open one, and then the verdict must say so.
+    let has_gap = |span: &FaultSpan| &*span.kind == "fd-limit" && span.effective == Some(false);
+    match faults.iter().any(has_gap) {
+        true => output.expect(3).says(&["UNKNOWN: the fault fd-limit"]),
+        false => output.expect(0).says(&["VALID"]),
+    };
     for (span, (kind, _, shows)) in faults.iter().zip(rows) {
         let FaultSpan {
             inject_evidence,
@@ -122,7 +128,7 @@ fn check_evidence(command: Command, store: &Path, rows: &[Row]) {
         } = span;
         assert_eq!(
             (&*span.kind, span.effective),
-            (*kind, Some(true)),
+            (*kind, Some(!has_gap(span))),
             "{span:?}"
         );
         let node = &*span.targets[0];

@@ -69,38 +69,26 @@ fn a_failing_run_shows_its_cause_its_logs_and_its_capture() {
     if !has_namespaces() {
         return;
     }
-    let _lock = cluster_lock();
-    let options = [
-        "--bug",
-        "follower-read",
-        "--nodes",
-        "3",
-        "--faults",
-        "none",
-        "--pcap",
-        "--keys",
-        "1",
-    ];
-    // Log positions can give the bug away, and stop the run, before any value does.
-    let mut runs = (0..10)
-        .map(|_| store())
-        .map(|store| (run_in(store.path(), &options).expect(1), store));
-    let (output, store) = runs
-        .find(|(it, _)| it.stdout.contains("INVALID: key "))
-        .unwrap();
-    output.says(&["A follower answered a read", "found in violation: "]);
-    let listed = |cause| whitewater(&["runs", "--store", text(store.path()), "--cause", cause]);
-    listed("follower-read").says(&["invalid", "raft-kv"]);
-    listed("restart").says(&["no such runs"]);
+    let (_lock, store) = (cluster_lock(), store());
+    // Log positions do not give this bug away, so the run goes on until there is a counterexample.
+    let options = "--bug cas-at-propose --nodes 3 --faults none --pcap --keys 1 --time 60s";
+    let output = run_in(store.path(), &Vec::from_iter(options.split(' '))).expect(1);
     let run = only_run(store.path());
-    let found = read_json(&run.join("verdict.json"))["counterexample"].take();
+    let verdict = read_json(&run.join("verdict.json"));
+    // Which cause fits varies from run to run. Recorded histories test that, in `zoo`.
+    let [name, title] = ["name", "title"].map(|it| verdict["causes"][0][it].as_str().unwrap());
+    output.says(&[title, "found in violation: "]);
+    let listed = |cause| whitewater(&["runs", "--store", text(store.path()), "--cause", cause]);
+    listed(name).says(&["invalid", "raft-kv"]);
+    listed("restart").says(&["no such runs"]);
+    let found = &verdict["counterexample"];
     let culprit = &found["operations"][found["culprit"].as_u64().unwrap() as usize]["index"];
     let Some(mut browser) = Browser::start() else {
         return;
     };
     browser.open(&run.join("report.html"), "");
     for (selector, part) in [
-        ("#cause", "(follower, term "),
+        ("#cause", title),
         ("#selected", &format!("Operation {culprit}:")),
         ("#logs tbody", "n1/stderr.log:"),
         ("#capture", "frame.time_epoch >= "),

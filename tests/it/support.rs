@@ -283,10 +283,11 @@ impl Stream {
 /// Waits until something is true.
 #[track_caller]
 pub fn eventually(what: &str, mut is_true: impl FnMut() -> bool) {
-    let deadline = Instant::now() + LIMIT;
+    let start = Instant::now();
     while !is_true() {
-        assert!(Instant::now() < deadline, "in vain: {what}");
-        thread::sleep(LOOK);
+        assert!(start.elapsed() < LIMIT, "in vain: {what}");
+        // Some conditions start a process, which takes time from what is awaited.
+        thread::sleep((start.elapsed() / 10).clamp(LOOK, 10 * LOOK));
     }
 }
 
@@ -344,8 +345,10 @@ impl User {
         let is_root = fs::metadata(folder.path()).unwrap().uid() == 0;
         let id = is_root.then_some(SOME_USER);
         if id.is_some() {
-            // The build's own folder may be closed to others.
-            fs::copy(BINARY, folder.path().join("whitewater")).unwrap();
+            // The build's own folder may be closed to others. A copy written by this process could
+            // still be open in another test's forked child, and would fail to run with ETXTBSY.
+            let copied = Command::new("cp").arg(BINARY).arg(folder.path()).status();
+            assert!(copied.unwrap().success());
             let open = fs::Permissions::from_mode(0o755);
             fs::set_permissions(folder.path(), open).unwrap();
             chown(folder.path(), id, id).unwrap();

@@ -224,38 +224,29 @@ fn every_workload_over_keys_and_values_ends_valid() {
 #[ignore = "slow"]
 fn bugs_are_found_by_the_checks_of_workloads() {
     const SEEDS_MAX: u64 = 6;
-    const PARTITIONS: [&str; 6] = [
-        "--faults",
-        "partition",
-        "--fault-interval",
-        "1s",
-        "--fault-duration",
-        "800ms",
-    ];
     if !has_namespaces() {
         return;
     }
     let _lock = cluster_lock();
-    let rows: [(&str, &str, &[&str]); 3] = [
+    let rows = [
         // A deposed leader that serves from its own log wins terms that others win, too.
         (
             "leader-election",
             "apply-before-commit,stale-read",
-            &PARTITIONS,
+            "leaders-cut-off",
         ),
-        ("set", "apply-twice-on-retry", &[]),
-        ("counter", "apply-twice-on-retry", &[]),
+        ("set", "apply-twice-on-retry", "replies-lost"),
+        ("counter", "apply-twice-on-retry", "replies-lost"),
     ];
-    for (workload, bugs, faults) in rows {
+    for (workload, bugs, schedule) in rows {
         let store = store();
         let is_found = |seed: u64| {
-            let seed = seed.to_string();
-            let options = ["--workload", workload, "--seed", &seed];
-            let rest = ["--time", "8s", "--keep-going", "--json"];
-            let bugs = bugs.split(',').flat_map(|bug| ["--bug", bug]);
-            let bugs: Vec<&str> = bugs.collect();
-            let args = [&options[..], &rest, &bugs, faults].concat();
-            let output = run_in(store.path(), &args);
+            let bugs = bugs.replace(',', " --bug ");
+            let options = format!(
+                "--workload {workload} --seed {seed} --nodes 3 --time 6s --keep-going --json \
+                 --bug {bugs} --schedule raft-kv/schedules/{schedule}.toml"
+            );
+            let output = run_in(store.path(), &Vec::from_iter(options.split(' ')));
             let document = output.json();
             assert_documented(&document);
             check_named(&document, workload)["verdict"] == "invalid"
