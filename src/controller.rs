@@ -25,7 +25,6 @@ mod replicas;
 mod serving;
 mod setup;
 mod signal;
-mod stall;
 mod system;
 mod versions;
 mod view;

@@ -38,6 +38,7 @@ mod log_times;
 mod merge;
 mod serve;
 mod shrink;
+mod stall;
 mod trials;
 mod units;
 

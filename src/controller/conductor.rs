@@ -237,7 +237,7 @@ impl Run<'_> {
                 && let Some(has_recovered) = self.await_recovery(&recoveries)
             {
                 self.await_nodes(has_recovered)?;
-                self.read_finally(&driving, &clients)?;
+                self.read_finally(&driving, &clients, has_recovered)?;
             }
             self.signal.advance(Phase::Over);
             clients.join().map_err(|_| bug("a client"))??;

@@ -5,9 +5,7 @@ use histories::Event;
 
 use super::of_maelstrom::last;
 use super::{NODES, RECOVERY, REPLICAS};
-
-/// Shorter stalls are common on shared machines, and default deadlines are far longer.
-const STALL_MIN_MS: u64 = 1_000;
+use crate::stall::Stall;
 
 /// Turns such violations into `unknown`, and keeps what they found in the details.
 pub(super) fn excuse(checks: &mut [Check], nemesis: &[Event]) {
@@ -19,11 +17,11 @@ pub(super) fn excuse(checks: &mut [Check], nemesis: &[Event]) {
         if check.verdict != Verdict::Invalid || ![RECOVERY, NODES, REPLICAS].contains(&check.name) {
             continue;
         }
-        let number = |field| last(nemesis, check.name)?.get(field)?.as_u64();
-        let excused = match number("stalled_ms").zip(number("waited_ms")) {
-            Some((stalled_ms, waited_ms)) if stalled_ms >= STALL_MIN_MS.max(waited_ms / 2) => {
+        let excused = match last(nemesis, check.name).and_then(Stall::of_event) {
+            Some(stall) if stall.is_severe() => {
                 let why = format!(
-                    "the machine was stalled for {stalled_ms} of the {waited_ms} ms that the nodes had"
+                    "the machine was stalled for {} of the {} ms that the nodes had",
+                    stall.stalled_ms, stall.waited_ms
                 );
                 Check::unknown(check.name, why)
                     .with_hint("run less at the same time, such as with a lower --jobs")

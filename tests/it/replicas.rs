@@ -3,7 +3,7 @@
 use std::fs;
 use std::path::Path;
 
-use crate::support::{assert_nothing_left, cluster_lock, run_in, store, text};
+use crate::support::{assert_nothing_left, cluster_lock, only_run, run_in, store, text};
 
 /// raft-kv, whose nodes are asked for a digest by this script.
 fn definition(script: &str) -> String {
@@ -38,4 +38,24 @@ fn nodes_are_compared_by_their_digests() {
             .says(&["replicas", said]);
     }
     assert_nothing_left(folder.path());
+}
+
+/// Such a node may lag, and its answer would be blamed as a stale read.
+#[test]
+#[ignore = "slow"]
+fn local_state_is_not_read_in_a_cluster_that_did_not_recover() {
+    for (limit, code) in [("30s", 0), ("1ms", 1)] {
+        let (_lock, store) = (cluster_lock(), store());
+        let args = [
+            "--faults",
+            "none",
+            "--time",
+            "1s",
+            "--recovery-limit",
+            limit,
+        ];
+        run_in(store.path(), &args).expect(code);
+        let history = fs::read_to_string(only_run(store.path()).join("history.jsonl")).unwrap();
+        assert_eq!(history.contains("\"stale\":true"), code == 0, "{limit}");
+    }
 }

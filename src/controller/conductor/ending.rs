@@ -15,10 +15,11 @@ use super::super::replicas::Digests;
 use super::super::serving::{self, Served};
 use super::super::setup::RECOVERY_LIMIT_MIN_MS;
 use super::super::signal::Phase;
-use super::super::{stall, walker};
+use super::super::walker;
 use super::{LOOK_MS, Run};
 use crate::judge::of_maelstrom::SETTLED;
 use crate::judge::{NODES, RECOVERY, REPLICAS};
+use crate::stall::Stall;
 use crate::units::{amount, ms};
 
 /// The default recovery limit, as a multiple of the cluster's startup time.
@@ -74,7 +75,7 @@ impl Run<'_> {
         let limit_ms = self.recovery_limit_ms();
         let healed = Instant::now();
         let limit = Duration::from_millis(limit_ms);
-        let (came, stall) = stall::measured(|| {
+        let (came, stall) = Stall::during(|| {
             loop {
                 let left = limit.saturating_sub(healed.elapsed());
                 let look = left.min(Duration::from_millis(LOOK_MS));
@@ -97,7 +98,7 @@ impl Run<'_> {
             ("limit_ms".into(), Value::Int(limit_ms.cast_signed())),
             ("took_ms".into(), took),
         ];
-        fields.extend(stall);
+        fields.extend(stall.to_fields());
         // Maelstrom does not require recovery.
         if self.plan.maelstrom.is_some() && self.plan.faults.recovery_limit_ms == 0 {
             fields.push(("decides".into(), false.into()));
@@ -123,7 +124,7 @@ impl Run<'_> {
         let is_over = || self.signal.phase() >= Phase::Over || self.is_broken();
         let entrance = self.cluster.control_entrance();
         let (problems, stall) =
-            stall::measured(|| entrance.run(|| serving::await_all(&nodes, limit_ms, &is_over)));
+            Stall::during(|| entrance.run(|| serving::await_all(&nodes, limit_ms, &is_over)));
         let problems = problems.map_err(|error| error.to_string())?;
         let (mut answers, mut logs, mut without_data) = (Vec::new(), Vec::new(), Vec::new());
         for (at, problem) in problems.iter().enumerate() {
@@ -145,7 +146,7 @@ impl Run<'_> {
             ("logs".into(), Value::Map(logs)),
             ("without_data".into(), Value::List(without_data)),
         ];
-        fields.extend(stall);
+        fields.extend(stall.to_fields());
         // If the history cannot be written, the clients stop the run.
         let _ = self.recorder.note(NODES, Value::Map(fields));
         Ok(())
@@ -157,6 +158,7 @@ impl Run<'_> {
         &self,
         driving: &Drive,
         clients: &ScopedJoinHandle<'_, Result<(), String>>,
+        has_recovered: bool,
     ) -> Result<(), String> {
         let wait = |limit_ms, is_done: &dyn Fn() -> bool| {
             let end = Instant::now() + Duration::from_millis(limit_ms);
@@ -181,7 +183,7 @@ impl Run<'_> {
             let _ = self.recorder.note(SETTLED, Value::Nil);
         }
         let mut reads = driving.workload.final_reads(&driving.keys);
-        let (digests, stall) = stall::measured(|| self.compare_digests());
+        let (digests, stall) = Stall::during(|| self.compare_digests());
         let digests = digests?;
         if self.system.is_some() {
             self.note_rest(reads.len(), digests.as_ref(), stall);
@@ -198,8 +200,9 @@ impl Run<'_> {
             return Ok(());
         }
         driving.doubts.sort(&mut reads);
-        // A node without a digest may legitimately lag, so stale reads need all digests.
-        let kinds = match digests.as_ref().is_some_and(Digests::are_complete) {
+        // The model judges reads of local state too, so they need nodes that must have caught up.
+        let had_time = has_recovered && !stall.is_severe();
+        let kinds = match had_time && digests.as_ref().is_some_and(Digests::are_complete) {
             true => &[true, false][..],
             false => &[false],
         };
@@ -234,7 +237,7 @@ impl Run<'_> {
     }
 
     /// Records that the cluster is quiescent, along with the digests.
-    fn note_rest(&self, keys: usize, digests: Option<&Digests>, stall: [(Value, Value); 2]) {
+    fn note_rest(&self, keys: usize, digests: Option<&Digests>, stall: Stall) {
         let nodes = self.nodes.iter().map(|node| Value::Text(node.name.clone()));
         let mut fields = vec![
             ("keys".into(), Value::Int(keys as i64)),
@@ -244,7 +247,7 @@ impl Run<'_> {
             digests
                 .into_iter()
                 .flat_map(Digests::to_fields)
-                .chain(stall),
+                .chain(stall.to_fields()),
         );
         // If the history cannot be written, the clients stop the run.
         let _ = self.recorder.note(REPLICAS, Value::Map(fields));
