@@ -32,12 +32,33 @@ impl<M: Model> Story<'_, '_, M> {
         (0..calls.len()).filter(|call| !calls[*call].open)
     }
 
-    /// Returns all unordered pairs of bounded calls.
+    /// Returns whether a call is bounded, or is the only writer of a value that a bounded call saw.
+    fn took_effect(&self, call: usize) -> bool {
+        let (model, op) = (self.core.model, self.op(call));
+        let is_seen = |value: Value| {
+            let writers = self
+                .writers
+                .iter()
+                .filter(|it| it.value == value && it.may_happen());
+            let mut readers = self.bounded().map(|it| self.op(it));
+            writers.count() == 1
+                && readers.any(|reader| {
+                    model.observed(reader).as_ref() == Some(&value) && !self.fits_start(reader)
+                })
+        };
+        !self.core.calls[call].open
+            || (self.knows_all_writers && model.written(op).is_some_and(is_seen))
+    }
+
+    fn fits_start(&self, op: &M::Op) -> bool {
+        let mut starts = self.core.starts.iter();
+        starts.any(|start| self.core.model.step(start, op).is_some())
+    }
+
+    /// Returns all unordered pairs of calls that took effect.
     fn pairs(&self) -> impl Iterator<Item = (usize, usize)> {
-        self.bounded().flat_map(move |one| {
-            let others = self.bounded().filter(move |other| one < *other);
-            others.map(move |other| (one, other))
-        })
+        let from = |first| (first..self.core.calls.len()).filter(|call| self.took_effect(*call));
+        from(0).flat_map(move |one| from(one + 1).map(move |other| (one, other)))
     }
 
     pub(super) fn named(&self, call: usize) -> String {
@@ -52,8 +73,7 @@ impl<M: Model> Story<'_, '_, M> {
             let others = replaced::by(model, self.op(other));
             let mut replaced = replaced::by(model, self.op(one)).into_iter();
             let held = replaced.find(|held| others.contains(held))?;
-            let mut starts = core.starts.iter();
-            let is_there_at_start = starts.any(|start| model.step(start, self.op(one)).is_some());
+            let is_there_at_start = self.fits_start(self.op(one));
             let writes = (0..core.calls.len()).filter(|call| {
                 let op = self.op(*call);
                 !model.is_observer(op) && replaced::writes(model, op, &held)

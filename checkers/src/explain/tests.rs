@@ -370,6 +370,12 @@ fn each_pattern_is_named() {
             "0 w 1 0 1; 1 c 1:2 2 9; 2 c 1:3 3 8",
             Pattern::LostUpdate,
         ),
+        // A read shows the second swap before it returns.
+        (
+            ModelKind::CasRegister,
+            "0 w 1 0 1; 1 c 1:2 2 5; 2 c 1:3 3 9; 3 r 3 4 6",
+            Pattern::LostUpdate,
+        ),
         (
             ModelKind::Kv,
             "0 a x 0 1; 0 a y 2 3; 1 g x 4 5",
