@@ -80,8 +80,8 @@ fn main() {
             Err(_) => words.push(word),
         }
     }
-    let is_asked = |load: &&Load| words.iter().all(|word| load.name.contains(word.as_str()));
-    for load in LOADS.iter().filter(is_asked) {
+    let is_selected = |load: &&Load| words.iter().all(|word| load.name.contains(word.as_str()));
+    for load in LOADS.iter().filter(is_selected) {
         run(load, operations);
     }
 }
@@ -142,19 +142,19 @@ fn run(load: &Load, operations: u64) {
 /// Measures this thread's CPU time, or wall time as a fallback.
 struct Timer {
     clock: Instant,
-    on_processor_ns: Option<u64>,
+    cpu_time_ns: Option<u64>,
 }
 
 impl Timer {
     fn start() -> Self {
         Timer {
-            on_processor_ns: on_processor_ns(),
+            cpu_time_ns: cpu_time_ns(),
             clock: Instant::now(),
         }
     }
 
     fn elapsed(&self) -> Duration {
-        match (self.on_processor_ns, on_processor_ns()) {
+        match (self.cpu_time_ns, cpu_time_ns()) {
             (Some(before), Some(after)) => Duration::from_nanos(after - before),
             _ => self.clock.elapsed(),
         }
@@ -162,7 +162,7 @@ impl Timer {
 }
 
 /// Returns this thread's total CPU time.
-fn on_processor_ns() -> Option<u64> {
+fn cpu_time_ns() -> Option<u64> {
     let text = std::fs::read_to_string("/proc/thread-self/schedstat").ok()?;
     text.split_whitespace().next()?.parse().ok()
 }

@@ -132,7 +132,7 @@ impl Header {
     }
 
     /// Checks that this header describes the same history and check as `asked`.
-    fn fits(&self, asked: &Header) -> Result<(), Refused> {
+    fn check_matches(&self, asked: &Header) -> Result<(), Refused> {
         let none = || "none".to_owned();
         let fields = [
             ("model", Some(&self.model), Some(&asked.model)),
@@ -201,7 +201,7 @@ pub fn verify<E>(
     orders: impl IntoIterator<Item = Result<PartOrder, E>>,
 ) -> Result<Accepted, VerifyError<E>> {
     header
-        .fits(&Header::new(operations, options))
+        .check_matches(&Header::new(operations, options))
         .map_err(|why| VerifyError::Refused(Refusal { line: 1, why }))?;
     let model = options.model();
     let model = model.map_err(|error| VerifyError::Judge(error.into()))?;

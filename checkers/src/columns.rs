@@ -75,7 +75,7 @@ pub(crate) fn register_parts(
     }
     let mut reordered = false;
     for part in &mut parts {
-        reordered |= part.number_by_beginning();
+        reordered |= part.number_by_invocation();
     }
     if let ([part], false) = (&mut parts[..], reordered) {
         // The values are already numbered in order of appearance, with the initial value first.
@@ -117,7 +117,7 @@ impl RegisterPart {
     }
 
     /// Renumbers the calls in invocation order if ties changed it. Returns whether they did.
-    fn number_by_beginning(&mut self) -> bool {
+    fn number_by_invocation(&mut self) -> bool {
         let RegisterHistory { calls, moments, .. } = &mut self.history;
         if calls.is_sorted_by_key(|call| call.begins) {
             return false;
@@ -192,24 +192,24 @@ struct Last {
 }
 
 /// The `(part, call)` pair of an operation that belongs to no part.
-const NOWHERE: (u32, u32) = (u32::MAX, u32::MAX);
+const NO_PART: (u32, u32) = (u32::MAX, u32::MAX);
 
 impl Reader<'_> {
     /// Fills the parts in one pass over the events.
     fn read(&mut self) -> Option<()> {
         let operations = self.operations;
         let times_ns = operations.events().times_ns();
-        let mut under_way = vec![NOWHERE; operations.berths_len()];
+        let mut under_way = vec![NO_PART; operations.berths_len()];
         for turn in operations.turns() {
-            let went = &mut under_way[turn.berth as usize];
-            let went = if turn.ends {
-                std::mem::replace(went, NOWHERE)
+            let pending = &mut under_way[turn.berth as usize];
+            let pending = if turn.ends {
+                std::mem::replace(pending, NO_PART)
             } else {
-                *went = self.begin(turn.number)?;
-                *went
+                *pending = self.begin(turn.number)?;
+                *pending
             };
-            if went != NOWHERE {
-                self.add_moment(went, turn.ends, times_ns[turn.position as usize]);
+            if pending != NO_PART {
+                self.add_moment(pending, turn.ends, times_ns[turn.position as usize]);
             }
         }
         Some(())
@@ -224,10 +224,10 @@ impl Reader<'_> {
         }
         let (outcome, output) = self.operations.outcome(number as usize);
         if outcome == Outcome::Fail {
-            return Some(NOWHERE);
+            return Some(NO_PART);
         }
         let Some(access) = self.access(invoked, outcome, output)? else {
-            return Some(NOWHERE);
+            return Some(NO_PART);
         };
         let part = self.part(self.operations.events().key(invoked));
         let RegisterPart {
@@ -288,7 +288,7 @@ impl Reader<'_> {
             Role::Read if !known => None,
             // An unexpected argument or result may be meaningful, so leave it to the model.
             Role::Read if !(input.is_nil() || input == output) => return None,
-            Role::Write if known && !(is_done(output) || input == output) => return None,
+            Role::Write if known && !(is_plain_ack(output) || input == output) => return None,
             Role::Read if output.is_nil() && self.register.nil_reads == NilReads::Any => None,
             Role::Read => Some(Access::Read(numbers.of(output))),
             Role::Write => Some(Access::Write(numbers.of(input))),
@@ -353,7 +353,7 @@ impl Reader<'_> {
 }
 
 /// Returns whether an update's result is a plain acknowledgement.
-fn is_done(output: Packed) -> bool {
+fn is_plain_ack(output: Packed) -> bool {
     output.is_nil() || output == Packed::TRUE
 }
 

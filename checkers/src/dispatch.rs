@@ -14,7 +14,7 @@ use crate::oracle::Interval;
 use crate::registers::{self, Opinion, overwrite, zones};
 use crate::repair;
 use crate::replaced;
-use crate::search::{self, Ahead, Decision, Moment, Problem};
+use crate::search::{self, Decision, LookAhead, Moment, Problem};
 use crate::subject::{InRegisters, Subject};
 use crate::{Model, Monitored};
 
@@ -198,7 +198,9 @@ pub(crate) fn violated_aspects<'a, M: Model>(
     let aspects = part
         .aspects(model, &suspects)
         .take_while(|_| budget.check().is_ok());
-    aspects.filter_map(|seen| refuted_quickly(model, &seen, budget).map(|found| (seen, found)))
+    aspects.filter_map(|projection| {
+        refuted_quickly(model, &projection, budget).map(|found| (projection, found))
+    })
 }
 
 /// Looks for a violation using only the model's monitor or the register engines.
@@ -262,8 +264,8 @@ fn by_registers<M: Model>(
                 return None;
             };
             let initial = model.initial(part.key.as_ref());
-            let is_so = repair::has_order(model, &initial, &part.intervals(), &history, budget);
-            return is_so.then_some(Finding::Linearizable);
+            let repaired = repair::has_order(model, &initial, &part.intervals(), &history, budget);
+            return repaired.then_some(Finding::Linearizable);
         }
         Opinion::Linearizable => Finding::Linearizable,
         Opinion::Disagreement => Finding::Disagreement("the zones and the set of configurations"),
@@ -272,7 +274,7 @@ fn by_registers<M: Model>(
             let part = subject.part(model, operations);
             let problem = part.problem(model, true);
             let searches = vec![
-                search::search(&problem, Ahead::Looks, budget),
+                search::search(&problem, LookAhead::On, budget),
                 overwrite::widening(&history, budget),
             ];
             let turn = problem.moments.len() as u64 * HARD_TURN_NODES_PER_MOMENT;

@@ -21,22 +21,22 @@ pub(crate) struct Erased(Arc<dyn Model<State = State, Op = Op>>);
 
 /// An operation of any model.
 #[derive(Clone)]
-pub(crate) struct Op(Arc<dyn Thing + Sync>);
+pub(crate) struct Op(Arc<dyn DynValue + Sync>);
 
 /// A state of any model.
-pub(crate) struct State(Box<dyn Thing>);
+pub(crate) struct State(Box<dyn DynValue>);
 
 /// The object-safe interface of operations and states.
-trait Thing: Any + Debug + Send {
-    fn copy(&self) -> Box<dyn Thing>;
+trait DynValue: Any + Debug + Send {
+    fn copy(&self) -> Box<dyn DynValue>;
     fn equals(&self, other: &dyn Any) -> bool;
     /// Hashes the concrete type in one call. A virtual call for each field is slower.
     fn hashed(&self) -> u64;
     fn as_any(&self) -> &dyn Any;
 }
 
-impl<T: Clone + Eq + Hash + Debug + Send + 'static> Thing for T {
-    fn copy(&self) -> Box<dyn Thing> {
+impl<T: Clone + Eq + Hash + Debug + Send + 'static> DynValue for T {
+    fn copy(&self) -> Box<dyn DynValue> {
         Box::new(self.clone())
     }
 

@@ -37,7 +37,7 @@ use crate::{Cancel, Check, CoreOperation, Counterexample, Model};
 /// How long shrinking may take.
 const TIME_MS_MAX: u64 = 3_000;
 /// How long to look for a simpler core once a readable one is known.
-const PLAINER_TIME_MS: u64 = 500;
+const SIMPLER_TIME_MS: u64 = 500;
 /// How many of the operations that an engine blames are tried against one earlier operation.
 const SUSPECTS_MAX: usize = 8;
 /// The maximum number of configurations that the oracle may visit.
@@ -117,16 +117,16 @@ fn core_of<'m, M: Model>(
         Some(seen) => {
             let whole = Excerpt::whole(seen.history.into_owned(), subject.names_states(model));
             let likely = || dispatch::likely_event(model, &subject.part(model, operations), budget);
-            let (core, event) = of_registers(whole, violation, likely, budget);
+            let (core, event) = core_of_registers(whole, violation, likely, budget);
             let problem = subject.excerpt(model, operations, &core);
-            (again(problem, budget), event)
+            (confirm_and_shrink(problem, budget), event)
         }
-        None => of_model(model, operations, subject, violation, budget),
+        None => core_of_model(model, operations, subject, violation, budget),
     }
 }
 
 /// Implements `core_of` for a register history. `likely` estimates where the violation is.
-fn of_registers(
+fn core_of_registers(
     whole: Excerpt,
     violation: &Violation,
     likely: impl FnOnce() -> Option<usize>,
@@ -147,7 +147,7 @@ fn of_registers(
             let by_itself = window.map(|window| shrink::shrink_all(window, nodes, budget));
             let near = || {
                 let upto = whole.weakened(likely()? + 1, |_| true);
-                shrink::shrink_end(&upto, nodes, budget)
+                shrink::shrink_suffix(&upto, nodes, budget)
             };
             match by_itself {
                 Some(by_itself) => Some(by_itself.or_smaller(near)),
@@ -161,7 +161,7 @@ fn of_registers(
 }
 
 /// Implements `core_of` with the general search.
-fn of_model<'m, M: Model>(
+fn core_of_model<'m, M: Model>(
     model: &'m M,
     operations: &Operations<'_>,
     subject: &Subject<M::Op>,
@@ -171,7 +171,7 @@ fn of_model<'m, M: Model>(
     let part = subject.part(model, operations);
     let excised = violation.excised;
     if let Some(local) = excised.and_then(|excised| excised.of(&part.problem(model, true))) {
-        return (again(local, budget), violation.event);
+        return (confirm_and_shrink(local, budget), violation.event);
     }
     let whole = part.problem(model, false);
     let hint = violation.hint.as_deref();
@@ -185,7 +185,7 @@ fn of_model<'m, M: Model>(
     let pinned = pinned.min_by_key(|shrunk| shrunk.core.calls.len());
     // Weakening often finds a plainer core, but can take long.
     let budget = &match &pinned {
-        Some(pinned) if pinned.is_readable() => budget.within_ms(PLAINER_TIME_MS),
+        Some(pinned) if pinned.is_readable() => budget.within_ms(SIMPLER_TIME_MS),
         _ => budget.clone(),
     };
     let (near, event) = match violation.event {
@@ -202,7 +202,10 @@ fn of_model<'m, M: Model>(
 }
 
 /// Confirms a core from another engine with the general search, and shrinks it further.
-fn again<'m, M: Model>(problem: Problem<'m, M>, budget: &Budget) -> Shrunk<Problem<'m, M>> {
+fn confirm_and_shrink<'m, M: Model>(
+    problem: Problem<'m, M>,
+    budget: &Budget,
+) -> Shrunk<Problem<'m, M>> {
     let budget = budget.with_nodes(CONFIRM_NODES_MAX);
     match search::decide(&problem, &budget) {
         (Decision::NotLinearizable { event }, nodes) => {
@@ -264,7 +267,7 @@ pub(crate) fn present<M: Model>(
             "the {} by {}",
             core.model
                 .describe(&core.classes[core.calls[culprit].class as usize]),
-            reasons::who(&last.operation)
+            reasons::describe_process(&last.operation)
         ),
         None => "them".to_owned(),
     };

@@ -20,7 +20,7 @@ pub struct Limits {
 
 impl Limits {
     /// Returns the limits for work that follows the verdict of a check started at `begin`.
-    pub(crate) fn afterwards(&self, begin: Instant) -> Limits {
+    pub(crate) fn after_verdict(&self, begin: Instant) -> Limits {
         let elapsed = u64::try_from(begin.elapsed().as_millis()).unwrap_or(u64::MAX);
         let left = self.time_ms.saturating_sub(elapsed);
         Limits {
@@ -119,9 +119,9 @@ impl Budget {
 
     /// Returns a copy whose deadline is at most `time_ms` from now.
     pub(crate) fn within_ms(&self, time_ms: u64) -> Self {
-        let mine = Instant::now().checked_add(Duration::from_millis(time_ms));
+        let requested = Instant::now().checked_add(Duration::from_millis(time_ms));
         Budget {
-            deadline: [self.deadline, mine].into_iter().flatten().min(),
+            deadline: [self.deadline, requested].into_iter().flatten().min(),
             ..self.clone()
         }
     }
@@ -153,27 +153,27 @@ impl Budget {
 #[derive(Debug)]
 pub(crate) struct Account {
     held_bytes: Arc<AtomicU64>,
-    mine_bytes: u64,
+    own_bytes: u64,
 }
 
 impl Account {
     pub(crate) fn new(budget: &Budget) -> Self {
         Account {
             held_bytes: Arc::clone(&budget.held_bytes),
-            mine_bytes: 0,
+            own_bytes: 0,
         }
     }
 
     /// Records the search's current memory use.
     pub(crate) fn set(&mut self, bytes: u64) {
-        if bytes >= self.mine_bytes {
+        if bytes >= self.own_bytes {
             self.held_bytes
-                .fetch_add(bytes - self.mine_bytes, Ordering::Relaxed);
+                .fetch_add(bytes - self.own_bytes, Ordering::Relaxed);
         } else {
             self.held_bytes
-                .fetch_sub(self.mine_bytes - bytes, Ordering::Relaxed);
+                .fetch_sub(self.own_bytes - bytes, Ordering::Relaxed);
         }
-        self.mine_bytes = bytes;
+        self.own_bytes = bytes;
     }
 }
 

@@ -134,13 +134,18 @@ fn judge<M: Model>(
         judgement.check = contradiction;
     } else if let Some((part, violation)) = first {
         let part = &parts[part];
-        let left = limits.afterwards(begin);
+        let left = limits.after_verdict(begin);
         let explained = explain::explain(model, operations, part, violation, &left, cancel);
         (judgement.check, judgement.counterexample) =
             explain::present(operations, part.key(), &explained);
         if let Some(found) = &mut judgement.counterexample {
-            found.guarantees =
-                weaker::guarantees(model, operations, part, &limits.afterwards(begin), cancel);
+            found.guarantees = weaker::guarantees(
+                model,
+                operations,
+                part,
+                &limits.after_verdict(begin),
+                cancel,
+            );
         }
         judgement.check.details.extend(others(&parts, &violated));
     } else if let Some(check) = undecided(model.name(), operations, &parts, &decided) {

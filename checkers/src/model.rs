@@ -532,8 +532,8 @@ pub(crate) fn cas_input<'a>(
 pub(crate) fn is_done(operation: &Operation) -> bool {
     match &operation.output {
         Value::Nil | Value::Bool(true) => true,
-        Value::Text(said) if said.is_empty() || said.eq_ignore_ascii_case("ok") => true,
-        said => *said == operation.input,
+        Value::Text(text) if text.is_empty() || text.eq_ignore_ascii_case("ok") => true,
+        output => *output == operation.input,
     }
 }
 

@@ -16,7 +16,7 @@ use crate::search::{Call, Moment, Problem};
 use crate::{Model, ModelError, RegisterView};
 
 /// The maximum number of projections of a part.
-const THINGS_MAX: usize = 32;
+const PROJECTIONS_MAX: usize = 32;
 
 /// The operations confined to one part of the system.
 #[derive(Debug, Clone)]
@@ -215,23 +215,26 @@ impl<Op: Clone + Eq + Hash> Part<Op> {
         let suspects = suspects
             .iter()
             .filter_map(|&member| among.get(member as usize));
-        let things = model.things(&suspects.copied().collect::<Vec<_>>(), &among);
+        let components = model.things(&suspects.copied().collect::<Vec<_>>(), &among);
         let mut seen = FxHashSet::default();
-        let things = things
+        let components = components
             .into_iter()
-            .filter(move |thing| seen.insert(thing.clone()));
-        things.take(THINGS_MAX).filter_map(move |thing| {
-            let is_same = |op: &&Op| model.aspect(op, &thing).as_ref() == Some(op);
-            (!among.iter().all(is_same)).then(|| self.reread_each(|_, op| model.aspect(op, &thing)))
-        })
+            .filter(move |component| seen.insert(component.clone()));
+        components
+            .take(PROJECTIONS_MAX)
+            .filter_map(move |component| {
+                let is_same = |op: &&Op| model.aspect(op, &component).as_ref() == Some(op);
+                (!among.iter().all(is_same))
+                    .then(|| self.filter_map_ops(|_, op| model.aspect(op, &component)))
+            })
     }
 
     /// Returns the part without the members that match `is_out`.
     pub(crate) fn without(&self, is_out: impl Fn(usize) -> bool) -> Self {
-        self.reread_each(|member, op| (!is_out(member)).then(|| op.clone()))
+        self.filter_map_ops(|member, op| (!is_out(member)).then(|| op.clone()))
     }
 
-    fn reread_each(&self, meaning: impl Fn(usize, &Op) -> Option<Op>) -> Self {
+    fn filter_map_ops(&self, meaning: impl Fn(usize, &Op) -> Option<Op>) -> Self {
         let mut numbers = vec![None; self.members.len()];
         let mut members = Vec::new();
         for (place, member) in self.members.iter().enumerate() {
@@ -345,11 +348,11 @@ impl<Op: Clone + Eq + Hash> Part<Op> {
             }
         }
         self.moments = order_moments(stamped);
-        self.number_by_beginning();
+        self.number_by_invocation();
     }
 
     /// Renumbers the members in invocation order.
-    fn number_by_beginning(&mut self) {
+    fn number_by_invocation(&mut self) {
         let mut numbers = vec![0_u32; self.members.len()];
         let begins = self.moments.iter().filter(|moment| *moment & 1 == 0);
         for (number, moment) in (0..).zip(begins) {
@@ -386,7 +389,7 @@ pub(crate) fn order_moments(mut stamped: Vec<Stamped>) -> Vec<u32> {
     stamped.sort_by_key(|stamped| (stamped.index, stamped.moment & 1));
     for tied in stamped.chunk_by_mut(|a, b| a.time_ns == b.time_ns) {
         if tied.len() > 1 {
-            put_beginnings_first(tied);
+            put_invocations_first(tied);
         }
     }
     stamped.into_iter().map(|stamped| stamped.moment).collect()
@@ -394,7 +397,7 @@ pub(crate) fn order_moments(mut stamped: Vec<Stamped>) -> Vec<u32> {
 
 /// Moves every invocation before the returns of other processes, but not before the last return of
 /// its own process: a client knows the order of its own operations.
-fn put_beginnings_first(tied: &mut [Stamped]) {
+fn put_invocations_first(tied: &mut [Stamped]) {
     let mut last_return: FxHashMap<u64, u64> = FxHashMap::default();
     for (place, stamped) in (1..).zip(tied.iter_mut()) {
         // Reuse `index` as the sort key within the tied group.

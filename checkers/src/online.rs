@@ -138,7 +138,7 @@ pub struct Online {
     settled: Option<Point>,
     findings: Findings,
     /// Set when the model rejects an operation, which stops all checking.
-    is_over: bool,
+    is_stopped: bool,
 }
 
 /// The results so far.
@@ -165,15 +165,15 @@ impl Online {
     ///
     /// Fails if the model cannot interpret the initial value.
     pub fn new(options: &ModelOptions, limits: OnlineLimits) -> Result<Self, InitialError> {
-        Ok(Online::by(options.model()?, limits))
+        Ok(Online::from_erased(options.model()?, limits))
     }
 
     /// Creates a check for any model.
     pub fn of<M: Model + Send + 'static>(model: M, limits: OnlineLimits) -> Self {
-        Online::by(Erased::new(model), limits)
+        Online::from_erased(Erased::new(model), limits)
     }
 
-    fn by(model: Erased, limits: OnlineLimits) -> Self {
+    fn from_erased(model: Erased, limits: OnlineLimits) -> Self {
         Online {
             model,
             parts: Parts::new(limits),
@@ -181,7 +181,7 @@ impl Online {
             last: None,
             settled: None,
             findings: Findings::default(),
-            is_over: false,
+            is_stopped: false,
         }
     }
 
@@ -196,7 +196,7 @@ impl Online {
         let Process::Client(process) = event.process else {
             return Ok(());
         };
-        if self.is_over {
+        if self.is_stopped {
             return Ok(());
         }
         let last = self.last.replace(point(event));
@@ -207,7 +207,7 @@ impl Online {
             EventType::Invoke => self.begin(process, event),
             _ => self.end(process, event),
         };
-        self.is_over |= taken.is_err();
+        self.is_stopped |= taken.is_err();
         taken?;
         if self.parts.is_due(OPERATIONS_PER_CHECK_MIN) {
             self.catch_up();
@@ -217,7 +217,7 @@ impl Online {
 
     /// Checks the events received so far. [`Online::push`] does this only periodically.
     pub fn catch_up(&mut self) {
-        let Some(through) = self.settled.filter(|_| !self.is_over) else {
+        let Some(through) = self.settled.filter(|_| !self.is_stopped) else {
             return;
         };
         let at = self.findings.checked_through.unwrap_or_default();

@@ -23,7 +23,7 @@ use crate::{Access, Model, ModelError, Touches, search};
 
 /// The windows to try, in order. Each has the number of operations before the illegal step, the
 /// minimum number from that step on, and the number of unused open operations that may be inserted.
-const WAYS: [(usize, usize, usize); 6] = [
+const WINDOWS: [(usize, usize, usize); 6] = [
     (8, 4, 0),
     (16, 8, 2),
     (32, 16, 0),
@@ -61,8 +61,8 @@ pub(crate) fn repair_order<M: Model>(
     budget: &Budget,
 ) -> Option<Vec<u32>> {
     let order = registers::order(registers, budget)?;
-    let mut mender = Mender {
-        seen: Seen(model),
+    let mut repairer = Repairer {
+        annotated: Annotated(model),
         history,
         registers,
         order: &order,
@@ -73,20 +73,21 @@ pub(crate) fn repair_order<M: Model>(
     };
     let mut next = 0;
     while let Some(&call) = order.get(next) {
-        next = match mender.push(call) {
+        next = match repairer.push(call) {
             true => next + 1,
             false => {
                 budget.check().ok()?;
-                WAYS.into_iter()
-                    .find_map(|way| mender.rearrange(next, way, budget))?
+                WINDOWS
+                    .into_iter()
+                    .find_map(|window| repairer.rearrange(next, window, budget))?
             }
         };
     }
-    Some(mender.repaired)
+    Some(repairer.repaired)
 }
 
-struct Mender<'a, M: Model> {
-    seen: Seen<'a, M>,
+struct Repairer<'a, M: Model> {
+    annotated: Annotated<'a, M>,
     history: &'a [Interval<M::Op>],
     registers: &'a RegisterHistory,
     order: &'a [u32],
@@ -99,12 +100,12 @@ struct Mender<'a, M: Model> {
     states: VecDeque<M::State>,
 }
 
-impl<M: Model> Mender<'_, M> {
+impl<M: Model> Repairer<'_, M> {
     /// Appends the call if it is legal. Returns whether it was.
     fn push(&mut self, call: u32) -> bool {
         let state = self.states.back();
         let op = &self.history[call as usize].op;
-        let Some(next) = state.and_then(|state| self.seen.0.step(state, op)) else {
+        let Some(next) = state.and_then(|state| self.annotated.0.step(state, op)) else {
             return false;
         };
         self.repaired.push(call);
@@ -119,21 +120,21 @@ impl<M: Model> Mender<'_, M> {
     fn rearrange(
         &mut self,
         at: usize,
-        way: (usize, usize, usize),
+        window: (usize, usize, usize),
         budget: &Budget,
     ) -> Option<usize> {
-        let (before, after, spare_max) = way;
+        let (before, after, spare_max) = window;
         let back = before.min(self.states.len() - 1);
         let start = self.states[self.states.len() - 1 - back].clone();
         let (end, last) = self.end(at + after)?;
         let kept = self.repaired.len() - back;
         let mut calls = self.repaired[kept..].to_vec();
         calls.extend(&self.order[at..end]);
-        let had = calls.clone();
+        let original = calls.clone();
         let first_end = self.first_ends[end];
         let spare = self.spare.iter().rev().copied();
-        let may_come = |call: &u32| self.history[*call as usize].begins < first_end;
-        calls.extend(spare.filter(may_come).take(spare_max));
+        let is_eligible = |call: &u32| self.history[*call as usize].begins < first_end;
+        calls.extend(spare.filter(is_eligible).take(spare_max));
         calls.sort_unstable_by_key(|&call| self.history[call as usize].begins);
 
         let found = self.search(&calls, last, start, budget)?;
@@ -146,7 +147,7 @@ impl<M: Model> Mender<'_, M> {
         }
         let is_open = |call: u32| self.history[call as usize].ends.is_none();
         self.spare.retain(|call| !found.contains(call));
-        let gone = had.iter().copied().filter(|call| is_open(*call));
+        let gone = original.iter().copied().filter(|call| is_open(*call));
         self.spare.extend(gone.filter(|call| !found.contains(call)));
         self.spare
             .sort_unstable_by_key(|&call| self.history[call as usize].begins);
@@ -158,7 +159,7 @@ impl<M: Model> Mender<'_, M> {
     fn end(&self, from: usize) -> Option<(usize, Option<u32>)> {
         let leaves_one = |call: &u32| {
             let op = &self.history[*call as usize].op;
-            self.seen.0.leaves(op, &[]).is_some()
+            self.annotated.0.leaves(op, &[]).is_some()
         };
         let rest = self.order.get(from..).unwrap_or_default();
         let near = &rest[..rest.len().min(LEAVES_WITHIN)];
@@ -176,7 +177,7 @@ impl<M: Model> Mender<'_, M> {
         start: M::State,
         budget: &Budget,
     ) -> Option<Vec<u32>> {
-        let seen = |call: u32| {
+        let annotated = |call: u32| {
             let interval = &self.history[call as usize];
             Interval {
                 op: (
@@ -188,7 +189,7 @@ impl<M: Model> Mender<'_, M> {
             }
         };
         let mut intervals: Vec<Interval<(M::Op, Access<u32>)>> =
-            calls.iter().map(|&call| seen(call)).collect();
+            calls.iter().map(|&call| annotated(call)).collect();
         let mut calls = calls.to_vec();
         if let Some(last) = last {
             // Force this call to be last by invoking it after all others have returned.
@@ -206,7 +207,9 @@ impl<M: Model> Mender<'_, M> {
             });
         }
         let part = Part::of_intervals(None, &intervals);
-        let problem = part.problem(&self.seen, false).starting_from(vec![start]);
+        let problem = part
+            .problem(&self.annotated, false)
+            .starting_from(vec![start]);
         let found = search::order(&problem, &budget.with_nodes(NODES_MAX.min(budget.nodes)));
         let order = found.ok()??;
         let source = |call: u32| calls[problem.calls[call as usize].source as usize];
@@ -241,9 +244,9 @@ fn spare<M: Model>(model: &M, history: &[Interval<M::Op>], order: &[u32]) -> Vec
 }
 
 /// A model whose operations are annotated with their register accesses.
-struct Seen<'a, M>(&'a M);
+struct Annotated<'a, M>(&'a M);
 
-impl<M: Model> Model for Seen<'_, M> {
+impl<M: Model> Model for Annotated<'_, M> {
     type State = M::State;
     type Op = (M::Op, Access<u32>);
 

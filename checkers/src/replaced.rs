@@ -40,7 +40,7 @@ pub(crate) fn too_often<M: Model>(model: &M, part: &Part<M::Op>) -> Option<Vec<u
                 (false, _) => *left += 1,
                 (true, Some(fewer)) => *left = fewer,
                 (true, None) => {
-                    return Some(that_replaced(held, &part.moments[..=position], &touches));
+                    return Some(replacers(held, &part.moments[..=position], &touches));
                 }
             }
         }
@@ -108,7 +108,7 @@ fn written(touched: &Touches) -> Vec<&Held> {
 }
 
 /// Returns the members that replaced `held` and returned within `moments`.
-fn that_replaced(held: &Held, moments: &[u32], touches: &[Touches]) -> Vec<u32> {
+fn replacers(held: &Held, moments: &[u32], touches: &[Touches]) -> Vec<u32> {
     let returned = moments.iter().filter(|moment| *moment & 1 == 1);
     let members = returned.map(|moment| moment >> 1);
     members

@@ -39,7 +39,7 @@ pub fn replicas(
     let digests = Digests::of(&rest.value);
     let keys = read_at_rest(operations, rest.index);
     let compared: Vec<&Key> = keys.iter().filter(|key| key.reads.len() > 1).collect();
-    if compared.is_empty() && digests.as_ref().is_none_or(Digests::is_of_one_node) {
+    if compared.is_empty() && digests.as_ref().is_none_or(Digests::has_too_few_nodes) {
         return None;
     }
     let states_differ = digests.as_ref().is_some_and(Digests::differ);

@@ -20,7 +20,7 @@ mod transitions;
 mod under_way;
 mod window;
 
-pub(crate) use depth::{Ahead, decide, decide_in_order, order, search};
+pub(crate) use depth::{LookAhead, decide, decide_in_order, order, search};
 pub(crate) use facts::stale;
 pub(crate) use mask::{Fixed, Mask, Spilled};
 pub(crate) use problem::{Call, Moment, Problem, Timeline};

@@ -308,13 +308,13 @@ fn extend_shapes(
     }
 }
 
-/// Enumerates all choices and overlaps of `count` operations from `ops`. Calls `looks` with every
+/// Enumerates all choices and overlaps of `count` operations from `ops`. Calls `visit` with every
 /// `stride`-th history and its number.
 pub(crate) fn each_history<Op: Clone>(
     count: usize,
     stride: usize,
     ops: &[Op],
-    mut looks: impl FnMut(usize, &[Interval<Op>]),
+    mut visit: impl FnMut(usize, &[Interval<Op>]),
 ) {
     let shapes = shapes(count);
     let all = ops.len().pow(count as u32) * shapes.len();
@@ -329,7 +329,7 @@ pub(crate) fn each_history<Op: Clone>(
                 Interval { op, begins, ends }
             })
             .collect();
-        looks(number, &intervals);
+        visit(number, &intervals);
     }
 }
 

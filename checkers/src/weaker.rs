@@ -240,7 +240,7 @@ pub(crate) fn guarantees<M: Model>(
     let budget = Budget::new(&limits, cancel);
     // A register view built by looking ahead assumes linearizability, so it is rejected below.
     let registers = subject.registers(model);
-    let teller = Reporter {
+    let reporter = Reporter {
         model,
         operations,
         subject,
@@ -253,9 +253,9 @@ pub(crate) fn guarantees<M: Model>(
         }
         Subject::Register(_) => true,
     };
-    let tells = |seen: &InRegisters<'_>| !seen.looks_ahead && !seen.allows_more && is_read;
-    let Some(InRegisters { history, .. }) = registers.filter(tells) else {
-        return teller.of_marks(&budget);
+    let is_usable = |seen: &InRegisters<'_>| !seen.looks_ahead && !seen.allows_more && is_read;
+    let Some(InRegisters { history, .. }) = registers.filter(is_usable) else {
+        return reporter.of_marks(&budget);
     };
     // A compare-and-set in the view counts as a read only if its client observed the value.
     let has_seen = |member: u32| match subject {
@@ -264,23 +264,23 @@ pub(crate) fn guarantees<M: Model>(
     };
     let process = |member: u32| operations.packed(subject.source(member) as usize).process;
     let facts = Facts::new(&history, process, has_seen);
-    let mut findings = vec![teller.tell(
+    let mut findings = vec![reporter.to_finding(
         Guarantee::SequentialConsistency,
         sequential::check(&facts, &budget),
     )];
     let (regular, stale) = regular::check(&facts);
-    findings.push(teller.tell(Guarantee::RegularRegister, regular));
+    findings.push(reporter.to_finding(Guarantee::RegularRegister, regular));
     for guarantee in [
         Guarantee::MonotonicReads,
         Guarantee::ReadYourWrites,
         Guarantee::WritesFollowReads,
     ] {
         let answer = sessions::check(&facts, guarantee, &budget);
-        findings.push(teller.tell(guarantee, answer));
+        findings.push(reporter.to_finding(guarantee, answer));
     }
     Some(Guarantees {
         findings,
-        staleness: teller.staleness(&stale),
+        staleness: reporter.staleness(&stale),
     })
 }
 
@@ -296,11 +296,11 @@ enum Answer {
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Cause {
     /// A read of a value that no write had written.
-    FromNothing(u32),
+    Unwritten(u32),
     /// A read of a value that was overwritten.
     Overwritten(u32),
     /// A compare-and-set reported a mismatch, although only the expected value was possible.
-    NoOther(u32),
+    ImpossibleMismatch(u32),
     /// Two operations of one process, in this order.
     Pair(u32, u32),
     /// The second operation missed something that the first read or wrote.
@@ -308,9 +308,9 @@ enum Cause {
     /// Two compare-and-sets that found the value of one write.
     Fork(u32, u32),
     /// A compare-and-set read a value that depends on its own write.
-    Circle(u32),
+    Cycle(u32),
     /// No specific operation was identified.
-    Somewhere,
+    Unlocated,
 }
 
 /// Turns answers into findings with messages.
@@ -364,7 +364,7 @@ impl<M: Model> Reporter<'_, M> {
             Guarantee::ReadYourWrites,
         ] {
             let answer = marks::check(&marked, guarantee, budget);
-            findings.extend(answer.map(|answer| self.tell(guarantee, answer)));
+            findings.extend(answer.map(|answer| self.to_finding(guarantee, answer)));
         }
         let behind = marked.iter().map(|marked| marked.behind(budget));
         // The stalest read is unknown unless all reads were measured.
@@ -372,19 +372,19 @@ impl<M: Model> Reporter<'_, M> {
         let stale: Vec<regular::Stale> = behind.into_iter().flatten().collect();
         // Search last, because it may use up the time limit.
         let order = by_model::check(self.model, initial, &processes, budget);
-        findings.insert(0, self.tell(Guarantee::SequentialConsistency, order));
+        findings.insert(0, self.to_finding(Guarantee::SequentialConsistency, order));
         Some(Guarantees {
             findings,
             staleness: self.staleness(&stale),
         })
     }
 
-    fn tell(&self, guarantee: Guarantee, answer: Answer) -> Finding {
+    fn to_finding(&self, guarantee: Guarantee, answer: Answer) -> Finding {
         let (standing, reason, members) = match answer {
             Answer::Holds => (Standing::Holds, None, Vec::new()),
             Answer::Undecided(reason) => (Standing::Undecided, Some(reason), Vec::new()),
             Answer::Broken(cause) => {
-                let (reason, members) = self.words(guarantee, cause);
+                let (reason, members) = self.describe_cause(guarantee, cause);
                 (Standing::Broken, Some(reason), members)
             }
         };
@@ -399,9 +399,9 @@ impl<M: Model> Reporter<'_, M> {
         }
     }
 
-    fn words(&self, guarantee: Guarantee, cause: Cause) -> (String, Vec<u32>) {
+    fn describe_cause(&self, guarantee: Guarantee, cause: Cause) -> (String, Vec<u32>) {
         match cause {
-            Cause::FromNothing(read) => (
+            Cause::Unwritten(read) => (
                 format!(
                     "{} returned a value that had not been written{}",
                     self.name(read),
@@ -419,7 +419,7 @@ impl<M: Model> Reporter<'_, M> {
                 ),
                 vec![read],
             ),
-            Cause::NoOther(call) => (
+            Cause::ImpossibleMismatch(call) => (
                 format!(
                     "{} reported a mismatch, but no latest or concurrent write has another value",
                     self.name(call)
@@ -457,14 +457,14 @@ impl<M: Model> Reporter<'_, M> {
                 ),
                 vec![first, second],
             ),
-            Cause::Circle(cas) => (
+            Cause::Cycle(cas) => (
                 format!(
                     "{} found a value that could only come from itself",
                     self.name(cas)
                 ),
                 vec![cas],
             ),
-            Cause::Somewhere => (
+            Cause::Unlocated => (
                 "no such order explains the operations".to_owned(),
                 Vec::new(),
             ),

@@ -63,7 +63,7 @@ fn places<M: Model>(
     part: &Part<M::Op>,
 ) -> Option<Vec<Option<usize>>> {
     // The change that a response reports, and the log position at which the operation took effect.
-    let told = |member: &Member<M::Op>| {
+    let reported = |member: &Member<M::Op>| {
         let Position { change, as_of, .. } = operations.log_position(member.source as usize);
         match model.is_observer(&member.op) {
             // A read may return an old change that was still current at `as_of`.
@@ -72,12 +72,12 @@ fn places<M: Model>(
             false => (change.or(as_of), change.or(as_of)),
         }
     };
-    let told: Vec<_> = part.members.iter().map(told).collect();
-    let mut changes: Vec<u64> = told.iter().filter_map(|(change, _)| *change).collect();
+    let reported: Vec<_> = part.members.iter().map(reported).collect();
+    let mut changes: Vec<u64> = reported.iter().filter_map(|(change, _)| *change).collect();
     changes.sort_unstable();
     changes.dedup();
     let place = |at: u64| changes.partition_point(|&change| change <= at);
-    let mut places: Vec<_> = told.into_iter().map(|(_, at)| at.map(place)).collect();
+    let mut places: Vec<_> = reported.into_iter().map(|(_, at)| at.map(place)).collect();
     places.iter().any(Option::is_some).then_some(())?;
     // Observers and operations without a position follow all that returned before their invocation.
     let mut reached = 0;

@@ -106,7 +106,7 @@ fn judge(model: &MaxRegister, found: i64) -> Judgement {
 }
 
 #[test]
-fn a_model_of_ones_own_judges_a_recorded_history() {
+fn a_custom_model_checks_a_recorded_history() {
     let judged = judge(&RIGHT, 5);
     assert_eq!(judged.check.verdict, Verdict::Valid, "{:?}", judged.check);
     assert_eq!((judged.operations, judged.keys), (5, 2));
@@ -122,7 +122,7 @@ fn a_model_of_ones_own_judges_a_recorded_history() {
 }
 
 #[test]
-fn the_laws_hold_for_it() {
+fn the_laws_hold_for_a_custom_model() {
     let history = recorded(5);
     let samples = history.operations().to_vec();
     let report = laws::check(&RIGHT, &samples, &Effort::default()).unwrap();

@@ -56,7 +56,7 @@ fn main() {
                 continue;
             }
             if unknown_permille > 0 && object.is_lock() {
-                // Clients of a lock give up nothing.
+                // Lock clients never abandon an operation.
                 continue;
             }
             for wrong_percent in FAULTS {
@@ -115,12 +115,12 @@ fn report_verdict(load: &Load, positions: bool, limits: &Limits) {
 }
 
 fn report_certificate(load: &Load, limits: &Limits) {
-    let history = simulate(load, false).expect("nothing has to go wrong");
+    let history = simulate(load, false).expect("a valid history is always generated");
     let operations = history.operations();
     let began = Instant::now();
     let found = certify(&operations, &options(load), limits, &Cancel::new());
     let took = began.elapsed();
-    let said = match found {
+    let summary = match found {
         Ok(found) => {
             let orders = found.orders.into_iter().map(Ok::<_, std::io::Error>);
             let verified = verify(&operations, &options(load), &found.header, orders);
@@ -129,15 +129,15 @@ fn report_certificate(load: &Load, limits: &Limits) {
         }
         Err(why) => why.to_string(),
     };
-    line(load, took, &said);
+    line(load, took, &summary);
 }
 
-fn line(load: &Load, took: Duration, said: &str) {
+fn line(load: &Load, took: Duration, summary: &str) {
     let wrong = load
         .wrong_percent
         .map_or_else(String::new, |percent| format!("{percent} %"));
     println!(
-        "{:<22} {:>10} {:>7} {:>6}‰ {:>6} {:>7.1} ms  {said}",
+        "{:<22} {:>10} {:>7} {:>6}‰ {:>6} {:>7.1} ms  {summary}",
         load.object.name(),
         load.operations,
         load.clients,

@@ -17,9 +17,9 @@ pub enum Object {
     MultiRegisterFew,
     /// Strings under ten keys.
     Kv,
-    /// The `kv` workload on one key, with puts, appends, swaps and deletes. If `deletes_tell` is
+    /// The `kv` workload on one key, with puts, appends, swaps and deletes. If `deletes_report` is
     /// set, a delete reports whether the key existed.
-    KvMixed { deletes_tell: bool },
+    KvMixed { deletes_report: bool },
     /// A stack of about fifty unique values.
     Stack,
     /// A stack of few values, about five at a time.
@@ -67,9 +67,11 @@ impl Object {
         MultiRegisterFew,
         Kv,
         KvMixed {
-            deletes_tell: false,
+            deletes_report: false,
         },
-        KvMixed { deletes_tell: true },
+        KvMixed {
+            deletes_report: true,
+        },
         Stack,
         StackFew,
         PriorityQueue,
@@ -115,9 +117,11 @@ impl Object {
         match self {
             MultiRegisterFew => "multi-register-few",
             KvMixed {
-                deletes_tell: false,
+                deletes_report: false,
             } => "kv-mixed",
-            KvMixed { deletes_tell: true } => "kv-mixed-telling",
+            KvMixed {
+                deletes_report: true,
+            } => "kv-mixed-telling",
             StackFew => "stack-few",
             PriorityQueueFew => "priority-queue-few",
             FifoQueueFew => "fifo-queue-few",

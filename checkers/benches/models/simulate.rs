@@ -102,7 +102,7 @@ fn operations(load: &Load) -> Option<(Vec<Operation>, Vec<usize>)> {
     while let Some(Reverse((time_ns, step, client, number))) = simulation.agenda.pop() {
         match step {
             Step::Begin => simulation.begin(time_ns, client),
-            Step::Effect => simulation.happen(time_ns, client, number),
+            Step::Effect => simulation.apply(time_ns, client, number),
             Step::End => simulation.end(time_ns, client, number),
         }
     }
@@ -129,8 +129,8 @@ impl Simulation<'_> {
             return;
         }
         let number = self.operations.len();
-        let goes_wrong = number >= self.wrong_from;
-        let Request { f, key, input } = self.state.draw(client, &mut self.chance, goes_wrong);
+        let corrupt = number >= self.wrong_from;
+        let Request { f, key, input } = self.state.draw(client, &mut self.chance, corrupt);
         let invoked = self.point(time_ns);
         self.operations.push(Operation {
             process: self.processes[client],
@@ -164,16 +164,16 @@ impl Simulation<'_> {
     }
 
     /// An operation takes effect.
-    fn happen(&mut self, time_ns: u64, client: usize, number: usize) {
-        let goes_wrong = number >= self.wrong_from && client != NO_CLIENT;
+    fn apply(&mut self, time_ns: u64, client: usize, number: usize) {
+        let corrupt = number >= self.wrong_from && client != NO_CLIENT;
         let operation = &self.operations[number];
         let mut request = Request {
             f: name_of(&operation.f),
             key: operation.key.clone(),
             input: operation.input.clone(),
         };
-        let (answer, went_wrong) = self.state.happen(client, &mut request, goes_wrong);
-        if went_wrong {
+        let (answer, corrupted) = self.state.apply(client, &mut request, corrupt);
+        if corrupted {
             self.wrong_from = usize::MAX;
         }
         match answer {
@@ -191,7 +191,7 @@ impl Simulation<'_> {
                 self.log.push(number);
             }
         }
-        if went_wrong || self.load.object == Object::Mutex {
+        if corrupted || self.load.object == Object::Mutex {
             // Complete blocking lock calls and wrong results immediately. With a delay, a wrong
             // result could become valid, as when an item taken out of turn reaches the front.
             self.end(time_ns, client, number);

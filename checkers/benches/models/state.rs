@@ -76,8 +76,8 @@ impl State {
         self.next
     }
 
-    /// Draws a client's next request. `goes_wrong` forces a corruptible request if those are rare.
-    pub fn draw(&mut self, client: usize, chance: &mut Stream, goes_wrong: bool) -> Request {
+    /// Draws a client's next request. `corrupt` forces a corruptible request if those are rare.
+    pub fn draw(&mut self, client: usize, chance: &mut Stream, corrupt: bool) -> Request {
         let plain = |f, input| Request {
             f,
             key: None,
@@ -156,7 +156,7 @@ impl State {
                     _ => plain("contains", element),
                 }
             }
-            GrowingSet if below(1_000) == 0 || goes_wrong => plain("read", Value::Nil),
+            GrowingSet if below(1_000) == 0 || corrupt => plain("read", Value::Nil),
             GrowingSet => plain("add", Value::Int(self.new_value())),
             Mutex | ReentrantMutex | FencedLock => self.lock_request(client, half),
         }
@@ -214,8 +214,8 @@ impl State {
             {
                 "acquire"
             }
-            Some((holder, _, gives_back)) if *holder == client => {
-                *gives_back = true;
+            Some((holder, _, is_releasing)) if *holder == client => {
+                *is_releasing = true;
                 "release"
             }
             _ => "acquire",
@@ -227,38 +227,33 @@ impl State {
         }
     }
 
-    /// Applies the request. If `goes_wrong` is set, gives an impossible result where it can. The
+    /// Applies the request. If `corrupt` is set, gives an impossible result where it can. The
     /// returned flag says whether it did.
-    pub fn happen(
-        &mut self,
-        client: usize,
-        request: &mut Request,
-        goes_wrong: bool,
-    ) -> (Answer, bool) {
+    pub fn apply(&mut self, client: usize, request: &mut Request, corrupt: bool) -> (Answer, bool) {
         let is_seen = client < self.clients && matches!(request.f, "read" | "get");
-        let (answer, went_wrong) = match self.object {
+        let (answer, corrupted) = match self.object {
             Mutex | ReentrantMutex | FencedLock => {
-                return self.lock(client, request.f, goes_wrong);
+                return self.lock(client, request.f, corrupt);
             }
             Stack | StackFew | PriorityQueue | PriorityQueueFew | FifoQueue | FifoQueueFew => {
-                self.container(request, goes_wrong)
+                self.container(request, corrupt)
             }
-            Set if request.f == "contains" && goes_wrong => {
+            Set if request.f == "contains" && corrupt => {
                 // This element is never added.
                 request.input = Value::Int(-1);
                 (Value::Bool(true), true)
             }
-            GrowingSet if request.f == "read" && goes_wrong && !self.members.is_empty() => {
+            GrowingSet if request.f == "read" && corrupt && !self.members.is_empty() => {
                 let members = self.members.iter().skip(1).copied();
                 (ints(members), true)
             }
             _ => {
-                let looks = matches!(request.f, "read" | "get");
+                let is_read = matches!(request.f, "read" | "get");
                 let stale = self
                     .past
                     .front()
                     .filter(|_| self.past.len() > STALE_PER_CLIENT * self.clients)
-                    .filter(|stale| looks && goes_wrong && self.past.back() != Some(stale))
+                    .filter(|stale| is_read && corrupt && self.past.back() != Some(stale))
                     .filter(|stale| !matches!((self.object, stale), (KvMixed { .. }, Value::Nil)))
                     .cloned();
                 // When values repeat, an old value may be valid, so use one that is never written.
@@ -275,18 +270,18 @@ impl State {
                     }),
                     _ => stale,
                 };
-                let went_wrong = stale.is_some();
+                let corrupted = stale.is_some();
                 let answer = self.change(request);
                 let found = stale.unwrap_or_else(|| self.whole(request.key.as_ref()));
-                let answer = match looks {
+                let answer = match is_read {
                     true => self.seen_by(request, found),
                     false => answer,
                 };
-                (answer, went_wrong)
+                (answer, corrupted)
             }
         };
         if matches!(self.object, GrowingSet | Set) {
-            return (Answer::Done(answer), went_wrong);
+            return (Answer::Done(answer), corrupted);
         }
         // Record only strings that were read. An unread one could be linearized later.
         if !matches!(self.object, KvMixed { .. }) || is_seen {
@@ -295,7 +290,7 @@ impl State {
         while self.past.len() > STALE_PER_CLIENT * self.clients + 1 {
             self.past.pop_front();
         }
-        (Answer::Done(answer), went_wrong)
+        (Answer::Done(answer), corrupted)
     }
 
     /// Returns the result of a full read. For keyed objects, it covers only `key`.
@@ -409,7 +404,9 @@ impl State {
                 let found = self.text != Value::Nil;
                 self.text = Value::Nil;
                 match self.object {
-                    KvMixed { deletes_tell: true } => Value::Bool(found),
+                    KvMixed {
+                        deletes_report: true,
+                    } => Value::Bool(found),
                     _ => Value::Nil,
                 }
             }
@@ -428,7 +425,7 @@ impl State {
     }
 
     /// Inserts or takes a value. A wrong take returns a value far from the front.
-    fn container(&mut self, request: &Request, goes_wrong: bool) -> (Value, bool) {
+    fn container(&mut self, request: &Request, corrupt: bool) -> (Value, bool) {
         if let Value::Int(value) = request.input {
             let place = match self.object {
                 PriorityQueue | PriorityQueueFew => self.held.partition_point(|held| *held < value),
@@ -439,12 +436,12 @@ impl State {
             return (Value::Nil, false);
         }
         let few = matches!(self.object, StackFew | PriorityQueueFew | FifoQueueFew);
-        if few && goes_wrong {
+        if few && corrupt {
             // This value is never inserted.
             return (Value::Int(99), true);
         }
         let deep = self.clients * 3 / 2;
-        let place = match goes_wrong && self.held.len() > deep {
+        let place = match corrupt && self.held.len() > deep {
             true => deep,
             false => 0,
         };
@@ -452,15 +449,15 @@ impl State {
         (taken.map_or(Value::Nil, Value::Int), place > 0)
     }
 
-    fn lock(&mut self, client: usize, f: &str, goes_wrong: bool) -> (Answer, bool) {
+    fn lock(&mut self, client: usize, f: &str, corrupt: bool) -> (Answer, bool) {
         let token = |state: &mut Self, token| match state.object {
             FencedLock => Value::Int(token),
             _ => Value::Bool(true),
         };
         match (&mut self.holder, f) {
-            (Some((_, depth, gives_back)), "release") => {
+            (Some((_, depth, is_releasing)), "release") => {
                 *depth -= 1;
-                *gives_back = false;
+                *is_releasing = false;
                 if *depth == 0 {
                     self.holder = None;
                 }
@@ -470,7 +467,7 @@ impl State {
                 self.holder = Some((client, 1, false));
                 self.count += 1;
                 // The wrong result reuses an old token.
-                let wrong = goes_wrong && self.object == FencedLock && self.count > 10;
+                let wrong = corrupt && self.object == FencedLock && self.count > 10;
                 let given = if wrong { self.count - 5 } else { self.count };
                 (Answer::Done(token(self, given)), wrong)
             }
@@ -481,7 +478,7 @@ impl State {
                 (Answer::Done(Value::Bool(true)), false)
             }
             // The wrong result grants a lock that another client holds.
-            (Some((_, _, false)), "acquire") if goes_wrong && self.object != FencedLock => {
+            (Some((_, _, false)), "acquire") if corrupt && self.object != FencedLock => {
                 (Answer::Done(Value::Bool(true)), true)
             }
             _ if self.object == Mutex => (Answer::Waits, false),

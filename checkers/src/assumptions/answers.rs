@@ -62,13 +62,13 @@ impl<'a> Answers<'a> {
             let named = &mut names[at];
             named.ended[operation.outcome as usize] += 1;
             if operation.outcome == Outcome::Ok {
-                named.found += u64::from(!is_nothing(operations, operation.output));
+                named.found += u64::from(!is_empty_result(operations, operation.output));
                 continue;
             }
             let (_, ended) = operations.positions(number);
             if let Some(error) = ended.and_then(|ended| operations.events().error(ended)) {
-                let alike = without_numbers(operations.symbol_name(error));
-                named.errors.entry(alike).or_insert((0, error)).0 += 1;
+                let normalized = without_numbers(operations.symbol_name(error));
+                named.errors.entry(normalized).or_insert((0, error)).0 += 1;
             }
         }
         Answers { operations, names }
@@ -78,10 +78,15 @@ impl<'a> Answers<'a> {
     pub fn lines(&self) -> impl Iterator<Item = String> + '_ {
         self.names.iter().map(|named| {
             let name = self.operations.symbol_name(named.name);
-            let ways = ["acknowledged", "failed", "of unknown outcome"];
-            let ways = ways.iter().zip(named.ended).filter(|(_, count)| *count > 0);
-            let ways: Vec<String> = ways.map(|(way, count)| format!("{count} {way}")).collect();
-            format!("{name}: {}", ways.join(", "))
+            let outcomes = ["acknowledged", "failed", "of unknown outcome"];
+            let outcomes = outcomes
+                .iter()
+                .zip(named.ended)
+                .filter(|(_, count)| *count > 0);
+            let outcomes: Vec<String> = outcomes
+                .map(|(label, count)| format!("{count} {label}"))
+                .collect();
+            format!("{name}: {}", outcomes.join(", "))
         })
     }
 
@@ -153,7 +158,7 @@ impl<'a> Answers<'a> {
 }
 
 /// Returns whether a value is nil, an empty list or an empty string.
-fn is_nothing(operations: &Operations<'_>, value: Packed) -> bool {
+fn is_empty_result(operations: &Operations<'_>, value: Packed) -> bool {
     let events = operations.events();
     value.is_nil()
         || events.list(value).is_some_and(|list| list.is_empty())
@@ -162,13 +167,13 @@ fn is_nothing(operations: &Operations<'_>, value: Packed) -> bool {
 
 /// Replaces each number with `0`, so that errors differing only in a value or port compare equal.
 fn without_numbers(text: &str) -> String {
-    let mut alike = String::with_capacity(text.len());
+    let mut normalized = String::with_capacity(text.len());
     for character in text.chars() {
         match character.is_ascii_digit() {
-            false => alike.push(character),
-            true if !alike.ends_with('0') => alike.push('0'),
+            false => normalized.push(character),
+            true if !normalized.ends_with('0') => normalized.push('0'),
             true => {}
         }
     }
-    alike
+    normalized
 }

@@ -108,7 +108,7 @@ fn our_runs_need_an_acknowledged_update_and_contention() {
 }
 
 #[test]
-fn every_scheduled_kind_of_fault_must_have_hit_something() {
+fn every_scheduled_fault_kind_must_take_effect() {
     let run = run(&["kill"]);
     let in_time = Some((1, Some(9)));
     check(
@@ -152,7 +152,7 @@ fn every_scheduled_kind_of_fault_must_have_hit_something() {
 }
 
 #[test]
-fn a_fault_without_occasion_is_no_reason_to_doubt() {
+fn a_fault_with_no_chance_to_act_is_accepted() {
     let mut full = fault("disk-full", Some((1, Some(6))), Some(false));
     let problem = Some("nothing shows that it had an effect");
     check(
@@ -170,7 +170,7 @@ fn a_fault_without_occasion_is_no_reason_to_doubt() {
 }
 
 #[test]
-fn a_fault_without_effect_is_named_even_beside_a_good_one() {
+fn an_ineffective_fault_is_reported_even_if_another_worked() {
     let mut idle = fault("kill", Some((1, Some(2))), Some(false));
     idle.heal_evidence = "pid 7 was already gone".into();
     let faults = [idle, fault("kill", Some((1, Some(9))), Some(true))];
@@ -206,7 +206,7 @@ fn a_fault_that_was_refused_is_named_with_the_cause() {
 }
 
 #[test]
-fn a_fault_that_waited_for_what_never_came_proves_nothing() {
+fn a_fault_that_never_triggered_makes_the_verdict_unknown() {
     let run = run(&["kill"]);
     let effective = FaultSpan {
         begin: Some(histories::Point::default()),
@@ -240,7 +240,7 @@ fn a_fault_that_waited_for_what_never_came_proves_nothing() {
 }
 
 #[test]
-fn clients_may_meet_in_turn() {
+fn in_turn_contention_needs_no_overlap() {
     let clients = |clients| RunInfo {
         clients,
         ..RunInfo::default()
@@ -300,7 +300,7 @@ fn answered(counts: [(&str, u64, u64); 2], found: Value, error: &str) -> Vec<Ope
 }
 
 #[test]
-fn our_runs_need_answers_that_are_understood() {
+fn our_runs_need_enough_acknowledged_operations() {
     let (odd, refused) = ("unexpected answer 200", "refused");
     let one = || Value::Int(1);
     let rows = [
@@ -360,7 +360,7 @@ fn our_runs_need_answers_that_are_understood() {
 }
 
 #[test]
-fn the_longest_time_without_an_answer_is_told() {
+fn the_longest_gap_between_acknowledgements_is_reported() {
     let second = 1_000;
     let mut all = answered([("write", 400, 0), ("read", 400, 0)], Value::Int(1), "");
     // No operation is acknowledged from 1000 ms to 3500 ms.
@@ -383,13 +383,13 @@ fn the_longest_time_without_an_answer_is_told() {
         Some(&run(&["kill"])),
         Contention::Together,
     );
-    let told = check
+    let reported = check
         .details
         .iter()
         .find(|line| line.starts_with("nothing was acknowledged"));
     let expected = "nothing was acknowledged for 2.5 s, from 1.0 s on; one fault was injected meanwhile (kill)";
     assert_eq!(
-        told.map(String::as_str),
+        reported.map(String::as_str),
         Some(expected),
         "{:?}",
         check.details

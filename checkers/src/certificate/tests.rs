@@ -211,7 +211,7 @@ fn verified(
 
 /// Checks orders against the definition by comparing all pairs of operations. Uses the same event
 /// order as the engines.
-fn is_right(
+fn is_valid_by_definition(
     operations: &Operations<'_>,
     model: &impl Model,
     orders: &[PartOrder],
@@ -242,12 +242,12 @@ fn is_right(
         };
         let mut state = model.initial(part.key.as_ref());
         for (at, &call) in calls.iter().enumerate() {
-            let turned = |&later: &u32| {
+            let violates_real_time = |&later: &u32| {
                 moment(later, true).is_some_and(|end| Some(end) < moment(call, false))
             };
             if calls[at + 1..]
                 .iter()
-                .any(|later| *later == call || turned(later))
+                .any(|later| *later == call || violates_real_time(later))
             {
                 return Ok(false);
             }
@@ -283,7 +283,7 @@ fn certificates_of_valid_histories_of_every_model_are_accepted() {
 
 #[test]
 #[ignore = "slow"]
-fn a_changed_certificate_is_accepted_only_where_it_is_right_by_definition() {
+fn a_mutated_certificate_is_accepted_only_if_still_valid() {
     let (mut accepted, mut refused) = (0, 0);
     for kind in KINDS {
         for seed in 0..250 {
@@ -296,7 +296,9 @@ fn a_changed_certificate_is_accepted_only_where_it_is_right_by_definition() {
             }
             let recorded = History::from_operations(&operations);
             let model = options.model().unwrap();
-            let expected = is_right(&recorded.operations(), &model, &certificate.orders).unwrap();
+            let expected =
+                is_valid_by_definition(&recorded.operations(), &model, &certificate.orders)
+                    .unwrap();
             let found = verified(&operations, &options, &certificate);
             assert_eq!(
                 found.is_ok(),
@@ -341,7 +343,7 @@ fn change(certificate: &mut Certificate, operations: &[Operation], chance: &mut 
 const ROW: &str = "0 w 1 0 2; 1 r 1 3 5; 2 w 2 4 ?; 0 r nil 6 x; 1 r 2 8 10; 3 r nil 11 ?";
 
 #[test]
-fn every_kind_of_change_is_refused_by_its_name() {
+fn each_mutation_is_refused_with_its_reason() {
     let history = operations(ROW);
     let options = ModelOptions::new(ModelKind::Register);
     let whole = certified(&history, &options);
@@ -378,7 +380,7 @@ fn every_kind_of_change_is_refused_by_its_name() {
 }
 
 #[test]
-fn parts_are_complete_and_of_the_history() {
+fn missing_duplicate_and_unknown_parts_are_refused() {
     let history = operations("0 w@a 1 0 1; 1 w@b 2 2 3");
     let options = ModelOptions::new(ModelKind::Register);
     let whole = certified(&history, &options);
@@ -434,7 +436,7 @@ fn another_history_or_another_check_is_refused() {
 }
 
 #[test]
-fn there_is_no_certificate_where_there_is_no_order_or_no_time() {
+fn certify_fails_on_a_violation_or_cancellation() {
     let bad = operations("0 w@k 1 0 1; 0 w@k 2 2 3; 1 r@k 1 4 5");
     let options = ModelOptions::new(ModelKind::Register);
     let error = attempted(&bad, &options, &Cancel::new()).unwrap_err();
@@ -470,7 +472,7 @@ fn wide_histories_have_certificates() {
 }
 
 #[test]
-fn a_model_of_ones_own_has_orders_too() {
+fn a_custom_model_can_be_certified() {
     let model = crate::Register::new(Value::Nil, crate::NilReads::Observe);
     let history = History::from_operations(&operations(ROW));
     let history = history.operations();

@@ -17,7 +17,7 @@ fn same(operations: &[Operation], register: &PlainRegister) {
         assert!(by_columns.is_none(), "{operations:#?}");
         return;
     };
-    let by_columns = by_columns.expect("nothing that the model does not know");
+    let by_columns = by_columns.expect("the column reader accepts what the model parses");
     assert_eq!(by_columns.len(), parts.len());
     for (columns, part) in by_columns.iter().zip(&parts) {
         let initial = model.initial(part.key.as_ref());

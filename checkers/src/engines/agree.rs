@@ -31,10 +31,10 @@ pub fn disagreement(bytes: &[u8]) -> Option<String> {
     let truth = oracle::is_linearizable(&model, &Value::Int(0), &named, u64::MAX)?;
     let (limits, cancel) = (Limits::default(), Cancel::new());
     let budget = Budget::new(&limits, &cancel);
-    let mut said: Vec<(&str, Option<bool>)> = Vec::new();
+    let mut answers: Vec<(&str, Option<bool>)> = Vec::new();
     for look_ahead in [false, true] {
         let outcome = overwrite::decide(&history, &Options::exact(look_ahead), &budget);
-        said.push(("set of configurations", known(outcome.decision)));
+        answers.push(("set of configurations", known(outcome.decision)));
     }
     let registers = Registers(vec![RegisterPart {
         key: None,
@@ -42,7 +42,7 @@ pub fn disagreement(bytes: &[u8]) -> Option<String> {
         history: history.clone(),
     }]);
     let by_zones = registers.decide(Engine::Zones, &limits, &cancel);
-    said.extend(by_zones.map(|verdict| ("zones", Some(verdict == Verdict::Valid))));
+    answers.extend(by_zones.map(|verdict| ("zones", Some(verdict == Verdict::Valid))));
     let part = Part {
         key: None,
         members: sources
@@ -58,12 +58,12 @@ pub fn disagreement(bytes: &[u8]) -> Option<String> {
     };
     let problem = part.problem(&model, true);
     let (decision, _) = search::decide(&problem, &budget);
-    said.push(("depth search", known(decision)));
+    answers.push(("depth search", known(decision)));
     let in_order = search::decide_in_order(&problem, &budget);
-    said.push(("depth search in order", known(in_order)));
-    if let Some(liar) = said.iter().find(|(_, said)| *said != Some(truth)) {
+    answers.push(("depth search in order", known(in_order)));
+    if let Some(mismatch) = answers.iter().find(|(_, answer)| *answer != Some(truth)) {
         return Some(format!(
-            "{liar:?}, but the truth is {truth}: {intervals:#?}"
+            "{mismatch:?}, but the truth is {truth}: {intervals:#?}"
         ));
     }
     let by_zones = by_zones.and_then(|_| zones::order(&history));
@@ -87,19 +87,19 @@ fn known(decision: Decision) -> Option<bool> {
 /// from the next byte.
 fn intervals(bytes: &[u8]) -> Vec<Interval<Access<u32>>> {
     let mut bytes = bytes.iter().copied();
-    let how = bytes.next().unwrap_or(0);
-    let unique = how & 1 == 1;
+    let mode = bytes.next().unwrap_or(0);
+    let unique = mode & 1 == 1;
     let mut values = if unique {
         1
     } else {
-        1 + u32::from(how >> 1) % 5
+        1 + u32::from(mode >> 1) % 5
     };
-    let mut made: Vec<Interval<Access<u32>>> = Vec::new();
+    let mut decoded: Vec<Interval<Access<u32>>> = Vec::new();
     let mut under_way: Vec<usize> = Vec::new();
     let mut time = 0;
     while let Some(byte) = bytes.next() {
         time += 1;
-        if byte & 1 == 0 && made.len() < OPERATIONS_MAX && under_way.len() < WIDTH_MAX {
+        if byte & 1 == 0 && decoded.len() < OPERATIONS_MAX && under_way.len() < WIDTH_MAX {
             let which = u32::from(bytes.next().unwrap_or(0));
             let (a, b) = (which % values, which / 16 % values);
             let new = if unique { values } else { b };
@@ -113,23 +113,23 @@ fn intervals(bytes: &[u8]) -> Vec<Interval<Access<u32>>> {
                 values += 1;
             }
             if byte >> 3 & 7 != 0 {
-                under_way.push(made.len());
+                under_way.push(decoded.len());
             }
-            made.push(Interval {
+            decoded.push(Interval {
                 op,
                 begins: time,
                 ends: None,
             });
         } else if !under_way.is_empty() {
             let ends = under_way.swap_remove(usize::from(byte >> 1) % under_way.len());
-            made[ends].ends = Some(time);
+            decoded[ends].ends = Some(time);
         }
     }
     for ends in under_way {
         time += 1;
-        made[ends].ends = Some(time);
+        decoded[ends].ends = Some(time);
     }
-    made
+    decoded
 }
 
 fn named(interval: &Interval<Access<u32>>) -> Interval<RegisterOp> {
@@ -177,7 +177,7 @@ mod tests {
 
     /// Replays the fuzzer's corpus.
     #[test]
-    fn the_corpus_is_decided_alike() {
+    fn all_engines_decide_the_fuzz_corpus_correctly() {
         let folder = concat!(env!("CARGO_MANIFEST_DIR"), "/../fuzz/corpus/engines");
         let mut inputs = 0;
         for entry in std::fs::read_dir(folder).unwrap() {

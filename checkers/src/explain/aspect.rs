@@ -21,35 +21,39 @@ pub(super) fn violated<M: Model>(
     let Some(hint) = &violation.hint else {
         let found = dispatch::violated_aspects(model, part, violation.event, budget);
         let mut all = Vec::new();
-        for (seen, found) in found {
+        for (projection, found) in found {
             // Projections can be compared only if the position of their violation is known.
             let is_last = found.event.is_none();
-            all.push((Subject::Part(seen), found));
+            all.push((Subject::Part(projection), found));
             if is_last {
                 break;
             }
         }
         return all;
     };
-    let first =
-        part.aspects(model, hint)
-            .map(Subject::Part)
-            .find_map(
-                |seen| match dispatch::decide(model, operations, &seen, budget, false) {
-                    Finding::Violated(found) => Some((seen, found)),
-                    _ => None,
-                },
-            );
+    let first = part
+        .aspects(model, hint)
+        .map(Subject::Part)
+        .find_map(|projection| {
+            match dispatch::decide(model, operations, &projection, budget, false) {
+                Finding::Violated(found) => Some((projection, found)),
+                _ => None,
+            }
+        });
     first.into_iter().collect()
 }
 
-/// Maps a moment of the projection `seen` to the same moment of `whole`.
-pub(super) fn moment_of<Op>(seen: &Subject<Op>, moment: usize, whole: &Subject<Op>) -> Option<usize>
+/// Maps a moment of `projection` to the same moment of `whole`.
+pub(super) fn moment_of<Op>(
+    projection: &Subject<Op>,
+    moment: usize,
+    whole: &Subject<Op>,
+) -> Option<usize>
 where
     Op: Clone + Eq + std::hash::Hash,
 {
     let named = |subject: &Subject<Op>, moment: u32| (subject.source(moment >> 1), moment & 1);
-    let wanted = named(seen, *seen.moments().get(moment)?);
+    let wanted = named(projection, *projection.moments().get(moment)?);
     let mut moments = whole.moments().iter();
     moments.position(|moment| named(whole, *moment) == wanted)
 }

@@ -4,23 +4,27 @@ use histories::Value;
 use rustc_hash::FxHashSet;
 
 use super::pattern::Pattern;
-use super::reasons::{Named, Story, bounded_end, who};
+use super::reasons::{Explainer, NamedAnomaly, bounded_end, describe_process};
 use crate::model::{brief, is_done};
 use crate::{Marks, Model, Moves, replaced};
 
-impl<M: Model> Story<'_, '_, M> {
+impl<M: Model> Explainer<'_, '_, M> {
     /// Returns the first pairwise anomaly found.
-    pub(super) fn of_pairs(&self) -> Option<Named> {
+    pub(super) fn explain_pairs(&self) -> Option<NamedAnomaly> {
         let holders = || Some((Pattern::TwoHolders, self.two_holders()?));
         let back = || {
             Some((
                 Pattern::StaleRead,
-                self.goes_back().or_else(|| self.is_behind())?,
+                self.value_regression()
+                    .or_else(|| self.lagging_observation())?,
             ))
         };
         let reversed = || {
-            let why = self.order_reversed().or_else(|| self.token_goes_back());
-            Some((Pattern::OrderReversed, why.or_else(|| self.overtakes())?))
+            let why = self.order_reversed().or_else(|| self.token_regression());
+            Some((
+                Pattern::OrderReversed,
+                why.or_else(|| self.out_of_order_take())?,
+            ))
         };
         let update = self.lost_update().map(|why| (Pattern::LostUpdate, why));
         update.or_else(holders).or_else(back).or_else(reversed)
@@ -39,7 +43,7 @@ impl<M: Model> Story<'_, '_, M> {
             let writers = self
                 .writers
                 .iter()
-                .filter(|it| it.value == value && it.may_happen());
+                .filter(|it| it.value == value && it.may_take_effect());
             let mut readers = self.bounded().map(|it| self.op(it));
             writers.count() == 1
                 && readers.any(|reader| {
@@ -63,7 +67,10 @@ impl<M: Model> Story<'_, '_, M> {
 
     pub(super) fn named(&self, call: usize) -> String {
         let description = self.core.model.describe(self.op(call));
-        format!("the {description} by {}", who(self.operation(call)))
+        format!(
+            "the {description} by {}",
+            describe_process(self.operation(call))
+        )
     }
 
     /// Finds two calls that both replaced a value that was present at most once.
@@ -73,12 +80,12 @@ impl<M: Model> Story<'_, '_, M> {
             let others = replaced::by(model, self.op(other));
             let mut replaced = replaced::by(model, self.op(one)).into_iter();
             let held = replaced.find(|held| others.contains(held))?;
-            let is_there_at_start = self.fits_start(self.op(one));
+            let is_present_at_start = self.fits_start(self.op(one));
             let writes = (0..core.calls.len()).filter(|call| {
                 let op = self.op(*call);
                 !model.is_observer(op) && replaced::writes(model, op, &held)
             });
-            (writes.count() + usize::from(is_there_at_start) <= 1).then(|| {
+            (writes.count() + usize::from(is_present_at_start) <= 1).then(|| {
                 format!(
                     "{} and {} both replaced {}, which was there once",
                     self.named(one),
@@ -119,13 +126,13 @@ impl<M: Model> Story<'_, '_, M> {
             format!(
                 "{} was granted while {} held the lock",
                 self.named(last),
-                who(self.operation(holder))
+                describe_process(self.operation(holder))
             )
         })
     }
 
     /// Finds a fencing token that is not larger than an earlier one.
-    fn token_goes_back(&self) -> Option<String> {
+    fn token_regression(&self) -> Option<String> {
         let token = |call| {
             self.operation(call)
                 .output
@@ -146,7 +153,7 @@ impl<M: Model> Story<'_, '_, M> {
     }
 
     /// Finds a take that returned the wrong one of two values in a container.
-    fn overtakes(&self) -> Option<String> {
+    fn out_of_order_take(&self) -> Option<String> {
         let moves = |call: usize| self.core.model.moves(self.op(call));
         let last = self.core.moments.last()?.call as usize;
         let (3, Moves::Takes(taken)) = (self.core.calls.len(), moves(last)?) else {
@@ -185,7 +192,7 @@ impl<M: Model> Story<'_, '_, M> {
     }
 
     /// Finds an observation of a value that an earlier observation had shown to be overwritten.
-    fn goes_back(&self) -> Option<String> {
+    fn value_regression(&self) -> Option<String> {
         if !self.knows_all_writers {
             return None;
         }
@@ -194,7 +201,7 @@ impl<M: Model> Story<'_, '_, M> {
             writers.all(|writer| {
                 let end = bounded_end(&writer.operation);
                 writer.value != *value
-                    || !writer.may_happen()
+                    || !writer.may_take_effect()
                     || end.is_some_and(|end| end < begins)
             })
         };
@@ -212,7 +219,7 @@ impl<M: Model> Story<'_, '_, M> {
     }
 
     /// Finds an observation of a level or of elements that lags behind an earlier operation.
-    fn is_behind(&self) -> Option<String> {
+    fn lagging_observation(&self) -> Option<String> {
         let marks = |call: usize| self.core.model.marks(self.op(call));
         let removed = (0..self.core.calls.len()).filter_map(|call| match marks(call)? {
             (_, Marks::Removes(element)) => Some(element),

@@ -29,12 +29,12 @@ pub(super) fn bad_window(whole: &Excerpt, budget: &Budget) -> Option<Excerpt> {
             .take_while(|_| budget.check().is_ok())
             // A larger window is too hard to read and too large for the oracle to confirm.
             .filter(|window| window.history.calls.len() <= oracle::OPERATIONS_MAX)
-            .find_map(|window| if_bad(window, budget))
+            .find_map(|window| truncate_if_bad(window, budget))
     })
 }
 
 /// Returns the window truncated at its violation, if one is found.
-fn if_bad(window: Excerpt, budget: &Budget) -> Option<Excerpt> {
+fn truncate_if_bad(window: Excerpt, budget: &Budget) -> Option<Excerpt> {
     match registers::decide_excerpt(&window, &budget.with_nodes(WINDOW_NODES_MAX)) {
         Decision::NotLinearizable { event } => Some(window.weakened(event + 1, |_| true)),
         Decision::Linearizable | Decision::Undecided { .. } => None,
@@ -55,7 +55,7 @@ pub(super) fn stale_read(whole: &Excerpt, budget: &Budget) -> Option<Excerpt> {
     let observer = after.sources.iter().position(is_observer)?;
     let end = after.history.calls[observer].returns as usize + 1;
     let both = after.weakened(end, |call| sources.contains(&after.sources[call as usize]));
-    if_bad(both, budget)
+    truncate_if_bad(both, budget)
 }
 
 /// The last return of a non-linearizable prefix.
@@ -82,7 +82,7 @@ pub(super) fn first_bad_return<M: Model>(
         Some(last) => {
             budget.check().ok()?;
             let prefix = problem.weakened(returns[last] as usize + 1, |_| true);
-            match without_search(&prefix, budget) {
+            match decide_without_search(&prefix, budget) {
                 // Treat an undecided prefix as linearizable: the result must be a sure violation.
                 None if count < returns.len() => {
                     is_first.set(false);
@@ -126,11 +126,11 @@ pub(super) fn first_bad_return<M: Model>(
 }
 
 /// Decides the problem for all its start states with the model's monitor or the register engines.
-pub(super) fn without_search<M: Model>(
+pub(super) fn decide_without_search<M: Model>(
     problem: &Problem<'_, M>,
     budget: &Budget,
 ) -> Option<Decision> {
-    by_view(problem, budget).or_else(|| {
+    decide_by_view(problem, budget).or_else(|| {
         let intervals = observed_intervals(problem);
         let last = problem.moments.len().saturating_sub(1);
         let mut event = 0;
@@ -155,7 +155,10 @@ pub(super) fn without_search<M: Model>(
 
 /// Decides the problem with the register engines if the model's view looks ahead. Such a view must
 /// be rebuilt after every weakening.
-pub(super) fn by_view<M: Model>(problem: &Problem<'_, M>, budget: &Budget) -> Option<Decision> {
+pub(super) fn decide_by_view<M: Model>(
+    problem: &Problem<'_, M>,
+    budget: &Budget,
+) -> Option<Decision> {
     if problem.starts != [problem.initial.clone()] {
         return None;
     }
@@ -169,8 +172,8 @@ pub(super) fn by_view<M: Model>(problem: &Problem<'_, M>, budget: &Budget) -> Op
         Opinion::Linearizable if !view.allows_more => Some(Decision::Linearizable),
         Opinion::Linearizable => {
             let (model, initial) = (problem.model, &problem.initial);
-            let is_so = repair::has_order(model, initial, &intervals, &history, budget);
-            is_so.then_some(Decision::Linearizable)
+            let repaired = repair::has_order(model, initial, &intervals, &history, budget);
+            repaired.then_some(Decision::Linearizable)
         }
         Opinion::Violated(_) => Some(Decision::NotLinearizable {
             event: problem.moments.len().saturating_sub(1),

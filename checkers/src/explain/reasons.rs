@@ -41,7 +41,7 @@ pub(crate) fn reasons<M: Model>(
     }
     let recorded = core.calls.iter();
     let (writers, knows_all_writers) = writers(core, operations, key);
-    let story = Story {
+    let explainer = Explainer {
         core,
         recorded: recorded
             .map(|call| operations.get(call.source as usize))
@@ -50,22 +50,26 @@ pub(crate) fn reasons<M: Model>(
         knows_all_writers,
         has_times,
     };
-    let of_call = |call| story.of_observation(call).or_else(|| story.of_lack(call));
-    let mut named: Vec<Named> = (0..core.calls.len()).filter_map(of_call).collect();
+    let explain_call = |call| {
+        explainer
+            .explain_observation(call)
+            .or_else(|| explainer.explain_missing_update(call))
+    };
+    let mut named: Vec<NamedAnomaly> = (0..core.calls.len()).filter_map(explain_call).collect();
     if named.is_empty() {
-        let takes = || story.of_takes(operations, key);
+        let takes = || explainer.explain_takes(operations, key);
         named.extend(
-            story
-                .of_pairs()
+            explainer
+                .explain_pairs()
                 .or_else(takes)
-                .or_else(|| story.of_one())
-                .or_else(|| story.of_reversal(operations)),
+                .or_else(|| explainer.explain_single_call())
+                .or_else(|| explainer.explain_reversal(operations)),
         );
     }
     let mut reasons = match named.is_empty() {
-        true => story
-            .in_short()
-            .map_or_else(|| story.of_orders(), |why| vec![why]),
+        true => explainer
+            .summarize()
+            .map_or_else(|| explainer.explain_orders(), |why| vec![why]),
         false => {
             let sentences = named.into_iter();
             sentences
@@ -73,7 +77,7 @@ pub(crate) fn reasons<M: Model>(
                 .collect()
         }
     };
-    if !story.has_past()
+    if !explainer.starts_from_initial()
         && let Some(first) = core.calls.first()
     {
         let index = operations.packed(first.source as usize).invoked.index;
@@ -90,7 +94,7 @@ pub(crate) fn reasons<M: Model>(
 }
 
 /// Formats an operation's process and node, such as `process 4 on n2`.
-pub(crate) fn who(operation: &Operation) -> String {
+pub(crate) fn describe_process(operation: &Operation) -> String {
     match &operation.node {
         Some(node) => format!("process {} on {node}", operation.process),
         None => format!("process {}", operation.process),
@@ -107,7 +111,7 @@ pub(super) struct Writer {
 
 impl Writer {
     /// Returns whether the update may have taken effect.
-    pub(super) fn may_happen(&self) -> bool {
+    pub(super) fn may_take_effect(&self) -> bool {
         self.operation.outcome != Outcome::Fail
     }
 }
@@ -121,9 +125,9 @@ struct DeadEnd {
 }
 
 /// An anomaly's pattern and description.
-pub(super) type Named = (Pattern, String);
+pub(super) type NamedAnomaly = (Pattern, String);
 
-pub(super) struct Story<'a, 'm, M: Model> {
+pub(super) struct Explainer<'a, 'm, M: Model> {
     pub core: &'a Problem<'m, M>,
     /// The operation of each call of the core.
     recorded: Vec<Operation>,
@@ -134,9 +138,9 @@ pub(super) struct Story<'a, 'm, M: Model> {
     has_times: bool,
 }
 
-impl<M: Model> Story<'_, '_, M> {
+impl<M: Model> Explainer<'_, '_, M> {
     /// Explains an observation whose value was never written, not yet written, or overwritten.
-    fn of_observation(&self, call: usize) -> Option<Named> {
+    fn explain_observation(&self, call: usize) -> Option<NamedAnomaly> {
         let reader = self.operation(call);
         if self.core.calls[call].open {
             return None;
@@ -156,7 +160,11 @@ impl<M: Model> Story<'_, '_, M> {
             .iter()
             .filter(|w| w.value == value && w.source != self.core.calls[call].source)
             .partition(|w| w.operation.outcome == Outcome::Fail);
-        let subject = format!("the {} by {}", self.core.model.describe(op), who(reader));
+        let subject = format!(
+            "the {} by {}",
+            self.core.model.describe(op),
+            describe_process(reader)
+        );
         let early: Vec<&Writer> = possible
             .iter()
             .copied()
@@ -170,7 +178,7 @@ impl<M: Model> Story<'_, '_, M> {
             let gap = self.gap(reader.ended?, first.operation.invoked);
             let early = format!(
                 "{subject} ended {gap} before the first write of {shown}, by {}, began",
-                who(&first.operation)
+                describe_process(&first.operation)
             );
             return Some((Pattern::OutOfNowhere, early));
         }
@@ -187,13 +195,13 @@ impl<M: Model> Story<'_, '_, M> {
 
     /// Explains an observation that misses an update, although the update completed before the
     /// observation began and cannot have been overwritten since.
-    fn of_lack(&self, call: usize) -> Option<Named> {
+    fn explain_missing_update(&self, call: usize) -> Option<NamedAnomaly> {
         let reader = self.operation(call);
         let observation = self.op(call);
         let kept = |update: &Operation| {
             self.writers
                 .iter()
-                .filter(|w| w.may_happen())
+                .filter(|w| w.may_take_effect())
                 .all(|writer| {
                     let over = bounded_end(&writer.operation);
                     over.is_some_and(|end| end < update.invoked.index)
@@ -212,15 +220,19 @@ impl<M: Model> Story<'_, '_, M> {
         let lacks = format!(
             "the {} by {} does not show the {} by {}, which ended {ago} before it began",
             self.core.model.describe(observation),
-            who(reader),
+            describe_process(reader),
             self.core.model.describe(self.op(missing)),
-            who(self.operation(missing))
+            describe_process(self.operation(missing))
         );
         Some((Pattern::LostWrite, lacks))
     }
 
     /// Explains a value that was taken more often than it had been inserted.
-    fn of_takes(&self, operations: &Operations<'_>, key: Option<&Value>) -> Option<Named> {
+    fn explain_takes(
+        &self,
+        operations: &Operations<'_>,
+        key: Option<&Value>,
+    ) -> Option<NamedAnomaly> {
         let model = self.core.model;
         let last = self.core.moments.last().filter(|moment| moment.returns)?;
         let taker = self.operation(last.call as usize);
@@ -246,7 +258,7 @@ impl<M: Model> Story<'_, '_, M> {
         let subject = format!(
             "the {} by {}",
             self.core.model.describe(self.op(last.call as usize)),
-            who(taker)
+            describe_process(taker)
         );
         let shown = brief(&value.to_string());
         match (takes.count(), held + early.len()) {
@@ -258,7 +270,7 @@ impl<M: Model> Story<'_, '_, M> {
                         "{subject} ended {} before the first {} of {shown}, by {}, began",
                         self.gap(taker.ended?, first.invoked),
                         first.f,
-                        who(first)
+                        describe_process(first)
                     ),
                 };
                 Some((Pattern::OutOfNowhere, why))
@@ -308,18 +320,18 @@ impl<M: Model> Story<'_, '_, M> {
             "{subject} returned an overwritten value: the write of {} by {} {before} ended \
              {ago} before it began",
             brief(&overwriter.value.to_string()),
-            who(&overwriter.operation)
+            describe_process(&overwriter.operation)
         ))
     }
 
     /// Returns whether the core starts from the initial state.
-    pub(super) fn has_past(&self) -> bool {
+    pub(super) fn starts_from_initial(&self) -> bool {
         self.core.starts.len() == 1 && self.core.pinned.is_none()
     }
 
     /// Explains an observation that is impossible no matter which other operations took effect.
-    fn of_one(&self) -> Option<Named> {
-        let is_alone = self.core.calls.len() == 1 && self.has_past();
+    fn explain_single_call(&self) -> Option<NamedAnomaly> {
+        let is_alone = self.core.calls.len() == 1 && self.starts_from_initial();
         (is_alone && self.core.model.is_observer(self.op(0))).then(|| {
             let why = format!(
                 "{} has a result that no operation until then can have caused",
@@ -330,7 +342,7 @@ impl<M: Model> Story<'_, '_, M> {
     }
 
     /// Summarizes a core in one sentence if it would have too many similar orders to list.
-    fn in_short(&self) -> Option<String> {
+    fn summarize(&self) -> Option<String> {
         let count = self.core.calls.len();
         if count <= LISTED_CALLS_MAX {
             return None;
@@ -361,7 +373,7 @@ impl<M: Model> Story<'_, '_, M> {
     }
 
     /// Describes where each order of the operations gets stuck.
-    fn of_orders(&self) -> Vec<String> {
+    fn explain_orders(&self) -> Vec<String> {
         let intervals = intervals(self.core);
         let mut ends: Vec<DeadEnd> = Vec::new();
         let mut complete = true;
@@ -381,7 +393,7 @@ impl<M: Model> Story<'_, '_, M> {
             }
             let next = self.steps(&intervals, placed, &state);
             let any_start = self.core.starts.len() > 1;
-            if next.is_empty() && any_start && !self.places_a_bounded_one(&order) {
+            if next.is_empty() && any_start && !self.places_bounded_call(&order) {
                 nowhere = true;
             } else if next.is_empty() {
                 let text = self.dead_end(&intervals, placed, &state);
@@ -405,7 +417,7 @@ impl<M: Model> Story<'_, '_, M> {
                 stack.push((placed | 1 << call, state, order));
             }
         }
-        let mut reasons: Vec<String> = ends.iter().map(|end| self.say(end)).collect();
+        let mut reasons: Vec<String> = ends.iter().map(|end| self.format_dead_end(end)).collect();
         if nowhere {
             reasons.push("from any other state, no completed operation can be placed".to_owned());
         }
@@ -415,7 +427,7 @@ impl<M: Model> Story<'_, '_, M> {
         reasons
     }
 
-    fn places_a_bounded_one(&self, order: &[usize]) -> bool {
+    fn places_bounded_call(&self, order: &[usize]) -> bool {
         order.iter().any(|&call| !self.core.calls[call].open)
     }
 
@@ -455,7 +467,7 @@ impl<M: Model> Story<'_, '_, M> {
         }
     }
 
-    fn say(&self, end: &DeadEnd) -> String {
+    fn format_dead_end(&self, end: &DeadEnd) -> String {
         let order: Vec<String> = end.order.iter().map(|&call| self.name(call)).collect();
         let others = match end.others {
             0 => String::new(),

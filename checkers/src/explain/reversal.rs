@@ -4,7 +4,7 @@ use histories::{Operations, Outcome};
 
 use super::intervals;
 use super::pattern::Pattern;
-use super::reasons::{Named, Story};
+use super::reasons::{Explainer, NamedAnomaly};
 use crate::{Model, oracle};
 
 /// Larger cores are not tried.
@@ -14,15 +14,15 @@ const NODES_MAX: u64 = 5_000;
 /// How many operations to search backward for an old state.
 const EARLIER_MAX: usize = 10_000;
 
-impl<M: Model> Story<'_, '_, M> {
+impl<M: Model> Explainer<'_, '_, M> {
     /// Reports a stale read if the later operation is an observer, and a reversed order otherwise.
-    pub(super) fn of_reversal(&self, operations: &Operations<'_>) -> Option<Named> {
+    pub(super) fn explain_reversal(&self, operations: &Operations<'_>) -> Option<NamedAnomaly> {
         if self.core.calls.len() > CALLS_MAX {
             return None;
         }
         let is_stale = |&(first, second): &(usize, usize)| {
             self.observation(second)
-                .is_some_and(|op| match self.has_past() {
+                .is_some_and(|op| match self.starts_from_initial() {
                     true => self.fits_reversed(first, second),
                     // Such a core may start from a state that never existed.
                     false => {

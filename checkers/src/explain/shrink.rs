@@ -63,7 +63,7 @@ pub(crate) fn shrink<P: Weaken>(
             let is_long = hinted.calls() > oracle::OPERATIONS_MAX;
             let hinted = || Shrinker::new(hinted, budget.clone()).shrink_by_weakening();
             // Local violations are simple, so their budget ignores the cost of finding the hint.
-            let local = || shrink_end(&upto(end), 0, &budget);
+            let local = || shrink_suffix(&upto(end), 0, &budget);
             return match is_long.then(local).flatten() {
                 Some(local) => local.or_smaller(|| Some(hinted())),
                 None if is_long => hinted(),
@@ -76,7 +76,7 @@ pub(crate) fn shrink<P: Weaken>(
     // dropping the prefix, and try that first if the history is long.
     let is_long = whole.returns(Only::All).len() > WHOLE_RETURNS_MAX;
     let before = match is_long {
-        true => shrink_end(&whole, nodes, budget),
+        true => shrink_suffix(&whole, nodes, budget),
         false => None,
     };
     match before {
@@ -88,7 +88,7 @@ pub(crate) fn shrink<P: Weaken>(
         None if is_long => shrink_window(whole, nodes, budget),
         None => {
             let all = whole.weakened(whole.moments(), |_| true);
-            shrink_window(all, nodes, budget).or_smaller(|| shrink_end(&whole, nodes, budget))
+            shrink_window(all, nodes, budget).or_smaller(|| shrink_suffix(&whole, nodes, budget))
         }
     }
 }
@@ -102,9 +102,13 @@ fn shrink_window<P: Weaken>(whole: P, nodes: u64, budget: &Budget) -> Shrunk<P> 
 
 /// Looks for a suffix that is not linearizable by itself, and shrinks it. `whole` need not be known
 /// to contain a violation.
-pub(crate) fn shrink_end<P: Weaken>(whole: &P, nodes: u64, budget: &Budget) -> Option<Shrunk<P>> {
+pub(crate) fn shrink_suffix<P: Weaken>(
+    whole: &P,
+    nodes: u64,
+    budget: &Budget,
+) -> Option<Shrunk<P>> {
     let budget = check_budget(nodes, budget);
-    let end = bad_end(whole, &budget)?;
+    let end = bad_suffix(whole, &budget)?;
     Some(Shrinker::new(end, budget).shrink_by_weakening())
 }
 
@@ -129,7 +133,7 @@ pub(super) fn cut_if_bad<P: Weaken>(candidate: P, budget: &Budget) -> Option<P> 
 
 /// Finds the shortest suffix that is not linearizable by itself. A suffix consists of the last few
 /// returns and the calls still pending at the cut.
-fn bad_end<P: Weaken>(whole: &P, budget: &Budget) -> Option<P> {
+fn bad_suffix<P: Weaken>(whole: &P, budget: &Budget) -> Option<P> {
     let returns = whole.returns(Only::All);
     let most = returns.len().min(LOCAL_RETURNS_MAX);
     let bad = |window: usize| {
@@ -332,7 +336,7 @@ impl<M: Model> Weaken for Problem<'_, M> {
     }
 
     fn decide(&self, budget: &Budget) -> Decision {
-        place::without_search(self, budget).unwrap_or_else(|| search::decide(self, budget).0)
+        place::decide_without_search(self, budget).unwrap_or_else(|| search::decide(self, budget).0)
     }
 }
 

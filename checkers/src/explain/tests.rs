@@ -71,7 +71,7 @@ fn has_order<M: Model>(problem: &Problem<'_, M>) -> Option<bool> {
 /// Goal: dropping a prefix preserves linearizability. Method: cut random histories at random
 /// points and ask the oracle.
 #[test]
-fn leaving_out_the_past_keeps_a_history_linearizable() {
+fn dropping_a_prefix_preserves_linearizability() {
     let model = Register::with_cas(Value::Int(0), NilReads::Observe);
     let still_bad: u64 = (0..6_000_u64)
         .into_par_iter()
@@ -165,7 +165,7 @@ fn cores_of<M: Model>(model: &M, count: usize, ops: impl Fn(&mut Stream) -> Vec<
 
 /// Goal: an impossible take gets its own explanation instead of a description of the start state.
 #[test]
-fn what_was_taken_too_often_is_said() {
+fn an_impossible_take_is_explained() {
     let rows = [
         (
             "0 enqueue 1 -> nil @0 1; 2 dequeue nil -> ? @2 ?; 1 dequeue nil -> 7 @4 5",
@@ -292,7 +292,7 @@ fn a_stale_read_in_a_long_history_is_shown_alone() {
 }
 
 #[test]
-fn each_kind_of_violation_has_its_words() {
+fn each_kind_of_violation_is_explained() {
     let rows = [
         (
             "0 w 1 0 1; 1 r 5 2 3",
@@ -505,7 +505,7 @@ fn a_lost_element_is_explained_without_all_the_others() {
 /// elements, then corrupt the last read in each possible way.
 #[test]
 #[ignore = "slow"]
-fn what_is_wrong_about_a_list_is_explained_without_all_its_other_elements() {
+fn a_wrong_list_is_explained_by_the_offending_elements() {
     let right: Vec<i64> = (0..40).collect();
     let changed = |change: fn(&mut Vec<i64>)| {
         let mut list = right.clone();

@@ -126,7 +126,7 @@ fn cas_histories() {
 }
 
 #[test]
-fn both_families_of_names_mean_the_same() {
+fn get_and_put_are_aliases_of_read_and_write() {
     let register = ModelOptions::new(ModelKind::Register);
     check(
         &register,
@@ -157,7 +157,7 @@ fn keys_are_independent() {
 }
 
 #[test]
-fn reads_of_nil_as_the_options_say() {
+fn nil_reads_follow_the_option() {
     let any = ModelOptions {
         nil_reads: NilReads::Any,
         ..cas_register()
@@ -312,7 +312,7 @@ fn equal_times_overlap() {
 }
 
 #[test]
-fn what_a_model_does_not_know_is_named() {
+fn model_errors_name_the_offending_input() {
     let rows = [
         (
             ModelKind::Register,
@@ -484,7 +484,7 @@ fn a_violation_ends_the_other_searches() {
 /// ambiguous source, which rules out the specialized engines.
 #[test]
 #[ignore = "slow"]
-fn a_local_contradiction_is_found_beside_what_no_search_gets_through() {
+fn local_refutation_succeeds_where_the_full_search_cannot() {
     let mut row = String::new();
     for n in 0..40 {
         row += &format!("{n} p@k v{n} {} {};", n + 10, n + 200);
@@ -494,7 +494,7 @@ fn a_local_contradiction_is_found_beside_what_no_search_gets_through() {
     let options = ModelOptions::new(ModelKind::Kv);
     let limits = Limits {
         memory_bytes: 512 << 20,
-        // The memory must end the search, however slow the machine is.
+        // The memory limit must end the search, however slow the machine is.
         time_ms: 3_600_000,
         ..Limits::default()
     };
@@ -507,7 +507,7 @@ fn a_local_contradiction_is_found_beside_what_no_search_gets_through() {
 }
 
 #[test]
-fn what_only_says_that_a_change_was_made_is_taken_for_that() {
+fn updates_accept_only_plain_acknowledgements() {
     let rows = [
         (
             ModelKind::Register,
@@ -540,16 +540,16 @@ fn what_only_says_that_a_change_was_made_is_taken_for_that() {
     ];
     for (kind, row) in rows {
         let options = ModelOptions::new(kind);
-        for said in ["nil", "true", "OK", "ok", "\"\""] {
-            judge_rows(&options, &[(&row.replace("ACK", said), Valid)]);
+        for ack in ["nil", "true", "OK", "ok", "\"\""] {
+            judge_rows(&options, &[(&row.replace("ACK", ack), Valid)]);
         }
-        for said in ["no", "7", "[]"] {
-            let history = history_of(&row.replace("ACK", said));
+        for ack in ["no", "7", "[]"] {
+            let history = history_of(&row.replace("ACK", ack));
             let (limits, cancel) = (Limits::default(), Cancel::new());
             let judged = linearizability(&history.operations(), &options, &limits, &cancel);
             assert!(
                 matches!(judged, Err(JudgeError::Model(_))),
-                "{kind:?} {said}"
+                "{kind:?} {ack}"
             );
         }
     }

@@ -27,7 +27,7 @@ fn overdraws<M: Model>(model: &M, history: &[Interval<M::Op>]) -> Comparison {
 }
 
 /// Checks that `drop_surplus` does not change the verdict.
-fn goes_without<M: Model>(model: &M, history: &[Interval<M::Op>]) -> Comparison {
+fn without_surplus<M: Model>(model: &M, history: &[Interval<M::Op>]) -> Comparison {
     let mut keep = vec![true; history.len()];
     drop_surplus(&problem(model, history, false), &mut keep);
     if keep.iter().all(|keep| *keep) {
@@ -43,7 +43,7 @@ fn goes_without<M: Model>(model: &M, history: &[Interval<M::Op>]) -> Comparison 
         (true, true) => Comparison::Linearizable,
         (false, false) => Comparison::Violated,
         _ => Comparison::Wrong(format!(
-            "{history:#?}\nwithout what goes too far: {rest:#?}"
+            "{history:#?}\nwithout the surplus takes: {rest:#?}"
         )),
     }
 }
@@ -65,7 +65,7 @@ fn tallies<M: Model>(model: &M, ops: &[M::Op], judge: Judge<M>) -> [Tally; 2] {
 }
 
 /// Visits every container, with both an empty and a non-empty initial state.
-fn each(judge_with: impl Fn(&dyn Tried)) {
+fn each(judge_with: impl Fn(&dyn Container)) {
     let one = Value::List(vec![Value::Int(1)]);
     for initial in [None, Some(&one)] {
         let values = || [1, 2].map(Value::Int).into_iter();
@@ -90,18 +90,18 @@ fn each(judge_with: impl Fn(&dyn Tried)) {
 }
 
 /// A container model and its operations.
-trait Tried {
+trait Container {
     fn overdraws(&self) -> [Tally; 2];
-    fn goes_without(&self) -> [Tally; 2];
+    fn without_surplus(&self) -> [Tally; 2];
 }
 
-impl<M: Model> Tried for (M, Vec<M::Op>) {
+impl<M: Model> Container for (M, Vec<M::Op>) {
     fn overdraws(&self) -> [Tally; 2] {
         tallies(&self.0, &self.1, overdraws)
     }
 
-    fn goes_without(&self) -> [Tally; 2] {
-        tallies(&self.0, &self.1, goes_without)
+    fn without_surplus(&self) -> [Tally; 2] {
+        tallies(&self.0, &self.1, without_surplus)
     }
 }
 
@@ -109,9 +109,9 @@ impl<M: Model> Tried for (M, Vec<M::Op>) {
 /// histories and longer random ones, for every container, initially empty or not.
 #[test]
 #[ignore = "slow"]
-fn what_is_overdrawn_has_no_order() {
-    each(|tried| {
-        for tally in tried.overdraws() {
+fn an_overdrawn_value_is_a_violation() {
+    each(|container| {
+        for tally in container.overdraws() {
             assert_eq!(tally.wrong, 0, "{:?}", tally.example);
             assert!(tally.violated > 0, "{tally:?}");
         }
@@ -121,9 +121,9 @@ fn what_is_overdrawn_has_no_order() {
 /// Goal: takes of unknown outcome that find nothing make no difference. Method: as above.
 #[test]
 #[ignore = "slow"]
-fn leaving_out_the_surplus_changes_nothing() {
-    each(|tried| {
-        for tally in tried.goes_without() {
+fn dropping_surplus_takes_preserves_the_verdict() {
+    each(|container| {
+        for tally in container.without_surplus() {
             tally.assert_right();
         }
     });

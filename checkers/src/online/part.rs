@@ -26,9 +26,9 @@ pub(super) enum Judged {
 pub(super) struct Parts {
     limits: OnlineLimits,
     parts: FxHashMap<Option<Value>, Part>,
-    /// The key hash and `is_over` flag of each evicted part. A new key with a colliding hash also
-    /// counts as evicted, which leaves its part to the offline check.
-    forgotten: FxHashMap<u64, bool>,
+    /// The key hash and `is_finished` flag of each evicted part. A new key with a colliding hash
+    /// also counts as evicted, which leaves its part to the offline check.
+    evicted: FxHashMap<u64, bool>,
     /// Results collected since the last check.
     found: Vec<(Option<Value>, Judged)>,
     /// Whether an operation touched every part, so that all are judged as one.
@@ -51,7 +51,7 @@ struct Part {
     /// The value of `checks` when the part was last used.
     used: u64,
     /// Whether it is in violation, or was given up.
-    is_over: bool,
+    is_finished: bool,
 }
 
 impl Parts {
@@ -59,7 +59,7 @@ impl Parts {
         Parts {
             limits,
             parts: FxHashMap::default(),
-            forgotten: FxHashMap::default(),
+            evicted: FxHashMap::default(),
             found: Vec::new(),
             is_whole: false,
             ended: 0,
@@ -83,7 +83,7 @@ impl Parts {
         if let Some(key) = self.key(model, &operation)? {
             let bytes = size_of::<Operation>() + heap(&operation.input) + heap(&operation.output);
             let part = self.part(key);
-            if !part.is_over {
+            if !part.is_finished {
                 part.operations.push(operation);
                 part.bytes += bytes;
                 self.bytes += bytes;
@@ -102,7 +102,7 @@ impl Parts {
     pub fn bytes(&self) -> usize {
         self.bytes
             + self.parts.capacity() * size_of::<(Option<Value>, Part)>()
-            + self.forgotten.capacity() * size_of::<(u64, bool)>()
+            + self.evicted.capacity() * size_of::<(u64, bool)>()
     }
 
     /// Checks the changed parts up to the event `through`. Operations that completed later, and
@@ -136,7 +136,7 @@ impl Parts {
         });
         (self.ended, self.to_judge) = (0, 0);
         self.checks += 1;
-        self.forget();
+        self.evict();
         found
     }
 
@@ -160,16 +160,16 @@ impl Parts {
     fn join(&mut self) {
         self.is_whole = true;
         let mut whole = Part {
-            is_over: !self.forgotten.is_empty(),
+            is_finished: !self.evicted.is_empty(),
             ..Part::default()
         };
         for (_, mut part) in self.parts.drain() {
-            whole.is_over |= part.is_over;
+            whole.is_finished |= part.is_finished;
             whole.bytes += part.bytes;
             whole.operations.append(&mut part.operations);
         }
         whole.operations.sort_by_key(|operation| operation.ended);
-        if whole.is_over {
+        if whole.is_finished {
             self.bytes -= whole.end();
             self.found
                 .push((None, Judged::GivenUp(OnlineLimit::TiedParts)));
@@ -181,17 +181,17 @@ impl Parts {
     fn part(&mut self, key: Option<Value>) -> &mut Part {
         let checks = self.checks;
         let part = self.parts.entry(key).or_insert_with_key(|key| {
-            let was_over = self.forgotten.remove(&FxBuildHasher.hash_one(key));
-            if was_over == Some(false) {
+            let was_finished = self.evicted.remove(&FxBuildHasher.hash_one(key));
+            if was_finished == Some(false) {
                 let given_up = Judged::GivenUp(OnlineLimit::Forgotten);
                 self.found.push((key.clone(), given_up));
             }
             Part {
-                is_over: was_over.is_some(),
+                is_finished: was_finished.is_some(),
                 ..Part::default()
             }
         });
-        if !part.is_changed && !part.is_over {
+        if !part.is_changed && !part.is_finished {
             part.is_changed = true;
             self.to_judge += part.operations.len();
         }
@@ -201,28 +201,28 @@ impl Parts {
 
     /// Evicts the least recently used parts if the part or memory limit is exceeded. If memory use
     /// is still too high, gives up on the largest parts.
-    fn forget(&mut self) {
-        let is_too_much = |parts: &Parts| {
+    fn evict(&mut self) {
+        let exceeds_limits = |parts: &Parts| {
             parts.parts.len() > parts.limits.resting_parts_max
                 || parts.bytes as u64 > parts.limits.memory_bytes
         };
-        if !is_too_much(self) {
+        if !exceeds_limits(self) {
             return;
         }
         let kept = self.parts.iter().filter(|(key, _)| key.is_some());
-        let mut resting: Vec<(u64, Option<Value>)> = kept
+        let mut idle: Vec<(u64, Option<Value>)> = kept
             .filter(|(_, part)| part.used + 1 < self.checks)
             .map(|(key, part)| (part.used, key.clone()))
             .collect();
         // Evict half at once, so that eviction is rare.
-        resting.sort_by_key(|(used, _)| *used);
-        resting.truncate(resting.len().div_ceil(2));
-        for (_, key) in resting {
+        idle.sort_by_key(|(used, _)| *used);
+        idle.truncate(idle.len().div_ceil(2));
+        for (_, key) in idle {
             if let Some(mut part) = self.parts.remove(&key) {
-                let was_over = part.is_over;
+                let was_finished = part.is_finished;
                 self.bytes -= part.end();
-                self.forgotten
-                    .insert(FxBuildHasher.hash_one(&key), was_over);
+                self.evicted
+                    .insert(FxBuildHasher.hash_one(&key), was_finished);
             }
         }
         while self.bytes as u64 > self.limits.memory_bytes {
@@ -239,7 +239,7 @@ impl Parts {
 impl Part {
     /// Marks the part as over and drops its operations. Returns the number of bytes freed.
     fn end(&mut self) -> usize {
-        self.is_over = true;
+        self.is_finished = true;
         self.operations = Vec::new();
         std::mem::take(&mut self.bytes)
     }

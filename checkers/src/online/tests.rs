@@ -5,7 +5,7 @@ mod by_chance;
 use histories::{Event, EventType, History, Operation, Outcome, Process, Value};
 use seeds::Stream;
 
-use by_chance::{Asked, asked, cas_op, history, keyed, kv_op, multi_op, register_op};
+use by_chance::{Request, cas_op, history, keyed, kv_op, multi_op, register_op, request};
 
 use super::{Online, OnlineLimit, OnlineLimits, OnlineViolation};
 use crate::models::{Kv, MultiRegister};
@@ -57,11 +57,11 @@ fn agrees<M: Model + Clone + Send + 'static>(model: &M, history: &[Event]) {
     let operations = of_events(history).operations().to_vec();
     let failed = operations.iter().filter(|one| one.outcome == Outcome::Fail);
     let failed: Vec<u64> = failed.map(|one| one.invoked.index).collect();
-    let is_there = |event: &&Event| {
+    let is_included = |event: &&Event| {
         let begins_then = event.kind == EventType::Invoke && event.time_ns == end.time_ns;
         !failed.contains(&event.index) && (event.index <= end.index || begins_then)
     };
-    let with: Vec<Event> = history.iter().filter(is_there).cloned().collect();
+    let with: Vec<Event> = history.iter().filter(is_included).cloned().collect();
     let mut without = with.clone();
     without.retain(|event| event.index != end.index);
     assert!(
@@ -78,16 +78,16 @@ fn agrees<M: Model + Clone + Send + 'static>(model: &M, history: &[Event]) {
 fn violations<M: Model + Clone + Send + 'static>(
     model: &M,
     histories: u64,
-    op: impl Fn(&mut Stream) -> Asked,
+    op: impl Fn(&mut Stream) -> Request,
 ) -> u64 {
-    let of_these = (0..histories).filter(|&seed| {
+    let violating = (0..histories).filter(|&seed| {
         let mut chance = chance(seed);
         let (count, width) = (1 + chance.below(9) as usize, 1 + chance.below(4) as usize);
         let history = history(&mut chance, count, width, &op);
         agrees(model, &history);
         !violated(model, &history).is_empty()
     });
-    of_these.count() as u64
+    violating.count() as u64
 }
 
 fn register() -> Register {
@@ -110,7 +110,7 @@ fn multi() -> MultiRegister {
 /// small random histories after each event.
 #[test]
 #[ignore = "slow"]
-fn random_histories_are_judged_as_the_oracle_judges_them() {
+fn random_histories_match_the_oracle() {
     for violations in [
         violations(&register(), 300, register_op),
         violations(&cas_register(), 300, cas_op),
@@ -125,14 +125,14 @@ fn random_histories_are_judged_as_the_oracle_judges_them() {
 }
 
 /// Builds events that invoke all operations and then complete them in the same order.
-fn together(operations: &[Asked]) -> Vec<Event> {
-    let event = |index: usize, process: usize, kind, asked: &Asked, value: &Value| Event {
+fn concurrent(operations: &[Request]) -> Vec<Event> {
+    let event = |index: usize, process: usize, kind, request: &Request, value: &Value| Event {
         index: index as u64,
         time_ns: index as u64,
         process: Process::Client(process as u64),
         kind,
-        f: asked.f.into(),
-        key: asked.key.clone(),
+        f: request.f.into(),
+        key: request.key.clone(),
         value: value.clone(),
         node: None,
         error: None,
@@ -140,9 +140,9 @@ fn together(operations: &[Asked]) -> Vec<Event> {
     };
     let count = operations.len();
     let begin = operations.iter().enumerate();
-    let begin = begin.map(|(i, asked)| event(i, i, EventType::Invoke, asked, &asked.input));
+    let begin = begin.map(|(i, request)| event(i, i, EventType::Invoke, request, &request.input));
     let end = operations.iter().enumerate();
-    let end = end.map(|(i, asked)| event(count + i, i, EventType::Ok, asked, &asked.output));
+    let end = end.map(|(i, request)| event(count + i, i, EventType::Ok, request, &request.output));
     begin.chain(end).collect()
 }
 
@@ -152,13 +152,13 @@ fn together(operations: &[Asked]) -> Vec<Event> {
 fn any_number_of_operations_may_be_under_way() {
     for width in [1, 2, 63, 64, 65, 66, 200, 256, 257, 300, 511, 512, 513, 600] {
         for (found, violations) in [(7, 0), (8, 1)] {
-            let mut operations = vec![asked("read", Value::Nil, Value::Int(found))];
-            let write = || asked("write", Value::Int(5), Value::Nil);
+            let mut operations = vec![request("read", Value::Nil, Value::Int(found))];
+            let write = || request("write", Value::Int(5), Value::Nil);
             operations.extend(std::iter::repeat_with(write).take(width));
-            operations.push(asked("write", Value::Int(7), Value::Nil));
-            operations.push(asked("read", Value::Nil, Value::Int(5)));
-            let mut events = together(&operations);
-            events.extend(together(&[asked("read", Value::Nil, Value::Int(5))]));
+            operations.push(request("write", Value::Int(7), Value::Nil));
+            operations.push(request("read", Value::Nil, Value::Int(5)));
+            let mut events = concurrent(&operations);
+            events.extend(concurrent(&[request("read", Value::Nil, Value::Int(5))]));
             let mut online = Online::of(register(), OnlineLimits::default());
             for (index, event) in (0..).zip(&mut events) {
                 (event.index, event.time_ns) = (index, index);
@@ -177,18 +177,18 @@ fn any_number_of_operations_may_be_under_way() {
 
 /// Goal: a part that exceeds a limit is reported, and the other parts are still checked.
 #[test]
-fn a_limit_that_is_reached_gives_up_the_part_alone() {
-    let on_key = |key: i64, f, input: Value, output: Value| Asked {
+fn a_limit_gives_up_only_the_affected_part() {
+    let on_key = |key: i64, f, input: Value, output: Value| Request {
         key: Some(key.into()),
-        ..asked(f, input, output)
+        ..request(f, input, output)
     };
     // Both reads return an unwritten value. The concurrent writes give the first key many orders to
     // search, while the second key has only one.
     let writes = (0..12).map(|number| on_key(1, "write", number.into(), Value::Nil));
-    let mut operations: Vec<Asked> = writes.collect();
+    let mut operations: Vec<Request> = writes.collect();
     operations.push(on_key(1, "read", Value::Nil, 99.into()));
     operations.push(on_key(2, "read", Value::Nil, 99.into()));
-    let events = together(&operations);
+    let events = concurrent(&operations);
     for (limits, expected) in [
         (
             OnlineLimits {
@@ -256,14 +256,14 @@ impl Model for Tying {
 
 /// Goal: an operation on all keys merges all parts. Method: put it first, then last.
 #[test]
-fn an_operation_on_all_keys_is_judged_as_such() {
-    let write = |key: Option<&str>| Asked {
+fn an_operation_on_all_keys_merges_the_parts() {
+    let write = |key: Option<&str>| Request {
         key: key.map(Value::from),
-        ..asked("write", Value::Int(1), Value::Nil)
+        ..request("write", Value::Int(1), Value::Nil)
     };
-    let read = |found: i64| Asked {
+    let read = |found: i64| Request {
         key: Some("k".into()),
-        ..asked("read", Value::Nil, Value::Int(found))
+        ..request("read", Value::Nil, Value::Int(found))
     };
     for operations in [
         [write(None), write(Some("k"))],
@@ -275,7 +275,7 @@ fn an_operation_on_all_keys_is_judged_as_such() {
             let events = operations
                 .iter()
                 .chain([&read])
-                .flat_map(|asked| together(std::slice::from_ref(asked)));
+                .flat_map(|request| concurrent(std::slice::from_ref(request)));
             for (index, mut event) in (0..).zip(events) {
                 (event.index, event.time_ns) = (index, index);
                 online.push(&event).unwrap();
@@ -294,22 +294,22 @@ fn an_operation_on_all_keys_is_judged_as_such() {
 /// Goal: idle parts are evicted and never mistaken for new ones. Method: write more keys than are
 /// retained, then read an early key or a late one.
 #[test]
-fn parts_that_rested_too_long_are_forgotten_and_said_to_be() {
+fn idle_parts_are_evicted_and_reported_on_reuse() {
     let limits = OnlineLimits {
         resting_parts_max: 100,
         ..OnlineLimits::default()
     };
-    let on_key = |key: i64, f, input: Value, output| Asked {
+    let on_key = |key: i64, f, input: Value, output| Request {
         key: Some(key.into()),
-        ..asked(f, input, output)
+        ..request(f, input, output)
     };
     for (key, undecided) in [(3, 1), (4_999, 0)] {
         let mut online = Online::of(register(), limits);
         let mut most = 0;
         let writes = (0..5_000).map(|key| on_key(key, "write", Value::Int(1), Value::Nil));
         let read = on_key(key, "read", Value::Nil, Value::Int(1));
-        for (number, asked) in (0..).zip(writes.chain([read])) {
-            for (index, mut event) in (2 * number..).zip(together(&[asked])) {
+        for (number, request) in (0..).zip(writes.chain([read])) {
+            for (index, mut event) in (2 * number..).zip(concurrent(&[request])) {
                 (event.index, event.time_ns) = (index, index);
                 online.push(&event).unwrap();
             }

@@ -42,7 +42,7 @@ fn the_cluster_must_serve_again_within_the_limit() {
 }
 
 #[test]
-fn of_several_the_worst_counts() {
+fn the_worst_recovery_wins() {
     let events = [recovered(Value::Nil), recovered(Value::Int(3))];
     assert_eq!(
         recovery(&events).map(|check| check.verdict),

@@ -10,7 +10,7 @@ use super::{Access, Excerpt, OPEN, RegisterCall, RegisterHistory};
 use crate::limits::{Budget, Exhausted};
 use crate::search::Decision;
 
-/// Histories of more calls are worth a second thread.
+/// Above this many calls, the engines may run on two threads.
 const CALLS_ALONE_MAX: usize = 20_000;
 /// The initial budget of the configuration set engine. It suffices for all but hard histories.
 const SET_NODES_PER_MOMENT: u64 = 64;

@@ -36,7 +36,7 @@ mod unobserved;
 mod window;
 
 use run::Run;
-use trail::{Told, Untold};
+use trail::{NullTrail, RecordingTrail};
 
 use super::RegisterHistory;
 use crate::limits::Budget;
@@ -79,9 +79,9 @@ pub(crate) struct Outcome {
 pub(crate) fn decide(history: &RegisterHistory, options: &Options, budget: &Budget) -> Outcome {
     let width = run::width(history);
     match width {
-        0..=64 => Run::<Fixed<1>, Untold>::new(history, width, options, budget).finish(budget),
-        65..=256 => Run::<Fixed<4>, Untold>::new(history, width, options, budget).finish(budget),
-        _ => Run::<Spilled, Untold>::new(history, width, options, budget).finish(budget),
+        0..=64 => Run::<Fixed<1>, NullTrail>::new(history, width, options, budget).finish(budget),
+        65..=256 => Run::<Fixed<4>, NullTrail>::new(history, width, options, budget).finish(budget),
+        _ => Run::<Spilled, NullTrail>::new(history, width, options, budget).finish(budget),
     }
 }
 
@@ -93,12 +93,12 @@ pub(crate) fn widening<'h>(history: &'h RegisterHistory, budget: &Budget) -> Box
     let width = run::width(history);
     match width {
         0..=64 => {
-            Box::new(Run::<Fixed<1>, Untold>::new(history, width, &options, budget).widening())
+            Box::new(Run::<Fixed<1>, NullTrail>::new(history, width, &options, budget).widening())
         }
         65..=256 => {
-            Box::new(Run::<Fixed<4>, Untold>::new(history, width, &options, budget).widening())
+            Box::new(Run::<Fixed<4>, NullTrail>::new(history, width, &options, budget).widening())
         }
-        _ => Box::new(Run::<Spilled, Untold>::new(history, width, &options, budget).widening()),
+        _ => Box::new(Run::<Spilled, NullTrail>::new(history, width, &options, budget).widening()),
     }
 }
 
@@ -124,7 +124,7 @@ fn order_with<M: Mask>(
     budget: &Budget,
 ) -> Option<Vec<u32>> {
     let options = Options::exact(true);
-    let mut run = Run::<M, Told>::new(history, width, &options, budget).widening();
+    let mut run = Run::<M, RecordingTrail>::new(history, width, &options, budget).widening();
     match run.advance(budget.nodes) {
         Progress::Done(Decision::Linearizable) => {}
         _ => return None,

@@ -104,18 +104,18 @@ fn view_without<'a, T: Symbol>(
 ) -> Option<RegisterView> {
     let mut sources = Sources::of(start, steps.clone())?;
     sources.require_all(steps.clone(), without)?;
-    let mut vague = FxHashSet::default();
+    let mut relaxed = FxHashSet::default();
     for (place, (step, is_open)) in (0_u32..).zip(steps.clone()) {
         let named = match step {
             Step::Miss(state) if !is_open => state,
             Step::Swap(state, _) if is_open => state,
             _ => continue,
         };
-        if !sources.is_clear(named)? && without != Some(Condition::NamedIsClear) {
-            vague.insert(place);
+        if !sources.is_unambiguous(named)? && without != Some(Condition::NamedIsClear) {
+            relaxed.insert(place);
         }
     }
-    Some(sources.accesses(steps, &vague))
+    Some(sources.accesses(steps, &relaxed))
 }
 
 /// A sequence with its rolling hash, a polynomial in [`BASE`]. Removing a suffix updates the hash
@@ -124,14 +124,14 @@ fn view_without<'a, T: Symbol>(
 struct Name<'a, T> {
     hash: u64,
     /// Whether the value is absent.
-    is_nothing: bool,
+    is_absent: bool,
     symbols: &'a [T],
 }
 
 impl<T: Symbol> PartialEq for Name<'_, T> {
     fn eq(&self, other: &Self) -> bool {
         self.hash == other.hash
-            && self.is_nothing == other.is_nothing
+            && self.is_absent == other.is_absent
             && self.symbols == other.symbols
     }
 }
@@ -140,7 +140,7 @@ impl<T: Symbol> Eq for Name<'_, T> {}
 
 impl<T: Symbol> Hash for Name<'_, T> {
     fn hash<H: Hasher>(&self, state: &mut H) {
-        state.write_u64(self.hash ^ u64::from(self.is_nothing));
+        state.write_u64(self.hash ^ u64::from(self.is_absent));
     }
 }
 
@@ -149,7 +149,7 @@ impl<'a, T: Symbol> Name<'a, T> {
         let symbols = state.unwrap_or_default();
         Name {
             hash: hash(symbols),
-            is_nothing: state.is_none(),
+            is_absent: state.is_none(),
             symbols,
         }
     }
@@ -162,7 +162,7 @@ impl<'a, T: Symbol> Name<'a, T> {
         });
         Name {
             hash,
-            is_nothing: false,
+            is_absent: false,
             symbols: rest,
         }
     }
@@ -235,9 +235,9 @@ struct Sources<'a, T> {
     lengths: Vec<usize>,
     /// The states before and after each needed append, by step index.
     needed: FxHashMap<u32, (u32, u32)>,
-    /// Whether the value can be absent. `empty` says whether it can be the empty sequence.
-    nothing: bool,
-    empty: bool,
+    /// Whether the value can be absent. `can_be_empty` says whether it can be the empty sequence.
+    can_be_absent: bool,
+    can_be_empty: bool,
     symbols_left: u64,
     /// Cached results of `is_possible`.
     possible: FxHashMap<Name<'a, T>, bool>,
@@ -253,8 +253,8 @@ impl<'a, T: Symbol> Sources<'a, T> {
             tokens: FxHashMap::default(),
             lengths: Vec::new(),
             needed: FxHashMap::default(),
-            nothing: false,
-            empty: false,
+            can_be_absent: false,
+            can_be_empty: false,
             symbols_left: SYMBOLS_MAX,
             possible: FxHashMap::default(),
         };
@@ -287,8 +287,8 @@ impl<'a, T: Symbol> Sources<'a, T> {
 
     fn left(&mut self, state: State<'a, T>, open_swap: Option<u32>) -> Option<u32> {
         match state {
-            None => self.nothing = true,
-            Some([]) => self.empty = true,
+            None => self.can_be_absent = true,
+            Some([]) => self.can_be_empty = true,
             Some(_) => {}
         }
         let number = self.number_of(state)?;
@@ -299,7 +299,7 @@ impl<'a, T: Symbol> Sources<'a, T> {
     }
 
     fn appended(&mut self, token: &'a [T], place: u32) -> Option<u32> {
-        self.look_at(token.len())?;
+        self.charge(token.len())?;
         let known = self.tokens.entry(token).or_insert(Token {
             step: place,
             count: 0,
@@ -312,19 +312,19 @@ impl<'a, T: Symbol> Sources<'a, T> {
     }
 
     /// Charges `symbols` to the work limit. Returns `None` if the limit is exceeded.
-    fn look_at(&mut self, symbols: usize) -> Option<()> {
+    fn charge(&mut self, symbols: usize) -> Option<()> {
         self.symbols_left = self.symbols_left.checked_sub(symbols as u64 + 1)?;
         Some(())
     }
 
     fn number_of(&mut self, state: State<'a, T>) -> Option<u32> {
-        self.look_at(state.map_or(0, <[T]>::len))?;
+        self.charge(state.map_or(0, <[T]>::len))?;
         self.number(Name::of(state))
     }
 
     fn number(&mut self, name: Name<'a, T>) -> Option<u32> {
         // The lookup compares the whole sequence.
-        self.look_at(name.symbols.len())?;
+        self.charge(name.symbols.len())?;
         let next = self.names.len() as u32;
         let number = *self.numbers.entry(name).or_insert(next);
         if number == next {
@@ -383,7 +383,11 @@ impl<'a, T: Symbol> Sources<'a, T> {
             (1, []) => Some(swap.map(|swap| self.first[swap as usize])),
             (_, []) => Some(None),
             (0, [(rest, token)]) if token.count == 1 || without == Some(Condition::OneSource) => {
-                let rest = match (rest.symbols.is_empty(), self.nothing, self.empty) {
+                let rest = match (
+                    rest.symbols.is_empty(),
+                    self.can_be_absent,
+                    self.can_be_empty,
+                ) {
                     (true, true, true) if without != Some(Condition::NothingOrEmpty) => {
                         return None;
                     }
@@ -404,10 +408,10 @@ impl<'a, T: Symbol> Sources<'a, T> {
         let length = name.symbols.len();
         for index in 0..self.lengths.len() {
             let count = self.lengths[index];
-            if name.is_nothing || count > length {
+            if name.is_absent || count > length {
                 continue;
             }
-            self.look_at(count)?;
+            self.charge(count)?;
             if let Some(token) = self.tokens.get(&name.symbols[length - count..]) {
                 found.push((name.without_last(count), *token));
             }
@@ -423,8 +427,8 @@ impl<'a, T: Symbol> Sources<'a, T> {
     ) -> Option<Vec<(Name<'a, T>, Token)>> {
         let mut likely = Vec::new();
         for (rest, token) in appends {
-            let is_left = rest.symbols.is_empty() || self.is_left(&rest);
-            if is_left || !self.appends_to(&rest)?.is_empty() {
+            let is_written = rest.symbols.is_empty() || self.is_written(&rest);
+            if is_written || !self.appends_to(&rest)?.is_empty() {
                 likely.push((rest, token));
             }
         }
@@ -446,7 +450,7 @@ impl<'a, T: Symbol> Sources<'a, T> {
     }
 
     /// Returns whether the sequence has a source other than an append.
-    fn is_left(&self, name: &Name<'a, T>) -> bool {
+    fn is_written(&self, name: &Name<'a, T>) -> bool {
         let number = self.numbers.get(name);
         number.is_some_and(|number| self.named[*number as usize].plain > 0)
     }
@@ -454,42 +458,42 @@ impl<'a, T: Symbol> Sources<'a, T> {
     /// Returns whether the sequence is reachable if each append may be applied any number of times.
     fn is_possible(&mut self, name: Name<'a, T>) -> Option<bool> {
         // The visited prefixes, each with the index of the sequence that it was cut from.
-        let mut met: Vec<(Name<'a, T>, usize)> = vec![(name, 0)];
+        let mut visited: Vec<(Name<'a, T>, usize)> = vec![(name, 0)];
         let mut lengths: FxHashSet<usize> = FxHashSet::default();
         let mut open: Vec<usize> = vec![0];
         while let Some(place) = open.pop() {
-            let (name, _) = met[place];
-            self.look_at(name.symbols.len())?;
+            let (name, _) = visited[place];
+            self.charge(name.symbols.len())?;
             let known = match name.symbols {
-                [] => Some(self.nothing || self.empty),
-                _ if self.is_left(&name) => Some(true),
+                [] => Some(self.can_be_absent || self.can_be_empty),
+                _ if self.is_written(&name) => Some(true),
                 _ => self.possible.get(&name).copied(),
             };
             match known {
                 Some(true) => {
-                    self.are_possible(&met, place);
+                    self.mark_possible(&visited, place);
                     return Some(true);
                 }
                 Some(false) => {}
                 None => {
                     for (rest, _) in self.appends_to(&name)? {
                         if lengths.insert(rest.symbols.len()) {
-                            open.push(met.len());
-                            met.push((rest, place));
+                            open.push(visited.len());
+                            visited.push((rest, place));
                         }
                     }
                 }
             }
         }
-        let impossible = met.into_iter().map(|(name, _)| (name, false));
+        let impossible = visited.into_iter().map(|(name, _)| (name, false));
         self.possible.extend(impossible);
         Some(false)
     }
 
     /// Marks the prefix at `place` as possible, along with the sequences that it was cut from.
-    fn are_possible(&mut self, met: &[(Name<'a, T>, usize)], mut place: usize) {
+    fn mark_possible(&mut self, visited: &[(Name<'a, T>, usize)], mut place: usize) {
         loop {
-            let (name, whole) = met[place];
+            let (name, whole) = visited[place];
             self.possible.insert(name, true);
             if place == 0 {
                 return;
@@ -499,7 +503,7 @@ impl<'a, T: Symbol> Sources<'a, T> {
     }
 
     /// Returns whether the state is required or cannot have been produced by an append.
-    fn is_clear(&mut self, state: State<'a, T>) -> Option<bool> {
+    fn is_unambiguous(&mut self, state: State<'a, T>) -> Option<bool> {
         let number = self.number_of(state)?;
         if self.named[number as usize].required {
             return Some(true);
@@ -512,7 +516,7 @@ impl<'a, T: Symbol> Sources<'a, T> {
     fn accesses(
         &self,
         steps: impl Iterator<Item = (Step<'a, T>, bool)>,
-        vague: &FxHashSet<u32>,
+        relaxed: &FxHashSet<u32>,
     ) -> RegisterView {
         // The start is value 0, and every state keeps its number: the start was numbered first.
         let mut values = self.names.len() as u32;
@@ -534,12 +538,12 @@ impl<'a, T: Symbol> Sources<'a, T> {
                 Step::Swap(_, new) => {
                     let new = self.numbers.get(&Name::of(new));
                     let new = left(new.copied().unwrap_or(first));
-                    match vague.contains(&place) {
+                    match relaxed.contains(&place) {
                         true => Access::Write(new),
                         false => Access::Cas(first, new),
                     }
                 }
-                Step::Miss(_) if vague.contains(&place) => Access::Not(own()),
+                Step::Miss(_) if relaxed.contains(&place) => Access::Not(own()),
                 Step::Miss(_) => Access::Not(first),
                 Step::Append(_) => match self.needed.get(&place) {
                     Some(&(old, new)) => Access::Cas(old, new),
@@ -551,7 +555,7 @@ impl<'a, T: Symbol> Sources<'a, T> {
             accesses,
             values,
             looks_ahead: true,
-            allows_more: !vague.is_empty(),
+            allows_more: !relaxed.is_empty(),
         }
     }
 }

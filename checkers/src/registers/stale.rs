@@ -14,7 +14,7 @@ pub(crate) struct Stale {
 
 /// A completed call and the register's value after it.
 #[derive(Debug, Clone, Copy)]
-struct Over {
+struct Completed {
     call: u32,
     begins: u32,
     value: u32,
@@ -22,25 +22,26 @@ struct Over {
 
 /// The most recently invoked completed call, and the most recent one with a different value.
 #[derive(Debug, Clone, Copy, Default)]
-struct Latest([Option<Over>; 2]);
+struct Latest([Option<Completed>; 2]);
 
 impl Latest {
-    fn add(&mut self, over: Over) {
+    fn add(&mut self, completed: Completed) {
         let Latest([first, second]) = self;
-        let is_later = |than: &Option<Over>| than.is_none_or(|than| over.begins > than.begins);
+        let is_later =
+            |than: &Option<Completed>| than.is_none_or(|than| completed.begins > than.begins);
         if is_later(first) {
-            if first.is_some_and(|first| first.value != over.value) {
+            if first.is_some_and(|first| first.value != completed.value) {
                 *second = *first;
             }
-            *first = Some(over);
-        } else if first.is_some_and(|first| first.value != over.value) && is_later(second) {
-            *second = Some(over);
+            *first = Some(completed);
+        } else if first.is_some_and(|first| first.value != completed.value) && is_later(second) {
+            *second = Some(completed);
         }
     }
 
-    fn other_than(&self, value: u32) -> Option<Over> {
+    fn other_than(&self, value: u32) -> Option<Completed> {
         let mut all = self.0.into_iter().flatten();
-        all.find(|over| over.value != value)
+        all.find(|completed| completed.value != value)
     }
 }
 
@@ -102,9 +103,9 @@ fn stale_without(
             continue;
         }
         let place = before.iter().position(|(other, _)| *other == number)?;
-        let (_, mut over) = before.swap_remove(place);
+        let (_, mut completed) = before.swap_remove(place);
         if !needs(Condition::Before) {
-            over = latest;
+            completed = latest;
         }
         if let Some(value) = found {
             let Sources {
@@ -112,8 +113,8 @@ fn stale_without(
                 last_end,
             } = sources[value as usize];
             let other = match needs(Condition::Other) {
-                true => over.other_than(value),
-                false => over.0[0],
+                true => completed.other_than(value),
+                false => completed.0[0],
             };
             let overwriter = other
                 .filter(|_| under_way == 0 || !needs(Condition::NothingUnderWay))
@@ -131,7 +132,7 @@ fn stale_without(
             of.last_end = position;
         }
         if let Some(value) = left.filter(|_| may_overwrite(call.access)) {
-            latest.add(Over {
+            latest.add(Completed {
                 call: number,
                 begins: call.begins,
                 value,
@@ -185,7 +186,7 @@ mod tests {
     /// compare with the engine on random histories, then disable each condition in turn.
     #[test]
     #[ignore = "slow"]
-    fn what_is_stale_has_no_order() {
+    fn a_stale_read_is_a_violation() {
         let (stale, wrong) = found(None);
         assert!(stale > 1_000 && wrong == 0, "{stale} {wrong}");
         let conditions = [

@@ -53,7 +53,7 @@ impl Excerpt {
             .map(|&call| (history.calls[call as usize].access, returns(call)));
         let alive = alive(accesses, history.values);
         let mut number = vec![u32::MAX; history.calls.len()];
-        let mut excerpt = self.nothing_of();
+        let mut excerpt = self.empty_copy();
         for (&call, _) in begun.iter().zip(&alive).filter(|(_, alive)| **alive) {
             number[call as usize] = excerpt.add(self, call);
         }
@@ -74,16 +74,16 @@ impl Excerpt {
     /// Updates pending at the cut may already have taken effect, so they become open. Pending
     /// observers are dropped. Start values that no later call can distinguish are merged.
     pub(crate) fn without_before(&self, cut: usize) -> Self {
-        let mut past = Past::new(self);
-        past.advance(cut);
-        past.rest(self.history.moments.len())
+        let mut prefix = Prefix::new(self);
+        prefix.advance(cut);
+        prefix.rest(self.history.moments.len())
     }
 
     /// Returns self-contained windows of length `moments`, in time order, overlapping by half.
     pub(crate) fn windows(&self, moments: usize) -> impl Iterator<Item = Excerpt> {
         let all = &self.history.moments;
         let step = (moments / 2).max(1);
-        let mut past = Past::new(self);
+        let mut prefix = Prefix::new(self);
         (0..all.len()).step_by(step).map(move |from| {
             // Cut right after a return, where the fewest calls are pending.
             let returns = |moment: &u32| moment & 1 == 1;
@@ -93,12 +93,12 @@ impl Excerpt {
             } else {
                 from + later.map_or(0, |later| later + 1)
             };
-            past.advance(from);
-            past.rest(from + moments)
+            prefix.advance(from);
+            prefix.rest(from + moments)
         })
     }
 
-    fn nothing_of(&self) -> Self {
+    fn empty_copy(&self) -> Self {
         Excerpt {
             history: RegisterHistory {
                 calls: Vec::new(),
@@ -156,7 +156,7 @@ impl Excerpt {
 }
 
 /// A summary of a prefix, with everything needed to check the moments after it.
-struct Past<'a> {
+struct Prefix<'a> {
     whole: &'a Excerpt,
     /// The length of the prefix, in moments.
     at: usize,
@@ -170,9 +170,9 @@ struct Past<'a> {
     values: Vec<u32>,
 }
 
-impl<'a> Past<'a> {
+impl<'a> Prefix<'a> {
     fn new(whole: &'a Excerpt) -> Self {
-        let mut past = Past {
+        let mut prefix = Prefix {
             whole,
             at: 0,
             open: Vec::new(),
@@ -181,9 +181,9 @@ impl<'a> Past<'a> {
             values: Vec::new(),
         };
         for (&start, &source) in whole.history.starts.iter().zip(&whole.start_sources) {
-            past.leave(start, source);
+            prefix.leave(start, source);
         }
-        past
+        prefix
     }
 
     fn leave(&mut self, value: u32, source: Option<u32>) {
@@ -221,7 +221,7 @@ impl<'a> Past<'a> {
     fn rest(&self, end: usize) -> Excerpt {
         let whole = self.whole;
         let end = end.min(whole.history.moments.len());
-        let mut excerpt = whole.nothing_of();
+        let mut excerpt = whole.empty_copy();
         let mut under_way = [self.open.as_slice(), self.under_way.as_slice()].concat();
         under_way.sort_unstable();
         for call in under_way {
@@ -305,8 +305,8 @@ fn alive(accesses: impl Iterator<Item = (Access<u32>, bool)> + Clone, values: u3
     }
     accesses
         .map(|(access, returns)| {
-            let told = |value| anything || observed[value as usize];
-            returns || written(access).is_some_and(told)
+            let is_observed = |value| anything || observed[value as usize];
+            returns || written(access).is_some_and(is_observed)
         })
         .collect()
 }

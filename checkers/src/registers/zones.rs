@@ -117,7 +117,7 @@ enum Rule {
     /// A read does not return before its write, or an operation on an earlier value, begins.
     ReadAfterEarlier,
     /// Forward zones do not overlap.
-    ForwardApart,
+    ForwardDisjoint,
     /// No backward zone lies within a forward zone.
     BackwardOutside,
     /// The initial value precedes all operations.
@@ -146,7 +146,7 @@ struct Blocks {
     clusters: Vec<Cluster>,
     chains: Chains,
     /// A conflict within a block.
-    contradicts_itself: Option<Conflict>,
+    inner_conflict: Option<Conflict>,
     /// The zone that starts at each place: [`NONE`], the end of a forward zone, or [`BACKWARD`]
     /// plus the end of a backward zone. A place is a moment index plus one, and 0 precedes all.
     marks: Vec<u32>,
@@ -166,19 +166,19 @@ impl Blocks {
         let chains = Chains::of(history, &clusters, &cas, without);
         let mut blocks = Blocks {
             clusters,
-            contradicts_itself: chains.as_ref().err().copied(),
+            inner_conflict: chains.as_ref().err().copied(),
             chains: chains.unwrap_or_default(),
             marks: vec![NONE; history.moments.len() + 1],
         };
-        if blocks.contradicts_itself.is_none() {
-            blocks.contradicts_itself = blocks.mark_zones(without).err();
+        if blocks.inner_conflict.is_none() {
+            blocks.inner_conflict = blocks.mark_zones(without).err();
         }
         Some(blocks)
     }
 
     /// Returns a conflict if the history is not linearizable.
     fn conflict(&self, without: Option<Rule>) -> Option<Conflict> {
-        self.contradicts_itself.or_else(|| self.clash(without))
+        self.inner_conflict.or_else(|| self.zone_conflict(without))
     }
 
     fn mark_zones(&mut self, without: Option<Rule>) -> Result<(), Conflict> {
@@ -189,7 +189,7 @@ impl Blocks {
                 if cluster.is_read() && without != Some(Rule::ReadIsWritten) {
                     return Err(Conflict::Unwritten { value });
                 }
-            } else if !self.chains.is_left_by_cas(value) {
+            } else if !self.chains.is_written_by_cas(value) {
                 let zone = self.zone(value, &mut links, without)?;
                 self.mark(zone);
             }
@@ -246,7 +246,7 @@ impl Blocks {
     }
 
     /// Returns the first conflict between two zones.
-    fn clash(&self, without: Option<Rule>) -> Option<Conflict> {
+    fn zone_conflict(&self, without: Option<Rule>) -> Option<Conflict> {
         let (mut begun, mut ends) = (0, 0);
         for (place, &mark) in (0_u32..).zip(&self.marks) {
             if mark == NONE {
@@ -256,7 +256,7 @@ impl Blocks {
             let (last, rule) = if is_backward {
                 (mark & !BACKWARD, Rule::BackwardOutside)
             } else {
-                (place, Rule::ForwardApart)
+                (place, Rule::ForwardDisjoint)
             };
             if last < ends && without != Some(rule) {
                 return Some(Conflict::Zones {

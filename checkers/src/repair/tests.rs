@@ -13,26 +13,26 @@ const NODES_MAX: u64 = 10_000_000;
 fn history(seed: u64) -> Vec<Interval<KvOp>> {
     let mut chance = chance(seed);
     let (count, width) = (4 + chance.below(6) as usize, 2 + chance.below(3) as usize);
-    let (mut there, mut next): (Option<Arc<str>>, _) = (None, 0_u8);
+    let (mut current, mut next): (Option<Arc<str>>, _) = (None, 0_u8);
     random_intervals(&mut chance, count, width, |chance| {
         let mut new = || {
             next += 1;
             char::from(b'a' + next).to_string()
         };
-        let lately = there.clone();
+        let recent = current.clone();
         let op = match chance.below(10) {
             0..=1 => KvOp::Put(new().into()),
             2..=3 => KvOp::Append(new().into()),
             4..=6 => KvOp::DeleteFound,
-            7 => KvOp::Mismatch(lately),
+            7 => KvOp::Mismatch(recent),
             8 => KvOp::Get(None),
-            _ => KvOp::Get(lately),
+            _ => KvOp::Get(recent),
         };
-        there = match &op {
+        current = match &op {
             KvOp::Put(text) => Some(Arc::clone(text)),
-            KvOp::Append(text) => Some([there.as_deref().unwrap_or(""), text].concat().into()),
+            KvOp::Append(text) => Some([current.as_deref().unwrap_or(""), text].concat().into()),
             KvOp::DeleteFound => None,
-            _ => there.clone(),
+            _ => current.clone(),
         };
         op
     })
@@ -42,7 +42,7 @@ fn history(seed: u64) -> Vec<Interval<KvOp>> {
 /// Method: compare with the oracle on random histories that have inexact views.
 #[test]
 #[ignore = "slow"]
-fn what_is_mended_is_an_order() {
+fn a_repaired_order_is_a_linearization() {
     let model = Kv::new(None, NilReads::default()).unwrap();
     let budget = Budget::new(&Limits::default(), &Cancel::new());
     let (mut right, mut changed, mut missed, mut none) = (0, 0, 0, 0);

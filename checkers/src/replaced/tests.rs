@@ -52,7 +52,7 @@ fn judge(model: &MultiRegister, history: &[Interval<Op>]) -> Comparison {
 /// histories and longer random ones, from two initial states.
 #[test]
 #[ignore = "slow"]
-fn what_was_replaced_too_often_has_no_order() {
+fn replacing_a_value_too_often_is_a_violation() {
     for initial in ["{x 0, y 0}", "{x 1}"] {
         let initial = histories::edn::parse_value(initial).expect("a map");
         let model =

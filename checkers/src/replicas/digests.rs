@@ -9,7 +9,7 @@ use crate::words::listed;
 
 /// The digests that nodes reported, and the nodes that reported none.
 pub(super) struct Digests<'a> {
-    told: Vec<(&'a str, &'a str)>,
+    reported: Vec<(&'a str, &'a str)>,
     unasked: Vec<(&'a str, &'a str)>,
     /// The time between the last change and the digests.
     quiet_ms: u64,
@@ -19,7 +19,7 @@ impl<'a> Digests<'a> {
     /// Parses the value of a `replicas` event. Returns `None` if no digests were requested.
     pub fn of(value: &'a Value) -> Option<Self> {
         Some(Digests {
-            told: texts(value.get("digests")?),
+            reported: texts(value.get("digests")?),
             unasked: value.get("unasked").map(texts).unwrap_or_default(),
             quiet_ms: value.get("quiet_ms").and_then(Value::as_u64).unwrap_or(0),
         })
@@ -27,12 +27,12 @@ impl<'a> Digests<'a> {
 
     /// Returns the number of nodes that reported a digest.
     pub fn count(&self) -> usize {
-        self.told.len()
+        self.reported.len()
     }
 
     /// Returns whether there are too few nodes for a comparison.
-    pub fn is_of_one_node(&self) -> bool {
-        self.told.len() + self.unasked.len() < 2
+    pub fn has_too_few_nodes(&self) -> bool {
+        self.reported.len() + self.unasked.len() < 2
     }
 
     /// Returns whether any two digests differ.
@@ -62,7 +62,7 @@ impl<'a> Digests<'a> {
                 lines.push(format!("the digests of {} are equal", listed(nodes)));
             }
             _ => lines.extend(
-                self.told
+                self.reported
                     .iter()
                     .map(|(node, digest)| format!("digest of {node}: {digest}")),
             ),
@@ -75,7 +75,7 @@ impl<'a> Digests<'a> {
     /// Groups the nodes by digest, largest group first.
     fn groups(&self) -> Vec<Vec<&'a str>> {
         let mut groups: BTreeMap<&str, Vec<&str>> = BTreeMap::new();
-        for (node, digest) in &self.told {
+        for (node, digest) in &self.reported {
             groups.entry(digest).or_default().push(node);
         }
         let mut groups: Vec<Vec<&str>> = groups.into_values().collect();

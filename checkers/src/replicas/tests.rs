@@ -75,9 +75,10 @@ fn fault(node: &str, phase: &str) -> Value {
 fn rest(digests: &str) -> Value {
     let mut fields = vec![("keys".into(), 1.into())];
     let map = |sign: char| {
-        let told = digests.split(',').filter_map(|one| one.split_once(sign));
+        let reported = digests.split(',').filter_map(|one| one.split_once(sign));
         Value::Map(
-            told.map(|(node, text)| (node.into(), text.into()))
+            reported
+                .map(|(node, text)| (node.into(), text.into()))
                 .collect(),
         )
     };
@@ -90,7 +91,7 @@ fn rest(digests: &str) -> Value {
 }
 
 #[track_caller]
-fn check(rows: &str, verdict: Option<Verdict>, said: &str) {
+fn check(rows: &str, verdict: Option<Verdict>, expected: &str) {
     let history = history(rows);
     let nemesis: Vec<Event> = history.events.nemesis().collect();
     let found = replicas(&history.operations(), &nemesis, &history.faults());
@@ -103,8 +104,8 @@ fn check(rows: &str, verdict: Option<Verdict>, said: &str) {
         )
     });
     assert!(
-        text.contains(said),
-        "{rows}\nexpected {said}\nfound    {text}"
+        text.contains(expected),
+        "{rows}\nexpected {expected}\nfound    {text}"
     );
 }
 
@@ -128,7 +129,7 @@ fn nodes_that_answer_alike_are_valid() {
 }
 
 #[test]
-fn where_nothing_was_compared_nothing_is_said() {
+fn a_single_answer_is_not_compared() {
     check("write 5 nil n1; read nil 5 n1", None, "");
     check("write 5 nil n1; rest -; read nil 5 n1", None, "");
     check("write 5 nil n1; rest n1=a; read nil 5 n1", None, "");
@@ -140,15 +141,15 @@ fn where_nothing_was_compared_nothing_is_said() {
 }
 
 #[test]
-fn a_key_that_differs_is_told_with_the_change_and_the_fault() {
+fn a_differing_key_is_reported_with_its_update_and_fault() {
     let rows = "kill n2 inject; add 5 nil n1; kill n2 heal; add 6 nil n1; rest -; read nil [5,6] n1; \
                 read nil [6] n2; read nil [5,6] n3";
-    let said = "key \"k\" lacks 5 on n2, not on n1 and n3, since the add of 5 at 0.01 s, during the kill of n2";
-    check(rows, INVALID, said);
+    let expected = "key \"k\" lacks 5 on n2, not on n1 and n3, since the add of 5 at 0.01 s, during the kill of n2";
+    check(rows, INVALID, expected);
     let rows =
         "kill n2 inject; kill n2 heal; write 7 nil n1; rest -; read nil 7 n1; read nil nil n2";
-    let said = "key \"k\" is nil on n2, but 7 on n1, since the write of 7 at 0.02 s, 0.01 s after the kill of n2 had ended";
-    check(rows, INVALID, said);
+    let expected = "key \"k\" is nil on n2, but 7 on n1, since the write of 7 at 0.02 s, 0.01 s after the kill of n2 had ended";
+    check(rows, INVALID, expected);
     let rows = "append 5 nil n1; append 6 nil n1; rest -; read nil [5,6] n1; read nil [6,5] n2";
     check(
         rows,
@@ -160,8 +161,8 @@ fn a_key_that_differs_is_told_with_the_change_and_the_fault() {
 #[test]
 fn digests_that_differ_are_invalid_with_or_without_a_key() {
     let rows = "write 5 nil n1; rest n1=a,n2=b,n3=a; read nil 5 n1; read nil 5 n2";
-    let said = "the state of n2 differs from that of n1 and n3, 5.0 s after the last change|";
-    check(rows, INVALID, said);
+    let expected = "the state of n2 differs from that of n1 and n3, 5.0 s after the last change|";
+    check(rows, INVALID, expected);
     let rows = "write 5 nil n1; rest n1=a,n2=b,n3=a; read nil 5 n1; read nil 4 n2";
     check(
         rows,
@@ -172,7 +173,7 @@ fn digests_that_differ_are_invalid_with_or_without_a_key() {
 
 /// A change with an unknown outcome may take effect between the reads of two nodes.
 #[test]
-fn a_change_that_may_still_come_is_no_difference() {
+fn an_open_update_excuses_differing_reads() {
     let rows = "write 5 ? n1; rest -; read nil nil n1; read nil 5 n2";
     check(rows, VALID, "");
     let rows = "write 5 ? n1; rest n1=a,n2=a; read nil nil n1; read nil 5 n2";
@@ -185,7 +186,7 @@ fn a_change_that_may_still_come_is_no_difference() {
 }
 
 #[test]
-fn transactions_are_of_many_keys_and_not_compared() {
+fn transaction_results_are_not_compared() {
     let row = |f: &str| {
         format!("rest n1=a,n2=a; {f} nil [[\"r\",\"a\",1]] n1; {f} nil [[\"r\",\"b\",2]] n2")
     };

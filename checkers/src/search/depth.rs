@@ -17,27 +17,27 @@ use crate::Model;
 use crate::limits::{Account, Budget, Exhausted};
 
 /// The number of nodes between budget checks.
-const NODES_PER_LOOK: u64 = 256;
+const NODES_PER_CHECK: u64 = 256;
 /// Trying this many classes of open calls costs as much as one node.
 const OPEN_PER_NODE: u64 = 16;
 /// No call.
-const NOTHING: u32 = u32::MAX;
+const NO_CALL: u32 = u32::MAX;
 
 /// Decides whether the problem is linearizable. Also returns the nodes spent.
 pub(crate) fn decide<M: Model>(problem: &Problem<'_, M>, budget: &Budget) -> (Decision, u64) {
-    finish(search(problem, Ahead::Looks, budget), budget)
+    finish(search(problem, LookAhead::On, budget), budget)
 }
 
 /// Decides without look-ahead (R6). This is slower, but a violation's event ends the shortest
 /// non-linearizable prefix.
 pub(crate) fn decide_in_order<M: Model>(problem: &Problem<'_, M>, budget: &Budget) -> Decision {
-    finish(search(problem, Ahead::DoesNot, budget), budget).0
+    finish(search(problem, LookAhead::Off, budget), budget).0
 }
 
 /// Returns a resumable search that can take turns with others.
 pub(crate) fn search<'s, M: Model>(
     problem: &'s Problem<'_, M>,
-    ahead: Ahead,
+    ahead: LookAhead,
     budget: &Budget,
 ) -> Box<dyn Search + 's> {
     match problem.width {
@@ -72,17 +72,17 @@ pub(crate) fn order<M: Model>(
     budget: &Budget,
 ) -> Result<Option<Vec<u32>>, Exhausted> {
     match problem.width {
-        0..=64 => DepthSearch::<Fixed<1>>::new(problem, Ahead::Looks, budget).order(),
-        65..=256 => DepthSearch::<Fixed<4>>::new(problem, Ahead::Looks, budget).order(),
-        _ => DepthSearch::<Spilled>::new(problem, Ahead::Looks, budget).order(),
+        0..=64 => DepthSearch::<Fixed<1>>::new(problem, LookAhead::On, budget).order(),
+        65..=256 => DepthSearch::<Fixed<4>>::new(problem, LookAhead::On, budget).order(),
+        _ => DepthSearch::<Spilled>::new(problem, LookAhead::On, budget).order(),
     }
 }
 
 /// Whether a search uses look-ahead (R6).
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Ahead {
-    Looks,
-    DoesNot,
+pub(crate) enum LookAhead {
+    On,
+    Off,
 }
 
 /// The state and the placed calls. Calls that have returned are always placed, so they are omitted.
@@ -110,7 +110,7 @@ struct Step<K> {
     node: Node<K>,
     /// How many calls the order has before this step.
     before: u32,
-    /// The call that this step places, or [`NOTHING`].
+    /// The call that this step places, or [`NO_CALL`].
     places: u32,
 }
 
@@ -143,7 +143,7 @@ impl<K: Mask> Search for DepthSearch<'_, K> {
         let turn = self.nodes.saturating_add(nodes);
         while let Some(step) = self.stack.pop() {
             self.order.truncate(step.before as usize);
-            if step.places != NOTHING {
+            if step.places != NO_CALL {
                 self.order.push(step.places);
             }
             let node = step.node;
@@ -154,7 +154,7 @@ impl<K: Mask> Search for DepthSearch<'_, K> {
             self.visit(node);
             self.nodes += 1;
             self.work += 1 + self.window.under_way.open.len() as u64 / OPEN_PER_NODE;
-            if self.work >= NODES_PER_LOOK {
+            if self.work >= NODES_PER_CHECK {
                 self.work = 0;
                 self.account.set(self.bytes());
                 if let Err(limit) = self.budget.check() {
@@ -185,7 +185,7 @@ impl<K: Mask> Search for DepthSearch<'_, K> {
 impl<'p, K: Mask> DepthSearch<'p, K> {
     pub(crate) fn new<M: Model>(
         problem: &'p Problem<'_, M>,
-        ahead: Ahead,
+        ahead: LookAhead,
         budget: &Budget,
     ) -> Self {
         let (transitions, starts) =
@@ -197,7 +197,7 @@ impl<'p, K: Mask> DepthSearch<'p, K> {
         timeline: &'p Timeline,
         transitions: Transitions<'p>,
         starts: &[StateId],
-        ahead: Ahead,
+        ahead: LookAhead,
         budget: &Budget,
     ) -> Self {
         let next_returns = next_returns(timeline);
@@ -214,7 +214,7 @@ impl<'p, K: Mask> DepthSearch<'p, K> {
                     },
                 },
                 before: 0,
-                places: NOTHING,
+                places: NO_CALL,
             })
             .collect();
         DepthSearch {
@@ -222,8 +222,8 @@ impl<'p, K: Mask> DepthSearch<'p, K> {
             transitions,
             supply: Supply::new(),
             window: match ahead {
-                Ahead::Looks => Window::new(timeline).looking_ahead(),
-                Ahead::DoesNot => Window::new(timeline),
+                LookAhead::On => Window::new(timeline).looking_ahead(),
+                LookAhead::Off => Window::new(timeline),
             },
             next_returns,
             open_calls: open_calls(timeline),
@@ -260,7 +260,7 @@ impl<'p, K: Mask> DepthSearch<'p, K> {
             node.config.updates.remove(slot);
             node.config.observers.remove(slot);
             node.position = self.next_returns[node.position as usize + 1];
-            self.push(node, NOTHING);
+            self.push(node, NO_CALL);
             return;
         }
         let goal = self.transitions.step(node.config.state, class);

@@ -159,7 +159,7 @@ impl Outlook {
             outlook.shift_ahead(class, open, 1);
         }
         for fact in 0..count as Fact {
-            outlook.look_again(fact);
+            outlook.update_scarce(fact);
         }
         outlook
     }
@@ -196,12 +196,12 @@ impl Outlook {
             *found = found.wrapping_add_signed(by);
         }
         for &fact in finds.iter().chain(leaves) {
-            self.look_again(fact);
+            self.update_scarce(fact);
         }
     }
 
     /// Updates the fact's membership in `scarce`.
-    fn look_again(&mut self, fact: Fact) {
+    fn update_scarce(&mut self, fact: Fact) {
         let at = fact as usize;
         let is_scarce = self.sources[at] == 0 && self.finders[at] + self.found_now[at] > 0;
         let scarce = &mut self.scarce[self.facts.places[at] as usize];
@@ -233,13 +233,13 @@ impl Outlook {
                     || both
                         .into_iter()
                         .any(|call| is_left(call.slot) && facts.finds(call.class, fact));
-                let brings = || {
+                let can_restore = || {
                     let mut updates = under_way.updates.iter();
                     let mut open = under_way.open.iter();
                     updates.any(|call| !is_placed(call.slot) && facts.leaves(call.class, fact))
                         || open.any(|open| facts.leaves(open.class, fact) && has_open(open.class))
                 };
-                is_needed && !brings()
+                is_needed && !can_restore()
             })
         })
     }

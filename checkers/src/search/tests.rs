@@ -32,12 +32,12 @@ fn agrees<M: Model>(model: &M, intervals: &[Interval<M::Op>]) {
         let in_order = decide_in_order(&problem, &budget());
         let (ahead, _) = decide(&problem, &budget());
         for decision in [in_order, ahead] {
-            let said = match decision {
+            let verdict = match decision {
                 Decision::Linearizable => true,
                 Decision::NotLinearizable { .. } => false,
                 Decision::Undecided { .. } => panic!("undecided: {intervals:?}"),
             };
-            assert_eq!(said, expected, "{intervals:#?}");
+            assert_eq!(verdict, expected, "{intervals:#?}");
         }
         if let Decision::NotLinearizable { event } = in_order {
             assert_shortest(&problem, event, intervals);
@@ -75,7 +75,7 @@ fn enumerate(count: usize, ops: &[RegisterOp]) -> u64 {
                     chosen.push(ops[rest % ops.len()].clone());
                     rest /= ops.len();
                 }
-                if !is_first_of_its_kind(&chosen) {
+                if !is_canonical(&chosen) {
                     continue;
                 }
                 for shape in &shapes {
@@ -98,7 +98,7 @@ fn enumerate(count: usize, ops: &[RegisterOp]) -> u64 {
 }
 
 /// Returns whether 1 occurs before 2. The other histories are symmetric.
-fn is_first_of_its_kind(ops: &[RegisterOp]) -> bool {
+fn is_canonical(ops: &[RegisterOp]) -> bool {
     let first = ops
         .iter()
         .flat_map(|op| match op {
@@ -240,7 +240,7 @@ fn random_histories_of_deletes() {
 /// reported calls alone with the oracle.
 #[test]
 #[ignore = "slow"]
-fn what_is_stale_by_facts_is_no_order() {
+fn a_stale_fact_is_a_violation() {
     fn seen<M: Model>(model: &M, intervals: &[Interval<M::Op>]) -> u64 {
         let problem = problem(model, intervals, false);
         let Some(calls) = super::stale(&problem) else {
@@ -341,7 +341,7 @@ fn widths_around_and_above_the_size_of_a_word() {
 
 /// Goal: a search that cannot finish is undecided and reports its progress.
 #[test]
-fn too_much_to_search_is_undecided() {
+fn a_search_that_hits_a_limit_is_undecided() {
     let model = register();
     let mut intervals: Vec<_> = (0..40)
         .map(|n| Interval {
@@ -410,7 +410,7 @@ fn too_much_to_search_is_undecided() {
 /// Goal: relaxing a history preserves linearizability. Method: widen an interval, make a call open,
 /// or take a prefix.
 #[test]
-fn what_only_gives_more_freedom_keeps_a_history_linearizable() {
+fn relaxing_a_history_preserves_linearizability() {
     let model = register();
     (0..5_000_u64).into_par_iter().for_each(|seed| {
         let mut chance = chance(seed);

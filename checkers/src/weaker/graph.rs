@@ -73,11 +73,11 @@ fn edges_on_cycles(
     let mut nodes = Nodes::new(some.iter().map(|&number| edges[number]));
     for &number in &some {
         let Edge { from, to } = edges[number];
-        let [from, to] = [from, to].map(|thing| nodes.node(thing, &mut graph));
+        let [from, to] = [from, to].map(|id| nodes.node(id, &mut graph));
         graph.add_edge(from, to, ());
     }
     if let Some(writes) = writes {
-        add_real_time(&mut graph, nodes.things, writes);
+        add_real_time(&mut graph, nodes.ids, writes);
     }
     let mut component = vec![0_u32; graph.node_count()];
     let mut sizes = Vec::new();
@@ -90,7 +90,7 @@ fn edges_on_cycles(
     some.into_iter()
         .filter(|&number| {
             let Edge { from, to } = edges[number];
-            let [from, to] = [from, to].map(|thing| component[nodes.places[thing as usize]]);
+            let [from, to] = [from, to].map(|id| component[nodes.places[id as usize]]);
             from == to && sizes[from as usize] > 1
         })
         .collect()
@@ -98,8 +98,8 @@ fn edges_on_cycles(
 
 /// Maps the ids used in edges to graph nodes, in insertion order.
 struct Nodes {
-    things: Vec<u32>,
-    /// Each id's index in `things`, or `usize::MAX` if it has no node.
+    ids: Vec<u32>,
+    /// Each id's index in `ids`, or `usize::MAX` if it has no node.
     places: Vec<usize>,
 }
 
@@ -108,17 +108,17 @@ impl Nodes {
         let last = edges.map(|edge| edge.from.max(edge.to)).max();
         let count = last.map_or(0, |last| last as usize + 1);
         Nodes {
-            things: Vec::new(),
+            ids: Vec::new(),
             places: vec![usize::MAX; count],
         }
     }
 
     /// Returns the node for an id, creating it if necessary.
-    fn node(&mut self, thing: u32, graph: &mut DiGraph<(), ()>) -> NodeIndex {
-        let place = &mut self.places[thing as usize];
+    fn node(&mut self, id: u32, graph: &mut DiGraph<(), ()>) -> NodeIndex {
+        let place = &mut self.places[id as usize];
         if *place == usize::MAX {
             *place = graph.add_node(()).index();
-            self.things.push(thing);
+            self.ids.push(id);
         }
         NodeIndex::new(*place)
     }
@@ -126,9 +126,9 @@ impl Nodes {
 
 /// Adds the real-time order of the writes through a chain of time nodes. Each write precedes the
 /// time node after its completion and follows the time node before its invocation.
-fn add_real_time(graph: &mut DiGraph<(), ()>, things: Vec<u32>, writes: &[Write]) {
+fn add_real_time(graph: &mut DiGraph<(), ()>, ids: Vec<u32>, writes: &[Write]) {
     let mut stamped: Vec<(u32, bool, NodeIndex)> = Vec::new();
-    for (place, number) in things.into_iter().enumerate() {
+    for (place, number) in ids.into_iter().enumerate() {
         let (write, node) = (writes[number as usize], NodeIndex::new(place));
         stamped.push((write.begins, false, node));
         if write.ends != OPEN {

@@ -1,4 +1,4 @@
-//! Objects whose observations show which updates they have seen: lists, sets, versions.
+//! Checks weaker guarantees of objects whose reads reveal earlier updates: lists, sets, versions.
 
 use rustc_hash::{FxHashMap, FxHashSet};
 
@@ -10,7 +10,7 @@ use crate::Marks;
 use crate::limits::Budget;
 
 /// The number of comparisons between budget checks.
-const STEPS_PER_LOOK: usize = 64;
+const STEPS_PER_CHECK: usize = 64;
 
 /// One operation. Times are positions in the history.
 #[derive(Debug, Clone)]
@@ -112,7 +112,7 @@ impl Marked {
         reads.sort_by_key(|(found, read)| (*found, read.1.ends));
         // Inclusion is transitive, so comparing each read with the next larger one is enough.
         for (step, pair) in reads.windows(2).enumerate() {
-            if step % STEPS_PER_LOOK == 0 && budget.check().is_err() {
+            if step % STEPS_PER_CHECK == 0 && budget.check().is_err() {
                 return Some(super::sequential::out_of_time());
             }
             let (smaller, larger) = (pair[0].1, pair[1].1);
@@ -143,7 +143,7 @@ impl Marked {
                 let found = call.marks.set();
                 for earlier in known.iter() {
                     steps += 1;
-                    if steps.is_multiple_of(STEPS_PER_LOOK) && budget.check().is_err() {
+                    if steps.is_multiple_of(STEPS_PER_CHECK) && budget.check().is_err() {
                         return super::sequential::out_of_time();
                     }
                     let is_behind = match &earlier.1.marks {

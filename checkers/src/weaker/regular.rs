@@ -17,7 +17,7 @@ pub(super) struct Stale {
 
 /// Checks that the register is regular. Also returns all stale reads, in invocation order.
 pub(super) fn check(facts: &Facts) -> (Answer, Vec<Stale>) {
-    let newest_over = newest_over(facts);
+    let latest_completed_begin = latest_completed_begin(facts);
     let last_end = last_ends(facts);
     let mut stale: Vec<(u32, u32)> = Vec::new();
     let mut first: Option<(u32, Cause)> = None;
@@ -31,10 +31,10 @@ pub(super) fn check(facts: &Facts) -> (Answer, Vec<Stale>) {
         .filter(|(_, call)| call.is_completed())
     {
         // Writes that completed before `bound` have been overwritten.
-        let bound = newest_over[call.begins as usize];
+        let bound = latest_completed_begin[call.begins as usize];
         if let Some(value) = call.reads {
             match facts.writers_before(value, call.ends).last() {
-                None => broken(call.ends, Cause::FromNothing(number)),
+                None => broken(call.ends, Cause::Unwritten(number)),
                 Some(&write) => {
                     let ends = last_end.of_value[write as usize];
                     if ends < bound {
@@ -48,8 +48,8 @@ pub(super) fn check(facts: &Facts) -> (Answer, Vec<Stale>) {
             let begun = facts
                 .writes
                 .partition_point(|write| write.begins < call.ends);
-            if last_end.but(begun - 1, value) < i64::from(bound) {
-                broken(call.ends, Cause::NoOther(number));
+            if last_end.excluding(begun - 1, value) < i64::from(bound) {
+                broken(call.ends, Cause::ImpossibleMismatch(number));
             }
         }
     }
@@ -59,7 +59,7 @@ pub(super) fn check(facts: &Facts) -> (Answer, Vec<Stale>) {
 
 /// Returns, for each position, the latest invocation among the writes completed by then, or 0 if
 /// there are none.
-fn newest_over(facts: &Facts) -> Vec<u32> {
+fn latest_completed_begin(facts: &Facts) -> Vec<u32> {
     let mut newest = vec![0; facts.end as usize + 1];
     for write in facts.writes.iter().filter(|write| write.ends != OPEN) {
         newest[write.ends as usize] = write.begins;
@@ -82,7 +82,7 @@ struct LastEnds {
 
 impl LastEnds {
     /// Returns the latest completion up to `write`, ignoring writes of `value`, or -1 if none.
-    fn but(&self, write: usize, value: u32) -> i64 {
+    fn excluding(&self, write: usize, value: u32) -> i64 {
         match self.first[write] {
             (first, ends) if first != value => i64::from(ends),
             _ => self.second[write].map_or(-1, i64::from),

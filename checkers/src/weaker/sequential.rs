@@ -25,16 +25,16 @@ pub(super) fn check(facts: &Facts, budget: &Budget) -> Answer {
     if let Some(cause) = known.contradiction(facts, budget) {
         return Answer::Broken(cause);
     }
-    if known.is_all {
+    if known.is_complete {
         return Answer::Holds;
     }
     match search::search(facts, budget) {
         Found::Order => Answer::Holds,
-        Found::None => Answer::Broken(Cause::Somewhere),
+        Found::None => Answer::Broken(Cause::Unlocated),
         Found::StepsMax(steps_max) => {
             Answer::Undecided(format!("limit of {} steps reached", grouped(steps_max)))
         }
-        Found::NoTime => out_of_time(),
+        Found::OutOfTime => out_of_time(),
     }
 }
 
@@ -67,9 +67,9 @@ struct Known {
     /// For each compare-and-set that took effect, the write it read.
     found: Vec<Option<u32>>,
     /// A completed operation that read a value that was never written.
-    from_nothing: Option<u32>,
+    unwritten_read: Option<u32>,
     /// Whether the constraints are complete: every operation that took effect has a block.
-    is_all: bool,
+    is_complete: bool,
 }
 
 impl Known {
@@ -78,8 +78,8 @@ impl Known {
             happened: facts.writes.iter().map(|_| false).collect(),
             blocks: vec![None; facts.calls.len()],
             found: vec![None; facts.calls.len()],
-            from_nothing: None,
-            is_all: true,
+            unwritten_read: None,
+            is_complete: true,
         };
         known.happened[START as usize] = true;
         let mut left: Vec<u32> = (0..facts.calls.len() as u32)
@@ -95,7 +95,7 @@ impl Known {
             let value = match call.access {
                 Access::Read(value) | Access::Cas(value, _) => value,
                 Access::Not(_) => {
-                    known.is_all = false;
+                    known.is_complete = false;
                     continue;
                 }
                 Access::Write(_) => continue,
@@ -113,9 +113,9 @@ impl Known {
                         left.extend(facts.writes[write as usize].call);
                     }
                 }
-                Source::Several => known.is_all = false,
+                Source::Several => known.is_complete = false,
                 Source::Nothing => {
-                    known.from_nothing = known.from_nothing.or(Some(number));
+                    known.unwritten_read = known.unwritten_read.or(Some(number));
                 }
             }
         }
@@ -124,8 +124,8 @@ impl Known {
 
     /// Returns the cause if the known constraints allow no order.
     fn contradiction(&self, facts: &Facts, budget: &Budget) -> Option<Cause> {
-        if let Some(call) = self.from_nothing {
-            return Some(Cause::FromNothing(call));
+        if let Some(call) = self.unwritten_read {
+            return Some(Cause::Unwritten(call));
         }
         let chains = match Chains::new(facts, &self.found) {
             Ok(chains) => chains,
@@ -152,7 +152,7 @@ impl Known {
         let number = match first_closing(&edges, None, back, budget) {
             Closing::Edge(edge) => numbers[edge],
             Closing::Nothing => direct?,
-            Closing::Unknown => return Some(Cause::Somewhere),
+            Closing::Unknown => return Some(Cause::Unlocated),
         };
         Some(Cause::Pair(steps[number].first, steps[number].second))
     }
@@ -245,7 +245,7 @@ impl Chains {
         // A write that no chain reaches lies on a cycle.
         let lost = chains.heads.iter().position(|head| *head == none);
         match lost.and_then(|write| facts.writes[write].call) {
-            Some(call) => Err(Cause::Circle(call)),
+            Some(call) => Err(Cause::Cycle(call)),
             None => Ok(chains),
         }
     }

@@ -7,7 +7,7 @@ use crate::limits::Budget;
 
 /// One write must come before another because of two operations of one process.
 #[derive(Debug, Clone, Copy)]
-struct Demand {
+struct Constraint {
     edge: Edge,
     first: u32,
     second: u32,
@@ -28,10 +28,10 @@ struct Session {
 
 /// Checks one session guarantee.
 pub(super) fn check(facts: &Facts, guarantee: Guarantee, budget: &Budget) -> Answer {
-    let mut demands = Vec::new();
+    let mut constraints = Vec::new();
     let mut open_reads = 0_u64;
     // The first read to complete that returned an unwritten value.
-    let mut from_nothing: Option<(u32, u32)> = None;
+    let mut unwritten_read: Option<(u32, u32)> = None;
     for process in &facts.processes {
         let mut session = Session::default();
         for &number in process {
@@ -40,26 +40,28 @@ pub(super) fn check(facts: &Facts, guarantee: Guarantee, budget: &Budget) -> Ans
                 match facts.source(call, value) {
                     Source::One(write) => {
                         let read = (number, write);
-                        session.read(read, call.ends, guarantee, &mut demands);
+                        session.read(read, call.ends, guarantee, &mut constraints);
                     }
                     Source::Several => open_reads += 1,
                     Source::Nothing => {
                         let found = (call.ends, number);
-                        from_nothing = Some(from_nothing.unwrap_or(found).min(found));
+                        unwritten_read = Some(unwritten_read.unwrap_or(found).min(found));
                     }
                 }
             }
             if let Some(write) = call.write {
-                session.write((number, write), call, &mut demands);
+                session.write((number, write), call, &mut constraints);
             }
         }
     }
     // Drop the constraints that real time already implies.
     let write = |number: u32| &facts.writes[number as usize];
-    demands.retain(|demand| !write(demand.edge.from).is_before(write(demand.edge.to)));
-    demands.sort_unstable_by_key(|demand| (demand.since, demand.second, demand.first));
-    let broken = first_broken(facts, &demands, budget);
-    let causes = from_nothing.map(|(ends, read)| (ends, Cause::FromNothing(read)));
+    constraints
+        .retain(|constraint| !write(constraint.edge.from).is_before(write(constraint.edge.to)));
+    constraints
+        .sort_unstable_by_key(|constraint| (constraint.since, constraint.second, constraint.first));
+    let broken = first_broken(facts, &constraints, budget);
+    let causes = unwritten_read.map(|(ends, read)| (ends, Cause::Unwritten(read)));
     match causes
         .into_iter()
         .chain(broken)
@@ -85,27 +87,27 @@ impl Session {
         read: (u32, u32),
         ends: u32,
         guarantee: Guarantee,
-        demands: &mut Vec<Demand>,
+        constraints: &mut Vec<Constraint>,
     ) {
         let before = match guarantee {
             Guarantee::MonotonicReads => self.last_read,
             Guarantee::ReadYourWrites => self.last_write,
             _ => None,
         };
-        demands.extend(before.and_then(|before| demand(before, read, ends)));
+        constraints.extend(before.and_then(|before| constraint(before, read, ends)));
         self.last_read = Some(read);
         if guarantee == Guarantee::WritesFollowReads {
             self.unfollowed.push(read);
         }
     }
 
-    fn write(&mut self, write: (u32, u32), call: &Call, demands: &mut Vec<Demand>) {
+    fn write(&mut self, write: (u32, u32), call: &Call, constraints: &mut Vec<Constraint>) {
         for &read in &self.unfollowed {
             let since = match read.0 == write.0 {
                 true => call.ends,
                 false => call.begins,
             };
-            demands.extend(demand(read, write, since));
+            constraints.extend(constraint(read, write, since));
         }
         if call.is_completed() {
             // Real time already orders later writes after this one.
@@ -115,9 +117,13 @@ impl Session {
     }
 }
 
-fn demand((first, from): (u32, u32), (second, to): (u32, u32), since: u32) -> Option<Demand> {
+fn constraint(
+    (first, from): (u32, u32),
+    (second, to): (u32, u32),
+    since: u32,
+) -> Option<Constraint> {
     let edge = Edge { from, to };
-    (from != to).then_some(Demand {
+    (from != to).then_some(Constraint {
         edge,
         first,
         second,
@@ -126,19 +132,26 @@ fn demand((first, from): (u32, u32), (second, to): (u32, u32), since: u32) -> Op
 }
 
 /// Finds the first constraint that leaves no real-time order of the writes, and when it arose.
-fn first_broken(facts: &Facts, demands: &[Demand], budget: &Budget) -> Option<(u32, Cause)> {
+fn first_broken(
+    facts: &Facts,
+    constraints: &[Constraint],
+    budget: &Budget,
+) -> Option<(u32, Cause)> {
     let write = |number: u32| &facts.writes[number as usize];
     // A constraint that directly contradicts real time needs no cycle search.
-    let direct = demands
+    let direct = constraints
         .iter()
-        .position(|demand| write(demand.edge.to).is_before(write(demand.edge.from)));
-    let before = &demands[..direct.unwrap_or(demands.len())];
-    let edges: Vec<Edge> = before.iter().map(|demand| demand.edge).collect();
+        .position(|constraint| write(constraint.edge.to).is_before(write(constraint.edge.from)));
+    let before = &constraints[..direct.unwrap_or(constraints.len())];
+    let edges: Vec<Edge> = before.iter().map(|constraint| constraint.edge).collect();
     let number = match first_closing(&edges, Some(&facts.writes), |_| false, budget) {
         Closing::Edge(edge) => edge,
         Closing::Nothing => direct?,
-        Closing::Unknown => return Some((u32::MAX, Cause::Somewhere)),
+        Closing::Unknown => return Some((u32::MAX, Cause::Unlocated)),
     };
-    let demand = demands[number];
-    Some((demand.since, Cause::Pair(demand.first, demand.second)))
+    let constraint = constraints[number];
+    Some((
+        constraint.since,
+        Cause::Pair(constraint.first, constraint.second),
+    ))
 }

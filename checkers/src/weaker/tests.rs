@@ -7,7 +7,7 @@ use histories::{History, Operation};
 use rayon::prelude::*;
 use seeds::Stream;
 
-use definitions::{Op, by_process, is_sequential, keeps_session, regular_by_definition};
+use definitions::{Op, by_process, is_sequential, regular_by_definition, satisfies_session};
 
 use super::facts::Facts;
 use super::graph::{Closing, Edge, first_closing};
@@ -75,7 +75,7 @@ fn compare(history: &[Op], seen: &mut Seen) {
     assert_eq!(longest_found, longest, "{history:#?}");
 
     for (place, guarantee) in (2..).zip(SESSIONS) {
-        let truth = keeps_session(history, guarantee);
+        let truth = satisfies_session(history, guarantee);
         let answer = sessions::check(&facts, guarantee, &budget());
         agree(&answer, truth, place, history, seen);
         let since = |call: u32| facts.calls[call as usize];
@@ -85,13 +85,13 @@ fn compare(history: &[Op], seen: &mut Seen) {
             {
                 since(write).begins
             }
-            Answer::Broken(Cause::FromNothing(last) | Cause::Pair(_, last)) => since(last).ends,
+            Answer::Broken(Cause::Unwritten(last) | Cause::Pair(_, last)) => since(last).ends,
             _ => continue,
         };
         if !has_values_twice(history) {
             let before = ended_before(history, u64::from(since - 1));
             assert!(
-                keeps_session(&before, guarantee),
+                satisfies_session(&before, guarantee),
                 "{guarantee:?} {history:#?}"
             );
         }
@@ -212,7 +212,7 @@ fn assert_all_seen(seen: &[Seen], at_least: u64) {
 }
 
 /// Generates a random history. The last operation of a process may have an unknown outcome.
-fn by_chance(chance: &mut Stream, processes: usize, each: usize) -> Vec<Op> {
+fn random_history(chance: &mut Stream, processes: usize, each: usize) -> Vec<Op> {
     let unique = chance.chance(1, 2);
     let mut written = 0;
     let mut history: Vec<Op> = Vec::new();
@@ -260,14 +260,14 @@ fn by_chance(chance: &mut Stream, processes: usize, each: usize) -> Vec<Op> {
 }
 
 #[test]
-fn histories_by_chance() {
+fn random_histories_match_the_definitions() {
     let seen: Vec<Seen> = (0..6_000_u64)
         .into_par_iter()
         .map(|seed| {
             let mut seen = Seen::default();
             let mut chance = chance(seed);
             let (processes, each) = [(2, 3), (3, 2), (2, 2), (4, 1)][chance.below(4) as usize];
-            compare(&by_chance(&mut chance, processes, each), &mut seen);
+            compare(&random_history(&mut chance, processes, each), &mut seen);
             seen
         })
         .collect();
@@ -310,8 +310,8 @@ fn short(found: &Guarantees) -> String {
 }
 
 #[test]
-fn what_each_kind_of_violation_leaves() {
-    for (name, row, left, says) in [
+fn each_violation_keeps_the_expected_guarantees() {
+    for (name, row, left, expected) in [
         (
             "a stale read of another process",
             "0 w 1 0 1; 0 w 2 2 3; 1 r 1 40 41",
@@ -325,7 +325,7 @@ fn what_each_kind_of_violation_leaves() {
             "broken: monotonic reads: the read of 1 by process 1 (operation 6) saw an older write than an earlier read, the read of 2 by process 1 (operation 4)",
         ),
         (
-            "a stale read of one's own",
+            "a stale read by the writer",
             "0 w 1 0 1; 0 w 2 2 3; 0 r 1 4 5",
             "--m-f",
             "broken: read your writes: the read of 1 by process 0 (operation 4) saw an older write than its process's own, the write of 2 by process 0 (operation 2)",
@@ -350,32 +350,32 @@ fn what_each_kind_of_violation_leaves() {
             "the stalest read was 1 write and 5.0 ms behind (operation 8 of process 3 on n3)",
         ),
         (
-            "new and old, by turns",
+            "reads that alternate between two writes",
             "0 w 1 0 9; 1 w 2 1 8; 2 r 1 2 3; 2 r 2 4 5; 2 r 1 6 7; 2 r 2 10 11",
             "-R-yf",
             "broken: monotonic reads: the read of 1 by process 2 (operation 6) saw an older",
         ),
         (
-            "a read of nothing",
+            "a read of an unwritten value",
             "0 w 1 0 1; 1 r 7 2 3",
             "-----",
             "the read of 7 by process 1 (operation 2) returned a value that had not been written",
         ),
         (
-            "a read of what comes later",
+            "a read of a later write",
             "0 w 1 0 1; 1 r 7 2 3; 0 w 7 4 5",
             "S----",
             "the read of 7 by process 1 (operation 2) returned a value that had not been written by \
              then",
         ),
         (
-            "a read of what failed",
+            "a read of a failed write",
             "0 w 7 0 x; 1 r 7 2 3",
             "-----",
             "returned a value that had not been written",
         ),
         (
-            "values that come back",
+            "repeated values",
             "0 w 1 0 1; 0 w 2 2 3; 0 w 1 4 5; 0 w 3 6 7; 1 r 1 8 9",
             "S-???",
             "not decided: monotonic reads, read your writes, writes follow reads: 1 read returned a value that was written more than once",
@@ -396,13 +396,13 @@ fn what_each_kind_of_violation_leaves() {
         let found = judged(row);
         assert_eq!(short(&found), left, "{name}\n{:#?}", found.lines());
         let lines = found.lines();
-        let said = lines.iter().any(|line| line.contains(says));
-        assert!(said, "{name}\n{lines:#?}");
+        let found_line = lines.iter().any(|line| line.contains(expected));
+        assert!(found_line, "{name}\n{lines:#?}");
     }
 }
 
 #[test]
-fn the_lines_name_what_holds_what_is_broken_and_what_is_not_decided() {
+fn lines_list_held_broken_and_undecided_guarantees() {
     let found =
         judged("0 w 1 0 1; 0 w 2 2 3; 0 w 3 4 5; 3 r 0 6 7; 4 w 2 44 45; 1 r 3 60 61; 2 r 2 62 63");
     assert_eq!(
@@ -419,7 +419,7 @@ fn the_lines_name_what_holds_what_is_broken_and_what_is_not_decided() {
 }
 
 #[test]
-fn a_search_that_takes_too_long_says_so() {
+fn a_search_reports_its_step_limit() {
     let mut history: Vec<Op> = Vec::new();
     let mut add = |process: usize, access: Access<u32>| {
         let begins = 2 * history.len() as u64;

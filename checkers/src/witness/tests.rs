@@ -50,7 +50,7 @@ fn judge(history: &History) -> Judgement {
 }
 
 #[test]
-fn a_place_in_the_log_is_a_witness_and_no_more() {
+fn log_positions_are_only_a_hint() {
     // Two appends at once, then a read that shows which was first.
     let row = "0 a a 0 4; 1 a b 1 5; 2 g ba 6 7";
     let places = |places: [Option<u64>; 3]| {
@@ -66,17 +66,14 @@ fn a_place_in_the_log_is_a_witness_and_no_more() {
         assert_eq!(witness(&history), expected);
         let judgement = judge(&history);
         assert_eq!(judgement.check.verdict, Verdict::Valid);
-        let says_so = judgement.check.details.iter();
-        let says_so = says_so.filter(|line| line.contains("no order was found"));
-        assert_eq!(
-            says_so.count(),
-            usize::from(expected == Witness::DoesNotFit)
-        );
+        let notes = judgement.check.details.iter();
+        let notes = notes.filter(|line| line.contains("no order was found"));
+        assert_eq!(notes.count(), usize::from(expected == Witness::DoesNotFit));
     }
 }
 
 #[test]
-fn an_unknown_outcome_that_was_read_later_has_a_place() {
+fn an_observed_open_update_is_inserted_into_the_order() {
     for (row, expected) in [
         ("0 p a 0 1; 1 a b 2 ?; 2 g ab 3 4", Witness::Explains),
         (
@@ -145,7 +142,7 @@ fn no_position_changes_a_verdict() {
 }
 
 #[test]
-fn large_states_are_left_to_the_engines_without_a_complaint() {
+fn large_states_silently_fall_back_to_the_engines() {
     let long = "a".repeat(super::STATE_BYTES_MAX);
     let operations = operations(&format!("0 p {long} 0 1; 1 a b 2 3"));
     let history = with_places(&operations, |one| Some(one.invoked.index));

@@ -137,7 +137,7 @@ fn is_named(state: &Held, rest: &[&KvOp]) -> bool {
 
 #[test]
 #[ignore = "slow"]
-fn of_appends() {
+fn states_after_suffices_for_appends() {
     let operation = |chance: &mut Stream| match chance.below(14) {
         0..4 => KvOp::Append(text(chance)),
         4 => KvOp::Put(text(chance)),
@@ -167,7 +167,7 @@ fn is_found(state: &i128, rest: &[&CounterOp]) -> bool {
 }
 
 #[test]
-fn of_additions() {
+fn states_after_suffices_for_additions() {
     let operation = |chance: &mut Stream| {
         let amount = *chance.pick(&[-1, 1, 1, 2]).unwrap();
         let found = chance.below(5) as i64 - 1;
@@ -253,7 +253,7 @@ fn with_ops<A: Copy, B>(intervals: &[Interval<A>], op: impl Fn(A) -> B) -> Vec<I
 
 #[test]
 #[ignore = "slow"]
-fn of_whole_reads() {
+fn states_after_suffices_for_set_reads() {
     let operation = |chance: &mut Stream| {
         let value = Value::Int(chance.below(3) as i64);
         let set = Value::Nil;
@@ -312,7 +312,7 @@ fn from_any<M: Model>(model: &M, starts: &[M::State], history: &[Interval<M::Op>
 /// preserves linearizability, while deleting the former or requiring the latter does not.
 #[test]
 #[ignore = "slow"]
-fn what_is_weakened_may_have_happened_or_not() {
+fn weakened_calls_must_be_optional() {
     let model = Kv::new(None, NilReads::default()).unwrap();
     let wrong = (0..20_000_u64).into_par_iter().map(|seed| {
         let mut chance = chance(seed);
@@ -336,26 +336,26 @@ fn what_is_weakened_may_have_happened_or_not() {
         };
         let cut = chance.below(problem.moments.len() as u64 + 1) as usize;
         let starts = problem.without_before(cut).unwrap().starts;
-        let anew = |must: bool| {
+        let after_cut = |required: bool| {
             let begins = intervals(&problem);
             kept(&problem, |call| {
                 let is_under_way = (begins[call].begins as usize) < cut;
                 let is_observer = problem.observers[problem.calls[call].class as usize];
                 let is_left =
                     problem.returns[call] as usize >= cut && !(is_under_way && is_observer);
-                is_left.then_some(!is_under_way || must)
+                is_left.then_some(!is_under_way || required)
             })
         };
         let lost = |starts: &[Held], history: &[_]| u64::from(!from_any(&model, starts, history));
         [
             lost(&initial, &weakened(false)),
             lost(&initial, &weakened(true)),
-            lost(&starts, &anew(false)),
-            lost(&starts, &anew(true)),
+            lost(&starts, &after_cut(false)),
+            lost(&starts, &after_cut(true)),
         ]
     });
     let add = |a: [u64; 4], b: [u64; 4]| std::array::from_fn(|place| a[place] + b[place]);
-    let [weakened, left_out, anew, must] = wrong.reduce(|| [0; 4], add);
-    assert_eq!([weakened, anew], [0, 0]);
-    assert!(left_out > 0 && must > 0, "{left_out} {must}");
+    let [weakened, left_out, after_cut, required] = wrong.reduce(|| [0; 4], add);
+    assert_eq!([weakened, after_cut], [0, 0]);
+    assert!(left_out > 0 && required > 0, "{left_out} {required}");
 }

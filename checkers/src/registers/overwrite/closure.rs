@@ -42,11 +42,11 @@ impl<M: Mask, T: Trail> Engine<M, T> {
             .map_or(usize::MAX, |beam| beam.saturating_mul(CLOSURE_PER_BEAM));
         self.closure.clear();
         self.reach(config.clone(), Last::Free, returning)?;
-        let mut looked_at = 0;
+        let mut visited = 0;
         while let Some((config, last)) = self.closure.next() {
             self.count()?;
-            looked_at += 1;
-            if looked_at > nodes_max {
+            visited += 1;
+            if visited > nodes_max {
                 self.truncated = true;
                 break;
             }
@@ -71,7 +71,7 @@ impl<M: Mask, T: Trail> Engine<M, T> {
         };
         let mut left = of.from.without(&config.placed);
         // R2: the returning call goes first in its class.
-        left = left.without(&returning.mates);
+        left = left.without(&returning.same_access);
         while let Some(slot) = left.slots().next() {
             let Access::Cas(_, to) = self.window.slot(slot).access else {
                 return Ok(());

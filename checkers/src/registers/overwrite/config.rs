@@ -214,7 +214,7 @@ mod tests {
 
     /// Scanned and hashed sets both keep only the best entries for given placed calls and state.
     #[test]
-    fn only_the_best_of_a_kind_is_kept() {
+    fn dominated_configurations_are_dropped() {
         let mut supply = Supply::new();
         let one = supply.plus_one(0, 3, |_, _| false);
         for kinds in [2, 10, 500] {

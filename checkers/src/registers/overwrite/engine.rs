@@ -11,7 +11,7 @@ use crate::registers::Access;
 use crate::search::Mask;
 
 /// The number of nodes between budget checks.
-const NODES_PER_LOOK: u64 = 2048;
+const NODES_PER_CHECK: u64 = 2048;
 
 /// The reason why processing a return was interrupted. The return can be retried.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -26,7 +26,7 @@ pub(super) enum Stopped {
 #[derive(Debug)]
 pub(super) struct Engine<M: Mask, T: Trail> {
     /// Whether to drop doomed configurations (R6), which detects violations early.
-    pub dooms: bool,
+    pub look_ahead: bool,
     /// The current moment.
     pub now: u64,
     pub window: Window<M>,
@@ -46,9 +46,9 @@ pub(super) struct Engine<M: Mask, T: Trail> {
     pub closure: Closure<M, T::Mark>,
     budget: Budget,
     account: Account,
-    nodes_look: u64,
+    next_check_at: u64,
     /// Memory held by the caller, which also counts against the budget.
-    pub bytes_besides: usize,
+    pub caller_bytes: usize,
 }
 
 /// The call that returns now.
@@ -58,7 +58,7 @@ pub(super) struct Returning<M> {
     pub access: Access<u32>,
     pub begins: u64,
     /// The slots of all calls with the same access.
-    pub mates: M,
+    pub same_access: M,
 }
 
 /// A configuration of an engine.
@@ -66,11 +66,11 @@ pub(super) type ConfigOf<M, T> = Config<M, <T as Trail>::Mark>;
 
 impl<M: Mask, T: Trail> Engine<M, T> {
     /// Creates an engine for up to `width` pending calls and for values below `values`.
-    pub(super) fn new(width: usize, values: usize, dooms: bool, budget: &Budget) -> Self {
+    pub(super) fn new(width: usize, values: usize, look_ahead: bool, budget: &Budget) -> Self {
         let mut window = Window::new(width);
         window.make_room(values);
         Engine {
-            dooms,
+            look_ahead,
             now: 0,
             window,
             supply: Supply::new(),
@@ -85,8 +85,8 @@ impl<M: Mask, T: Trail> Engine<M, T> {
             closure: Closure::new(),
             budget: budget.clone(),
             account: Account::new(budget),
-            nodes_look: NODES_PER_LOOK,
-            bytes_besides: 0,
+            next_check_at: NODES_PER_CHECK,
+            caller_bytes: 0,
         }
     }
 
@@ -109,7 +109,7 @@ impl<M: Mask, T: Trail> Engine<M, T> {
     /// Handles the invocation of a call that returns at `deadline`. `slot` must be free.
     pub(super) fn begin(&mut self, slot: u32, call: u32, access: Access<u32>, deadline: u64) {
         let access = plain(access);
-        self.window.came(access, false);
+        self.window.mark_invoked(access, false);
         let begins = self.now;
         self.window.occupy(
             slot,
@@ -147,7 +147,7 @@ impl<M: Mask, T: Trail> Engine<M, T> {
     pub(super) fn begin_open(&mut self, call: u32, access: Access<u32>) {
         let access = plain(access);
         if let Access::Write(_) | Access::Cas(..) = access {
-            self.window.came(access, true);
+            self.window.mark_invoked(access, true);
             let class = self.window.class_or_new(access, &mut self.supply);
             self.supply.begin(class, self.now, call);
         }
@@ -169,7 +169,7 @@ impl<M: Mask, T: Trail> Engine<M, T> {
                 slot,
                 access: call.access,
                 begins: call.begins,
-                mates: self.mates(call.access),
+                same_access: self.same_access(call.access),
             };
             self.after.clear();
             let worked = self.force_all(&current, &returning);
@@ -232,7 +232,7 @@ impl<M: Mask, T: Trail> Engine<M, T> {
             + self.after.bytes()
             + self.closure.bytes()
             + self.current.capacity() * (size_of::<ConfigOf<M, T>>() + heap)
-            + self.bytes_besides
+            + self.caller_bytes
     }
 
     /// Makes `after` the current set, prunes it and applies the beam.
@@ -254,7 +254,7 @@ impl<M: Mask, T: Trail> Engine<M, T> {
     }
 
     /// Returns the slots of the updates with this access.
-    fn mates(&self, access: Access<u32>) -> M {
+    fn same_access(&self, access: Access<u32>) -> M {
         let none = || self.window.writes.without(&self.window.writes);
         match access {
             Access::Write(value) => self.window.value(value).writes.clone(),
@@ -273,8 +273,8 @@ impl<M: Mask, T: Trail> Engine<M, T> {
     #[inline]
     pub(super) fn count(&mut self) -> Result<(), Stopped> {
         self.nodes += 1;
-        if self.nodes >= self.nodes_look {
-            self.look()?;
+        if self.nodes >= self.next_check_at {
+            self.check_budget()?;
         }
         match self.nodes > self.nodes_turn {
             true => Err(Stopped::TurnOver),
@@ -284,8 +284,8 @@ impl<M: Mask, T: Trail> Engine<M, T> {
 
     /// Updates the memory account and checks the budget.
     #[cold]
-    fn look(&mut self) -> Result<(), Stopped> {
-        self.nodes_look = self.nodes + NODES_PER_LOOK;
+    fn check_budget(&mut self) -> Result<(), Stopped> {
+        self.next_check_at = self.nodes + NODES_PER_CHECK;
         let bytes = self.bytes() as u64;
         self.account.set(bytes);
         self.budget.check().map_err(Stopped::Exhausted)

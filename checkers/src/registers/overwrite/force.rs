@@ -63,18 +63,18 @@ impl<M: Mask, T: Trail> Engine<M, T> {
                 let call = self.window.slot(returning.slot).call;
                 hidden.mark = self.record(hidden.mark, call, true);
                 self.serve_hidden(&mut hidden, value);
-                let no_use = self.is_never_seen(value, &hidden.placed);
+                let hiding_suffices = self.is_never_seen(value, &hidden.placed);
                 if !self.is_doomed(value, &hidden) {
                     self.emit(hidden, returning)?;
                 }
-                Ok(no_use)
+                Ok(hiding_suffices)
             }
             Access::Read(value) => {
                 self.hide_source(config, value, returning)?;
                 Ok(false)
             }
             Access::Not(value) => {
-                for source in self.sources_but(value, config, Some(config.cover)) {
+                for source in self.sources_except(value, config, Some(config.cover)) {
                     self.hide_source(config, source, returning)?;
                 }
                 Ok(false)
@@ -86,7 +86,7 @@ impl<M: Mask, T: Trail> Engine<M, T> {
     /// R5: returns whether it is enough to hide a write of `value`. The value must be dead, and no
     /// `Not` call may remain, because a visible write could satisfy it.
     fn is_never_seen(&self, value: u32, placed: &M) -> bool {
-        self.window.is_dead(value, placed) && !self.window.wants_another(placed)
+        self.window.is_dead(value, placed) && !self.window.has_unplaced_not(placed)
     }
 
     /// Satisfies the returning observer with a write placed just before the last write.
@@ -133,7 +133,7 @@ impl<M: Mask, T: Trail> Engine<M, T> {
                 None => Ok(()),
             },
             Access::Not(value) if may_cover => {
-                for other in self.sources_but(value, &config, None) {
+                for other in self.sources_except(value, &config, None) {
                     if let Some(source) = self.source(other, &config, None) {
                         self.place_write(config.clone(), source, other, returning)?;
                     }
@@ -185,7 +185,7 @@ impl<M: Mask, T: Trail> Engine<M, T> {
 
     /// Returns the values other than `value` that have an unplaced write. Dead values are all
     /// equivalent (R5), so R2 treats their writes as one class and only the first is kept.
-    fn sources_but(&self, value: u32, config: &ConfigOf<M, T>, cover: Option<u64>) -> Vec<u32> {
+    fn sources_except(&self, value: u32, config: &ConfigOf<M, T>, cover: Option<u64>) -> Vec<u32> {
         let mut values = Vec::new();
         for slot in self.window.writes.without(&config.placed).slots() {
             if let Access::Write(other) = self.window.slot(slot).access {
@@ -283,7 +283,7 @@ impl<M: Mask, T: Trail> Engine<M, T> {
             let Access::Write(value) = supply.classes()[class as usize].access else {
                 return false;
             };
-            window.is_dead(value, &config.placed) && !window.wants_another(&config.placed)
+            window.is_dead(value, &config.placed) && !window.has_unplaced_not(&config.placed)
         })
     }
 
@@ -310,7 +310,7 @@ impl<M: Mask, T: Trail> Engine<M, T> {
     /// R6: returns whether overwriting or using up `value` has doomed the configuration.
     #[inline]
     pub(super) fn is_doomed(&self, value: u32, config: &ConfigOf<M, T>) -> bool {
-        self.dooms
+        self.look_ahead
             && value != DEAD
             && self
                 .window

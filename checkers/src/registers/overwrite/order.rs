@@ -49,7 +49,7 @@ pub(super) fn replay(history: &RegisterHistory, start: u32, steps: &[Step]) -> O
     }
     let all = history.calls.iter().zip(is_placed);
     let mut all = all.map(|(call, is_placed)| is_placed || call.returns == OPEN);
-    all.all(|is_well| is_well).then_some(covered)
+    all.all(|is_ok| is_ok).then_some(covered)
 }
 
 impl Replay<'_> {

@@ -39,10 +39,10 @@ pub(super) struct Run<'h, M: Mask, T: Trail> {
 struct Widening<M, K> {
     /// In order of position; the first is at 0.
     checkpoints: Vec<Checkpoint<M, K>>,
-    /// How often the beam has run empty without passing `trouble`.
+    /// How often the beam has run empty without passing `stuck_until`.
     attempts: u32,
     /// A position shortly after the furthest point where the beam ran empty.
-    trouble: usize,
+    stuck_until: usize,
 }
 
 /// The configurations at a moment.
@@ -98,7 +98,7 @@ impl<'h, M: Mask, T: Trail> Run<'h, M, T> {
         let values = history.values as usize;
         let mut engine: Engine<M, T> = Engine::new(width, values, options.look_ahead, budget);
         engine.beam = options.beam;
-        engine.bytes_besides = history.calls.len() * size_of::<u32>();
+        engine.caller_bytes = history.calls.len() * size_of::<u32>();
         let mut slots = vec![OPEN_SLOT; history.calls.len()];
         for call in unobserved(history) {
             slots[call as usize] = LEFT_OUT;
@@ -127,7 +127,7 @@ impl<'h, M: Mask, T: Trail> Run<'h, M, T> {
         self.widening = Some(Widening {
             checkpoints: Vec::new(),
             attempts: 0,
-            trouble: 0,
+            stuck_until: 0,
         });
         self
     }
@@ -210,7 +210,7 @@ impl<'h, M: Mask, T: Trail> Run<'h, M, T> {
         }
     }
 
-    /// Saves a checkpoint if one is due, and narrows the beam again once it is past `trouble`.
+    /// Saves a checkpoint if one is due, and narrows the beam again once it is past `stuck_until`.
     fn save(&mut self) {
         let Some(widening) = &mut self.widening else {
             return;
@@ -218,14 +218,14 @@ impl<'h, M: Mask, T: Trail> Run<'h, M, T> {
         let last = widening.checkpoints.last().map(|last| last.position);
         if last.is_none_or(|last| self.position >= last + CHECKPOINT_MOMENTS) {
             let configs = self.engine.current.clone();
-            self.engine.bytes_besides += configs.len() * size_of::<Config<M, T::Mark>>();
+            self.engine.caller_bytes += configs.len() * size_of::<Config<M, T::Mark>>();
             widening.checkpoints.push(Checkpoint {
                 position: self.position,
                 configs,
                 exact: !self.engine.truncated,
             });
         }
-        if self.position > widening.trouble && widening.attempts > 0 {
+        if self.position > widening.stuck_until && widening.attempts > 0 {
             widening.attempts = 0;
             self.engine.beam = Some(BEAM_FIRST);
         }
@@ -237,7 +237,7 @@ impl<'h, M: Mask, T: Trail> Run<'h, M, T> {
         let Some(widening) = &mut self.widening else {
             return;
         };
-        widening.trouble = widening.trouble.max(self.position + CHECKPOINT_MOMENTS);
+        widening.stuck_until = widening.stuck_until.max(self.position + CHECKPOINT_MOMENTS);
         widening.attempts += 1;
         let beam = BEAM_FIRST.saturating_mul(BEAM_GROWTH.saturating_pow(widening.attempts));
         let checkpoints = &mut widening.checkpoints;
@@ -251,7 +251,7 @@ impl<'h, M: Mask, T: Trail> Run<'h, M, T> {
         };
         let kept = checkpoints.len().saturating_sub(back).max(1);
         for gone in checkpoints.drain(kept..) {
-            self.engine.bytes_besides -= gone.configs.len() * size_of::<Config<M, T::Mark>>();
+            self.engine.caller_bytes -= gone.configs.len() * size_of::<Config<M, T::Mark>>();
         }
         let Some(last) = checkpoints.last() else {
             return;

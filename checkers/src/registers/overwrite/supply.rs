@@ -260,7 +260,7 @@ mod tests {
     }
 
     #[test]
-    fn what_every_set_uses_is_taken_out() {
+    fn compaction_drops_calls_that_every_set_uses() {
         let (mut supply, a, b) = supply_of_two_classes();
         let mut used = NONE_USED;
         for _ in 0..3 {

@@ -161,7 +161,7 @@ fn accesses(values: u32, with_cas: bool) -> Vec<Access<u32>> {
 }
 
 /// Returns whether `chosen` is minimal under renaming of nonzero values. Other cases are symmetric.
-fn is_first_of_its_kind(chosen: &[Access<u32>]) -> bool {
+fn is_canonical(chosen: &[Access<u32>]) -> bool {
     let mut known = 1;
     let mut in_order = |value: u32| {
         known += u32::from(value == known);
@@ -187,7 +187,7 @@ fn enumerate(count: usize, ops: &[Access<u32>]) -> (u64, u64) {
                 rest /= ops.len();
             }
             let (mut good, mut bad) = (0, 0);
-            if is_first_of_its_kind(&chosen) {
+            if is_canonical(&chosen) {
                 for shape in &shapes {
                     let intervals: Accesses = chosen
                         .iter()
@@ -288,7 +288,7 @@ fn small(chance: &mut Chance) -> (Accesses, Vec<u32>) {
 }
 
 /// Generates a larger history from a simulated register.
-fn made(chance: &mut Chance) -> RegisterHistory {
+fn simulated(chance: &mut Chance) -> RegisterHistory {
     let load = simulate::Load {
         calls: 20 + chance.below(120) as usize,
         clients: 3 + chance.below(8) as usize,
@@ -300,7 +300,7 @@ fn made(chance: &mut Chance) -> RegisterHistory {
 }
 
 #[test]
-fn small_histories_by_chance() {
+fn small_random_histories_match_the_oracle() {
     let good = (0..6_000_u64)
         .into_par_iter()
         .filter(|&seed| {

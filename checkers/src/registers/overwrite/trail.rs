@@ -30,9 +30,9 @@ pub(super) trait Trail: Default + std::fmt::Debug {
 
 /// A trail that records nothing.
 #[derive(Debug, Default)]
-pub(super) struct Untold;
+pub(super) struct NullTrail;
 
-impl Trail for Untold {
+impl Trail for NullTrail {
     type Mark = ();
 
     fn start(&mut self, _value: u32) {}
@@ -58,7 +58,7 @@ const KEPT_MIN: usize = 1 << 16;
 
 /// A trail that stores decisions as a tree. Compaction drops the unused branches.
 #[derive(Debug, Default)]
-pub(super) struct Told {
+pub(super) struct RecordingTrail {
     decisions: Vec<Decided>,
     /// The number of decisions that survived the last compaction.
     in_use: usize,
@@ -73,7 +73,7 @@ struct Decided {
     moment: u32,
 }
 
-impl Trail for Told {
+impl Trail for RecordingTrail {
     type Mark = u32;
 
     fn start(&mut self, value: u32) -> u32 {
@@ -132,7 +132,7 @@ impl Trail for Told {
     }
 }
 
-impl Told {
+impl RecordingTrail {
     fn push(&mut self, decided: Decided) -> u32 {
         self.decisions.push(decided);
         self.decisions.len() as u32 - 1
@@ -159,7 +159,7 @@ impl Told {
 mod tests {
     use super::*;
 
-    /// Compaction keeps the branches in use, whole, and no other.
+    /// Compaction keeps exactly the branches in use.
     #[test]
     fn branches_in_use_are_kept() {
         let step = |call| Step {
@@ -167,18 +167,18 @@ mod tests {
             hidden: call % 2 == 1,
             moment: u64::from(call) * 3,
         };
-        let mut told = Told::default();
-        let start = told.start(7);
+        let mut trail = RecordingTrail::default();
+        let start = trail.start(7);
         let (mut kept, mut lost) = (start, start);
         for call in 0..100 {
-            lost = told.add(lost, step(1000 + call));
-            kept = told.add(kept, step(call));
+            lost = trail.add(lost, step(1000 + call));
+            kept = trail.add(kept, step(call));
         }
-        let branch = told.add(kept, step(100));
+        let branch = trail.add(kept, step(100));
         let (mut mark, mut other) = (kept, branch);
-        told.compact(&mut [&mut mark, &mut other]);
-        assert_eq!(told.decisions.len(), 102);
-        assert_eq!(told.steps(mark), (7, (0..100).map(step).collect()));
-        assert_eq!(told.steps(other), (7, (0..101).map(step).collect()));
+        trail.compact(&mut [&mut mark, &mut other]);
+        assert_eq!(trail.decisions.len(), 102);
+        assert_eq!(trail.steps(mark), (7, (0..100).map(step).collect()));
+        assert_eq!(trail.steps(other), (7, (0..101).map(step).collect()));
     }
 }

@@ -148,12 +148,12 @@ impl<M: Mask> Window<M> {
     }
 
     /// Removes an invoked call from the future counts. An open CAS still counts as an observer, and
-    /// a `Not` call counts until it is [over](Window::shift_nots).
-    pub(super) fn came(&mut self, access: Access<u32>, open: bool) {
+    /// a `Not` call counts until it [returns](Window::shift_nots).
+    pub(super) fn mark_invoked(&mut self, access: Access<u32>, open: bool) {
         self.shift_ahead(access, open, -1);
     }
 
-    /// Undoes [`came`](Window::came).
+    /// Undoes [`mark_invoked`](Window::mark_invoked).
     pub(super) fn undo_invoked(&mut self, access: Access<u32>, open: bool) {
         self.shift_ahead(access, open, 1);
     }
@@ -297,7 +297,7 @@ impl<M: Mask> Window<M> {
     }
 
     /// Returns whether any future or unplaced `Not` call remains.
-    pub(super) fn wants_another(&self, placed: &M) -> bool {
+    pub(super) fn has_unplaced_not(&self, placed: &M) -> bool {
         self.nots_left > 0 && (self.nots_left > self.nots.len() || !placed.contains_all(&self.nots))
     }
 
@@ -305,7 +305,9 @@ impl<M: Mask> Window<M> {
     #[inline]
     pub(super) fn is_dead(&self, value: u32, placed: &M) -> bool {
         let of = &self.values[value as usize];
-        of.observers == 0 && !self.is_observed_now(value, placed) && !self.is_refused(value, placed)
+        of.observers == 0
+            && !self.is_observed_now(value, placed)
+            && !self.is_ruled_out(value, placed)
     }
 
     /// R6: returns whether a call must still observe `value` but no remaining call can write it.
@@ -325,7 +327,7 @@ impl<M: Mask> Window<M> {
     }
 
     /// Returns whether a future or unplaced `Not(value)` call remains.
-    fn is_refused(&self, value: u32, placed: &M) -> bool {
+    fn is_ruled_out(&self, value: u32, placed: &M) -> bool {
         self.not_values
             .get(value as usize)
             .is_some_and(|of| of.ahead > 0 || !placed.contains_all(&of.under_way))

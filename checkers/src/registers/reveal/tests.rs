@@ -33,12 +33,12 @@ impl Seen {
             self.without += 1;
             return;
         };
-        let accesses = as_seen(intervals, &view);
+        let accesses = to_accesses(intervals, &view);
         let expected = oracle::is_linearizable(model, &initial, intervals, NODES_MAX).unwrap();
-        let said = oracle::is_linearizable(&Plain, &0, &accesses, NODES_MAX).unwrap();
-        let has_more = view.allows_more && said && !expected;
+        let view_verdict = oracle::is_linearizable(&Plain, &0, &accesses, NODES_MAX).unwrap();
+        let has_more = view.allows_more && view_verdict && !expected;
         assert!(
-            said == expected || has_more,
+            view_verdict == expected || has_more,
             "{initial:?} {intervals:#?} {view:#?}"
         );
         self.allows_more += u32::from(view.allows_more);
@@ -59,7 +59,7 @@ impl Seen {
 }
 
 /// Replaces each operation with its access in the view.
-fn as_seen<Op>(intervals: &[Interval<Op>], view: &RegisterView) -> Vec<Interval<Access<u32>>> {
+fn to_accesses<Op>(intervals: &[Interval<Op>], view: &RegisterView) -> Vec<Interval<Access<u32>>> {
     intervals
         .iter()
         .zip(&view.accesses)
@@ -153,7 +153,7 @@ fn random_history(chance: &mut Stream, plain: bool) -> Vec<Interval<KvOp>> {
     let count = 3 + chance.below(8) as usize;
     let width = 1 + chance.below(4) as usize;
     let symbols = if plain { 12 } else { 1 + chance.below(5) };
-    let mut there = String::new();
+    let mut current = String::new();
     let mut next = 0;
     random_intervals(chance, count, width, |chance| {
         let mut symbol = |chance: &mut Stream| {
@@ -165,31 +165,31 @@ fn random_history(chance: &mut Stream, plain: bool) -> Vec<Interval<KvOp>> {
                 false => symbol,
             }
         };
-        let now: Arc<str> = there.as_str().into();
+        let now: Arc<str> = current.as_str().into();
         match chance.below(if plain { 12 } else { 20 }) {
             0..=4 => KvOp::Get((!now.is_empty() || chance.chance(1, 4)).then_some(now)),
             5..=9 => {
                 let token = symbol(chance);
-                there.push_str(&token);
+                current.push_str(&token);
                 KvOp::Append(token.into())
             }
             10 => {
-                there = symbol(chance);
-                KvOp::Put(there.as_str().into())
+                current = symbol(chance);
+                KvOp::Put(current.as_str().into())
             }
             11 => {
-                let before = there.len().saturating_sub(1);
-                KvOp::Get(Some(there.get(..before).unwrap_or_default().into()))
+                let before = current.len().saturating_sub(1);
+                KvOp::Get(Some(current.get(..before).unwrap_or_default().into()))
             }
             12 => {
-                there.clear();
+                current.clear();
                 [KvOp::Delete, KvOp::DeleteFound, KvOp::DeleteMissing][chance.below(3) as usize]
                     .clone()
             }
             13 => KvOp::Mismatch(Some(symbol(chance).into())),
             14..=15 => {
-                there = symbol(chance);
-                KvOp::Cas(Some(now), there.as_str().into())
+                current = symbol(chance);
+                KvOp::Cas(Some(now), current.as_str().into())
             }
             16 => KvOp::Mismatch(Some(now)),
             _ => KvOp::Get(Some(now)),
@@ -220,7 +220,7 @@ fn random_histories_have_the_verdicts_of_their_views() {
 
 /// The kind of view that a history has.
 #[derive(Debug, PartialEq)]
-enum Given {
+enum ViewKind {
     Nothing,
     More,
     Exact,
@@ -228,8 +228,8 @@ enum Given {
 
 /// A view exists only if the reads identify the appends that they contain.
 #[test]
-fn there_is_a_view_where_what_was_found_says_which_append_left_it() {
-    use Given::{Exact, More, Nothing};
+fn a_view_exists_only_if_reads_identify_their_appends() {
+    use ViewKind::{Exact, More, Nothing};
     let rows = [
         ("-", "aa ab gab", Exact),
         ("-", "aa ab gba", Exact),
@@ -243,7 +243,7 @@ fn there_is_a_view_where_what_was_found_says_which_append_left_it() {
         ("-", "a ga", Nothing),
         // No read observed the duplicate append.
         ("-", "aa aa g-", Exact),
-        // It may have been "a", or not.
+        // The append may or may not have produced "a".
         ("-", "aa ma", More),
         ("-", "aa ma ga", Exact),
         ("a", "D ab", Exact),
@@ -271,7 +271,7 @@ fn there_is_a_view_where_what_was_found_says_which_append_left_it() {
 }
 
 #[test]
-fn names_without_their_end_are_the_names_of_what_is_left() {
+fn removing_a_suffix_gives_the_hash_of_the_prefix() {
     let whole: Vec<u8> = (0..=255).collect();
     for length in 0..=whole.len() {
         let name = Name::of(Some(&whole[..]));
@@ -348,11 +348,11 @@ fn every_condition_is_needed() {
         let expected = oracle::is_linearizable(&model, &initial, &intervals, NODES_MAX).unwrap();
         for (condition, mistakes) in conditions.into_iter().zip(&mut mistakes) {
             if let Some(view) = view_without(start, steps.clone(), Some(condition)) {
-                let said =
-                    oracle::is_linearizable(&Plain, &0, &as_seen(&intervals, &view), NODES_MAX);
-                let said = said.unwrap();
-                let has_more = view.allows_more && said;
-                *mistakes += u32::from(said != expected && !has_more);
+                let view_verdict =
+                    oracle::is_linearizable(&Plain, &0, &to_accesses(&intervals, &view), NODES_MAX);
+                let view_verdict = view_verdict.unwrap();
+                let has_more = view.allows_more && view_verdict;
+                *mistakes += u32::from(view_verdict != expected && !has_more);
             }
         }
     }

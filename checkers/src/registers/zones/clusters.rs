@@ -128,7 +128,7 @@ impl Chains {
             let is_observed = history.calls[number as usize].returns != OPEN
                 || clusters[value as usize].is_read()
                 || without == Some(Rule::OpenIfObserved);
-            while is_observed && chains.is_left_by_cas(value) && !counts[value as usize] {
+            while is_observed && chains.is_written_by_cas(value) && !counts[value as usize] {
                 counts[value as usize] = true;
                 if without == Some(Rule::ObservedByChain) {
                     break;
@@ -151,7 +151,7 @@ impl Chains {
         Ok(chains)
     }
 
-    pub(super) fn is_left_by_cas(&self, value: u32) -> bool {
+    pub(super) fn is_written_by_cas(&self, value: u32) -> bool {
         self.previous(value).is_some()
     }
 
@@ -171,10 +171,10 @@ impl Chains {
         let mut reached = vec![false; clusters.len()];
         for first in 0..clusters.len() as u32 {
             let has_write = clusters[first as usize].write_begins != NEVER;
-            let mut value = (has_write && !self.is_left_by_cas(first)).then_some(first);
-            while let Some(met) = value {
-                reached[met as usize] = true;
-                value = self.next(met);
+            let mut value = (has_write && !self.is_written_by_cas(first)).then_some(first);
+            while let Some(current) = value {
+                reached[current as usize] = true;
+                value = self.next(current);
             }
         }
         let links = (0..clusters.len() as u32).filter_map(|old| self.next(old));

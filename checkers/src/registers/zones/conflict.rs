@@ -111,16 +111,16 @@ impl Search<'_> {
     }
 
     fn witness_among(&self, target: u32, wanted: impl Fn(Access<u32>) -> bool) -> Option<u32> {
-        let mut met = vec![false; self.clusters.len()];
+        let mut visited = vec![false; self.clusters.len()];
         let completed = (0_u32..).zip(&self.history.calls);
         for (number, _) in completed.filter(|(_, call)| call.returns != OPEN && wanted(call.access))
         {
             let mut value = Some(self.shown(number));
-            while let Some(here) = value.filter(|value| !met[*value as usize]) {
+            while let Some(here) = value.filter(|value| !visited[*value as usize]) {
                 if here == target {
                     return Some(number);
                 }
-                met[here as usize] = true;
+                visited[here as usize] = true;
                 value = self.previous(here);
             }
         }

@@ -16,7 +16,7 @@ pub(crate) fn order(history: &RegisterHistory) -> Option<Vec<u32>> {
     let mut firsts: Vec<(u32, u32)> = Vec::new();
     for value in 0..blocks.clusters.len() as u32 {
         if blocks.clusters[value as usize].write_begins == NEVER
-            || blocks.chains.is_left_by_cas(value)
+            || blocks.chains.is_written_by_cas(value)
         {
             continue;
         }
@@ -31,10 +31,10 @@ pub(crate) fn order(history: &RegisterHistory) -> Option<Vec<u32>> {
     let mut order = Vec::with_capacity(history.calls.len());
     for (_, first) in firsts {
         let mut value = Some(first);
-        while let Some(met) = value {
-            order.extend(write(history, &blocks.clusters[met as usize]));
-            order.extend_from_slice(reads.of_value(met));
-            value = blocks.chains.next(met);
+        while let Some(current) = value {
+            order.extend(write(history, &blocks.clusters[current as usize]));
+            order.extend_from_slice(reads.of_value(current));
+            value = blocks.chains.next(current);
         }
     }
     Some(order)

@@ -159,7 +159,7 @@ fn exhaust(count: usize, with_cas: bool, unwritten: bool, stride: usize) -> (u64
 
 #[test]
 #[ignore = "slow"]
-fn every_history_of_few_operations_is_judged_as_by_trying_every_order() {
+fn all_small_histories_match_the_oracle() {
     let mut found = Vec::new();
     for (count, with_cas, unwritten, stride) in [
         (0, true, true, 1),
@@ -211,7 +211,7 @@ fn random_history(chance: &mut Stream) -> Intervals {
 
 #[test]
 #[ignore = "slow"]
-fn random_histories_are_judged_as_by_trying_every_order() {
+fn random_histories_match_the_oracle() {
     let mut chance = chance(1);
     let mut valid = 0;
     for _ in 0..20_000 {
@@ -221,7 +221,7 @@ fn random_histories_are_judged_as_by_trying_every_order() {
 }
 
 #[test]
-fn numbering_values_and_calls_anew_changes_nothing() {
+fn renumbering_values_and_calls_preserves_the_verdict() {
     let mut chance = chance(2);
     for _ in 0..2_000 {
         let mut intervals = random_history(&mut chance);
@@ -246,7 +246,7 @@ fn numbering_values_and_calls_anew_changes_nothing() {
 }
 
 #[test]
-fn what_has_an_order_has_one_when_intervals_are_wider() {
+fn widening_an_interval_preserves_linearizability() {
     let mut chance = chance(3);
     let mut widened = 0;
     for _ in 0..4_000 {
@@ -286,7 +286,7 @@ fn every_rule_is_needed() {
         Rule::OneSuccessor,
         Rule::WriteAfterEarlier,
         Rule::ReadAfterEarlier,
-        Rule::ForwardApart,
+        Rule::ForwardDisjoint,
         Rule::BackwardOutside,
         Rule::StartIsFirst,
         Rule::OpenIfObserved,
@@ -298,10 +298,10 @@ fn every_rule_is_needed() {
         let (history, _) = history(&random_history(&mut chance));
         let right = decide(&history).unwrap() == Zones::Linearizable;
         for (rule, mistakes) in rules.into_iter().zip(&mut mistakes) {
-            let said = Blocks::of(&history, Some(rule))
+            let conflict = Blocks::of(&history, Some(rule))
                 .unwrap()
                 .conflict(Some(rule));
-            *mistakes += u32::from(said.is_none() != right);
+            *mistakes += u32::from(conflict.is_none() != right);
         }
     }
     assert!(
@@ -319,7 +319,7 @@ fn check(ops: &[(Access<u32>, u64, Option<u64>)]) -> Option<Zones> {
 }
 
 #[test]
-fn what_the_zones_cannot_judge_is_left_to_others() {
+fn zones_decline_repeated_values_and_mismatches() {
     use Access::{Cas, Not, Read, Write};
     let unclear = [
         vec![(Write(1), 0, Some(1)), (Write(1), 2, Some(3))],
@@ -365,7 +365,7 @@ fn the_start_may_be_any_one_value() {
 }
 
 #[test]
-fn the_calls_named_are_the_ones_that_contradict() {
+fn a_violation_names_the_conflicting_calls() {
     use Access::{Cas, Read, Write};
     let long = |from: u64, to: u64| (from, Some(to));
     let rows = [

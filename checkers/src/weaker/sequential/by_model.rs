@@ -12,7 +12,7 @@ const STEPS_MAX: u64 = 100_000;
 /// Memory limit for visited configurations, in bytes.
 const REMEMBERED_BYTES_MAX: usize = 128 << 20;
 /// The number of steps between budget checks.
-const STEPS_PER_LOOK: u64 = 64;
+const STEPS_PER_CHECK: u64 = 64;
 
 /// One operation.
 #[derive(Debug, Clone)]
@@ -70,7 +70,7 @@ pub(in crate::weaker) fn check<M: Model>(
         if steps > STEPS_MAX {
             return Answer::Undecided(format!("limit of {} steps reached", grouped(STEPS_MAX)));
         }
-        if steps % STEPS_PER_LOOK == 0 && budget.check().is_err() {
+        if steps % STEPS_PER_CHECK == 0 && budget.check().is_err() {
             return out_of_time();
         }
         let mut node = Node {
@@ -91,7 +91,7 @@ pub(in crate::weaker) fn check<M: Model>(
         seen.insert(node.clone());
         stack.push(search.frame(node));
     }
-    Answer::Broken(Cause::Somewhere)
+    Answer::Broken(Cause::Unlocated)
 }
 
 impl<M: Model> Search<'_, M> {

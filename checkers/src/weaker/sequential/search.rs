@@ -15,7 +15,7 @@ const STEP_BYTES: usize = 128;
 /// Memory cost of a step per process: two copies of its position, and its next move.
 const STEP_BYTES_PER_PROCESS: usize = 16;
 /// The number of steps between budget checks.
-const STEPS_PER_LOOK: u64 = 256;
+const STEPS_PER_CHECK: u64 = 256;
 
 /// The result of the search.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -25,7 +25,7 @@ pub(super) enum Found {
     None,
     /// The search reached this step limit.
     StepsMax(u64),
-    NoTime,
+    OutOfTime,
 }
 
 /// A configuration: each process's position and the register's value.
@@ -76,8 +76,8 @@ pub(super) fn search(facts: &Facts, budget: &Budget) -> Found {
         if steps > steps_max {
             return Found::StepsMax(steps_max);
         }
-        if steps % STEPS_PER_LOOK == 0 && budget.check().is_err() {
-            return Found::NoTime;
+        if steps % STEPS_PER_CHECK == 0 && budget.check().is_err() {
+            return Found::OutOfTime;
         }
         let mut node = frame.node.clone();
         node.places[next.process as usize] += 1;

@@ -68,7 +68,7 @@ pub(super) fn write_orders(history: &[Op]) -> Vec<Vec<usize>> {
 }
 
 /// Returns whether some order of the writes and some source for each read satisfy the guarantee.
-pub(super) fn keeps_session(history: &[Op], guarantee: Guarantee) -> bool {
+pub(super) fn satisfies_session(history: &[Op], guarantee: Guarantee) -> bool {
     let reads: Vec<usize> = (0..history.len())
         .filter(|&read| history[read].found().is_some() && history[read].ends.is_some())
         .collect();

@@ -55,7 +55,7 @@ fn marks(chance: &mut Stream, kind: Kind) -> Marks {
 }
 
 /// Generates random operations for a few sequential processes.
-fn by_chance(chance: &mut Stream, kind: Kind) -> Vec<Call> {
+fn random_calls(chance: &mut Stream, kind: Kind) -> Vec<Call> {
     let processes = 1 + chance.below(3);
     let mut under_way: Vec<Option<usize>> = vec![None; processes as usize];
     let mut calls: Vec<Call> = Vec::new();
@@ -110,7 +110,7 @@ fn guarantees_are_as_defined() {
     for seed in 0..SEEDS {
         let mut chance = chance(seed);
         let kind = [Kind::List, Kind::Set, Kind::Versions][(seed % 3) as usize];
-        let calls = by_chance(&mut chance, kind);
+        let calls = random_calls(&mut chance, kind);
         let removes = calls.iter().filter_map(|call| match &call.marks {
             Marks::Removes(element) => Some(element.clone()),
             _ => None,
@@ -240,7 +240,7 @@ fn compare_orders<M: Model>(model: &M, seed: u64, ops: &[M::Op]) -> bool {
     let truth = some_order(model, &initial, &mut processes.clone());
     let holds = match found {
         Answer::Holds => true,
-        Answer::Broken(Cause::Somewhere) => false,
+        Answer::Broken(Cause::Unlocated) => false,
         other => panic!("{other:?}"),
     };
     assert_eq!(holds, truth, "{seed}");

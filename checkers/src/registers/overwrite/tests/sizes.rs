@@ -6,7 +6,7 @@ use crate::registers::RegisterCall;
 use crate::testing::problem;
 
 /// Changes one read, which usually makes the history non-linearizable.
-fn spoil(history: &mut RegisterHistory, chance: &mut Chance) {
+fn corrupt_read(history: &mut RegisterHistory, chance: &mut Chance) {
     let reads: Vec<usize> = (0..history.calls.len())
         .filter(|&at| matches!(history.calls[at].access, Access::Read(_)))
         .collect();
@@ -27,15 +27,15 @@ fn intervals_of(history: &RegisterHistory) -> Vec<Interval<RegisterOp>> {
 }
 
 #[test]
-fn middling_histories_agree_with_the_search() {
+fn medium_histories_agree_with_the_search() {
     let model = Register::with_cas(Value::Int(0), NilReads::Observe);
     let good = (0..150_u64)
         .into_par_iter()
         .filter(|&seed| {
             let chance = &mut chance(seed);
-            let mut history = made(chance);
+            let mut history = simulated(chance);
             if chance.chance(2, 3) {
-                spoil(&mut history, chance);
+                corrupt_read(&mut history, chance);
             }
             let budget = budget();
             let problem = problem(&model, &intervals_of(&history), true);
@@ -80,7 +80,7 @@ fn wide(width: u32, again: bool) -> RegisterHistory {
 }
 
 #[test]
-fn as_many_calls_under_way_as_there_are() {
+fn any_number_of_calls_may_be_pending() {
     for width in [1, 62, 63, 64, 65, 200, 255, 256, 300, 600] {
         let budget = budget();
         let good = wide(width, false);
@@ -133,7 +133,7 @@ fn no_calls_one_call_and_open_ones_only() {
 
 /// An empty truncated beam proves no violation, so the search widens until it can decide.
 #[test]
-fn a_beam_widens_until_it_knows() {
+fn a_beam_widens_until_it_decides() {
     let load = simulate::Load {
         calls: 4_000,
         clients: 10,
@@ -146,7 +146,7 @@ fn a_beam_widens_until_it_knows() {
         let chance = &mut chance(seed);
         let mut history = simulate::simulate(&load, chance);
         if seed % 2 == 0 {
-            spoil(&mut history, chance);
+            corrupt_read(&mut history, chance);
         }
         let budget = budget();
         let expected = verdict(decide(&history, &Options::exact(true), &budget).decision);
