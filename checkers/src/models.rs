@@ -276,7 +276,7 @@ mod tests {
     use crate::{Cancel, Limits, Verdict, linearizability};
 
     #[test]
-    fn every_name_is_its_own_model() {
+    fn model_names_round_trip() {
         for kind in ModelKind::ALL {
             assert_eq!(kind.as_str().parse(), Ok(kind));
         }
@@ -299,7 +299,7 @@ mod tests {
     /// Ignoring data that matters could make the verdict wrong. So models reject an unexpected
     /// argument, and an update's result that is more than an acknowledgement.
     #[test]
-    fn nothing_said_is_passed_over() {
+    fn unexpected_arguments_and_results_are_refused() {
         let rows: &[(&str, &[&str], &[&str])] = &[
             (
                 "cas-register",
@@ -425,7 +425,7 @@ mod tests {
     }
 
     #[test]
-    fn a_version_that_a_cas_answers_counts() {
+    fn the_version_returned_by_a_cas_is_checked() {
         for (row, verdict) in [
             (
                 "write x -> 5; cas [5 y] -> 7; read nil -> [7 y]",

@@ -76,13 +76,15 @@ pub(super) fn check(operations: &[Operation], context: &AnalysisContext<'_>) -> 
 /// inferred, or if the history has several banks with different initial balances.
 pub fn starting_balances(operations: &Operations<'_>) -> Option<Value> {
     let operations = operations.to_vec();
-    let starts = by_key(&operations).into_values().map(|one| start_of(&one));
+    let starts = by_key(&operations)
+        .into_values()
+        .map(|one| infer_initial(&one));
     let mut starts = starts.collect::<Option<Vec<Value>>>()?.into_iter();
     let first = starts.next()?;
     starts.all(|other| other == first).then_some(first)
 }
 
-fn start_of(operations: &[&Operation]) -> Option<Value> {
+fn infer_initial(operations: &[&Operation]) -> Option<Value> {
     let reads = operations.iter().copied();
     let reads = reads.filter(|one| &*one.f == "read" && total(&one.output).is_some());
     let first = reads.min_by_key(|read| done_at(read).unwrap_or(u64::MAX))?;
@@ -103,14 +105,17 @@ fn start_of(operations: &[&Operation]) -> Option<Value> {
     let mut starts = (0..1_u32 << transfers.len()).filter_map(|seen| {
         let of_seen = (0..).zip(&transfers).filter(|(at, _)| seen >> at & 1 == 1);
         let undone = of_seen.map(|(_, transfer)| *transfer);
-        before(&first.output, undone).filter(is_usual_start)
+        undo_transfers(&first.output, undone).filter(is_usual_start)
     });
     let start = starts.next()?;
     starts.all(|other| other == start).then_some(start)
 }
 
 /// Returns `balances` with `transfers` undone.
-fn before<'a>(balances: &Value, transfers: impl Iterator<Item = &'a Value>) -> Option<Value> {
+fn undo_transfers<'a>(
+    balances: &Value,
+    transfers: impl Iterator<Item = &'a Value>,
+) -> Option<Value> {
     let Value::Map(mut accounts) = balances.clone() else {
         return None;
     };

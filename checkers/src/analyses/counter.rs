@@ -76,7 +76,7 @@ pub(super) fn check(operations: &[Operation], initial: Option<&Value>) -> Check 
     if tally.count("reads") == 0 {
         tally.unknown("no read was answered");
     }
-    say_what_is_unknown(&mut tally);
+    report_unknowns(&mut tally);
     tally.finish()
 }
 
@@ -149,11 +149,11 @@ pub(super) fn check_final(operations: &[Operation], context: &AnalysisContext<'_
     if tally.count("final reads") == 0 {
         tally.unknown("no read began after the last acknowledged add");
     }
-    say_what_is_unknown(&mut tally);
+    report_unknowns(&mut tally);
     tally.finish()
 }
 
-fn say_what_is_unknown(tally: &mut Tally) {
+fn report_unknowns(tally: &mut Tally) {
     if tally.count("acknowledged") == 0 {
         tally.unknown("no add was acknowledged");
     }
@@ -233,8 +233,8 @@ impl Bounds {
             .iter()
             .filter_map(|one| Some((done_at(one.operation)?, one.amount)));
         Bounds {
-            begun: summed(begun.collect()),
-            done: summed(done.collect()),
+            begun: prefix_sums(begun.collect()),
+            done: prefix_sums(done.collect()),
         }
     }
 
@@ -246,7 +246,7 @@ impl Bounds {
     }
 }
 
-fn summed(mut amounts: Vec<(u64, i128)>) -> Vec<(u64, i128, i128)> {
+fn prefix_sums(mut amounts: Vec<(u64, i128)>) -> Vec<(u64, i128, i128)> {
     amounts.sort_unstable();
     let mut sums = (0, 0);
     let add = |(at, amount): (u64, i128)| {

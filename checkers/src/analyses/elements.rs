@@ -253,7 +253,7 @@ impl<'a> Elements<'a> {
             return stable_after(tally, 0);
         };
         let seen_until = found.clone().filter_map(done_at).max().unwrap_or(0);
-        let told = match std::ptr::eq(witness, acknowledged.unwrap_or(witness))
+        let evidence = match std::ptr::eq(witness, acknowledged.unwrap_or(witness))
             && acknowledged.is_some()
         {
             true => format!("acknowledged by {}", name_of(witness)),
@@ -261,7 +261,7 @@ impl<'a> Elements<'a> {
         };
         let since = |point: Point| point.time_ns.saturating_sub(known.time_ns);
         if seen_until < last_missed.invoked.index {
-            let gone = self.first_missed_for_good(
+            let gone = self.first_missed(
                 from.max(
                     self.reads
                         .partition_point(|read| read.operation.invoked.index <= seen_until),
@@ -271,7 +271,7 @@ impl<'a> Elements<'a> {
             let gone = gone.unwrap_or(last_missed);
             let text = || {
                 format!(
-                    "{value}, {told}, is not in {} nor in any later read",
+                    "{value}, {evidence}, is not in {} nor in any later read",
                     name_of(gone)
                 )
             };
@@ -287,7 +287,7 @@ impl<'a> Elements<'a> {
         } else {
             let text = || {
                 format!(
-                    "{value}, {told}, is not in {}, but in a later read",
+                    "{value}, {evidence}, is not in {}, but in a later read",
                     name_of(last_missed)
                 )
             };
@@ -311,7 +311,7 @@ impl<'a> Elements<'a> {
     }
 
     /// Returns the first read at index `from` or later that is not in `found_by`.
-    fn first_missed_for_good(&self, from: usize, found_by: &[usize]) -> Option<&'a Operation> {
+    fn first_missed(&self, from: usize, found_by: &[usize]) -> Option<&'a Operation> {
         let mut found = found_by
             .iter()
             .copied()
@@ -329,7 +329,7 @@ impl<'a> Elements<'a> {
 }
 
 /// Records any reasons for an `unknown` verdict. Call it after all keys are checked.
-pub(super) fn say_what_is_unknown(tally: &mut Tally) {
+pub(super) fn report_unknowns(tally: &mut Tally) {
     let (acknowledged, unread) = (tally.count("acknowledged"), tally.count("never read"));
     if acknowledged == 0 {
         tally.unknown("no add was acknowledged");

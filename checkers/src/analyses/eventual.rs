@@ -104,7 +104,7 @@ fn judge_key(
         shown.extend(lacking.iter().map(|(_, read)| *read));
         tally.violation(if is_lost { "lost" } else { "missing" }, key, text, &shown);
     }
-    say_who_did_not_read(operations, &last, tally);
+    report_missing_final_reads(operations, &last, tally);
 }
 
 /// Returns the elements that final reads must contain. Each has a witness: its acknowledged add, or
@@ -156,7 +156,7 @@ fn judge_elements(
 }
 
 /// Reports `unknown` if a node in the history has no final read, since it may lack any element.
-fn say_who_did_not_read(
+fn report_missing_final_reads(
     operations: &[&Operation],
     last: &BTreeMap<String, (&Operation, FxHashSet<&Value>)>,
     tally: &mut Tally,
@@ -243,7 +243,7 @@ mod tests {
     }
 
     #[test]
-    fn in_the_end_everybody_knows_everything() {
+    fn final_reads_must_contain_every_known_element() {
         use Verdict::{Invalid, Unknown, Valid};
         let rows = [
             ("a 0-1 add 1; a 2-3 read 1", None, Valid, ""),
@@ -325,11 +325,11 @@ mod tests {
                 "no add was acknowledged",
             ),
         ];
-        for (row, settled, verdict, said) in rows {
+        for (row, settled, verdict, expected_reason) in rows {
             let check = check(&operations(row), settled);
             assert_eq!(check.verdict, verdict, "{row}: {check:?}");
             let reason = check.reason.clone().unwrap_or_default();
-            assert!(reason.contains(said), "{row}: {check:?}");
+            assert!(reason.contains(expected_reason), "{row}: {check:?}");
         }
     }
 }

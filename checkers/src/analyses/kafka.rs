@@ -56,7 +56,7 @@ pub(super) fn check(operations: &[Operation], settled_index: Option<u64>) -> Che
     let mut tally = Tally::new("kafka", &COUNTS);
     let mut logs: BTreeMap<&Value, Log<'_>> = BTreeMap::new();
     for operation in operations {
-        if sort(operation, &mut logs, &mut tally).is_none() {
+        if add_to_logs(operation, &mut logs, &mut tally).is_none() {
             tally.add("strange", 1);
         }
     }
@@ -78,7 +78,7 @@ pub(super) fn check(operations: &[Operation], settled_index: Option<u64>) -> Che
 }
 
 /// Adds an operation to the logs it refers to. Returns `None` if it is unrecognized or malformed.
-fn sort<'a>(
+fn add_to_logs<'a>(
     operation: &'a Operation,
     logs: &mut BTreeMap<&'a Value, Log<'a>>,
     tally: &mut Tally,
@@ -194,10 +194,10 @@ impl<'a> Log<'a> {
                     tally.violation("reordered", key, text, &[poll]);
                     continue;
                 }
-                if let Some((left_out, (lost, by))) = self.at.range(expected..*offset).next() {
+                if let Some((skipped, (lost, by))) = self.at.range(expected..*offset).next() {
                     let text = || {
                         format!(
-                            "{} left out {lost} at offset {left_out}, and got {message} at {offset}",
+                            "{} left out {lost} at offset {skipped}, and got {message} at {offset}",
                             name_of(poll)
                         )
                     };
@@ -215,10 +215,12 @@ impl<'a> Log<'a> {
         sends.sort_by_key(|(_, _, send)| send.invoked.index);
         for (offset, message, send) in sends {
             let before = last.insert(send.process, (*offset, send));
-            if let Some((far, earlier)) = before.filter(|(far, _)| far >= offset) {
+            if let Some((previous, earlier)) = before.filter(|(previous, _)| previous >= offset) {
                 let text = || {
                     let (one, other) = (name_of(earlier), name_of(send));
-                    format!("{one} was given offset {far}, and then {other} ({message}) {offset}")
+                    format!(
+                        "{one} was given offset {previous}, and then {other} ({message}) {offset}"
+                    )
                 };
                 tally.violation("offsets went back", key, text, &[earlier, send]);
             }
@@ -358,7 +360,7 @@ mod tests {
     }
 
     #[test]
-    fn logs_keep_what_they_were_given_in_its_place() {
+    fn logs_must_keep_each_message_at_its_offset() {
         use Verdict::{Invalid, Unknown, Valid};
         let end = "; 80-81 poll 0: 7@0 8@1; 82-83 poll 2:";
         let rows = [
@@ -441,11 +443,15 @@ mod tests {
                 "",
             ),
         ];
-        for (row, end, verdict, said) in rows {
+        for (row, end, verdict, expected_reason) in rows {
             let check = check(&operations(&format!("{row}{end}")), Some(80));
             assert_eq!(check.verdict, verdict, "{row}: {check:?}");
             assert!(
-                check.reason.clone().unwrap_or_default().contains(said),
+                check
+                    .reason
+                    .clone()
+                    .unwrap_or_default()
+                    .contains(expected_reason),
                 "{row}: {check:?}"
             );
         }

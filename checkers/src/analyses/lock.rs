@@ -35,10 +35,14 @@ const TOKEN_NAMES: [&str; 2] = ["token", "fence"];
 /// token of an earlier acquire. It counts as accepted unless its result is false.
 pub(super) fn check(operations: &[Operation]) -> Check {
     let mut tally = Tally::new("lock", &COUNTS);
-    let last_act = last_acts(operations);
+    let last_event = last_events(operations);
     for (key, operations) in by_key(operations) {
         count(&operations, &mut tally);
-        judge_holds(&key, holds(&operations, &last_act, &mut tally), &mut tally);
+        judge_holds(
+            &key,
+            holds(&operations, &last_event, &mut tally),
+            &mut tally,
+        );
         judge_tokens(&key, &operations, &mut tally);
         judge_writes(&key, &operations, &mut tally);
     }
@@ -50,7 +54,7 @@ pub(super) fn check(operations: &[Operation]) -> Check {
 }
 
 /// Returns the last event of each process.
-fn last_acts(operations: &[Operation]) -> FxHashMap<u64, Point> {
+fn last_events(operations: &[Operation]) -> FxHashMap<u64, Point> {
     let mut last: FxHashMap<u64, Point> = FxHashMap::default();
     for operation in operations {
         let at = operation
@@ -117,7 +121,7 @@ fn ends_hold(operation: &Operation) -> bool {
 /// Returns all holds, sorted by start.
 fn holds<'a>(
     operations: &[&'a Operation],
-    last_act: &FxHashMap<u64, Point>,
+    last_event: &FxHashMap<u64, Point>,
     tally: &mut Tally,
 ) -> Vec<Hold<'a>> {
     let mut releases: FxHashMap<Owner, Vec<&Operation>> = FxHashMap::default();
@@ -140,13 +144,13 @@ fn holds<'a>(
             let next = of_owner.partition_point(|release| release.invoked.index <= from.index);
             let (earlier, later) = of_owner.split_at(next);
             // An earlier release may have taken effect after this acquire.
-            let is_sure = earlier.iter().all(|release| {
+            let is_certain = earlier.iter().all(|release| {
                 !may_have_happened(release)
                     || release.output == Value::Bool(false)
                     || is_before(release, acquire)
             });
-            let last = last_act.get(&acquire.process).copied().unwrap_or(from);
-            let until = match is_sure {
+            let last = last_event.get(&acquire.process).copied().unwrap_or(from);
+            let until = match is_certain {
                 true => later.first().map_or(last, |release| release.invoked),
                 false => from,
             };
@@ -192,11 +196,11 @@ fn judge_holds(key: &Value, holds: Vec<Hold<'_>>, tally: &mut Tally) {
                 until.time_ns.saturating_sub(hold.from.time_ns),
             );
         }
-        remember(&mut longest, hold);
+        update_longest(&mut longest, hold);
     }
 }
 
-fn remember<'h, 'a>(longest: &mut [Option<&'h Hold<'a>>; 2], hold: &'h Hold<'a>) {
+fn update_longest<'h, 'a>(longest: &mut [Option<&'h Hold<'a>>; 2], hold: &'h Hold<'a>) {
     let [first, second] = longest;
     let outlasts = |other: &Option<&Hold<'_>>| other.is_none_or(|other| hold.until > other.until);
     if first.is_some_and(|one| one.owner == hold.owner) {
@@ -221,13 +225,13 @@ fn token(value: &Value) -> Option<i64> {
 }
 
 /// An operation with its token.
-type Tokened<'a> = (&'a Operation, i64);
+type WithToken<'a> = (&'a Operation, i64);
 
 /// Returns the operations in invocation order. Each is paired with the operation that has the
 /// largest token among those that completed before it began.
 fn each_with_largest_before<'a>(
-    all: &[Tokened<'a>],
-) -> Vec<(&'a Operation, i64, Option<Tokened<'a>>)> {
+    all: &[WithToken<'a>],
+) -> Vec<(&'a Operation, i64, Option<WithToken<'a>>)> {
     let mut ended: Vec<(u64, &Operation, i64)> = all
         .iter()
         .filter_map(|(operation, number)| Some((done_at(operation)?, *operation, *number)))

@@ -3,7 +3,7 @@
 
 use histories::{Operation, Value};
 
-use super::elements::{COUNTS, Copies, Elements, Read, say_what_is_unknown};
+use super::elements::{COUNTS, Copies, Elements, Read, report_unknowns};
 use super::tally::Tally;
 use super::{by_key, name_of};
 use crate::Check;
@@ -20,7 +20,7 @@ pub(super) fn check(operations: &[Operation]) -> Check {
         elements.judge(&key, Copies::AsAdded, &mut tally);
         judge_order(&key, &elements.reads, &mut tally);
     }
-    say_what_is_unknown(&mut tally);
+    report_unknowns(&mut tally);
     tally.finish()
 }
 

@@ -73,15 +73,15 @@ fn judge(follower: &OnlinePositions, operations: &Operations<'_>, mut tally: Tal
     tally.add("compared", counts.compared);
     tally.add("changes", follower.changes_len());
     let readings = follower.readings();
-    let Some(first) = readings.said.first.first() else {
+    let Some(first) = readings.documented.first.first() else {
         if counts.compared == 0 {
             tally.unknown("no two operations have positions that could be compared");
         }
         return tally.finish();
     };
-    let first = first.sentence();
-    let like_states = readings.like_states();
-    if readings.may_reads_be_states() && like_states >= RECOGNISED_MIN {
+    let first = first.message();
+    let as_of_like_reads = readings.as_of_like_reads();
+    if readings.may_reads_be_states() && as_of_like_reads >= RECOGNISED_MIN {
         return with_reads_as_states(tally.finish());
     }
     if readings.may_reads_be_states() {

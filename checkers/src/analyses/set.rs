@@ -3,7 +3,7 @@
 use histories::Operation;
 
 use super::by_key;
-use super::elements::{COUNTS, Copies, Elements, say_what_is_unknown};
+use super::elements::{COUNTS, Copies, Elements, report_unknowns};
 use super::tally::Tally;
 use crate::Check;
 
@@ -16,6 +16,6 @@ pub(super) fn check(operations: &[Operation]) -> Check {
     for (key, operations) in by_key(operations) {
         Elements::of(&operations, &ADD_NAMES).judge(&key, Copies::One, &mut tally);
     }
-    say_what_is_unknown(&mut tally);
+    report_unknowns(&mut tally);
     tally.finish()
 }

@@ -8,7 +8,7 @@ use crate::{Check, Verdict};
 /// How many anomalies of each kind are kept; all are counted.
 const KEPT_MAX: u64 = 20;
 /// Maximum number of anomalies described in the details of a result.
-const TOLD_MAX: usize = 5;
+const DETAILS_MAX: usize = 5;
 
 pub(crate) struct Tally {
     name: &'static str,
@@ -173,11 +173,11 @@ impl Tally {
             )
         }));
         // The reason of an `invalid` verdict already describes the first anomaly.
-        let told = usize::from(verdict == Verdict::Invalid);
-        let others = self.anomalies.iter().skip(told);
+        let skipped = usize::from(verdict == Verdict::Invalid);
+        let others = self.anomalies.iter().skip(skipped);
         lines.extend(
             others
-                .take(TOLD_MAX)
+                .take(DETAILS_MAX)
                 .map(|anomaly| format!("{}: {}", anomaly.kind, anomaly.text)),
         );
         if verdict == Verdict::Invalid {

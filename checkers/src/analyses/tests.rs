@@ -186,7 +186,7 @@ fn random_operations(
 /// analysis must reject enough histories to be useful.
 #[test]
 #[ignore = "slow"]
-fn what_is_invalid_is_not_linearizable_either() {
+fn an_invalid_history_is_not_linearizable() {
     for (analysis, kind) in [
         (Analysis::Set, ModelKind::Set),
         (Analysis::Log, ModelKind::AppendList),
@@ -235,7 +235,7 @@ fn what_is_invalid_is_not_linearizable_either() {
 /// No input makes an analysis panic, and a history without acknowledgements is never valid.
 #[test]
 #[ignore = "slow"]
-fn any_operations_are_judged() {
+fn arbitrary_operations_never_panic() {
     const NAMES: [&str; 20] = [
         "add",
         "append",
@@ -302,7 +302,7 @@ fn any_operations_are_judged() {
 }
 
 #[test]
-fn every_name_is_its_own_check() {
+fn analysis_names_round_trip() {
     for analysis in Analysis::ALL {
         assert_eq!(analysis.as_str().parse(), Ok(analysis));
     }

@@ -36,7 +36,7 @@ use histories::Operations;
 use super::AnalysisContext;
 use crate::Check;
 use crate::limits::Budget;
-use decide::{Decisions, LazySights};
+use decide::{Decisions, LazyReadsFrom};
 use graph::Graph;
 use guarantees::ReadsFrom;
 use initial::Initial;
@@ -76,11 +76,11 @@ pub(super) fn check(
             .tally
             .unknown("no acknowledged transaction read anything");
     }
-    let (graph, open, sights): (_, _, Box<dyn FnOnce() -> ReadsFrom>) = match objects {
+    let (graph, open, reads_from): (_, _, Box<dyn FnOnce() -> ReadsFrom>) = match objects {
         Objects::Lists => {
             let lists = Lists::new(&txns, &initial, &mut report);
             let graph = Graph::new(&txns, lists.hubs(), |add| lists.each_edge(add));
-            (graph, lists.open(), Box::new(move || lists.sights()))
+            (graph, lists.open(), Box::new(move || lists.reads_from()))
         }
         Objects::Registers => {
             let registers = Registers::new(&txns, &initial, &mut report);
@@ -88,12 +88,20 @@ pub(super) fn check(
             (
                 graph,
                 registers.open(),
-                Box::new(move || registers.sights()),
+                Box::new(move || registers.reads_from()),
             )
         }
     };
-    let sights = LazySights::new(sights);
-    let decisions = Decisions::new(&txns, &graph, &open, &sights, objects, &budget, &mut report);
+    let reads_from = LazyReadsFrom::new(reads_from);
+    let decisions = Decisions::new(
+        &txns,
+        &graph,
+        &open,
+        &reads_from,
+        objects,
+        &budget,
+        &mut report,
+    );
     report.finish(|demand| decisions.standing(demand))
 }
 

@@ -136,11 +136,11 @@ impl<'a> Stream<'a> {
             }
         }
         let events = self.answers.iter().flat_map(|answer| &answer.events);
-        let told: FxHashSet<i64> = events.map(|event| event.revision).collect();
+        let observed: FxHashSet<i64> = events.map(|event| event.revision).collect();
         let unwatched = self
             .acknowledged
             .iter()
-            .filter(|(_, revision)| !told.contains(revision));
+            .filter(|(_, revision)| !observed.contains(revision));
         tally.add("never watched", unwatched.count());
     }
 
@@ -176,8 +176,8 @@ impl<'a> Stream<'a> {
         let of_answer = |answer: &Answer<'a>| {
             let operation = answer.operation;
             let events = answer.events.iter();
-            let told = events.map(move |event| (event.revision, event.value, operation));
-            told.collect::<Vec<_>>()
+            let observed = events.map(move |event| (event.revision, event.value, operation));
+            observed.collect::<Vec<_>>()
         };
         let puts = self.acknowledged.iter().map(of_put);
         let mut known: BTreeMap<i64, (&Value, &Operation)> = BTreeMap::new();

@@ -68,13 +68,13 @@ fn parse<M: Model>(
     sample: &Operation,
     report: &mut Report,
 ) -> Result<Vec<Entry<M::Op>>, LawViolation> {
-    let said = || vec![show(sample)];
+    let shown_sample = || vec![show(sample)];
     let refused = |law: Law, error: crate::ModelError| {
         violation(
             model,
             law,
             format!("it refuses an operation: {error}"),
-            said(),
+            shown_sample(),
         )
     };
     let parsed = model
@@ -84,7 +84,7 @@ fn parse<M: Model>(
     report.count(Law::Deterministic, 1);
     if model.parse(sample).ok().as_ref() != Some(&parsed) {
         let what = "parsing one operation twice gives different results".to_owned();
-        return Err(violation(model, Law::Deterministic, what, said()));
+        return Err(violation(model, Law::Deterministic, what, shown_sample()));
     }
     let Some(op) = parsed else {
         return Ok(Vec::new());
@@ -118,7 +118,7 @@ fn parse<M: Model>(
         let what = "an operation of unknown outcome touches other parts than the same operation \
                     with an answer"
             .to_owned();
-        return Err(violation(model, Law::UnknownOutcome, what, said()));
+        return Err(violation(model, Law::UnknownOutcome, what, shown_sample()));
     }
     let unknown = Some(unknown);
     Ok(vec![Entry { unknown, ..known }, twin])

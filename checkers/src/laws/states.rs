@@ -71,7 +71,7 @@ impl<M: Model> Trial<'_, M> {
 
     /// Tries every law about states.
     pub(super) fn laws_of_states(&mut self, states: &[M::State]) -> Result<(), LawViolation> {
-        self.size_and_words(states);
+        self.descriptions_and_sizes(states);
         self.equality(states)?;
         self.parts(states)?;
         self.is_observer(states)?;
@@ -88,7 +88,7 @@ impl<M: Model> Trial<'_, M> {
     }
 
     /// Checks that `describe`, `describe_state` and `state_bytes` do not panic.
-    fn size_and_words(&mut self, states: &[M::State]) {
+    fn descriptions_and_sizes(&mut self, states: &[M::State]) {
         for state in states {
             let _ = (
                 self.model.describe_state(state),
@@ -109,37 +109,30 @@ impl<M: Model> Trial<'_, M> {
                 let differ = |state: &&M::State| {
                     self.model.step(state, &a.op) != self.model.step(state, &b.op)
                 };
-                let decide_by_pairing = states.iter().find(differ);
+                let witness = states.iter().find(differ);
                 self.report.count(Law::Equality, states.len() as u64);
-                if decide_by_pairing.is_some() || digest(&a.op) != digest(&b.op) {
-                    let what = match decide_by_pairing {
+                if witness.is_some() || digest(&a.op) != digest(&b.op) {
+                    let what = match witness {
                         Some(_) => "two operations that are equal do different things",
                         None => "two operations that are equal have different hashes",
                     };
                     let shown = self.shown(&[&a.op, &b.op]);
-                    return Err(self.violation(
-                        Law::Equality,
-                        what.to_owned(),
-                        decide_by_pairing,
-                        shown,
-                    ));
+                    return Err(self.violation(Law::Equality, what.to_owned(), witness, shown));
                 }
             }
         }
         for (place, a) in states.iter().enumerate() {
             for b in states[place + 1..].iter().filter(|b| *b == a) {
                 let differ = |op: &&M::Op| self.model.step(a, op) != self.model.step(b, op);
-                let decide_by_pairing = entries.iter().map(|entry| &entry.op).find(differ);
+                let witness = entries.iter().map(|entry| &entry.op).find(differ);
                 self.report.count(Law::Equality, entries.len() as u64);
-                if decide_by_pairing.is_some() || digest(a) != digest(b) {
+                if witness.is_some() || digest(a) != digest(b) {
                     let other = self.model.describe_state(b);
-                    let what = match decide_by_pairing {
+                    let what = match witness {
                         Some(_) => format!("an operation tells it from an equal state ({other})"),
                         None => format!("an equal state ({other}) has a different hash"),
                     };
-                    let shown = decide_by_pairing
-                        .map(|op| self.shown(&[op]))
-                        .unwrap_or_default();
+                    let shown = witness.map(|op| self.shown(&[op])).unwrap_or_default();
                     return Err(self.violation(Law::Equality, what, Some(a), shown));
                 }
             }
@@ -446,7 +439,7 @@ impl<M: Model> Trial<'_, M> {
             let start = self.any(states);
             let mut state = start.clone();
             let mut done: Vec<&M::Op> = Vec::new();
-            let mut there: FxHashMap<&Value, &Value> = FxHashMap::default();
+            let mut current: FxHashMap<&Value, &Value> = FxHashMap::default();
             for _ in 0..STEPS_MAX {
                 let at = self.chance.below(entries.len() as u64) as usize;
                 let Some(next) = self.model.step(&state, &entries[at].op) else {
@@ -454,10 +447,10 @@ impl<M: Model> Trial<'_, M> {
                 };
                 state = next;
                 done.push(&entries[at].op);
-                there.extend(all[at].leaves.iter().map(|(place, value)| (place, value)));
+                current.extend(all[at].leaves.iter().map(|(place, value)| (place, value)));
                 for (entry, touches) in entries.iter().zip(&all) {
                     let other = |(place, value): &(Value, Value)| {
-                        there.get(place).is_some_and(|there| *there != value)
+                        current.get(place).is_some_and(|current| *current != value)
                     };
                     if !touches.finds.iter().any(other) {
                         continue;
@@ -488,16 +481,20 @@ impl<M: Model> Trial<'_, M> {
                 };
                 self.report.count(Law::Moves, 1);
                 let after = self.model.contents(&next).unwrap_or_default();
-                let (came, gone) = (beyond(&after, &before), beyond(&before, &after));
-                let is_so = match self.model.moves(&entry.op) {
-                    None => came.is_empty() && gone.is_empty(),
-                    Some(Moves::Puts(value)) => came == [&value] && gone.is_empty(),
-                    Some(Moves::Takes(value)) => came.is_empty() && gone == [&value],
+                let (added, removed) = (
+                    multiset_difference(&after, &before),
+                    multiset_difference(&before, &after),
+                );
+                let is_as_declared = match self.model.moves(&entry.op) {
+                    None => added.is_empty() && removed.is_empty(),
+                    Some(Moves::Puts(value)) => added == [&value] && removed.is_empty(),
+                    Some(Moves::Takes(value)) => added.is_empty() && removed == [&value],
                     Some(Moves::TakesAny) => {
-                        came.is_empty() && (gone.len() == 1 || before.is_empty() && next == *state)
+                        added.is_empty()
+                            && (removed.len() == 1 || before.is_empty() && next == *state)
                     }
                 };
-                if !is_so {
+                if !is_as_declared {
                     let next = self.model.describe_state(&next);
                     let what =
                         format!("it moves a value other than the declared one; it left: {next}");
@@ -566,18 +563,18 @@ impl<'a, M: Model> Trial<'a, M> {
 }
 
 /// Returns the multiset difference `these - those`.
-fn beyond<'v>(these: &'v [Value], those: &'v [Value]) -> Vec<&'v Value> {
+fn multiset_difference<'v>(these: &'v [Value], those: &'v [Value]) -> Vec<&'v Value> {
     let mut left: FxHashMap<&Value, usize> = FxHashMap::default();
     for value in those {
         *left.entry(value).or_default() += 1;
     }
-    let is_beyond = |value: &&'v Value| {
+    let is_surplus = |value: &&'v Value| {
         let left = left.entry(value).or_default();
-        let is_beyond = *left == 0;
+        let is_surplus = *left == 0;
         *left = left.saturating_sub(1);
-        is_beyond
+        is_surplus
     };
-    these.iter().filter(is_beyond).collect()
+    these.iter().filter(is_surplus).collect()
 }
 
 fn digest(value: &impl Hash) -> u64 {

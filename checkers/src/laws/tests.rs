@@ -130,7 +130,7 @@ fn vocabulary(kind: ModelKind) -> (&'static str, &'static str) {
 
 #[test]
 #[ignore = "slow"]
-fn every_model_that_comes_with_the_crate_keeps_every_law() {
+fn every_built_in_model_obeys_every_law() {
     ModelKind::ALL.into_par_iter().for_each(|kind| {
         let (rows, initial) = vocabulary(kind);
         let initial = histories::edn::parse_value(initial).unwrap();

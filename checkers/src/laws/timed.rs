@@ -33,10 +33,10 @@ const LAWS: [Law; 5] = [
 const HISTORIES_PER_VERDICT: u64 = 4;
 
 /// A history whose operations are indexes into the group's entries.
-type Timed = Vec<Interval<usize>>;
+type IndexedHistory = Vec<Interval<usize>>;
 
 /// The result of testing a law on a history.
-enum Tried {
+enum LawResult {
     /// The law could not be tested on this history.
     Nothing,
     Held,
@@ -51,7 +51,7 @@ impl<M: Model> Trial<'_, M> {
                 true => &states[0],
                 false => self.any(states),
             };
-            let history = self.make(start);
+            let history = self.generate_history(start);
             let Some(truth) = self.truth(start, &self.intervals(&history)) else {
                 continue;
             };
@@ -62,16 +62,16 @@ impl<M: Model> Trial<'_, M> {
                     continue;
                 }
                 match self.try_law(law, start, &history) {
-                    Tried::Nothing => {}
-                    Tried::Held => self.report.count(law, 1),
-                    Tried::Broken(_) => return Err(self.shrunk(law, start, history)),
+                    LawResult::Nothing => {}
+                    LawResult::Held => self.report.count(law, 1),
+                    LawResult::Broken(_) => return Err(self.shrunk(law, start, history)),
                 }
             }
         }
         Ok(())
     }
 
-    fn try_law(&self, law: Law, start: &M::State, history: &Timed) -> Tried {
+    fn try_law(&self, law: Law, start: &M::State, history: &IndexedHistory) -> LawResult {
         match law {
             Law::UnknownOutcome => self.unknown_outcome(start, history),
             Law::Unobserved => self.unobserved(start, history),
@@ -82,10 +82,10 @@ impl<M: Model> Trial<'_, M> {
     }
 
     /// Checks that a linearizable history stays linearizable when one response is lost.
-    fn unknown_outcome(&self, start: &M::State, history: &Timed) -> Tried {
+    fn unknown_outcome(&self, start: &M::State, history: &IndexedHistory) -> LawResult {
         let intervals = self.intervals(history);
         if self.truth(start, &intervals) != Some(true) {
-            return Tried::Nothing;
+            return LawResult::Nothing;
         }
         for (place, item) in history.iter().enumerate() {
             let entry = &self.group.entries[item.op];
@@ -104,20 +104,20 @@ impl<M: Model> Trial<'_, M> {
             }
             if self.truth(start, &weaker) == Some(false) {
                 let op = self.model.describe(&entry.op);
-                return Tried::Broken(format!(
+                return LawResult::Broken(format!(
                     "the operations have an order; if the answer of the {op} had been lost they \
                      would have none"
                 ));
             }
         }
-        Tried::Held
+        LawResult::Held
     }
 
     /// Checks that dropping unobserved operations keeps the verdict.
     ///
     /// The history must start from the initial state, unless the model can provide other start
     /// states.
-    fn unobserved(&self, start: &M::State, history: &Timed) -> Tried {
+    fn unobserved(&self, start: &M::State, history: &IndexedHistory) -> LawResult {
         let is_initial = *start == self.model.initial(self.group.key.as_ref());
         let intervals = self.intervals(history);
         let leaves_one = || {
@@ -128,7 +128,7 @@ impl<M: Model> Trial<'_, M> {
                 .any(|op| self.model.leaves(op, &among).is_some())
         };
         if !is_initial && self.model.states_after(&[], &[]).is_none() && !leaves_one() {
-            return Tried::Nothing;
+            return LawResult::Nothing;
         }
         let is_observer: Vec<bool> = intervals
             .iter()
@@ -150,49 +150,50 @@ impl<M: Model> Trial<'_, M> {
             .model
             .unobserved(std::slice::from_ref(start), &completed, &open);
         if dead.len() != open.len() {
-            let (said, asked) = (dead.len(), open.len());
-            return Tried::Broken(format!(
-                "it is asked about {asked} operations, and answers for {said}"
+            let (answered, asked) = (dead.len(), open.len());
+            return LawResult::Broken(format!(
+                "it is asked about {asked} operations, and answers for {answered}"
             ));
         }
-        let gone: Vec<&M::Op> = open
+        let dropped: Vec<&M::Op> = open
             .into_iter()
             .zip(dead)
             .filter_map(|(op, dead)| dead.then_some(op))
             .collect();
-        if gone.is_empty() {
-            return Tried::Nothing;
+        if dropped.is_empty() {
+            return LawResult::Nothing;
         }
         let left: Vec<Interval<M::Op>> = intervals
             .iter()
             .zip(&is_observer)
             .filter(|(interval, observes)| {
-                interval.ends.is_some() || !**observes && !gone.contains(&&interval.op)
+                interval.ends.is_some() || !**observes && !dropped.contains(&&interval.op)
             })
             .map(|(interval, _)| interval.clone())
             .collect();
         match (self.truth(start, &intervals), self.truth(start, &left)) {
             (Some(whole), Some(part)) if whole != part => {
-                let gone: Vec<String> = gone.iter().map(|op| self.model.describe(op)).collect();
-                Tried::Broken(format!(
+                let dropped: Vec<String> =
+                    dropped.iter().map(|op| self.model.describe(op)).collect();
+                LawResult::Broken(format!(
                     "the operations have {} order, but without the open ones that no operation \
                      could observe ({}) they have {}",
                     if whole { "an" } else { "no" },
-                    gone.join(", "),
+                    dropped.join(", "),
                     if part { "one" } else { "none" },
                 ))
             }
-            (None, _) | (_, None) => Tried::Nothing,
-            (Some(_), Some(_)) => Tried::Held,
+            (None, _) | (_, None) => LawResult::Nothing,
+            (Some(_), Some(_)) => LawResult::Held,
         }
     }
 
     /// Checks that the view of the history, and of each prefix, is linearizable if the original is.
     /// Checks the converse too, unless the view allows more.
-    fn register_view(&self, start: &M::State, history: &Timed) -> Tried {
+    fn register_view(&self, start: &M::State, history: &IndexedHistory) -> LawResult {
         let intervals = self.intervals(history);
         let Some(view) = self.model.register_view(start, &intervals) else {
-            return Tried::Nothing;
+            return LawResult::Nothing;
         };
         // Tag each operation with its index in the view.
         let intervals: Vec<Interval<(usize, M::Op)>> = (0..)
@@ -203,10 +204,10 @@ impl<M: Model> Trial<'_, M> {
                 ends: interval.ends,
             })
             .collect();
-        let (said, asked) = (view.accesses.len(), intervals.len());
-        if said != asked {
-            return Tried::Broken(format!(
-                "it is asked about {asked} operations, and views {said}"
+        let (answered, asked) = (view.accesses.len(), intervals.len());
+        if answered != asked {
+            return LawResult::Broken(format!(
+                "it is asked about {asked} operations, and views {answered}"
             ));
         }
         if view
@@ -215,7 +216,7 @@ impl<M: Model> Trial<'_, M> {
             .any(|access| highest(access) >= view.values)
         {
             let values = view.values;
-            return Tried::Broken(format!("a value in the view is not below {values}"));
+            return LawResult::Broken(format!("a value in the view is not below {values}"));
         }
         // Unless the view looks ahead, also test every prefix and each operation made open.
         let mut weakened = vec![intervals.clone()];
@@ -247,7 +248,7 @@ impl<M: Model> Trial<'_, M> {
                 (Some(truth), Some(viewed)) if truth != viewed => {
                     let last = known.iter().filter_map(|interval| interval.ends).max();
                     let open = known.iter().filter(|interval| interval.ends.is_none());
-                    return Tried::Broken(format!(
+                    return LawResult::Broken(format!(
                         "up to {}, {} of them open, the operations have {} order, and their view \
                          has {}: {:?}",
                         last.unwrap_or_default(),
@@ -260,37 +261,39 @@ impl<M: Model> Trial<'_, M> {
                 _ => {}
             }
         }
-        Tried::Held
+        LawResult::Held
     }
 
     /// Checks the monitor's verdict and the operations that it blames.
-    fn monitor(&self, start: &M::State, history: &Timed) -> Tried {
+    fn monitor(&self, start: &M::State, history: &IndexedHistory) -> LawResult {
         let intervals = self.intervals(history);
         let Some(found) = self.model.monitor(start, &intervals) else {
-            return Tried::Nothing;
+            return LawResult::Nothing;
         };
         let Some(truth) = self.truth(start, &intervals) else {
-            return Tried::Nothing;
+            return LawResult::Nothing;
         };
         let blamed = match found {
-            Monitored::Linearizable if truth => return Tried::Held,
+            Monitored::Linearizable if truth => return LawResult::Held,
             Monitored::Ordered(order)
                 if monitors::replay(self.model, start, &intervals, &order) == Replayed::DoesNot =>
             {
-                return Tried::Broken("the order it finds does not explain the history".to_owned());
+                return LawResult::Broken(
+                    "the order it finds does not explain the history".to_owned(),
+                );
             }
-            Monitored::Ordered(_) if truth => return Tried::Held,
+            Monitored::Ordered(_) if truth => return LawResult::Held,
             Monitored::Linearizable | Monitored::Ordered(_) => {
-                return Tried::Broken("it finds an order where there is none".to_owned());
+                return LawResult::Broken("it finds an order where there is none".to_owned());
             }
             Monitored::Violated(_) | Monitored::ViolatedAt(_) if truth => {
-                return Tried::Broken("it finds no order where there is one".to_owned());
+                return LawResult::Broken("it finds no order where there is one".to_owned());
             }
             Monitored::Violated(blamed) => blamed,
             Monitored::ViolatedAt(place) => return self.violated_at(start, &intervals, place),
         };
         if let Some(place) = blamed.iter().find(|place| **place >= intervals.len()) {
-            return Tried::Broken(format!("it blames operation {place}, which does not exist"));
+            return LawResult::Broken(format!("it blames operation {place}, which does not exist"));
         }
         let core: Vec<Interval<M::Op>> = intervals
             .iter()
@@ -310,19 +313,24 @@ impl<M: Model> Trial<'_, M> {
                     .iter()
                     .map(|&place| self.model.describe(&intervals[place].op))
                     .collect();
-                Tried::Broken(format!(
+                LawResult::Broken(format!(
                     "it blames operations that do not contradict each other: {}",
                     shown.join(", ")
                 ))
             }
-            Some(false) | None => Tried::Held,
+            Some(false) | None => LawResult::Held,
         }
     }
 
     /// Checks that the history first becomes non-linearizable when this operation returns.
-    fn violated_at(&self, start: &M::State, intervals: &[Interval<M::Op>], place: usize) -> Tried {
+    fn violated_at(
+        &self,
+        start: &M::State,
+        intervals: &[Interval<M::Op>],
+        place: usize,
+    ) -> LawResult {
         let Some(end) = intervals.get(place).and_then(|interval| interval.ends) else {
-            return Tried::Broken(format!(
+            return LawResult::Broken(format!(
                 "it blames operation {place}, which does not return"
             ));
         };
@@ -340,35 +348,35 @@ impl<M: Model> Trial<'_, M> {
         match (before(end), before(end + 1)) {
             (Some(false), _) | (_, Some(true)) => {
                 let op = self.model.describe(&intervals[place].op);
-                Tried::Broken(format!("the first place without an order is not the {op}"))
+                LawResult::Broken(format!("the first place without an order is not the {op}"))
             }
-            _ => Tried::Held,
+            _ => LawResult::Held,
         }
     }
 
     /// Checks that the engines, dispatched as in a real check, agree with the oracle.
-    fn verdict(&self, start: &M::State, history: &Timed) -> Tried {
+    fn verdict(&self, start: &M::State, history: &IndexedHistory) -> LawResult {
         if *start != self.model.initial(self.group.key.as_ref()) {
-            return Tried::Nothing;
+            return LawResult::Nothing;
         }
         let mut intervals = self.intervals(history);
         intervals.sort_by_key(|interval| interval.begins);
         let Some(truth) = self.truth(start, &intervals) else {
-            return Tried::Nothing;
+            return LawResult::Nothing;
         };
         let subject = Subject::Part(Part::of_intervals(self.group.key.clone(), &intervals));
         let nothing = History::default();
         let budget = Budget::new(&Limits::default(), &Cancel::new());
         let found = dispatch::decide(self.model, &nothing.operations(), &subject, &budget, false);
         match found {
-            Finding::Linearizable if truth => Tried::Held,
-            Finding::Violated(_) if !truth => Tried::Held,
-            Finding::Linearizable => Tried::Broken("the check finds no violation".to_owned()),
+            Finding::Linearizable if truth => LawResult::Held,
+            Finding::Violated(_) if !truth => LawResult::Held,
+            Finding::Linearizable => LawResult::Broken("the check finds no violation".to_owned()),
             Finding::Violated(_) => {
-                Tried::Broken("the check finds a violation where there is none".to_owned())
+                LawResult::Broken("the check finds a violation where there is none".to_owned())
             }
-            Finding::Undecided { .. } => Tried::Nothing,
-            Finding::Disagreement(who) => Tried::Broken(format!("{who} contradict each other")),
+            Finding::Undecided { .. } => LawResult::Nothing,
+            Finding::Disagreement(who) => LawResult::Broken(format!("{who} contradict each other")),
         }
     }
 
@@ -376,7 +384,7 @@ impl<M: Model> Trial<'_, M> {
         oracle::is_linearizable(self.model, start, intervals, NODES_MAX)
     }
 
-    fn intervals(&self, history: &Timed) -> Vec<Interval<M::Op>> {
+    fn intervals(&self, history: &IndexedHistory) -> Vec<Interval<M::Op>> {
         history
             .iter()
             .map(|item| Interval {
@@ -389,7 +397,7 @@ impl<M: Model> Trial<'_, M> {
 
     /// Generates a concurrent history. It uses few distinct operations, so that they interact, and
     /// most of them are legal in sequence.
-    fn make(&mut self, start: &M::State) -> Timed {
+    fn generate_history(&mut self, start: &M::State) -> IndexedHistory {
         let entries = &self.group.entries;
         let kinds = 1 + self.chance.below(PALETTE_MAX);
         let palette: Vec<usize> = (0..kinds)
@@ -400,15 +408,15 @@ impl<M: Model> Trial<'_, M> {
         let width = 1 + self.chance.below(WIDTH_MAX) as usize;
         let open_of_six = [0, 1, 3, 4][below(self.chance, 4)];
         let mut states = [start.clone(), start.clone()];
-        let mut history: Timed = Vec::new();
-        let mut under_way: Vec<usize> = Vec::new();
+        let mut history: IndexedHistory = Vec::new();
+        let mut pending: Vec<usize> = Vec::new();
         let mut time = 0;
-        while history.len() < count || !under_way.is_empty() {
-            let begins = history.len() < count && under_way.len() < width;
-            if begins && (under_way.is_empty() || self.chance.chance(1, 2)) {
+        while history.len() < count || !pending.is_empty() {
+            let begins = history.len() < count && pending.len() < width;
+            if begins && (pending.is_empty() || self.chance.chance(1, 2)) {
                 let op = self.next(&palette, &mut states);
                 if !entries[op].open && !self.chance.chance(open_of_six, 6) {
-                    under_way.push(history.len());
+                    pending.push(history.len());
                 }
                 history.push(Interval {
                     op,
@@ -416,7 +424,7 @@ impl<M: Model> Trial<'_, M> {
                     ends: None,
                 });
             } else {
-                let ends = under_way.swap_remove(below(self.chance, under_way.len()));
+                let ends = pending.swap_remove(below(self.chance, pending.len()));
                 history[ends].ends = Some(time);
             }
             time += 1;
@@ -440,10 +448,10 @@ impl<M: Model> Trial<'_, M> {
         let can = |state: &M::State, op: usize| self.model.step(state, &entries[op].op);
         let mut op = palette[below(self.chance, palette.len())];
         if self.chance.chance(1, 2) {
-            let led_to: Vec<usize> = (0..entries.len())
+            let enabled: Vec<usize> = (0..entries.len())
                 .filter(|&op| can(before, op).is_none() && can(now, op).is_some())
                 .collect();
-            op = self.chance.pick(&led_to).copied().unwrap_or(op);
+            op = self.chance.pick(&enabled).copied().unwrap_or(op);
         }
         for _ in 0..PICKS {
             if let Some(next) = can(now, op) {
@@ -456,19 +464,19 @@ impl<M: Model> Trial<'_, M> {
     }
 
     /// Shrinks the history to a minimal one that breaks the law, and returns the violation.
-    fn shrunk(&self, law: Law, start: &M::State, mut history: Timed) -> LawViolation {
+    fn shrunk(&self, law: Law, start: &M::State, mut history: IndexedHistory) -> LawViolation {
         let mut place = 0;
         while place < history.len() {
             let mut fewer = history.clone();
             fewer.remove(place);
             match self.try_law(law, start, &fewer) {
-                Tried::Broken(_) => (history, place) = (fewer, 0),
-                Tried::Nothing | Tried::Held => place += 1,
+                LawResult::Broken(_) => (history, place) = (fewer, 0),
+                LawResult::Nothing | LawResult::Held => place += 1,
             }
         }
         let what = match self.try_law(law, start, &history) {
-            Tried::Broken(what) => what,
-            Tried::Nothing | Tried::Held => "its results are not deterministic".to_owned(),
+            LawResult::Broken(what) => what,
+            LawResult::Nothing | LawResult::Held => "its results are not deterministic".to_owned(),
         };
         history.sort_by_key(|item| item.begins);
         let shown = history.iter().map(|item| self.item(item)).collect();

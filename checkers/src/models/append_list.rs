@@ -17,7 +17,7 @@ use crate::{Marks, Model, ModelError, NilReads, RegisterView};
 const SHOWN_MAX: usize = 20;
 
 /// How many candidates of each kind are tried to explain a violation.
-const THINGS_MAX: usize = 6;
+const CANDIDATES_MAX: usize = 6;
 
 /// The model `append-list`: each key holds a list, initially empty.
 ///
@@ -64,12 +64,12 @@ impl AppendList {
     }
 
     fn parse_append(&self, operation: &Operation) -> Result<AppendListOp, ModelError> {
-        let said = &operation.output;
+        let output = &operation.output;
         if !is_done(operation) {
             return Err(ModelError::new(
                 self.name(),
                 operation,
-                format!("an append with the result {said}"),
+                format!("an append with the result {output}"),
                 "nil, true or the element (fail is for an append that did not happen)",
             ));
         }
@@ -351,7 +351,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_no_append_list_is_refused() {
+    fn malformed_input_is_refused() {
         let rows = [
             (
                 "append 1 -> 7",
@@ -393,8 +393,8 @@ mod tests {
                 ends: interval.ends,
             })
             .collect();
-        let said = oracle::is_linearizable(&Plain, &0, &accesses, NODES_MAX).unwrap();
-        assert_eq!(said, expected, "{intervals:#?} {view:#?}");
+        let viewed = oracle::is_linearizable(&Plain, &0, &accesses, NODES_MAX).unwrap();
+        assert_eq!(viewed, expected, "{intervals:#?} {view:#?}");
         // Elements that were read are appended once, so the zones algorithm applies too.
         let zones = registers::zones::decide(&history).unwrap();
         let zones = zones == registers::zones::Zones::Linearizable;
@@ -408,7 +408,7 @@ mod tests {
 
     #[test]
     #[ignore = "slow"]
-    fn every_history_of_few_operations_has_the_verdict_of_its_view() {
+    fn small_histories_have_the_verdicts_of_their_views() {
         let mut ops: Vec<AppendListOp> = (1..=3)
             .map(|element| AppendListOp::Append(Value::Int(element)))
             .collect();
@@ -431,18 +431,18 @@ mod tests {
         for _ in 0..4_000 {
             let count = 3 + chance.below(9) as usize;
             let width = 1 + chance.below(5) as usize;
-            let mut there: Vec<i64> = Vec::new();
+            let mut contents: Vec<i64> = Vec::new();
             let repeats = chance.chance(1, 8);
             let intervals = random_intervals(&mut chance, count, width, |chance| {
                 if chance.chance(1, 2) {
                     let element = match repeats {
                         true => chance.below(4) as i64,
-                        false => there.len() as i64,
+                        false => contents.len() as i64,
                     };
-                    there.push(element);
+                    contents.push(element);
                     return AppendListOp::Append(Value::Int(element));
                 }
-                let mut found = there.clone();
+                let mut found = contents.clone();
                 if chance.chance(1, 4) && found.len() > 1 {
                     let last = found.len() - 1;
                     found.swap(last, last - 1);

@@ -182,15 +182,15 @@ impl Model for Bank {
         completed: &[&BankOp],
         open: &[&BankOp],
     ) -> Vec<bool> {
-        let of_one = bound::are_of_one(completed.iter().chain(open).copied());
+        let is_one_bound = bound::share_one_bound(completed.iter().chain(open).copied());
         let finds = |op: &BankOp| matches!(op, BankOp::Bound(bound) if bound.finds().is_some());
-        open.iter().map(|op| of_one && finds(op)).collect()
+        open.iter().map(|op| is_one_bound && finds(op)).collect()
     }
 
     fn leaves(&self, op: &BankOp, among: &[&BankOp]) -> Option<Balances> {
         match op {
             BankOp::Read(found) => Some(Arc::clone(found)),
-            BankOp::Bound(bound) => bound::are_of_one(among.iter().copied())
+            BankOp::Bound(bound) => bound::share_one_bound(among.iter().copied())
                 .then(|| bound.leaves(&self.initial))
                 .flatten(),
             BankOp::Refused(_) | BankOp::Transfer(_) => None,
@@ -455,7 +455,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_no_bank_is_refused() {
+    fn malformed_operations_are_refused() {
         let rows = [
             (
                 "transfer {:from 0, :amount 1} -> nil",
@@ -503,7 +503,7 @@ mod tests {
     }
 
     #[test]
-    fn a_bank_that_cannot_be_is_refused() {
+    fn invalid_initial_balances_are_refused() {
         for initial in [
             "nil",
             "{0 -1}",

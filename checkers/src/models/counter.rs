@@ -206,7 +206,7 @@ impl Model for Counter {
         completed: &[&CounterOp],
         open: &[&CounterOp],
     ) -> Vec<bool> {
-        if completed.iter().chain(open).any(|op| is_seen(op)) {
+        if completed.iter().chain(open).any(|op| is_projected(op)) {
             // A lower count never makes a projected operation illegal.
             return open.iter().map(|op| amount(op) >= 0).collect();
         }
@@ -222,13 +222,13 @@ impl Model for Counter {
             amounts.clone().all(|amount| amount >= 0),
             amounts.clone().all(|amount| amount <= 0),
         );
-        let lead_beyond = |amount: i128| {
+        let overshoots = |amount: i128| {
             starts.iter().all(|start| match amount > 0 {
                 true => up && start.saturating_add(amount) > most,
                 false => down && start.saturating_add(amount) < least,
             })
         };
-        open.iter().map(|op| lead_beyond(amount(op))).collect()
+        open.iter().map(|op| overshoots(amount(op))).collect()
     }
 
     fn leaves(&self, op: &CounterOp, _among: &[&CounterOp]) -> Option<i128> {
@@ -245,7 +245,7 @@ impl Model for Counter {
         if updates.is_empty() {
             return Some(Vec::new());
         }
-        if updates.iter().chain(rest).any(|op| is_seen(op)) {
+        if updates.iter().chain(rest).any(|op| is_projected(op)) {
             return None;
         }
         let (mut added, mut found) = (BTreeSet::from([0_i128]), BTreeSet::new());
@@ -269,7 +269,7 @@ impl Model for Counter {
     }
 
     fn monitor(&self, initial: &i128, history: &[Interval<CounterOp>]) -> Option<Monitored> {
-        if history.iter().any(|interval| is_seen(&interval.op)) {
+        if history.iter().any(|interval| is_projected(&interval.op)) {
             return None;
         }
         counter::decide(*initial, history).or_else(|| {
@@ -303,7 +303,7 @@ fn amount(op: &CounterOp) -> i128 {
 }
 
 /// Returns whether the operation is a projection ([`Model::aspect`]).
-fn is_seen(op: &CounterOp) -> bool {
+fn is_projected(op: &CounterOp) -> bool {
     matches!(op, CounterOp::Reached(_) | CounterOp::Below(_))
 }
 

@@ -370,7 +370,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_no_fenced_lock_is_refused() {
+    fn malformed_operations_are_refused() {
         let rows = [
             (
                 "acquire nil -> nil",

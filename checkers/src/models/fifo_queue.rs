@@ -8,7 +8,7 @@ use rustc_hash::FxHashSet;
 use crate::model::{brief, is_done, is_known};
 use crate::models::InitialError;
 use crate::monitors::fifo_queue;
-use crate::monitors::pairing::{self, Gives};
+use crate::monitors::pairing::{self, Discipline};
 use crate::oracle::Interval;
 use crate::{Model, ModelError, Monitored, Moves};
 
@@ -132,9 +132,11 @@ impl Model for FifoQueue {
                 values.push(value.clone());
                 Some(Arc::new(values))
             }
-            FifoQueueOp::Dequeue(value) => (state.first() == Some(value)).then(|| behind(state)),
+            FifoQueueOp::Dequeue(value) => {
+                (state.first() == Some(value)).then(|| without_front(state))
+            }
             FifoQueueOp::DequeueEmpty => state.is_empty().then(|| Arc::clone(state)),
-            FifoQueueOp::DequeueUnknown => Some(behind(state)),
+            FifoQueueOp::DequeueUnknown => Some(without_front(state)),
         }
     }
 
@@ -192,13 +194,13 @@ impl Model for FifoQueue {
         let decide = |initial: &[Value], history: &[Interval<FifoQueueOp>]| {
             fifo_queue::decide(initial, history)
         };
-        let told = |op: &FifoQueueOp, name| match op {
+        let with_name = |op: &FifoQueueOp, name| match op {
             FifoQueueOp::Enqueue(_) => FifoQueueOp::Enqueue(name),
             FifoQueueOp::Dequeue(_) => FifoQueueOp::Dequeue(name),
             other => other.clone(),
         };
         decide(initial, history).or_else(|| {
-            pairing::decide_by_pairing(self, Gives::First, initial, history, told, decide)
+            pairing::decide_by_pairing(self, Discipline::Fifo, initial, history, with_name, decide)
         })
     }
 
@@ -229,7 +231,7 @@ impl Model for FifoQueue {
 }
 
 /// The queue without its front.
-fn behind(state: &Arc<Vec<Value>>) -> Arc<Vec<Value>> {
+fn without_front(state: &Arc<Vec<Value>>) -> Arc<Vec<Value>> {
     match &state[..] {
         [] => Arc::clone(state),
         [_, rest @ ..] => Arc::new(rest.to_vec()),

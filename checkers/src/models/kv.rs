@@ -197,7 +197,7 @@ impl Model for Kv {
         loop {
             let mut changed = false;
             for (op, dead) in open.iter().zip(&mut dead) {
-                if *dead && seen.iter().any(|held| could_tell(held, op, &appended)) {
+                if *dead && seen.iter().any(|held| may_observe(held, op, &appended)) {
                     *dead = false;
                     changed = true;
                     seen.extend(needs(op));
@@ -235,13 +235,13 @@ impl Model for Kv {
         }
         let mut bytes = 0;
         for text in &named {
-            let beginnings = beginnings(text, &appended);
-            bytes += beginnings.iter().sum::<usize>();
+            let prefix_lengths = prefix_lengths(text, &appended);
+            bytes += prefix_lengths.iter().sum::<usize>();
             if bytes > COMPARED_BYTES_MAX {
                 return None;
             }
-            let beginnings = beginnings.into_iter();
-            states.extend(beginnings.map(|length| Some(text[..length].into())));
+            let prefix_lengths = prefix_lengths.into_iter();
+            states.extend(prefix_lengths.map(|length| Some(text[..length].into())));
         }
         let mut other = "(something else)".to_owned();
         while named.iter().any(|text| text.starts_with(&other)) {
@@ -367,7 +367,7 @@ impl Model for Kv {
 ///
 /// Until the next put, cas or delete, the string that `op` writes stays a prefix of the value (a
 /// substring if `op` is an append). Without appends it stays the whole value.
-fn could_tell(held: &Held, op: &KvOp, appended: &[&str]) -> bool {
+fn may_observe(held: &Held, op: &KvOp, appended: &[&str]) -> bool {
     match (op, held) {
         (KvOp::Put(text) | KvOp::Cas(_, text), Some(found)) if !appended.is_empty() => {
             found.starts_with(&**text)
@@ -397,7 +397,7 @@ fn names(op: &KvOp) -> Option<&str> {
 }
 
 /// Returns the lengths of the prefixes that these appends can extend to `text`, including `text`.
-fn beginnings(text: &str, appended: &FxHashSet<&str>) -> Vec<usize> {
+fn prefix_lengths(text: &str, appended: &FxHashSet<&str>) -> Vec<usize> {
     let mut lengths = vec![text.len()];
     let mut known = vec![false; text.len() + 1];
     known[text.len()] = true;

@@ -55,9 +55,9 @@ impl MultiRegister {
     }
 
     fn read(&self, operation: &Operation, register: &Value, value: &Value) -> Option<Step> {
-        let says_nothing =
+        let is_uninformative =
             !is_known(operation) || (value.is_nil() && self.nil_reads == NilReads::Any);
-        (!says_nothing).then(|| Step::Read(register.clone(), value.clone()))
+        (!is_uninformative).then(|| Step::Read(register.clone(), value.clone()))
     }
 
     fn parse_step(&self, operation: &Operation, step: &Value) -> Result<Option<Step>, ModelError> {
@@ -79,38 +79,39 @@ impl MultiRegister {
     fn answered<'a>(
         &self,
         operation: &'a Operation,
-        asked: &'a [Value],
+        requested: &'a [Value],
     ) -> Result<&'a [Value], ModelError> {
         let reads = |step: &Value| match step.as_list() {
             Some([f, ..]) => matches!(f.as_text(), Some("read" | "r")),
             _ => false,
         };
-        let repeats = |asked: &Value, said: &Value| match (asked.as_list(), said.as_list()) {
-            (Some([f, register, value]), Some([same_f, same_register, found])) => {
-                let is_said = value == found || is_blank(value) && reads(asked);
-                f == same_f && register == same_register && is_said
-            }
-            // A read without a placeholder for its value.
-            (Some([f, register]), Some([same_f, same_register, _])) => {
-                reads(asked) && f == same_f && register == same_register
-            }
-            _ => false,
-        };
+        let repeats =
+            |requested: &Value, returned: &Value| match (requested.as_list(), returned.as_list()) {
+                (Some([f, register, value]), Some([same_f, same_register, found])) => {
+                    let is_same_value = value == found || is_blank(value) && reads(requested);
+                    f == same_f && register == same_register && is_same_value
+                }
+                // A read without a placeholder for its value.
+                (Some([f, register]), Some([same_f, same_register, _])) => {
+                    reads(requested) && f == same_f && register == same_register
+                }
+                _ => false,
+            };
         match &operation.output {
-            _ if !is_known(operation) => Ok(asked),
+            _ if !is_known(operation) => Ok(requested),
             Value::Nil | Value::Bool(true)
-                if self.nil_reads == NilReads::Any || !asked.iter().any(reads) =>
+                if self.nil_reads == NilReads::Any || !requested.iter().any(reads) =>
             {
-                Ok(asked)
+                Ok(requested)
             }
-            Value::List(said)
-                if said.len() == asked.len()
-                    && asked
+            Value::List(returned)
+                if returned.len() == requested.len()
+                    && requested
                         .iter()
-                        .zip(said)
-                        .all(|(asked, said)| repeats(asked, said)) =>
+                        .zip(returned)
+                        .all(|(requested, returned)| repeats(requested, returned)) =>
             {
-                Ok(said)
+                Ok(returned)
             }
             output => {
                 let shown = |value: &Value| brief(&value.to_string());
@@ -144,8 +145,8 @@ impl Model for MultiRegister {
         let (input, output) = (&operation.input, &operation.output);
         let mut steps = Vec::new();
         match (&*operation.f, input, output) {
-            ("txn", Value::List(asked), _) => {
-                for step in self.answered(operation, asked)? {
+            ("txn", Value::List(requested), _) => {
+                for step in self.answered(operation, requested)? {
                     steps.extend(self.parse_step(operation, step)?);
                 }
             }
@@ -295,8 +296,8 @@ impl Model for MultiRegister {
             left.insert(register, value);
         }
         let all = among.iter().flat_map(|op| &op.steps);
-        let is_told = |register: &Value| left.contains_key(register);
-        if !all.map(Step::register).all(is_told) {
+        let is_determined = |register: &Value| left.contains_key(register);
+        if !all.map(Step::register).all(is_determined) {
             return None;
         }
         let mut state = self.initial.clone();

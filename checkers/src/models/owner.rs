@@ -136,13 +136,13 @@ pub(super) fn round_trips<Op>(
             let ends = history[call].ends;
             ends.is_some_and(|ends| ends < history[next].begins)
         };
-        let apart = calls
+        let sequential = calls
             .windows(2)
             .take_while(|pair| is_after(pair[1], pair[0]));
-        let apart = apart.count() + 1;
+        let sequential = sequential.count() + 1;
         // Skip the last of these calls if it overlaps the next one or has an unknown outcome.
-        let is_clear = apart == calls.len() && history[calls[apart - 1]].ends.is_some();
-        let calls = &calls[..apart - usize::from(!is_clear)];
+        let is_clear = sequential == calls.len() && history[calls[sequential - 1]].ends.is_some();
+        let calls = &calls[..sequential - usize::from(!is_clear)];
         let acquires = |call: usize| matches!(change(&history[call].op), Some((_, true)));
         let is_pair = |pair: &&[usize]| acquires(pair[0]) && !acquires(pair[1]);
         let found = calls.windows(2).filter(is_pair);

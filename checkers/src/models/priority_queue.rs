@@ -319,7 +319,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_no_priority_queue_is_refused() {
+    fn malformed_operations_are_refused() {
         let rows = [
             (
                 "push a -> nil",

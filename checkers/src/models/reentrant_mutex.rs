@@ -164,8 +164,8 @@ impl Model for ReentrantMutex {
         }
         let mut states = vec![None];
         for owner in owners {
-            let gives_back = |op: &&&ReentrantMutexOp| matches!(op, ReentrantMutexOp::Release(by) if *by == owner);
-            let releases = rest.iter().filter(gives_back).count();
+            let is_release = |op: &&&ReentrantMutexOp| matches!(op, ReentrantMutexOp::Release(by) if *by == owner);
+            let releases = rest.iter().filter(is_release).count();
             if states.len() + releases >= STATES_MAX {
                 return None;
             }
@@ -289,7 +289,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_no_lock_is_refused() {
+    fn malformed_input_is_refused() {
         let rows = [
             (
                 "acquire nil -> 5",

@@ -64,9 +64,9 @@ impl Model for Register {
         match &*operation.f {
             "read" | "get" => {
                 require_no_argument(self.name(), operation)?;
-                let says_nothing = !is_known(operation)
+                let is_uninformative = !is_known(operation)
                     || (operation.output.is_nil() && self.nil_reads == NilReads::Any);
-                Ok((!says_nothing).then(|| RegisterOp::Read(operation.output.clone())))
+                Ok((!is_uninformative).then(|| RegisterOp::Read(operation.output.clone())))
             }
             "write" | "put" => {
                 took_effect(self.name(), operation)?;

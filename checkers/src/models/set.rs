@@ -123,7 +123,7 @@ impl Set {
         }
     }
 
-    fn look(&self, operation: &Operation) -> Result<Option<SetOp>, ModelError> {
+    fn parse_contains(&self, operation: &Operation) -> Result<Option<SetOp>, ModelError> {
         let element = self.element(operation)?;
         match &operation.output {
             _ if !is_known(operation) => Ok(None),
@@ -172,12 +172,13 @@ impl Set {
     /// Returns whether the set has exactly these elements.
     fn holds(&self, state: &[Element], set: &Value, elements: &[Value]) -> bool {
         let differ = state.iter().filter(|element| element.set == *set);
-        let (gone, come): (Vec<_>, Vec<_>) = differ.partition(|element| self.starts_in(element));
+        let (removed, added): (Vec<_>, Vec<_>) =
+            differ.partition(|element| self.starts_in(element));
         let is_in = |value: &Value| {
             let (set, value) = (set.clone(), value.clone());
             self.is_in(state, &Element { set, value })
         };
-        elements.len() + gone.len() == self.initial.len() + come.len()
+        elements.len() + removed.len() == self.initial.len() + added.len()
             && elements.windows(2).all(|pair| pair[0] != pair[1])
             && elements.iter().all(is_in)
     }
@@ -214,9 +215,9 @@ impl Model for Set {
                     Some(false) => SetOp::Contains(element, false),
                 }))
             }
-            "contains" => self.look(operation),
+            "contains" => self.parse_contains(operation),
             "read" if operation.input.is_nil() => self.read_all(operation),
-            "read" => self.look(operation),
+            "read" => self.parse_contains(operation),
             _ => Err(ModelError::unknown_f(
                 self.name(),
                 operation,
@@ -376,19 +377,19 @@ impl Model for Set {
         let SetOp::ReadAll(set, elements) = op else {
             return None;
         };
-        let is_of_it = |op: &&SetOp| match op {
+        let is_same_set = |op: &&SetOp| match op {
             SetOp::ReadAll(other, _) => other == set,
             op => op.element().is_some_and(|element| element.set == *set),
         };
-        if elements.windows(2).any(|pair| pair[0] == pair[1]) || !among.iter().all(is_of_it) {
+        if elements.windows(2).any(|pair| pair[0] == pair[1]) || !among.iter().all(is_same_set) {
             return None;
         }
-        let gone = self.initial.iter();
-        let gone = gone.filter(|value| elements.binary_search(value).is_err());
-        let come = elements.iter();
-        let come = come.filter(|value| self.initial.binary_search(value).is_err());
-        let mut differ: Vec<Element> = gone
-            .chain(come)
+        let removed = self.initial.iter();
+        let removed = removed.filter(|value| elements.binary_search(value).is_err());
+        let added = elements.iter();
+        let added = added.filter(|value| self.initial.binary_search(value).is_err());
+        let mut differ: Vec<Element> = removed
+            .chain(added)
             .map(|value| Element {
                 set: set.clone(),
                 value: value.clone(),

@@ -9,7 +9,7 @@ use rustc_hash::{FxHashSet, FxHasher};
 
 use crate::model::{brief, is_known, require_no_argument, took_effect};
 use crate::models::InitialError;
-use crate::monitors::pairing::{self, Gives};
+use crate::monitors::pairing::{self, Discipline};
 use crate::monitors::stack;
 use crate::oracle::Interval;
 use crate::{Model, ModelError, Monitored, Moves};
@@ -182,13 +182,14 @@ impl Model for Stack {
         let mut held: Vec<Value> = initial.elements().cloned().collect();
         held.reverse();
         let decide = |held: &[Value], history: &[Interval<StackOp>]| stack::decide(held, history);
-        let told = |op: &StackOp, name| match op {
+        let with_name = |op: &StackOp, name| match op {
             StackOp::Push(_) => StackOp::Push(name),
             StackOp::Pop(_) => StackOp::Pop(name),
             other => other.clone(),
         };
-        decide(&held, history)
-            .or_else(|| pairing::decide_by_pairing(self, Gives::Last, &held, history, told, decide))
+        decide(&held, history).or_else(|| {
+            pairing::decide_by_pairing(self, Discipline::Lifo, &held, history, with_name, decide)
+        })
     }
 
     fn state_bytes(&self, _state: &Pile) -> usize {
@@ -392,7 +393,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_no_stack_is_refused() {
+    fn malformed_operations_are_refused() {
         let rows = [
             (
                 "read nil -> 1",

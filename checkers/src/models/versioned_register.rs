@@ -71,7 +71,11 @@ impl VersionedRegister {
     }
 
     /// Parses the new version from an update's result, alone or paired with the written value.
-    fn made(&self, operation: &Operation, written: &Value) -> Result<Option<u64>, ModelError> {
+    fn new_version(
+        &self,
+        operation: &Operation,
+        written: &Value,
+    ) -> Result<Option<u64>, ModelError> {
         let refused = || {
             self.refused(
                 operation,
@@ -116,11 +120,11 @@ impl VersionedRegister {
         if is_known(operation) && operation.output == Value::Bool(false) {
             return Ok(VersionedOp::Mismatch(expected));
         }
-        let made = match &operation.output {
+        let new_version = match &operation.output {
             Value::Bool(true) => None,
-            _ => self.made(operation, value)?,
+            _ => self.new_version(operation, value)?,
         };
-        Ok(VersionedOp::Cas(expected, value.clone(), made))
+        Ok(VersionedOp::Cas(expected, value.clone(), new_version))
     }
 }
 
@@ -191,8 +195,11 @@ impl Model for VersionedRegister {
         match &*operation.f {
             "read" | "get" => self.parse_read(operation),
             "write" | "put" => {
-                let made = self.made(operation, &operation.input)?;
-                Ok(Some(VersionedOp::Write(operation.input.clone(), made)))
+                let new_version = self.new_version(operation, &operation.input)?;
+                Ok(Some(VersionedOp::Write(
+                    operation.input.clone(),
+                    new_version,
+                )))
             }
             "cas" => self.parse_cas(operation).map(Some),
             _ => Err(ModelError::unknown_f(
@@ -294,7 +301,7 @@ impl Model for VersionedRegister {
 
     fn describe(&self, op: &VersionedOp) -> String {
         let short = |value: &Value| brief(&value.to_string());
-        let made = |version: &Option<u64>| {
+        let new_version = |version: &Option<u64>| {
             version.map_or_else(String::new, |version| format!(" as version {version}"))
         };
         match op {
@@ -302,12 +309,12 @@ impl Model for VersionedRegister {
                 format!("read of {} in version {version}", short(value))
             }
             VersionedOp::Write(value, version) => {
-                format!("write of {}{}", short(value), made(version))
+                format!("write of {}{}", short(value), new_version(version))
             }
             VersionedOp::Cas(expected, value, version) => format!(
                 "cas from version {expected} to {}{}",
                 short(value),
-                made(version)
+                new_version(version)
             ),
             VersionedOp::Mismatch(expected) => {
                 format!("cas that found another version than {expected}")

@@ -87,13 +87,13 @@ impl Tally {
 pub(crate) fn compare<M: Model>(
     model: &M,
     history: &[Interval<M::Op>],
-    said: Option<Monitored>,
+    verdict: Option<Monitored>,
 ) -> Comparison {
     let holds = |history: &[Interval<M::Op>]| {
         oracle::is_linearizable(model, &model.initial(None), history, NODES_MAX)
             .expect("a small history")
     };
-    match said {
+    match verdict {
         None => Comparison::NotApplicable,
         Some(Monitored::Linearizable) if holds(history) => Comparison::Linearizable,
         Some(Monitored::Ordered(order))
@@ -103,7 +103,7 @@ pub(crate) fn compare<M: Model>(
         }
         Some(Monitored::Violated(calls)) if !holds(history) => {
             if holds(&weakened(model, history, &calls)) {
-                return Comparison::Wrong(format!("{calls:?} are no reason: {history:#?}"));
+                return Comparison::Wrong(format!("{calls:?} do not conflict: {history:#?}"));
             }
             Comparison::Violated
         }
@@ -125,7 +125,7 @@ pub(crate) fn compare<M: Model>(
                 _ => Comparison::Wrong(format!("not first at {call}: {history:#?}")),
             }
         }
-        Some(said) => Comparison::Wrong(format!("said {said:?} of {history:#?}")),
+        Some(verdict) => Comparison::Wrong(format!("returned {verdict:?} for {history:#?}")),
     }
 }
 
@@ -236,15 +236,15 @@ pub(crate) fn in_order(mentioned: impl IntoIterator<Item = i64>) -> bool {
 ///
 /// Open operations stay open with probability `unknown_percent`, and some of those never take
 /// effect. `op` builds an operation from the request, the result, and whether the result is known.
-pub(crate) fn at_moments<Asked: Clone, Found, Op>(
+pub(crate) fn simulate_history<Request: Clone, Found, Op>(
     chance: &mut Stream,
-    mut asked: Vec<Interval<Asked>>,
+    mut requests: Vec<Interval<Request>>,
     unknown_percent: u64,
-    mut happen: impl FnMut(&mut Stream, &Asked) -> Option<Found>,
-    op: impl Fn(Asked, Option<Found>, bool) -> Op,
+    mut apply: impl FnMut(&mut Stream, &Request) -> Option<Found>,
+    op: impl Fn(Request, Option<Found>, bool) -> Op,
 ) -> Vec<Interval<Op>> {
     let mut moments: Vec<(u64, usize)> = Vec::new();
-    for (call, interval) in asked.iter_mut().enumerate() {
+    for (call, interval) in requests.iter_mut().enumerate() {
         // Double the times, so that the added end times are distinct from the others.
         interval.begins *= 2;
         interval.ends = interval.ends.map(|ends| 2 * ends);
@@ -257,15 +257,16 @@ pub(crate) fn at_moments<Asked: Clone, Found, Op>(
         }
     }
     moments.sort_unstable();
-    let mut found: Vec<Option<Found>> = asked.iter().map(|_| None).collect();
+    let mut found: Vec<Option<Found>> = requests.iter().map(|_| None).collect();
     for (_, call) in moments {
-        found[call] = happen(chance, &asked[call].op);
+        found[call] = apply(chance, &requests[call].op);
     }
-    let told = asked.into_iter().zip(found);
-    told.map(|(interval, found)| Interval {
-        op: op(interval.op, found, interval.ends.is_some()),
-        begins: interval.begins,
-        ends: interval.ends,
-    })
-    .collect()
+    let calls = requests.into_iter().zip(found);
+    calls
+        .map(|(interval, found)| Interval {
+            op: op(interval.op, found, interval.ends.is_some()),
+            begins: interval.begins,
+            ends: interval.ends,
+        })
+        .collect()
 }

@@ -35,8 +35,8 @@ impl Cores {
 
     /// Adds `times` to the count of each gap in `first..end`.
     pub(crate) fn add(&mut self, first: usize, end: usize, times: i32) {
-        let mut asked = vec![(ROOT, 0, self.leaves, false)];
-        while let Some((node, from, upto, is_done)) = asked.pop() {
+        let mut stack = vec![(ROOT, 0, self.leaves, false)];
+        while let Some((node, from, upto, is_done)) = stack.pop() {
             if end <= from || upto <= first {
                 continue;
             }
@@ -50,9 +50,9 @@ impl Cores {
                 self.added[node] += times;
             } else {
                 let middle = from.midpoint(upto);
-                asked.push((node, from, upto, true));
-                asked.push((2 * node, from, middle, false));
-                asked.push((2 * node + 1, middle, upto, false));
+                stack.push((node, from, upto, true));
+                stack.push((2 * node, from, middle, false));
+                stack.push((2 * node + 1, middle, upto, false));
             }
         }
     }
@@ -69,8 +69,8 @@ impl Cores {
 
     /// Finds the first gap at or after `gap`, skipping subtrees whose bounds fail `may_hold`.
     fn first(&self, gap: usize, may_hold: impl Fn((i32, i32)) -> bool) -> usize {
-        let mut asked = vec![(ROOT, 0, self.leaves, 0)];
-        while let Some((node, from, upto, above)) = asked.pop() {
+        let mut stack = vec![(ROOT, 0, self.leaves, 0)];
+        while let Some((node, from, upto, above)) = stack.pop() {
             let bounds = (self.least[node] + above, self.most[node] + above);
             if upto <= gap || from >= self.gaps || !may_hold(bounds) {
                 continue;
@@ -80,8 +80,8 @@ impl Cores {
             }
             let middle = from.midpoint(upto);
             let above = above + self.added[node];
-            asked.push((2 * node + 1, middle, upto, above));
-            asked.push((2 * node, from, middle, above));
+            stack.push((2 * node + 1, middle, upto, above));
+            stack.push((2 * node, from, middle, above));
         }
         self.gaps
     }
@@ -89,13 +89,13 @@ impl Cores {
 
 /// A range-minimum tree over an array of numbers.
 #[derive(Debug)]
-pub(crate) struct Least {
+pub(crate) struct MinTree {
     /// A power of two.
     leaves: usize,
     least: Vec<usize>,
 }
 
-impl Least {
+impl MinTree {
     pub(crate) fn of(numbers: impl ExactSizeIterator<Item = usize>) -> Self {
         let leaves = numbers.len().next_power_of_two();
         let mut least = vec![usize::MAX; 2 * leaves];
@@ -105,7 +105,7 @@ impl Least {
         for node in (ROOT..leaves).rev() {
             least[node] = least[2 * node].min(least[2 * node + 1]);
         }
-        Least { leaves, least }
+        MinTree { leaves, least }
     }
 
     /// Sets the number at index `place`.
@@ -127,8 +127,8 @@ impl Least {
         below: usize,
         wanted: impl Fn(usize) -> bool,
     ) -> Option<usize> {
-        let mut asked = vec![(ROOT, 0, self.leaves)];
-        while let Some((node, first, end)) = asked.pop() {
+        let mut stack = vec![(ROOT, 0, self.leaves)];
+        while let Some((node, first, end)) = stack.pop() {
             if end <= from || upto <= first || self.least[node] >= below {
                 continue;
             }
@@ -139,8 +139,8 @@ impl Least {
                 continue;
             }
             let middle = first.midpoint(end);
-            asked.push((2 * node + 1, middle, end));
-            asked.push((2 * node, first, middle));
+            stack.push((2 * node + 1, middle, end));
+            stack.push((2 * node, first, middle));
         }
         None
     }
@@ -185,8 +185,8 @@ mod tests {
     }
 
     #[test]
-    fn the_least_is_found() {
-        let mut least = Least::of([5, 3, 8, 1, 9].into_iter());
+    fn the_first_index_below_a_bound_is_found() {
+        let mut least = MinTree::of([5, 3, 8, 1, 9].into_iter());
         assert_eq!(least.find(0, 5, 3, |_| true), Some(3));
         assert_eq!(least.find(0, 3, 4, |_| true), Some(1));
         assert_eq!(least.find(0, 5, 9, |place| place > 1), Some(2));

@@ -276,15 +276,15 @@ impl Places {
         }
         let changes = &calls.changes;
         let free = |change: &usize| changes[*change].result.is_none();
-        let mut coming: Vec<usize> = (0..changes.len()).filter(free).collect();
-        coming.sort_unstable_by_key(|&change| changes[change].begins);
-        let mut coming = coming.into_iter().peekable();
+        let mut upcoming: Vec<usize> = (0..changes.len()).filter(free).collect();
+        upcoming.sort_unstable_by_key(|&change| changes[change].begins);
+        let mut upcoming = upcoming.into_iter().peekable();
         // The changes that have begun and have no place yet, earliest end first.
         let mut begun = BinaryHeap::new();
         let mut placed: Vec<(usize, &Change)> = Vec::new();
         for place in (1..=self.last()).filter(|place| self.pinned[*place].is_none()) {
             let ceiling = self.ceilings[place];
-            while let Some(change) = coming.next_if(|&next| changes[next].begins < ceiling.time) {
+            while let Some(change) = upcoming.next_if(|&next| changes[next].begins < ceiling.time) {
                 begun.push(Reverse((changes[change].ends, change)));
             }
             let Some(Reverse((_, change))) = begun.pop() else {
@@ -293,7 +293,7 @@ impl Places {
             };
             let change = &changes[change];
             if change.ends < self.floor_time(place) {
-                return Some(self.crowd(place, change, &placed));
+                return Some(self.competing_calls(place, change, &placed));
             }
             placed.push((place, change));
         }
@@ -301,10 +301,10 @@ impl Places {
         begun
             .into_iter()
             .map(|Reverse((_, change))| change)
-            .chain(coming)
+            .chain(upcoming)
             .map(|change| &changes[change])
             .find(|change| change.ends < self.floor_time(behind))
-            .map(|change| self.crowd(behind, change, &placed))
+            .map(|change| self.competing_calls(behind, change, &placed))
     }
 
     /// Returns the calls that show why `late` has no place. The free `place` comes after it ends.
@@ -312,17 +312,22 @@ impl Places {
     /// Take `late` and the changes that began after some place `before` and ended before `place`.
     /// They outnumber the places in between by one. `before` is the last place at which none of
     /// them was available.
-    fn crowd(&self, place: usize, late: &Change, placed: &[(usize, &Change)]) -> Vec<usize> {
+    fn competing_calls(
+        &self,
+        place: usize,
+        late: &Change,
+        placed: &[(usize, &Change)],
+    ) -> Vec<usize> {
         let floor = self.floor_time(place);
-        let crowd = placed
+        let competitors = placed
             .iter()
             .rev()
             .take_while(|(_, change)| change.ends < floor);
         let mut found = vec![late.call];
-        found.extend(crowd.clone().map(|(_, change)| change.call));
+        found.extend(competitors.clone().map(|(_, change)| change.call));
         let before = placed
             .len()
-            .checked_sub(1 + crowd.count())
+            .checked_sub(1 + competitors.count())
             .map(|before| self.ceilings[placed[before].0]);
         let from = before.map_or(0, |before| before.level);
         let to = self.floors[place].map_or(0, |floor| floor.level);
@@ -355,9 +360,9 @@ fn bounds(calls: &Calls) -> Option<Vec<usize>> {
         let most = up.begun_before(read.ends) - own.max(0);
         let least = down.begun_before(read.ends) - own.min(0);
         if found > most + down.ended_before(read.begins) {
-            Some(enough(&read, found - most, calls, -1))
+            Some(minimal_conflict(&read, found - most, calls, -1))
         } else if found < least + up.ended_before(read.begins) {
-            Some(enough(&read, found - least, calls, 1))
+            Some(minimal_conflict(&read, found - least, calls, 1))
         } else {
             None
         }
@@ -366,7 +371,7 @@ fn bounds(calls: &Calls) -> Option<Vec<usize>> {
 
 /// Returns the observation, and the fewest changes in `direction` that ended before it and together
 /// exceed `limit`.
-fn enough(read: &Read, limit: i128, calls: &Calls, direction: i128) -> Vec<usize> {
+fn minimal_conflict(read: &Read, limit: i128, calls: &Calls, direction: i128) -> Vec<usize> {
     let mut ended: Vec<&Change> = calls
         .changes
         .iter()

@@ -98,7 +98,7 @@ pub(crate) fn decide(initial: &[Value], history: &[Interval<FifoQueueOp>]) -> Op
     let (Monitored::Violated(_), Some(unknown)) = (&found, unknown) else {
         return Some(found);
     };
-    if let Some(items) = taken_by(takers, &items, &empties)
+    if let Some(items) = assign_takers(takers, &items, &empties)
         && let found = judge(&items)
         && !matches!(found, Monitored::Violated(_))
     {
@@ -106,8 +106,11 @@ pub(crate) fn decide(initial: &[Value], history: &[Interval<FifoQueueOp>]) -> Op
     }
     // Relax the history: assume an unknown dequeue for every item without a completed one. A
     // violation that remains is real.
-    for item in items.iter_mut().filter(|item| item.leaves.ends == NEVER) {
-        item.leaves.begins = item.leaves.begins.min(unknown);
+    for item in items
+        .iter_mut()
+        .filter(|item| item.dequeue_span.ends == NEVER)
+    {
+        item.dequeue_span.begins = item.dequeue_span.begins.min(unknown);
     }
     let found = judge(&items);
     matches!(found, Monitored::Violated(_)).then_some(found)
@@ -130,14 +133,14 @@ struct ValueOps {
 /// The values of the history, numbered, with a summary of each.
 struct Values<'a> {
     numbers: FxHashMap<&'a Value, u32>,
-    told: Vec<ValueOps>,
+    summaries: Vec<ValueOps>,
 }
 
 /// A value with the spans of its enqueue and dequeue.
 #[derive(Debug, Clone, Copy)]
 struct Item {
-    comes: Span,
-    leaves: Span,
+    enqueue_span: Span,
+    dequeue_span: Span,
     /// The calls that enqueue and dequeue it, if any.
     enqueue: Option<usize>,
     dequeue: Option<usize>,
@@ -157,29 +160,29 @@ impl<'a> Values<'a> {
     fn of(initial: &'a [Value], history: &'a [Interval<FifoQueueOp>]) -> Self {
         let mut values = Values {
             numbers: FxHashMap::default(),
-            told: Vec::new(),
+            summaries: Vec::new(),
         };
         for value in initial {
-            let told = values.told(value);
-            told.enqueues += 1;
-            told.certain += 1;
+            let summary = values.summary_mut(value);
+            summary.enqueues += 1;
+            summary.certain += 1;
         }
         for (call, interval) in history.iter().enumerate() {
             match (&interval.op, interval.ends) {
                 (FifoQueueOp::Enqueue(value), ends) => {
-                    let told = values.told(value);
-                    told.enqueues += 1;
-                    told.certain += u32::from(ends.is_some());
+                    let summary = values.summary_mut(value);
+                    summary.enqueues += 1;
+                    summary.certain += u32::from(ends.is_some());
                 }
                 (FifoQueueOp::Dequeue(value), Some(_)) => {
-                    let told = values.told(value);
-                    told.dequeues += 1;
-                    told.dequeue = call;
+                    let summary = values.summary_mut(value);
+                    summary.dequeues += 1;
+                    summary.dequeue = call;
                 }
                 (FifoQueueOp::Dequeue(value), None) => {
-                    let told = values.told(value);
-                    let first = told.open_dequeue.unwrap_or((NEVER, call));
-                    told.open_dequeue = Some(first.min((interval.begins, call)));
+                    let summary = values.summary_mut(value);
+                    let first = summary.open_dequeue.unwrap_or((NEVER, call));
+                    summary.open_dequeue = Some(first.min((interval.begins, call)));
                 }
                 (FifoQueueOp::DequeueEmpty | FifoQueueOp::DequeueUnknown, _) => {}
             }
@@ -187,22 +190,22 @@ impl<'a> Values<'a> {
         values
     }
 
-    fn told(&mut self, value: &'a Value) -> &mut ValueOps {
-        let next = self.told.len() as u32;
+    fn summary_mut(&mut self, value: &'a Value) -> &mut ValueOps {
+        let next = self.summaries.len() as u32;
         let number = *self.numbers.entry(value).or_insert(next);
         if number == next {
-            self.told.push(ValueOps::default());
+            self.summaries.push(ValueOps::default());
         }
-        &mut self.told[number as usize]
+        &mut self.summaries[number as usize]
     }
 
     /// The dequeues of a value that was dequeued more often than enqueued.
     fn overdrawn(&self, history: &[Interval<FifoQueueOp>]) -> Option<Vec<usize>> {
-        self.told
+        self.summaries
             .iter()
-            .find(|told| told.dequeues > told.enqueues)
-            .map(|told| {
-                let wanted = &history[told.dequeue].op;
+            .find(|summary| summary.dequeues > summary.enqueues)
+            .map(|summary| {
+                let wanted = &history[summary.dequeue].op;
                 (0..history.len())
                     .filter(|&call| history[call].op == *wanted && history[call].ends.is_some())
                     .collect()
@@ -211,15 +214,15 @@ impl<'a> Values<'a> {
 
     /// Returns whether some dequeue could match more than one enqueue.
     fn repeated(&self) -> bool {
-        self.told.iter().any(|told| match told.dequeues {
-            0 => told.certain > 1 && told.open_dequeue.is_some(),
-            _ => told.enqueues > 1,
+        self.summaries.iter().any(|summary| match summary.dequeues {
+            0 => summary.certain > 1 && summary.open_dequeue.is_some(),
+            _ => summary.enqueues > 1,
         })
     }
 
     /// Returns the items that were certainly enqueued.
     fn items(&self, initial: &[Value], history: &[Interval<FifoQueueOp>]) -> Vec<Item> {
-        let there = (0..).zip(initial).filter_map(|(place, value)| {
+        let initial_items = (0..).zip(initial).filter_map(|(place, value)| {
             let (begins, ends) = (2 * place, 2 * place + 1);
             self.item(value, Span { begins, ends }, initial, history)
         });
@@ -234,22 +237,22 @@ impl<'a> Values<'a> {
                 ..item
             })
         });
-        there.chain(enqueued).collect()
+        initial_items.chain(enqueued).collect()
     }
 
-    /// Builds the item for a value that is enqueued during `comes`.
+    /// Builds the item for a value that is enqueued during `enqueue_span`.
     fn item(
         &self,
         value: &Value,
-        comes: Span,
+        enqueue_span: Span,
         initial: &[Value],
         history: &[Interval<FifoQueueOp>],
     ) -> Option<Item> {
-        let told = self.told[*self.numbers.get(value)? as usize];
-        let open = told.open_dequeue;
+        let summary = self.summaries[*self.numbers.get(value)? as usize];
+        let open = summary.open_dequeue;
         let mut item = Item {
-            comes,
-            leaves: Span {
+            enqueue_span,
+            dequeue_span: Span {
                 begins: open.map_or(NEVER, |(begins, _)| after(initial, begins)),
                 ends: NEVER,
             },
@@ -258,9 +261,9 @@ impl<'a> Values<'a> {
             open_dequeue: open.map(|(_, call)| call),
             contested: open.is_some(),
         };
-        if told.dequeues > 0 {
-            item.leaves = span(initial, &history[told.dequeue]);
-            item.dequeue = Some(told.dequeue);
+        if summary.dequeues > 0 {
+            item.dequeue_span = span(initial, &history[summary.dequeue]);
+            item.dequeue = Some(summary.dequeue);
         }
         Some(item)
     }
@@ -302,7 +305,7 @@ fn contradiction(
         let contested = item.contested || unknown;
         item.dequeue.filter(|_| contested)
     };
-    let early = |item: &&Item| item.leaves.ends < item.comes.begins;
+    let early = |item: &&Item| item.dequeue_span.ends < item.enqueue_span.begins;
     if let Some(item) = items.iter().find(early) {
         return Err(item.dequeue.into_iter().collect());
     }
@@ -329,40 +332,47 @@ fn contradiction(
 /// An item without a dequeue must be gone before the dequeue of any later item returns. In order of
 /// these deadlines, each item gets the last taker that begins in time, because earlier takers are
 /// at least as useful to other items. The remaining takers clear the queue for empty dequeues.
-fn taken_by(mut takers: Vec<(u64, usize)>, items: &[Item], empties: &[Empty]) -> Option<Vec<Item>> {
+fn assign_takers(
+    mut takers: Vec<(u64, usize)>,
+    items: &[Item],
+    empties: &[Empty],
+) -> Option<Vec<Item>> {
     let mut items = items.to_vec();
-    items.sort_unstable_by_key(|item| item.comes.begins);
+    items.sort_unstable_by_key(|item| item.enqueue_span.begins);
     // For each item, the earliest end of a dequeue of it or of a later item.
     let mut first_after = vec![NEVER; items.len() + 1];
     for (place, item) in items.iter().enumerate().rev() {
-        first_after[place] = first_after[place + 1].min(item.leaves.ends);
+        first_after[place] = first_after[place + 1].min(item.dequeue_span.ends);
     }
     let mut wanted: Vec<(u64, usize)> = Vec::new();
     for (place, item) in items.iter().enumerate() {
-        let after = items.partition_point(|other| other.comes.begins <= item.comes.ends);
-        let gone_by = first_after[after];
-        if item.leaves.begins == NEVER && gone_by != NEVER {
-            wanted.push((gone_by, place));
+        let after =
+            items.partition_point(|other| other.enqueue_span.begins <= item.enqueue_span.ends);
+        let deadline = first_after[after];
+        if item.dequeue_span.begins == NEVER && deadline != NEVER {
+            wanted.push((deadline, place));
         }
     }
     wanted.sort_unstable();
-    let mut take = |item: &mut Item, gone_by: u64| {
-        let last = takers.partition_point(|(begins, _)| *begins < gone_by);
+    let mut take = |item: &mut Item, deadline: u64| {
+        let last = takers.partition_point(|(begins, _)| *begins < deadline);
         let taker = last.checked_sub(1)?;
         let (begins, call) = takers.remove(taker);
-        item.leaves.begins = begins;
+        item.dequeue_span.begins = begins;
         item.open_dequeue = Some(call);
         Some(())
     };
-    for (gone_by, place) in wanted {
-        take(&mut items[place], gone_by)?;
+    for (deadline, place) in wanted {
+        take(&mut items[place], deadline)?;
     }
     for _ in 0..EMPTIED_MAX {
         let Err((call, _)) = found_empty(&items, empties) else {
             break;
         };
         let span = empties.iter().find(|empty| empty.call == call)?.span;
-        let stays = |item: &&mut Item| item.leaves.begins == NEVER && item.comes.ends < span.ends;
+        let stays = |item: &&mut Item| {
+            item.dequeue_span.begins == NEVER && item.enqueue_span.ends < span.ends
+        };
         take(items.iter_mut().find(stays)?, span.ends)?;
     }
     Some(items)
@@ -371,19 +381,23 @@ fn taken_by(mut takers: Vec<(u64, usize)>, items: &[Item], empties: &[Empty]) ->
 /// Finds two items such that the first was enqueued before the second but dequeued after it.
 fn overtaken(items: &[Item]) -> Option<(Item, Item)> {
     let mut by_end: Vec<u32> = (0..items.len() as u32).collect();
-    by_end.sort_unstable_by_key(|&item| items[item as usize].comes.ends);
+    by_end.sort_unstable_by_key(|&item| items[item as usize].enqueue_span.ends);
     let mut by_begin: Vec<u32> = (0..items.len() as u32).collect();
-    by_begin.sort_unstable_by_key(|&item| items[item as usize].comes.begins);
-    let mut come = by_end.iter().map(|&item| items[item as usize]).peekable();
+    by_begin.sort_unstable_by_key(|&item| items[item as usize].enqueue_span.begins);
+    let mut enqueued = by_end.iter().map(|&item| items[item as usize]).peekable();
     // Among the items enqueued earlier, the one whose dequeue begins last.
     let mut last: Option<Item> = None;
     for second in by_begin.iter().map(|&item| items[item as usize]) {
-        while let Some(first) = come.next_if(|first| first.comes.ends < second.comes.begins) {
-            if last.is_none_or(|last| last.leaves.begins < first.leaves.begins) {
+        while let Some(first) =
+            enqueued.next_if(|first| first.enqueue_span.ends < second.enqueue_span.begins)
+        {
+            if last.is_none_or(|last| last.dequeue_span.begins < first.dequeue_span.begins) {
                 last = Some(first);
             }
         }
-        if let Some(first) = last.filter(|first| second.leaves.ends < first.leaves.begins) {
+        if let Some(first) =
+            last.filter(|first| second.dequeue_span.ends < first.dequeue_span.begins)
+        {
             return Some((first, second));
         }
     }
@@ -398,14 +412,14 @@ fn found_empty(items: &[Item], empties: &[Empty]) -> Result<Vec<u64>, (usize, Ve
     }
     let mut certain: Vec<Item> = items
         .iter()
-        .filter(|item| item.comes.ends < item.leaves.begins)
+        .filter(|item| item.enqueue_span.ends < item.dequeue_span.begins)
         .copied()
         .collect();
-    certain.sort_unstable_by_key(|item| item.comes.ends);
+    certain.sort_unstable_by_key(|item| item.enqueue_span.ends);
     // The maximal periods in which the queue is certainly not empty.
     let mut stretches: Vec<(u64, u64)> = Vec::new();
     for item in &certain {
-        let (from, to) = (item.comes.ends, item.leaves.begins);
+        let (from, to) = (item.enqueue_span.ends, item.dequeue_span.begins);
         match stretches.last_mut() {
             Some((_, end)) if from < *end => *end = to.max(*end),
             _ => stretches.push((from, to)),
@@ -432,11 +446,13 @@ fn cover(certain: &[Item], span: Span) -> Vec<Item> {
         if reached > span.ends {
             break;
         }
-        if item.comes.ends > reached {
+        if item.enqueue_span.ends > reached {
             chosen.extend(best.take());
-            reached = chosen.last().map_or(reached, |item| item.leaves.begins);
+            reached = chosen
+                .last()
+                .map_or(reached, |item| item.dequeue_span.begins);
         }
-        if best.is_none_or(|best| best.leaves.begins < item.leaves.begins) {
+        if best.is_none_or(|best| best.dequeue_span.begins < item.dequeue_span.begins) {
             best = Some(*item);
         }
     }

@@ -15,7 +15,7 @@ pub(crate) struct Gaps {
 
 /// The gaps `first..end` in which an operation may take effect.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) struct Room {
+pub(crate) struct GapRange {
     pub first: usize,
     pub end: usize,
 }
@@ -42,8 +42,8 @@ impl Gaps {
     }
 
     /// Returns the gaps of an operation. An open operation extends through the last gap.
-    pub(crate) fn room<Op>(&self, interval: &Interval<Op>) -> Room {
-        Room {
+    pub(crate) fn range<Op>(&self, interval: &Interval<Op>) -> GapRange {
+        GapRange {
             first: self.after(interval.begins),
             end: interval.ends.map_or(self.len(), |ends| self.after(ends)),
         }
@@ -101,7 +101,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_is_covered_is_not_free() {
+    fn covered_gaps_are_not_free() {
         let mut covered = Covered::none(10);
         covered.cover(2, 5, 0);
         covered.cover(4, 7, 1);

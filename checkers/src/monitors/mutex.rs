@@ -62,9 +62,9 @@ fn violated(mut calls: Vec<usize>) -> Monitored {
 
 /// The operations of one owner.
 #[derive(Debug, Default)]
-struct Own {
+struct OwnerOps {
     /// The completed operations, sorted by start time.
-    ended: Vec<Turn>,
+    ended: Vec<Completed>,
     /// The start times of the open acquires and releases, sorted.
     open_acquires: Vec<u64>,
     open_releases: Vec<u64>,
@@ -72,16 +72,16 @@ struct Own {
 
 /// A completed acquire or release.
 #[derive(Debug, Clone, Copy)]
-struct Turn {
+struct Completed {
     span: Span,
     acquires: bool,
     call: usize,
 }
 
 /// Groups the operations by owner. Returns `None` if the monitor does not apply.
-fn by_owner(history: &[Interval<MutexOp>]) -> Option<Vec<Own>> {
+fn by_owner(history: &[Interval<MutexOp>]) -> Option<Vec<OwnerOps>> {
     let mut numbers: FxHashMap<&Owner, usize> = FxHashMap::default();
-    let mut owners: Vec<Own> = Vec::new();
+    let mut owners: Vec<OwnerOps> = Vec::new();
     for (call, interval) in history.iter().enumerate() {
         let (owner, acquires) = match &interval.op {
             MutexOp::Acquire(owner) => (owner, true),
@@ -96,12 +96,12 @@ fn by_owner(history: &[Interval<MutexOp>]) -> Option<Vec<Own>> {
         let next = owners.len();
         let number = *numbers.entry(owner).or_insert(next);
         if number == next {
-            owners.push(Own::default());
+            owners.push(OwnerOps::default());
         }
         let own = &mut owners[number];
         let begins = interval.begins;
         match (interval.ends, acquires) {
-            (Some(ends), _) => own.ended.push(Turn {
+            (Some(ends), _) => own.ended.push(Completed {
                 span: Span { begins, ends },
                 acquires,
                 call,
@@ -110,12 +110,15 @@ fn by_owner(history: &[Interval<MutexOp>]) -> Option<Vec<Own>> {
             (None, false) => own.open_releases.push(begins),
         }
     }
-    owners.iter_mut().all(Own::put_in_order).then_some(owners)
+    owners
+        .iter_mut()
+        .all(OwnerOps::sort_and_check)
+        .then_some(owners)
 }
 
-impl Own {
+impl OwnerOps {
     /// Sorts the operations and returns whether the monitor applies to them.
-    fn put_in_order(&mut self) -> bool {
+    fn sort_and_check(&mut self) -> bool {
         self.ended.sort_unstable_by_key(|turn| turn.span.begins);
         self.open_releases.sort_unstable();
         self.open_acquires.sort_unstable();
@@ -127,15 +130,15 @@ impl Own {
             .partition_point(|begins| *begins < needed);
         self.open_acquires.truncate(count);
         let both = !self.open_acquires.is_empty() && !self.open_releases.is_empty();
-        let at_once = |pair: &[Turn]| pair[1].span.begins < pair[0].span.ends;
-        !(both || self.ended.windows(2).any(at_once))
+        let are_concurrent = |pair: &[Completed]| pair[1].span.begins < pair[0].span.ends;
+        !(both || self.ended.windows(2).any(are_concurrent))
     }
 
     /// Adds this owner's holds and windows. Fails with the first operation that cannot alternate.
-    fn plan(&self, owner: usize, plan: &mut Plan) -> Result<(), Turn> {
+    fn plan(&self, owner: usize, plan: &mut Plan) -> Result<(), Completed> {
         let mut open_acquires = self.open_acquires.iter().copied().peekable();
         let mut open_releases = self.open_releases.iter().copied().peekable();
-        let mut held: Option<Turn> = None;
+        let mut held: Option<Completed> = None;
         for turn in &self.ended {
             let before = |begins: &u64| *begins < turn.span.ends;
             match (held.take(), turn.acquires) {
@@ -157,7 +160,7 @@ impl Own {
                             begins: acquire.max(turn.span.begins),
                             ends: turn.span.ends,
                         },
-                        sealed: None,
+                        release_end: None,
                     }),
                     None => return Err(*turn),
                 },
@@ -171,7 +174,7 @@ impl Own {
     }
 
     /// Returns the calls that completed by `time` and that `wanted` accepts.
-    fn ended_by(&self, time: u64, wanted: impl Fn(&Turn) -> bool) -> Vec<usize> {
+    fn ended_by(&self, time: u64, wanted: impl Fn(&Completed) -> bool) -> Vec<usize> {
         self.ended
             .iter()
             .filter(|turn| turn.span.ends <= time && wanted(turn))
@@ -200,13 +203,13 @@ impl Own {
         if self.begun(false, time) < acquires.len() {
             return acquires;
         }
-        let sealed = hold.sealed.unwrap_or(0);
-        self.ended_by(time.max(sealed), |_| true)
+        let release_end = hold.release_end.unwrap_or(0);
+        self.ended_by(time.max(release_end), |_| true)
     }
 
     /// Returns calls that prove that `turn` cannot alternate. The calls of its own kind suffice if
     /// there are too few of the other kind.
-    fn out_of_turn(&self, turn: &Turn) -> Vec<usize> {
+    fn out_of_turn(&self, turn: &Completed) -> Vec<usize> {
         let time = turn.span.ends;
         let alike = self.ended_by(time, |other| other.acquires == turn.acquires);
         let others = self.begun(!turn.acquires, time);
@@ -224,7 +227,7 @@ struct Held {
     owner: usize,
     span: Span,
     /// The end time of the release, if it completed.
-    sealed: Option<u64>,
+    release_end: Option<u64>,
 }
 
 /// The holds and windows of all owners.
@@ -235,9 +238,9 @@ struct Plan {
 }
 
 impl Plan {
-    /// Adds the hold or window between `acquire` and a release that begins at `release`. `sealed`
-    /// is the end time of that release, if it completed.
-    fn hold(&mut self, owner: usize, acquire: &Turn, release: u64, sealed: Option<u64>) {
+    /// Adds the hold or window between `acquire` and a release that begins at `release`.
+    /// `release_end` is the end time of that release, if it completed.
+    fn hold(&mut self, owner: usize, acquire: &Completed, release: u64, release_end: Option<u64>) {
         let Span { begins, ends } = acquire.span;
         let (list, begins, ends) = match ends < release {
             true => (&mut self.holds, ends, release),
@@ -247,7 +250,7 @@ impl Plan {
         list.push(Held {
             owner,
             span,
-            sealed,
+            release_end,
         });
     }
 

@@ -18,25 +18,25 @@ use crate::oracle::Interval;
 use crate::{Model, Monitored, Moves};
 
 /// How many other operations a conflict scan visits in each direction.
-const LOOKED_AT_MAX: usize = 256;
+const SCAN_MAX: usize = 256;
 /// How many puts of the same value, on each side, are candidates for a swap.
-const EXCHANGED_WITH: usize = 8;
+const SWAP_CANDIDATES: usize = 8;
 /// The budget: swaps per put, and total events over all calls of the monitor.
 const STEPS_PER_PUT: usize = 8;
-const EVENTS_LOOKED_AT_MAX: usize = 20_000_000;
+const TOTAL_EVENTS_MAX: usize = 20_000_000;
 /// One swap in this many is random.
-const BY_CHANCE: u64 = 16;
+const RANDOM_SWAP_ONE_IN: u64 = 16;
 /// The extra cost of a take that ends before its put begins. It grows with their distance.
-const NO_CAUSE: u64 = 4;
-const NO_CAUSE_PER: u64 = 8;
+const EARLY_TAKE_COST: u64 = 4;
+const EARLY_TAKE_TIME_PER_COST: u64 = 8;
 
 /// The order in which a container returns its elements.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Gives {
+pub(crate) enum Discipline {
     /// First in, first out.
-    First,
+    Fifo,
     /// Last in, first out.
-    Last,
+    Lifo,
 }
 
 /// A put or take of a value.
@@ -60,13 +60,13 @@ impl Move {
 }
 
 /// Searches for a linearization of a history with repeated values. `held` is the initial contents,
-/// oldest first. `told` replaces an operation's value with a unique name.
+/// oldest first. `with_name` replaces an operation's value with a unique name.
 pub(crate) fn decide_by_pairing<M: Model>(
     model: &M,
-    gives: Gives,
+    discipline: Discipline,
     held: &[Value],
     history: &[Interval<M::Op>],
-    told: impl Fn(&M::Op, Value) -> M::Op,
+    with_name: impl Fn(&M::Op, Value) -> M::Op,
     decide: impl Fn(&[Value], &[Interval<M::Op>]) -> Option<Monitored>,
 ) -> Option<Monitored> {
     let mut numbers: FxHashMap<Value, u32> = FxHashMap::default();
@@ -105,22 +105,22 @@ pub(crate) fn decide_by_pairing<M: Model>(
     if puts.len() == numbers.len() {
         return None;
     }
-    let there: Vec<Value> = (0..held.len() as i64).map(Value::Int).collect();
-    Pairing::new(gives, puts, takes, empties, vanish).find(|pairing| {
+    let initial_names: Vec<Value> = (0..held.len() as i64).map(Value::Int).collect();
+    Pairing::new(discipline, puts, takes, empties, vanish).find(|pairing| {
         let named = history.iter().zip(pairing.names(history.len()));
-        let apart: Vec<Interval<M::Op>> = named
+        let renamed: Vec<Interval<M::Op>> = named
             .map(|(interval, name)| Interval {
-                op: told(&interval.op, name),
+                op: with_name(&interval.op, name),
                 ..*interval
             })
             .collect();
-        decide(&there, &apart)
+        decide(&initial_names, &renamed)
     })
 }
 
 /// A matching of takes to puts, and the state of the search for a valid one.
 struct Pairing {
-    gives: Gives,
+    discipline: Discipline,
     /// Sorted by start time.
     puts: Vec<Move>,
     takes: Vec<Move>,
@@ -143,7 +143,7 @@ struct Pairing {
 impl Pairing {
     /// Creates the initial guess.
     fn new(
-        gives: Gives,
+        discipline: Discipline,
         mut puts: Vec<Move>,
         mut takes: Vec<Move>,
         mut empties: Vec<Span>,
@@ -161,7 +161,7 @@ impl Pairing {
             mates.push(number);
         }
         let mut pairing = Pairing {
-            gives,
+            discipline,
             taken_by: vec![None; puts.len()],
             took: vec![None; takes.len()],
             steps_left: STEPS_PER_PUT * puts.len(),
@@ -196,9 +196,9 @@ impl Pairing {
             };
             let (held, early) = waiting.entry(value).or_default();
             let (put, take) = match takes {
-                true => match self.gives {
-                    Gives::First => (held.pop_front(), Some(number)),
-                    Gives::Last => (held.pop_back(), Some(number)),
+                true => match self.discipline {
+                    Discipline::Fifo => (held.pop_front(), Some(number)),
+                    Discipline::Lifo => (held.pop_back(), Some(number)),
                 },
                 false => (Some(number), early.pop_front()),
             };
@@ -267,16 +267,16 @@ impl Pairing {
             return None;
         }
         let events = 2 * (self.puts.len() + self.takes.len());
-        let mut doubtful: Vec<usize> = (0..self.puts.len()).collect();
-        for turn in 0..EVENTS_LOOKED_AT_MAX / events.max(1) {
+        let mut suspects: Vec<usize> = (0..self.puts.len()).collect();
+        for turn in 0..TOTAL_EVENTS_MAX / events.max(1) {
             let steps_left = self.steps_left;
-            self.settle(doubtful)?;
+            self.resolve_conflicts(suspects)?;
             if turn > 0 && self.steps_left == steps_left {
                 // Nothing was swapped, so the monitor would reject the pairing again.
                 return None;
             }
             match judge(&self)? {
-                Monitored::Violated(calls) => doubtful = self.refuse(&calls),
+                Monitored::Violated(calls) => suspects = self.refuse(&calls),
                 found => return Some(found),
             }
         }
@@ -284,26 +284,26 @@ impl Pairing {
     }
 
     /// Resolves conflicts by swaps, starting with these puts.
-    fn settle(&mut self, doubtful: Vec<usize>) -> Option<()> {
-        let mut queue = VecDeque::from(doubtful);
-        let mut against = Vec::new();
+    fn resolve_conflicts(&mut self, suspects: Vec<usize>) -> Option<()> {
+        let mut queue = VecDeque::from(suspects);
+        let mut conflicts = Vec::new();
         while let Some(put) = queue.pop_front() {
-            against.clear();
-            if self.against(put, &mut against) == 0 {
+            conflicts.clear();
+            if self.conflicts(put, &mut conflicts) == 0 {
                 continue;
             }
             self.steps_left = self.steps_left.checked_sub(1)?;
             let moved = match self.chance.chance(1, 2) {
                 true => put,
-                false => *self.chance.pick(&against)?,
+                false => *self.chance.pick(&conflicts)?,
             };
-            let by_chance = self.chance.chance(1, BY_CHANCE);
-            if let Some(other) = self.better(moved, by_chance) {
+            let is_random = self.chance.chance(1, RANDOM_SWAP_ONE_IN);
+            if let Some(other) = self.best_swap(moved, is_random) {
                 self.exchange(moved, other);
-                against.clear();
-                self.against(other, &mut against);
+                conflicts.clear();
+                self.conflicts(other, &mut conflicts);
                 queue.push_back(other);
-                queue.extend(&against);
+                queue.extend(&conflicts);
             }
             queue.push_back(moved);
             queue.push_back(put);
@@ -312,21 +312,21 @@ impl Pairing {
     }
 
     /// Returns the swap partner that lowers the cost most, unless every swap raises it. Picks a
-    /// random partner if `by_chance` is set.
-    fn better(&mut self, moved: usize, by_chance: bool) -> Option<usize> {
+    /// random partner if `is_random` is set.
+    fn best_swap(&mut self, moved: usize, is_random: bool) -> Option<usize> {
         let mates = &self.mates[self.puts[moved].value as usize];
-        let leaves = self.leaves(moved);
-        let taken = mates.partition_point(|&mate| self.puts[mate].span.begins < leaves.ends);
+        let take_span = self.take_span(moved);
+        let taken = mates.partition_point(|&mate| self.puts[mate].span.begins < take_span.ends);
         let mut others: Vec<usize> = Vec::new();
         for place in [self.places[moved], taken] {
-            let from = place.saturating_sub(EXCHANGED_WITH);
-            let upto = mates.len().min(place + EXCHANGED_WITH + 1);
+            let from = place.saturating_sub(SWAP_CANDIDATES);
+            let upto = mates.len().min(place + SWAP_CANDIDATES + 1);
             others.extend(&mates[from..upto]);
         }
         others.sort_unstable();
         others.dedup();
         others.retain(|&other| other != moved && self.taken_by[other] != self.taken_by[moved]);
-        if by_chance {
+        if is_random {
             return self.chance.pick(&others).copied();
         }
         self.chance.shuffle(&mut others);
@@ -335,7 +335,7 @@ impl Pairing {
         for other in others {
             let mut weight = |pairing: &Self| {
                 ignored.clear();
-                let both = [moved, other].map(|put| pairing.against(put, &mut ignored) as i64);
+                let both = [moved, other].map(|put| pairing.conflicts(put, &mut ignored) as i64);
                 both[0] + both[1]
             };
             let before = weight(self);
@@ -367,7 +367,7 @@ impl Pairing {
         puts
     }
 
-    fn leaves(&self, put: usize) -> Span {
+    fn take_span(&self, put: usize) -> Span {
         self.taken_by[put].map_or(
             Span {
                 begins: NEVER,
@@ -378,72 +378,72 @@ impl Pairing {
     }
 
     /// Returns the conflict cost of this put and its take, and appends the conflicting puts to
-    /// `against`. Appends `put` itself for a conflict that involves no other put.
-    fn against(&self, put: usize, against: &mut Vec<usize>) -> u64 {
-        let (comes, leaves) = (self.puts[put].span, self.leaves(put));
-        if leaves.begins == NEVER && (self.vanish || comes.ends == NEVER) {
+    /// `conflicts`. Appends `put` itself for a conflict that involves no other put.
+    fn conflicts(&self, put: usize, conflicts: &mut Vec<usize>) -> u64 {
+        let (put_span, take_span) = (self.puts[put].span, self.take_span(put));
+        if take_span.begins == NEVER && (self.vanish || put_span.ends == NEVER) {
             return 0;
         }
-        let known = against.len();
+        let known = conflicts.len();
         let mut early = 0;
-        if leaves.ends < comes.begins {
-            against.push(put);
-            early = NO_CAUSE + (comes.begins - leaves.ends) / NO_CAUSE_PER;
+        if take_span.ends < put_span.begins {
+            conflicts.push(put);
+            early = EARLY_TAKE_COST + (put_span.begins - take_span.ends) / EARLY_TAKE_TIME_PER_COST;
         }
-        let stays = |time: u64| comes.ends < time && time < leaves.begins;
+        let stays = |time: u64| put_span.ends < time && time < take_span.begins;
         // The puts that begin while this element is certainly present.
         let from = self
             .puts
-            .partition_point(|other| other.span.begins <= comes.ends);
-        let later = (from..self.puts.len()).take(LOOKED_AT_MAX);
+            .partition_point(|other| other.span.begins <= put_span.ends);
+        let later = (from..self.puts.len()).take(SCAN_MAX);
         for other in later.take_while(|&other| stays(self.puts[other].span.begins)) {
-            let (came, left) = (self.puts[other].span, self.leaves(other));
-            let crosses = match self.gives {
-                Gives::First => left.ends < leaves.begins,
-                Gives::Last => {
-                    came.ends < leaves.begins
-                        && leaves.ends < left.begins
+            let (came, left) = (self.puts[other].span, self.take_span(other));
+            let crosses = match self.discipline {
+                Discipline::Fifo => left.ends < take_span.begins,
+                Discipline::Lifo => {
+                    came.ends < take_span.begins
+                        && take_span.ends < left.begins
                         && !(left.begins == NEVER && (self.vanish || came.ends == NEVER))
                 }
             };
             if crosses {
-                against.push(other);
+                conflicts.push(other);
             }
         }
-        let after = match self.gives {
-            Gives::First => leaves.ends,
-            Gives::Last => comes.ends,
+        let after = match self.discipline {
+            Discipline::Fifo => take_span.ends,
+            Discipline::Lifo => put_span.ends,
         };
         let from = self.takes.partition_point(|take| take.span.begins <= after);
-        for take in (from..self.takes.len()).take(LOOKED_AT_MAX) {
+        for take in (from..self.takes.len()).take(SCAN_MAX) {
             let left = self.takes[take].span;
-            if self.gives == Gives::Last && !stays(left.begins) {
+            if self.discipline == Discipline::Lifo && !stays(left.begins) {
                 break;
             }
-            let ends_before = self.gives == Gives::First || left.ends < leaves.begins;
+            let ends_before = self.discipline == Discipline::Fifo || left.ends < take_span.begins;
             if let Some(other) = self.took[take]
                 && ends_before
-                && self.puts[other].span.ends < comes.begins
+                && self.puts[other].span.ends < put_span.begins
             {
-                against.push(other);
+                conflicts.push(other);
             }
         }
         let from = self
             .empties
-            .partition_point(|empty| empty.begins <= comes.ends);
-        let empties = self.empties[from..].iter().take(LOOKED_AT_MAX);
-        let while_there = empties.take_while(|empty| stays(empty.begins));
-        against.extend(while_there.filter(|empty| stays(empty.ends)).map(|_| put));
+            .partition_point(|empty| empty.begins <= put_span.ends);
+        let empties = self.empties[from..].iter().take(SCAN_MAX);
+        let while_present = empties.take_while(|empty| stays(empty.begins));
+        conflicts.extend(while_present.filter(|empty| stays(empty.ends)).map(|_| put));
         for &refused in self.refused_with.get(&put).into_iter().flatten() {
             let refused = &self.refused[refused];
             if refused
                 .iter()
                 .all(|(put, take)| self.taken_by[*put] == *take)
             {
-                against.extend(refused.iter().map(|(put, _)| *put));
+                conflicts.extend(refused.iter().map(|(put, _)| *put));
             }
         }
-        early + (against.len() - known) as u64
+        early + (conflicts.len() - known) as u64
     }
 }
 

@@ -46,7 +46,7 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 use rustc_hash::FxHashSet;
 
-use super::gaps::{Covered, Gaps, Room};
+use super::gaps::{Covered, GapRange, Gaps};
 use super::takers::Takers;
 use crate::Monitored;
 use crate::models::PriorityQueueOp;
@@ -64,7 +64,7 @@ pub(crate) fn decide(initial: &[i64], history: &[Interval<PriorityQueueOp>]) -> 
     if unknown.clone().any(|(_, interval)| interval.ends.is_some()) {
         return None;
     }
-    let begin = unknown.map(|(call, of)| (gaps.room(of).first, call));
+    let begin = unknown.map(|(call, of)| (gaps.range(of).first, call));
     let takers = Takers::of(begin, gaps.len());
     let sweep = |numbers: &BTreeMap<i64, ValueOps>, vanish: Option<usize>| {
         let sweep = Sweep {
@@ -87,31 +87,31 @@ pub(crate) fn decide(initial: &[i64], history: &[Interval<PriorityQueueOp>]) -> 
         Some(Err(relaxed)) => return violated(relaxed),
         None => return violated(blame),
     }
-    taken_by(takers, numbers, blame, |numbers| sweep(numbers, None)).map(Monitored::Ordered)
+    assign_takers(takers, numbers, blame, |numbers| sweep(numbers, None)).map(Monitored::Ordered)
 }
 
 /// Searches for a linearization in which pops with an unknown result remove the blocking elements.
-fn taken_by(
+fn assign_takers(
     mut takers: Takers,
     mut numbers: BTreeMap<i64, ValueOps>,
     mut blame: Blame,
     sweep: impl Fn(&BTreeMap<i64, ValueOps>) -> Result<Vec<usize>, Blame>,
 ) -> Option<Vec<usize>> {
     for _ in 0..takers.attempts() {
-        if blame.in_the_way.is_empty() {
+        if blame.blockers.is_empty() {
             return None;
         }
-        for (number, taker) in std::mem::take(&mut blame.in_the_way) {
+        for (number, taker) in std::mem::take(&mut blame.blockers) {
             let pops = &mut numbers.get_mut(&number)?.pops;
             if let Some(at) = pops.iter().position(|pop| pop.call == taker && pop.unknown) {
                 let later = pops.remove(at);
-                takers.put_back(later.room.first, later.call?);
+                takers.put_back(later.range.first, later.call?);
             }
             let (first, call) = takers.take(blame.before)?;
-            let place = pops.partition_point(|pop| pop.room.first < first);
-            let end = blame.room.end;
+            let place = pops.partition_point(|pop| pop.range.first < first);
+            let end = blame.range.end;
             let pop = Action {
-                room: Room { first, end },
+                range: GapRange { first, end },
                 call: Some(call),
                 open: false,
                 unknown: true,
@@ -127,27 +127,27 @@ fn taken_by(
 }
 
 fn violated(blame: Blame) -> Option<Monitored> {
-    let in_doubt = blame.in_doubt;
-    (!in_doubt).then_some(Monitored::Violated(blame.calls))
+    let is_uncertain = blame.is_uncertain;
+    (!is_uncertain).then_some(Monitored::Violated(blame.calls))
 }
 
 /// Calls that contradict each other.
 struct Blame {
     calls: Vec<usize>,
     /// Whether a repeated number is involved, in which case the conflict may not be real.
-    in_doubt: bool,
+    is_uncertain: bool,
     /// The gaps in which the blocked call must take effect.
-    room: Room,
+    range: GapRange,
     /// An unknown pop must begin before this gap to help.
     before: usize,
     /// The blocking numbers without a known pop, each with the unknown pop assigned to it, if any.
-    in_the_way: Vec<(i64, Option<usize>)>,
+    blockers: Vec<(i64, Option<usize>)>,
 }
 
 /// A push or pop.
 #[derive(Debug, Clone, Copy)]
 struct Action {
-    room: Room,
+    range: GapRange,
     /// `None` for an initial element.
     call: Option<usize>,
     /// Whether it may not have happened.
@@ -170,17 +170,21 @@ fn numbers(
 ) -> BTreeMap<i64, ValueOps> {
     let mut numbers: BTreeMap<i64, ValueOps> = BTreeMap::new();
     for number in initial {
-        let there = Action {
-            room: Room { first: 0, end: 0 },
+        let initial_push = Action {
+            range: GapRange { first: 0, end: 0 },
             call: None,
             open: false,
             unknown: false,
         };
-        numbers.entry(*number).or_default().pushes.push(there);
+        numbers
+            .entry(*number)
+            .or_default()
+            .pushes
+            .push(initial_push);
     }
     for (call, interval) in history.iter().enumerate() {
         let action = Action {
-            room: gaps.room(interval),
+            range: gaps.range(interval),
             call: Some(call),
             open: interval.ends.is_none(),
             unknown: false,
@@ -195,9 +199,9 @@ fn numbers(
             _ => {}
         }
     }
-    for told in numbers.values_mut() {
-        told.pushes.sort_unstable_by_key(|push| push.room.first);
-        told.pops.sort_unstable_by_key(|pop| pop.room.first);
+    for ops in numbers.values_mut() {
+        ops.pushes.sort_unstable_by_key(|push| push.range.first);
+        ops.pops.sort_unstable_by_key(|pop| pop.range.first);
     }
     numbers
 }
@@ -216,7 +220,7 @@ struct Cover {
     end: usize,
     push: Option<usize>,
     pop: Option<usize>,
-    in_doubt: bool,
+    is_uncertain: bool,
 }
 
 /// The sort key of an operation: its gap, the phase within the gap, its number and a tie-breaker.
@@ -261,7 +265,7 @@ impl<'a> Waiting<'a> {
     }
 
     fn key(&self, place: usize) -> (usize, usize) {
-        (self.all[place].room.end, place)
+        (self.all[place].range.end, place)
     }
 
     /// Marks the operation as waiting from `gap` on, unless it is already done.
@@ -318,8 +322,8 @@ struct Sweep<'a> {
 impl Sweep<'_> {
     /// Returns a linearization, or conflicting calls.
     fn all(mut self, history: &[Interval<PriorityQueueOp>]) -> Result<Vec<usize>, Blame> {
-        for (&number, told) in self.numbers {
-            let covers = self.one(number, told)?;
+        for (&number, ops) in self.numbers {
+            let covers = self.one(number, ops)?;
             for cover in covers {
                 self.covered
                     .cover(cover.first, cover.end, self.covers.len() as u32);
@@ -327,14 +331,14 @@ impl Sweep<'_> {
             }
         }
         for (call, interval) in history.iter().enumerate() {
-            let looked = interval.op == PriorityQueueOp::PopEmpty && interval.ends.is_some();
-            if !looked {
+            let is_empty_pop = interval.op == PriorityQueueOp::PopEmpty && interval.ends.is_some();
+            if !is_empty_pop {
                 continue;
             }
-            let room = self.gaps.room(interval);
-            let gap = self.covered.free(room.first);
-            if gap >= room.end {
-                return Err(self.blame(vec![call], room, false));
+            let range = self.gaps.range(interval);
+            let gap = self.covered.free(range.first);
+            if gap >= range.end {
+                return Err(self.blame(vec![call], range, false));
             }
             self.placed.push(((gap, Part::Empty, 0, call), call));
         }
@@ -343,26 +347,26 @@ impl Sweep<'_> {
     }
 
     /// Places the operations on one number and returns its covers. Smaller numbers must come first.
-    fn one(&mut self, number: i64, told: &ValueOps) -> Result<Vec<Cover>, Blame> {
-        let required = told.pops.iter().filter(|pop| !pop.open).count();
+    fn one(&mut self, number: i64, ops: &ValueOps) -> Result<Vec<Cover>, Blame> {
+        let required = ops.pops.iter().filter(|pop| !pop.open).count();
         // An open pop is not needed if the push is open too. Of several, the earliest is enough.
-        let optional = (required == 0).then(|| told.pops.first()).flatten();
-        let optional = optional.filter(|_| told.pushes.iter().any(|push| !push.open));
-        let mut pops: Vec<Action> = told.pops.iter().filter(|pop| !pop.open).copied().collect();
+        let optional = (required == 0).then(|| ops.pops.first()).flatten();
+        let optional = optional.filter(|_| ops.pushes.iter().any(|push| !push.open));
+        let mut pops: Vec<Action> = ops.pops.iter().filter(|pop| !pop.open).copied().collect();
         pops.extend(optional);
         let mut events: Vec<(usize, Event, usize)> = Vec::new();
-        for (place, push) in told.pushes.iter().enumerate() {
-            events.push((self.covered.free(push.room.first), Event::Push, place));
-            events.push((push.room.end, Event::PushEnds, place));
+        for (place, push) in ops.pushes.iter().enumerate() {
+            events.push((self.covered.free(push.range.first), Event::Push, place));
+            events.push((push.range.end, Event::PushEnds, place));
         }
         for (place, pop) in pops.iter().enumerate() {
-            events.push((self.covered.free(pop.room.first), Event::Pop, place));
-            events.push((pop.room.end, Event::PopEnds, place));
+            events.push((self.covered.free(pop.range.first), Event::Pop, place));
+            events.push((pop.range.end, Event::PopEnds, place));
         }
         events.retain(|(gap, _, _)| *gap < self.gaps.len());
         events.sort_unstable();
         let mut queue = Queue {
-            pushes: Waiting::of(&told.pushes),
+            pushes: Waiting::of(&ops.pushes),
             pops: Waiting::of(&pops),
             left: VecDeque::new(),
         };
@@ -398,17 +402,17 @@ impl Sweep<'_> {
                     Some(push) => Some((push, place, queue.both_since(push, place))),
                     None => {
                         let calls = pops.iter().filter_map(|pop| pop.call).collect();
-                        let room = match told.pushes.len() < required {
+                        let range = match ops.pushes.len() < required {
                             // There are more pops than pushes, so timing is irrelevant.
-                            true => Room { first: 0, end: 0 },
-                            false => pops[place].room,
+                            true => GapRange { first: 0, end: 0 },
+                            false => pops[place].range,
                         };
-                        let in_doubt = told.pushes.len() > 1 && room.end > 0;
-                        let mut blame = self.blame(calls, room, in_doubt);
-                        if pops[place].unknown && blame.in_the_way.is_empty() {
+                        let is_uncertain = ops.pushes.len() > 1 && range.end > 0;
+                        let mut blame = self.blame(calls, range, is_uncertain);
+                        if pops[place].unknown && blame.blockers.is_empty() {
                             // An unknown pop that begins earlier may find a free gap.
-                            blame.before = room.first;
-                            blame.in_the_way = vec![(number, pops[place].call)];
+                            blame.before = range.first;
+                            blame.blockers = vec![(number, pops[place].call)];
                         }
                         return Err(blame);
                     }
@@ -417,20 +421,20 @@ impl Sweep<'_> {
             if let Some((push, pop, gap)) = met {
                 queue.pushes.done(push);
                 queue.pops.done(pop);
-                self.take(number, gap, told.pushes[push], pops[pop], &mut covers);
+                self.take(number, gap, ops.pushes[push], pops[pop], &mut covers);
             }
         }
         for place in queue.left {
-            let could = optional.map_or(usize::MAX, |pop| pop.room.first);
-            self.stays(number, told.pushes[place], could, &mut covers);
+            let poppable_from = optional.map_or(usize::MAX, |pop| pop.range.first);
+            self.stays(number, ops.pushes[place], poppable_from, &mut covers);
         }
-        if let Some(vanish) = self.vanish.filter(|_| told.pushes.len() > required) {
+        if let Some(vanish) = self.vanish.filter(|_| ops.pushes.len() > required) {
             for cover in &mut covers {
                 cover.end = cover.end.min(vanish.max(cover.first));
             }
         }
         for cover in &mut covers {
-            cover.in_doubt = told.pushes.len() > 1;
+            cover.is_uncertain = ops.pushes.len() > 1;
         }
         Ok(covers)
     }
@@ -445,10 +449,10 @@ impl Sweep<'_> {
         covers: &mut Vec<Cover>,
     ) {
         let turn = self.placed.len();
-        let is_over = push.room.end <= gap;
+        let is_over = push.range.end <= gap;
         let pushes = match is_over {
             true => (
-                push.room.end.saturating_sub(1),
+                push.range.end.saturating_sub(1),
                 Part::Pushes,
                 number,
                 2 * turn,
@@ -462,40 +466,40 @@ impl Sweep<'_> {
             covers.push(Cover {
                 number,
                 stays: pop.unknown,
-                first: push.room.end,
-                delayed: pop.room.first.max(push.room.first),
+                first: push.range.end,
+                delayed: pop.range.first.max(push.range.first),
                 end: gap,
                 push: push.call,
                 pop: pop.call,
-                in_doubt: false,
+                is_uncertain: false,
             });
         }
     }
 
-    /// Places a push that is never popped. An open pop could remove the element from gap `could`
-    /// on, if those gaps were not covered.
-    fn stays(&mut self, number: i64, push: Action, could: usize, covers: &mut Vec<Cover>) {
-        let last = push.room.end.saturating_sub(1);
+    /// Places a push that is never popped. An open pop could remove the element from gap
+    /// `poppable_from` on, if those gaps were not covered.
+    fn stays(&mut self, number: i64, push: Action, poppable_from: usize, covers: &mut Vec<Cover>) {
+        let last = push.range.end.saturating_sub(1);
         let place = (last, Part::Pushes, 0, usize::MAX);
         self.placed.extend(push.call.map(|call| (place, call)));
         covers.push(Cover {
             number,
             stays: true,
-            first: push.room.end,
-            delayed: could.min(self.gaps.len()),
+            first: push.range.end,
+            delayed: poppable_from.min(self.gaps.len()),
             end: self.gaps.len(),
             push: push.call,
             pop: None,
-            in_doubt: false,
+            is_uncertain: false,
         });
     }
 
-    /// Blames `calls`, and the calls that cause the gaps of `room` to be covered.
-    fn blame(&self, mut calls: Vec<usize>, room: Room, mut in_doubt: bool) -> Blame {
-        let mut asked = vec![(room.first, room.end)];
+    /// Blames `calls`, and the calls that cause the gaps of `range` to be covered.
+    fn blame(&self, mut calls: Vec<usize>, range: GapRange, mut is_uncertain: bool) -> Blame {
+        let mut ranges = vec![(range.first, range.end)];
         let mut stay: Vec<(usize, i64, Option<usize>)> = Vec::new();
         let mut known = FxHashSet::default();
-        while let Some((mut gap, end)) = asked.pop() {
+        while let Some((mut gap, end)) = ranges.pop() {
             while gap < end {
                 let by = self.covered.by(gap);
                 let Some(cover) = self.covers.get(by as usize) else {
@@ -504,11 +508,11 @@ impl Sweep<'_> {
                 };
                 if known.insert(by) {
                     calls.extend(cover.push.into_iter().chain(cover.pop));
-                    in_doubt |= cover.in_doubt;
-                    if cover.stays && cover.first < room.end {
+                    is_uncertain |= cover.is_uncertain;
+                    if cover.stays && cover.first < range.end {
                         stay.push((cover.first, cover.number, cover.pop));
                     }
-                    asked.push((cover.delayed.max(cover.first), cover.end));
+                    ranges.push((cover.delayed.max(cover.first), cover.end));
                 }
                 gap = cover.end;
             }
@@ -516,14 +520,14 @@ impl Sweep<'_> {
         calls.sort_unstable();
         calls.dedup();
         stay.sort_unstable();
-        let certain = stay.partition_point(|(first, ..)| *first <= room.first);
+        let certain = stay.partition_point(|(first, ..)| *first <= range.first);
         stay.truncate(certain.max(1));
         Blame {
             calls,
-            in_doubt,
-            room,
-            before: room.end,
-            in_the_way: stay
+            is_uncertain,
+            range,
+            before: range.end,
+            blockers: stay
                 .into_iter()
                 .map(|(_, number, pop)| (number, pop))
                 .collect(),

@@ -229,8 +229,8 @@ impl Moments<'_> {
         // Check the sets in the order of their first reads.
         sets.sort_unstable_by_key(|(_, reads)| reads.first().map(|read| history[read.call].begins));
         sets.into_iter().find_map(|(set, reads)| {
-            let told = unseen.get(set).unwrap_or(&no_entries);
-            Layers::of(initial, told, reads).map_or_else(Some, |layers| layers.missed())
+            let moments_of_set = unseen.get(set).unwrap_or(&no_entries);
+            Layers::of(initial, moments_of_set, reads).map_or_else(Some, |layers| layers.missed())
         })
     }
 }
@@ -244,13 +244,13 @@ impl Layers {
     /// Builds the layers, or returns two reads such that neither contains the other.
     fn of(
         initial: &[Value],
-        told: &[(&Value, Moment)],
+        moments_of_set: &[(&Value, Moment)],
         reads: &[Read<'_>],
     ) -> Result<Self, Vec<usize>> {
         let start = initial.iter();
         let mut unseen: FxHashMap<&Value, Moment> =
             start.map(|value| (value, Moment::new(true))).collect();
-        unseen.extend(told.iter().copied());
+        unseen.extend(moments_of_set.iter().copied());
         let mut order: Vec<&Read<'_>> = reads.iter().collect();
         order.sort_by_key(|read| read.shown.len());
         let mut seen: rustc_hash::FxHashSet<&Value> = rustc_hash::FxHashSet::default();

@@ -38,8 +38,8 @@
 use histories::Value;
 use rustc_hash::FxHashMap;
 
-use super::cores::{Cores, Least};
-use super::gaps::{Gaps, Room};
+use super::cores::{Cores, MinTree};
+use super::gaps::{GapRange, Gaps};
 use super::takers::Takers;
 use crate::Monitored;
 use crate::models::StackOp;
@@ -49,15 +49,18 @@ use crate::oracle::Interval;
 /// repeated value or a pop with an unknown result prevents a decision.
 pub(crate) fn decide(initial: &[Value], history: &[Interval<StackOp>]) -> Option<Monitored> {
     let gaps = Gaps::of(history);
-    let told = told(initial, history);
-    if let Some(overdrawn) = told.values().find(|told| told.pops.len() > told.pushes) {
+    let summaries = summarize(initial, history);
+    if let Some(overdrawn) = summaries
+        .values()
+        .find(|summary| summary.pops.len() > summary.pushes)
+    {
         return Some(Monitored::Violated(overdrawn.pops.clone()));
     }
-    let repeats = |told: &ValueOps| match told.pops.len() {
-        0 => told.certain > 1 && told.open_pop.is_some(),
-        _ => told.pushes > 1,
+    let repeats = |summary: &ValueOps| match summary.pops.len() {
+        0 => summary.certain > 1 && summary.open_pop.is_some(),
+        _ => summary.pushes > 1,
     };
-    if told.values().any(repeats) {
+    if summaries.values().any(repeats) {
         return None;
     }
     let unknown = history
@@ -68,56 +71,56 @@ pub(crate) fn decide(initial: &[Value], history: &[Interval<StackOp>]) -> Option
         return None;
     }
     let depth = 2 * initial.len();
-    let begin = unknown.map(|(call, interval)| (gaps.room(interval).first + depth, call));
+    let begin = unknown.map(|(call, interval)| (gaps.range(interval).first + depth, call));
     let takers = Takers::of(begin, gaps.len());
-    let items = items(initial, history, &told, &gaps);
+    let items = items(initial, history, &summaries, &gaps);
     let judge = |items: &[Item]| {
         let empties = empties(history, &gaps, depth);
         Nesting::new(items, gaps.len() + depth).all(&empties)
     };
-    let stuck = match (judge(&items), takers.first()) {
+    let conflict = match (judge(&items), takers.first()) {
         (Ok(order), _) => return Some(Monitored::Ordered(order)),
-        (Err(stuck), None) => return Some(Monitored::Violated(stuck.calls)),
-        (Err(stuck), Some(unknown)) => {
+        (Err(conflict), None) => return Some(Monitored::Violated(conflict.calls)),
+        (Err(conflict), Some(unknown)) => {
             let mut relaxed = items.clone();
             for item in &mut relaxed {
                 item.contested = true;
-                if item.leaves.end > gaps.len() + depth {
-                    item.leaves.first = item.leaves.first.min(unknown);
+                if item.pop_range.end > gaps.len() + depth {
+                    item.pop_range.first = item.pop_range.first.min(unknown);
                 }
             }
-            if let Err(stuck) = judge(&relaxed) {
-                return Some(Monitored::Violated(stuck.calls));
+            if let Err(conflict) = judge(&relaxed) {
+                return Some(Monitored::Violated(conflict.calls));
             }
-            stuck
+            conflict
         }
     };
-    taken_by(takers, items, stuck, judge).map(Monitored::Ordered)
+    assign_takers(takers, items, conflict, judge).map(Monitored::Ordered)
 }
 
 /// Searches for a linearization in which pops with an unknown result remove the blocking elements.
-fn taken_by(
+fn assign_takers(
     mut takers: Takers,
     mut items: Vec<Item>,
-    mut stuck: Stuck,
-    judge: impl Fn(&[Item]) -> Result<Vec<usize>, Stuck>,
+    mut conflict: Conflict,
+    judge: impl Fn(&[Item]) -> Result<Vec<usize>, Conflict>,
 ) -> Option<Vec<usize>> {
     for _ in 0..takers.attempts() {
-        if stuck.in_the_way.is_empty() {
+        if conflict.blockers.is_empty() {
             return None;
         }
-        for &place in &stuck.in_the_way {
+        for &place in &conflict.blockers {
             let item = &mut items[place];
             if let Some(later) = item.pop {
-                takers.put_back(item.leaves.first, later);
+                takers.put_back(item.pop_range.first, later);
             }
-            let (first, call) = takers.take(stuck.gone_by)?;
-            item.leaves.first = first;
+            let (first, call) = takers.take(conflict.deadline)?;
+            item.pop_range.first = first;
             item.pop = Some(call);
         }
         match judge(&items) {
             Ok(order) => return Some(order),
-            Err(again) => stuck = again,
+            Err(again) => conflict = again,
         }
     }
     None
@@ -136,32 +139,32 @@ struct ValueOps {
     open_pop: Option<usize>,
 }
 
-fn told<'a>(
+fn summarize<'a>(
     initial: &'a [Value],
     history: &'a [Interval<StackOp>],
 ) -> FxHashMap<&'a Value, ValueOps> {
     let mut values: FxHashMap<&Value, ValueOps> = FxHashMap::default();
     for value in initial {
-        let told = values.entry(value).or_default();
-        told.pushes += 1;
-        told.certain += 1;
+        let summary = values.entry(value).or_default();
+        summary.pushes += 1;
+        summary.certain += 1;
     }
     for (call, interval) in history.iter().enumerate() {
         match (&interval.op, interval.ends) {
             (StackOp::Push(value), ends) => {
-                let told = values.entry(value).or_default();
-                told.pushes += 1;
-                told.certain += usize::from(ends.is_some());
+                let summary = values.entry(value).or_default();
+                summary.pushes += 1;
+                summary.certain += usize::from(ends.is_some());
             }
             (StackOp::Pop(value), Some(_)) => values.entry(value).or_default().pops.push(call),
             (StackOp::Pop(value), None) => {
-                let told = values.entry(value).or_default();
+                let summary = values.entry(value).or_default();
                 let begins = |call: usize| history[call].begins;
-                if told
+                if summary
                     .open_pop
                     .is_none_or(|open| interval.begins < begins(open))
                 {
-                    told.open_pop = Some(call);
+                    summary.open_pop = Some(call);
                 }
             }
             (StackOp::PopEmpty | StackOp::PopAny, _) => {}
@@ -171,12 +174,12 @@ fn told<'a>(
 }
 
 /// The reason why the lifetimes cannot be nested.
-struct Stuck {
+struct Conflict {
     /// Calls that contradict each other.
     calls: Vec<usize>,
-    /// The indexes of blocking elements without a known pop. They must be gone by gap `gone_by`.
-    in_the_way: Vec<usize>,
-    gone_by: usize,
+    /// The indexes of blocking elements without a known pop. They must be gone by gap `deadline`.
+    blockers: Vec<usize>,
+    deadline: usize,
 }
 
 /// An element with the gaps of its push and pop.
@@ -184,9 +187,9 @@ struct Stuck {
 struct Item {
     /// Its index in the list of items.
     place: usize,
-    comes: Room,
+    push_range: GapRange,
     /// Includes an extra gap after the last one if the element may never be popped.
-    leaves: Room,
+    pop_range: GapRange,
     push: Option<usize>,
     pop: Option<usize>,
     /// Whether an open pop could replace the completed one.
@@ -196,7 +199,7 @@ struct Item {
 impl Item {
     /// Returns whether the element is certainly present throughout some gap.
     fn has_core(&self) -> bool {
-        self.comes.end < self.leaves.first
+        self.push_range.end < self.pop_range.first
     }
 }
 
@@ -204,67 +207,67 @@ impl Item {
 fn items(
     initial: &[Value],
     history: &[Interval<StackOp>],
-    told: &FxHashMap<&Value, ValueOps>,
+    summaries: &FxHashMap<&Value, ValueOps>,
     gaps: &Gaps,
 ) -> Vec<Item> {
     // The initial elements are pushed in sequence before the history starts.
     let depth = 2 * initial.len();
-    let later = |room: Room| shifted(room, depth);
-    let item = |value: &Value, comes: Room, push: Option<usize>, open: bool| {
-        let told = told.get(value)?;
-        let never = Room {
+    let later = |range: GapRange| shifted(range, depth);
+    let item = |value: &Value, push_range: GapRange, push: Option<usize>, open: bool| {
+        let summary = summaries.get(value)?;
+        let never = GapRange {
             first: gaps.len() + depth,
             end: gaps.len() + depth + 1,
         };
-        let open_pop = told.open_pop;
-        let (leaves, pop) = match (told.pops.first(), open_pop) {
-            (Some(&pop), _) => (later(gaps.room(&history[pop])), Some(pop)),
+        let open_pop = summary.open_pop;
+        let (pop_range, pop) = match (summary.pops.first(), open_pop) {
+            (Some(&pop), _) => (later(gaps.range(&history[pop])), Some(pop)),
             (None, _) if open => return None,
             (None, Some(pop)) => {
-                let room = later(gaps.room(&history[pop]));
+                let range = later(gaps.range(&history[pop]));
                 let end = never.end;
-                (Room { end, ..room }, Some(pop))
+                (GapRange { end, ..range }, Some(pop))
             }
             (None, None) => (never, None),
         };
         Some(Item {
             place: 0,
-            comes,
-            leaves,
+            push_range,
+            pop_range,
             push,
             pop,
             contested: open_pop.is_some(),
         })
     };
-    let there = initial.iter().enumerate().filter_map(|(place, value)| {
+    let initial_items = initial.iter().enumerate().filter_map(|(place, value)| {
         let (first, end) = (2 * place, 2 * place + 1);
-        item(value, Room { first, end }, None, false)
+        item(value, GapRange { first, end }, None, false)
     });
     let pushed = history.iter().enumerate().filter_map(|(call, interval)| {
         let StackOp::Push(value) = &interval.op else {
             return None;
         };
         let open = interval.ends.is_none();
-        item(value, later(gaps.room(interval)), Some(call), open)
+        item(value, later(gaps.range(interval)), Some(call), open)
     });
-    let numbered = there.chain(pushed).enumerate();
+    let numbered = initial_items.chain(pushed).enumerate();
     numbered
         .map(|(place, item)| Item { place, ..item })
         .collect()
 }
 
-fn shifted(room: Room, depth: usize) -> Room {
-    Room {
-        first: room.first + depth,
-        end: room.end + depth,
+fn shifted(range: GapRange, depth: usize) -> GapRange {
+    GapRange {
+        first: range.first + depth,
+        end: range.end + depth,
     }
 }
 
 /// Returns the gaps and the call of each completed empty pop.
-fn empties(history: &[Interval<StackOp>], gaps: &Gaps, depth: usize) -> Vec<(Room, usize)> {
+fn empties(history: &[Interval<StackOp>], gaps: &Gaps, depth: usize) -> Vec<(GapRange, usize)> {
     let all = history.iter().enumerate();
     all.filter(|(_, interval)| interval.op == StackOp::PopEmpty && interval.ends.is_some())
-        .map(|(call, interval)| (shifted(gaps.room(interval), depth), call))
+        .map(|(call, interval)| (shifted(gaps.range(interval), depth), call))
         .collect()
 }
 
@@ -285,9 +288,9 @@ struct Nesting {
     items: Vec<Item>,
     /// The elements without a core.
     pairs: Vec<Item>,
-    left_out: Vec<bool>,
+    removed: Vec<bool>,
     /// For each of `items` the first gap of its push.
-    began: Least,
+    began: MinTree,
     /// How many cores cover each gap.
     cores: Cores,
     placed: Vec<(Place, usize)>,
@@ -297,14 +300,14 @@ impl Nesting {
     fn new(all: &[Item], gaps: usize) -> Self {
         let (mut items, pairs): (Vec<Item>, Vec<Item>) =
             all.iter().copied().partition(Item::has_core);
-        items.sort_unstable_by_key(|item| item.comes.end);
+        items.sort_unstable_by_key(|item| item.push_range.end);
         let mut cores = Cores::none(gaps);
         for item in &items {
-            cores.add(item.comes.end, item.leaves.first, 1);
+            cores.add(item.push_range.end, item.pop_range.first, 1);
         }
         Nesting {
-            left_out: vec![false; items.len()],
-            began: Least::of(items.iter().map(|item| item.comes.first)),
+            removed: vec![false; items.len()],
+            began: MinTree::of(items.iter().map(|item| item.push_range.first)),
             items,
             pairs,
             cores,
@@ -313,36 +316,36 @@ impl Nesting {
     }
 
     /// Returns a linearization, or conflicting calls.
-    fn all(mut self, empties: &[(Room, usize)]) -> Result<Vec<usize>, Stuck> {
-        let early = |item: &&Item| item.leaves.end <= item.comes.first;
+    fn all(mut self, empties: &[(GapRange, usize)]) -> Result<Vec<usize>, Conflict> {
+        let early = |item: &&Item| item.pop_range.end <= item.push_range.first;
         let late = self.pairs.iter().find(early);
         if let Some(item) = late {
-            return Err(Stuck {
+            return Err(Conflict {
                 calls: item.pop.into_iter().collect(),
-                in_the_way: Vec::new(),
-                gone_by: 0,
+                blockers: Vec::new(),
+                deadline: 0,
             });
         }
-        for &(room, call) in empties {
-            let gap = self.cores.uncovered(room.first);
-            if gap >= room.end {
-                let chain = self.chain(room.first, room.end);
+        for &(range, call) in empties {
+            let gap = self.cores.uncovered(range.first);
+            if gap >= range.end {
+                let chain = self.chain(range.first, range.end);
                 let mut calls = vec![call];
                 for item in &chain {
                     calls.extend(item.push);
                     calls.extend(item.pop.filter(|_| self.counts_as_contested(item)));
                 }
-                let in_the_way = chain.iter().find(|item| self.may_stay(item));
-                return Err(Stuck {
+                let blockers = chain.iter().find(|item| self.may_stay(item));
+                return Err(Conflict {
                     calls,
-                    in_the_way: in_the_way.into_iter().map(|item| item.place).collect(),
-                    gone_by: room.end,
+                    blockers: blockers.into_iter().map(|item| item.place).collect(),
+                    deadline: range.end,
                 });
             }
             self.placed.push(((gap, Part::Empty, 0), call));
         }
         for (turn, item) in (0..).zip(&self.pairs) {
-            let gap = item.comes.first.max(item.leaves.first);
+            let gap = item.push_range.first.max(item.pop_range.first);
             for (after, call) in [(0, item.push), (1, item.pop)] {
                 let place = (gap, Part::Pairs, 2 * turn + after);
                 self.placed.extend(call.map(|call| (place, call)));
@@ -354,21 +357,21 @@ impl Nesting {
     }
 
     /// Repeatedly places and removes an element that covers a whole stretch.
-    fn nest(&mut self) -> Result<(), Stuck> {
+    fn nest(&mut self) -> Result<(), Conflict> {
         let mut stretches = Vec::new();
         self.split(0, self.cores.len(), &mut stretches);
         let mut turn = 0;
         while let Some((first, end)) = stretches.pop() {
             let Some(outer) = self.outermost(first, end) else {
-                let (in_the_way, gone_by) = self.in_the_way(first, end);
-                return Err(Stuck {
+                let (blockers, deadline) = self.blockers(first, end);
+                return Err(Conflict {
                     calls: self.contradiction(first, end),
-                    in_the_way,
-                    gone_by,
+                    blockers,
+                    deadline,
                 });
             };
             let item = self.items[outer];
-            self.left_out[outer] = true;
+            self.removed[outer] = true;
             self.began.set(outer, usize::MAX);
             turn += 1;
             let push = (first - 1, Part::Pushes, turn);
@@ -377,7 +380,8 @@ impl Nesting {
             let pop = (end, Part::Pops, -turn);
             let popped = item.pop.filter(|_| end < self.cores.len());
             self.placed.extend(popped.map(|call| (pop, call)));
-            self.cores.add(item.comes.end, item.leaves.first, -1);
+            self.cores
+                .add(item.push_range.end, item.pop_range.first, -1);
             self.split(first, end, &mut stretches);
         }
         Ok(())
@@ -395,10 +399,12 @@ impl Nesting {
 
     /// Finds an element of the stretch that can be present throughout it.
     fn outermost(&self, first: usize, end: usize) -> Option<usize> {
-        let from = self.items.partition_point(|item| item.comes.end < first);
-        let upto = self.items.partition_point(|item| item.comes.end < end);
+        let from = self
+            .items
+            .partition_point(|item| item.push_range.end < first);
+        let upto = self.items.partition_point(|item| item.push_range.end < end);
         self.began.find(from, upto, first, |place| {
-            self.items[place].leaves.end > end
+            self.items[place].pop_range.end > end
         })
     }
 
@@ -408,7 +414,7 @@ impl Nesting {
         for item in self.chain(first, end) {
             calls.extend(item.push);
             // If the push is too late to cover the stretch, the end of its pop is irrelevant.
-            let matters = item.comes.first < first || self.counts_as_contested(&item);
+            let matters = item.push_range.first < first || self.counts_as_contested(&item);
             calls.extend(item.pop.filter(|_| matters));
         }
         calls
@@ -416,7 +422,7 @@ impl Nesting {
 
     /// Returns whether the element has no known pop.
     fn may_stay(&self, item: &Item) -> bool {
-        item.leaves.end > self.cores.len() && !item.contested
+        item.pop_range.end > self.cores.len() && !item.contested
     }
 
     /// Returns the elements without a known pop that block the best candidate for the outermost
@@ -425,26 +431,28 @@ impl Nesting {
     ///
     /// Elements with a known pop and connected cores must nest inside the candidate. So must every
     /// element that is pushed before those cores end.
-    fn in_the_way(&self, first: usize, end: usize) -> (Vec<usize>, usize) {
-        let from = self.items.partition_point(|item| item.comes.end < first);
-        let upto = self.items.partition_point(|item| item.comes.end < end);
-        let left = (from..upto).filter(|&place| !self.left_out[place]);
+    fn blockers(&self, first: usize, end: usize) -> (Vec<usize>, usize) {
+        let from = self
+            .items
+            .partition_point(|item| item.push_range.end < first);
+        let upto = self.items.partition_point(|item| item.push_range.end < end);
+        let left = (from..upto).filter(|&place| !self.removed[place]);
         let left: Vec<&Item> = left.map(|place| &self.items[place]).collect();
-        let outer = left.iter().filter(|item| item.comes.first < first);
-        let gone_by = outer.map(|item| item.leaves.end).max().unwrap_or(0);
+        let outer = left.iter().filter(|item| item.push_range.first < first);
+        let deadline = outer.map(|item| item.pop_range.end).max().unwrap_or(0);
         let mut joined = first;
-        let mut in_the_way = Vec::new();
+        let mut blockers = Vec::new();
         for item in left {
-            if item.comes.end > joined {
+            if item.push_range.end > joined {
                 break;
             }
             match self.may_stay(item) {
-                true if item.leaves.first >= gone_by => in_the_way.push(item.place),
+                true if item.pop_range.first >= deadline => blockers.push(item.place),
                 true => {}
-                false => joined = joined.max(item.leaves.first),
+                false => joined = joined.max(item.pop_range.first),
             }
         }
-        (in_the_way, gone_by)
+        (blockers, deadline)
     }
 
     fn counts_as_contested(&self, item: &Item) -> bool {
@@ -455,16 +463,16 @@ impl Nesting {
     fn chain(&self, first: usize, end: usize) -> Vec<Item> {
         let mut chosen: Vec<Item> = Vec::new();
         let (mut reached, mut best) = (first, None::<Item>);
-        let left = self.items.iter().zip(&self.left_out);
-        for (item, _) in left.filter(|(item, left_out)| !**left_out && item.leaves.first > first) {
-            if item.comes.end > reached {
+        let left = self.items.iter().zip(&self.removed);
+        for (item, _) in left.filter(|(item, removed)| !**removed && item.pop_range.first > first) {
+            if item.push_range.end > reached {
                 chosen.extend(best.take());
-                reached = chosen.last().map_or(reached, |item| item.leaves.first);
+                reached = chosen.last().map_or(reached, |item| item.pop_range.first);
             }
             if reached >= end {
                 break;
             }
-            if best.is_none_or(|best| best.leaves.first < item.leaves.first) {
+            if best.is_none_or(|best| best.pop_range.first < item.pop_range.first) {
                 best = Some(*item);
             }
         }

@@ -19,7 +19,7 @@
 //! the prefix up to that return is not linearizable. Collisions do not affect this, because
 //! different hashes imply different balances.
 //!
-//! Configurations (`Way`) advance in lockstep. Many open updates may never have taken effect, so
+//! Configurations advance in lockstep. Many open updates may never have taken effect, so
 //! the tables omit them until a read cannot be placed. The search then backtracks to before that
 //! read and includes them. This pass cannot prove a violation in a history with open updates. A
 //! short undecided history gets a second pass, with all open updates in large tables.
@@ -30,7 +30,7 @@ use rustc_hash::FxHashSet;
 
 use crate::oracle::Interval;
 use crate::{Model, Monitored};
-use missing::{Missing, Tables};
+use missing::{SubsetSums, Tables};
 
 /// Histories with at most this many calls get the second pass.
 const THOROUGH_CALLS_MAX: usize = 256;
@@ -48,8 +48,8 @@ const OPEN_MAX: usize = 128;
 #[derive(Debug, Clone, Copy)]
 struct Effort {
     /// How many configurations are kept: at first, and after several failed attempts.
-    ways_max: usize,
-    ways_more_max: usize,
+    configs_max: usize,
+    configs_retry_max: usize,
     /// How many configurations are expanded for one return.
     tried_max: usize,
     /// The limits of the subset-sum tables.
@@ -63,8 +63,8 @@ struct Effort {
 
 impl Effort {
     const USUAL: Effort = Effort {
-        ways_max: 64,
-        ways_more_max: 512,
+        configs_max: 64,
+        configs_retry_max: 512,
         tried_max: 256,
         tables: Tables {
             sums_max: 1_500,
@@ -75,8 +75,8 @@ impl Effort {
         with_open: false,
     };
     const THOROUGH: Effort = Effort {
-        ways_max: 1_024,
-        ways_more_max: 1_024,
+        configs_max: 1_024,
+        configs_retry_max: 1_024,
         tried_max: 4_096,
         tables: Tables {
             sums_max: 1 << 17,
@@ -128,12 +128,12 @@ fn decide_with<M: Model>(
     effort: Effort,
 ) -> Option<Monitored> {
     let (state, total) = initial;
-    let start = Way {
+    let start = Configuration {
         state: state.clone(),
         total,
         placed: Vec::new(),
         open: 0,
-        last: NOTHING,
+        last: TRAIL_END,
     };
     let observes = |interval: &Interval<M::Op>| model.is_observer(&interval.op);
     let mut events: Vec<(u64, u32, bool)> = Vec::with_capacity(2 * history.len());
@@ -143,7 +143,7 @@ fn decide_with<M: Model>(
     }
     events.sort_unstable();
     let is_open = |interval: &Interval<M::Op>| interval.ends.is_none();
-    Orders {
+    Search {
         model,
         history,
         sums,
@@ -152,14 +152,14 @@ fn decide_with<M: Model>(
             .sums_min
             .max(effort.sums_per_event.saturating_mul(events.len() as u64)),
         events,
-        now: Moment {
+        now: Frontier {
             position: 0,
-            under_way: Vec::new(),
+            pending: Vec::new(),
             open: Vec::new(),
-            ways: vec![start],
+            configs: vec![start],
         },
         checkpoints: Vec::new(),
-        trouble: Trouble::default(),
+        failure: Failure::default(),
         trail: Vec::new(),
         exact: effort.with_open || !history.iter().any(is_open),
         effort,
@@ -168,11 +168,11 @@ fn decide_with<M: Model>(
 }
 
 /// The end of the trail.
-const NOTHING: u32 = u32::MAX;
+const TRAIL_END: u32 = u32::MAX;
 
 /// A configuration: one way to linearize the calls so far.
 #[derive(Debug, Clone)]
-struct Way<S> {
+struct Configuration<S> {
     state: S,
     total: u64,
     /// The pending and open calls that are placed, sorted.
@@ -183,7 +183,7 @@ struct Way<S> {
     last: u32,
 }
 
-impl<S> Way<S> {
+impl<S> Configuration<S> {
     fn has(&self, call: u32) -> bool {
         self.placed.binary_search(&call).is_ok()
     }
@@ -197,34 +197,34 @@ impl<S> Way<S> {
 
 /// The state of the search between two events.
 #[derive(Debug, Clone)]
-struct Moment<S> {
+struct Frontier<S> {
     position: usize,
     /// The pending calls that will return, in invocation order.
-    under_way: Vec<u32>,
+    pending: Vec<u32>,
     /// The open updates that some configuration has not placed, in invocation order.
     open: Vec<u32>,
-    ways: Vec<Way<S>>,
+    configs: Vec<Configuration<S>>,
 }
 
 /// The furthest event that no configuration survived.
 #[derive(Debug, Default)]
-struct Trouble {
+struct Failure {
     position: usize,
     attempts: u32,
     /// The calls that could not be placed, there or earlier.
     calls: FxHashSet<u32>,
 }
 
-struct Orders<'a, M: Model> {
+struct Search<'a, M: Model> {
     model: &'a M,
     history: &'a [Interval<M::Op>],
     sums: &'a [Sum],
     observers: Vec<bool>,
     /// The time, the call, and whether it ends.
     events: Vec<(u64, u32, bool)>,
-    now: Moment<M::State>,
-    checkpoints: Vec<Moment<M::State>>,
-    trouble: Trouble,
+    now: Frontier<M::State>,
+    checkpoints: Vec<Frontier<M::State>>,
+    failure: Failure,
     /// The placed calls, each with the trail index of its predecessor.
     trail: Vec<(u32, u32)>,
     sums_left: u64,
@@ -233,21 +233,21 @@ struct Orders<'a, M: Model> {
     effort: Effort,
 }
 
-impl<M: Model> Orders<'_, M> {
+impl<M: Model> Search<'_, M> {
     fn find(mut self) -> Option<Monitored> {
         while let Some(&(_, call, ends)) = self.events.get(self.now.position) {
             self.save();
-            let goes_on = match ends {
+            let can_continue = match ends {
                 true => self.end(call)?,
                 false => self.begin(call),
             };
-            match goes_on {
+            match can_continue {
                 true => self.now.position += 1,
                 false if self.exact => return Some(Monitored::ViolatedAt(call as usize)),
-                false => self.go_back(call)?,
+                false => self.backtrack(call)?,
             }
         }
-        let mut last = self.now.ways.first()?.last;
+        let mut last = self.now.configs.first()?.last;
         let mut order = Vec::new();
         while let Some(&(call, before)) = self.trail.get(last as usize) {
             order.push(call as usize);
@@ -264,11 +264,11 @@ impl<M: Model> Orders<'_, M> {
             return;
         }
         // Stop tracking open updates that every configuration has placed.
-        let Moment { open, ways, .. } = &mut self.now;
+        let Frontier { open, configs, .. } = &mut self.now;
         open.retain(|&call| {
-            let everywhere = ways.iter().all(|way| way.has(call));
+            let everywhere = configs.iter().all(|config| config.has(call));
             if everywhere {
-                ways.iter_mut().for_each(|way| way.forget(call));
+                configs.iter_mut().for_each(|config| config.forget(call));
             }
             !everywhere
         });
@@ -276,22 +276,22 @@ impl<M: Model> Orders<'_, M> {
     }
 
     /// Backtracks to a checkpoint before `call` began, and further after repeated failures.
-    fn go_back(&mut self, call: u32) -> Option<()> {
-        let trouble = &mut self.trouble;
-        if self.now.position > trouble.position {
-            (trouble.position, trouble.attempts) = (self.now.position, 0);
+    fn backtrack(&mut self, call: u32) -> Option<()> {
+        let failure = &mut self.failure;
+        if self.now.position > failure.position {
+            (failure.position, failure.attempts) = (self.now.position, 0);
         }
-        trouble.attempts += 1;
-        if trouble.attempts > ATTEMPTS_MAX {
+        failure.attempts += 1;
+        if failure.attempts > ATTEMPTS_MAX {
             return None;
         }
-        trouble.calls.insert(call);
+        failure.calls.insert(call);
         let begins = self.history[call as usize].begins;
         let events = &self.events;
         let before = self
             .checkpoints
             .partition_point(|before| events[before.position].0 <= begins);
-        let further = trouble.attempts.saturating_sub(ATTEMPTS_PLAIN) as usize;
+        let further = failure.attempts.saturating_sub(ATTEMPTS_PLAIN) as usize;
         self.checkpoints
             .truncate(before.saturating_sub(further).max(1));
         self.now = self.checkpoints.last()?.clone();
@@ -305,27 +305,27 @@ impl<M: Model> Orders<'_, M> {
             }
             return true;
         }
-        self.now.under_way.push(call);
+        self.now.pending.push(call);
         if self.observers[call as usize] {
-            let mut ways = std::mem::take(&mut self.now.ways);
-            for way in &mut ways {
-                self.place(way, call);
+            let mut configs = std::mem::take(&mut self.now.configs);
+            for config in &mut configs {
+                self.place(config, call);
             }
-            self.now.ways = ways;
+            self.now.configs = configs;
         }
         true
     }
 
     /// Returns whether a configuration survives this call's return, or `None` if out of budget.
     fn end(&mut self, call: u32) -> Option<bool> {
-        let mut after: Vec<Way<M::State>> = Vec::new();
+        let mut after: Vec<Configuration<M::State>> = Vec::new();
         let mut seen: FxHashSet<Vec<u32>> = FxHashSet::default();
         let mut tried: FxHashSet<Vec<u32>> = FxHashSet::default();
-        let mut stack = std::mem::take(&mut self.now.ways);
+        let mut stack = std::mem::take(&mut self.now.configs);
         stack.reverse();
-        while let Some(way) = stack.pop() {
-            let mut next = way.clone();
-            let is_placed = way.has(call);
+        while let Some(config) = stack.pop() {
+            let mut next = config.clone();
+            let is_placed = config.has(call);
             if is_placed || self.place(&mut next, call) {
                 next.forget(call);
                 if seen.insert(next.placed.clone()) {
@@ -335,99 +335,99 @@ impl<M: Model> Orders<'_, M> {
                     continue;
                 }
             }
-            let goes_on = tried.len() < self.effort.tried_max;
-            self.exact &= goes_on;
-            if goes_on && tried.insert(way.placed.clone()) {
-                self.expand(&way, call, &mut stack)?;
+            let can_continue = tried.len() < self.effort.tried_max;
+            self.exact &= can_continue;
+            if can_continue && tried.insert(config.placed.clone()) {
+                self.expand(&config, call, &mut stack)?;
             }
         }
-        after.sort_by_key(|way| (way.open, way.placed.len()));
-        let plain = self.trouble.attempts <= ATTEMPTS_PLAIN;
+        after.sort_by_key(|config| (config.open, config.placed.len()));
+        let plain = self.failure.attempts <= ATTEMPTS_PLAIN;
         let most = match plain {
-            true => self.effort.ways_max,
-            false => self.effort.ways_more_max,
+            true => self.effort.configs_max,
+            false => self.effort.configs_retry_max,
         };
         self.exact &= after.len() <= most;
         after.truncate(most);
-        self.now.under_way.retain(|&other| other != call);
-        self.now.ways = after;
-        Some(!self.now.ways.is_empty())
+        self.now.pending.retain(|&other| other != call);
+        self.now.configs = after;
+        Some(!self.now.configs.is_empty())
     }
 
-    /// Pushes the successors of `way` that place pending updates other than `ending` and then a
+    /// Pushes the successors of `config` that place pending updates other than `ending` and then a
     /// read, and those that make `ending` legal. Returns `None` if out of budget.
     fn expand(
         &mut self,
-        way: &Way<M::State>,
+        config: &Configuration<M::State>,
         ending: u32,
-        stack: &mut Vec<Way<M::State>>,
+        stack: &mut Vec<Configuration<M::State>>,
     ) -> Option<()> {
-        let left = self.now.under_way.iter().copied();
-        let (mut looks, others): (Vec<u32>, Vec<u32>) = left
-            .filter(|&call| !way.has(call))
+        let left = self.now.pending.iter().copied();
+        let (mut reads, others): (Vec<u32>, Vec<u32>) = left
+            .filter(|&call| !config.has(call))
             .partition(|&call| self.sums[call as usize].finds.is_some());
         let mut updates: Vec<u32> = others
             .into_iter()
             .filter(|&call| call != ending && !self.observers[call as usize])
             .collect();
         updates.sort_unstable_by_key(|&call| self.history[call as usize].ends);
-        let (open_looks, open): (Vec<u32>, Vec<u32>) = self
-            .open_left(way)
+        let (open_reads, open): (Vec<u32>, Vec<u32>) = self
+            .open_left(config)
             .into_iter()
             .partition(|&call| self.sums[call as usize].finds.is_some());
-        looks.extend(open_looks);
+        reads.extend(open_reads);
         if self.effort.with_open {
             updates.extend(open);
-            self.look(way, &looks, &updates, &[], stack)?;
-            self.make_room_for(way, ending, &updates, stack);
+            self.expand_reads(config, &reads, &updates, &[], stack)?;
+            self.unblock_calls(config, ending, &updates, stack);
             return Some(());
         }
-        let (hard, easy): (Vec<u32>, Vec<u32>) = looks
+        let (hard, easy): (Vec<u32>, Vec<u32>) = reads
             .into_iter()
-            .partition(|look| self.trouble.calls.contains(look));
-        self.look(way, &easy, &updates, &[], stack)?;
+            .partition(|read| self.failure.calls.contains(read));
+        self.expand_reads(config, &easy, &updates, &[], stack)?;
         // Allow any one open update. Later attempts also allow any subset of the latest ones.
-        if self.trouble.attempts > 1 {
+        if self.failure.attempts > 1 {
             let latest = open.len().min(OPEN_LATEST);
             let with = [&updates[..], &open[..latest]].concat();
-            self.look(way, &hard, &with, &open[latest..], stack)?;
+            self.expand_reads(config, &hard, &with, &open[latest..], stack)?;
         } else {
-            self.look(way, &hard, &updates, &open, stack)?;
+            self.expand_reads(config, &hard, &updates, &open, stack)?;
         }
         updates.extend(open);
-        self.make_room_for(way, ending, &updates, stack);
+        self.unblock_calls(config, ending, &updates, stack);
         Some(())
     }
 
-    /// Calls `make_room` for `ending` and for each call that failed before, except for reads.
-    fn make_room_for(
+    /// Calls `unblock` for `ending` and for each call that failed before, except for reads.
+    fn unblock_calls(
         &mut self,
-        way: &Way<M::State>,
+        config: &Configuration<M::State>,
         ending: u32,
         updates: &[u32],
-        stack: &mut Vec<Way<M::State>>,
+        stack: &mut Vec<Configuration<M::State>>,
     ) {
-        let mut hindered: Vec<u32> = self.now.under_way.clone();
-        hindered.retain(|&call| {
-            let has_trouble = call == ending || self.trouble.calls.contains(&call);
-            has_trouble && self.sums[call as usize].finds.is_none() && !way.has(call)
+        let mut blocked: Vec<u32> = self.now.pending.clone();
+        blocked.retain(|&call| {
+            let has_failed = call == ending || self.failure.calls.contains(&call);
+            has_failed && self.sums[call as usize].finds.is_none() && !config.has(call)
         });
-        for call in hindered {
-            self.make_room(way, call, ending, updates, stack);
+        for call in blocked {
+            self.unblock(config, call, ending, updates, stack);
         }
     }
 
     /// Pushes the successors that place a subset of `updates`, at most one of `additional`, and
-    /// then one of `looks`. Returns `None` if out of budget.
-    fn look(
+    /// then one of `reads`. Returns `None` if out of budget.
+    fn expand_reads(
         &mut self,
-        way: &Way<M::State>,
-        looks: &[u32],
+        config: &Configuration<M::State>,
+        reads: &[u32],
         updates: &[u32],
         additional: &[u32],
-        stack: &mut Vec<Way<M::State>>,
+        stack: &mut Vec<Configuration<M::State>>,
     ) -> Option<()> {
-        if looks.is_empty() {
+        if reads.is_empty() {
             return Some(());
         }
         let ops: Vec<&M::Op> = updates
@@ -435,20 +435,20 @@ impl<M: Model> Orders<'_, M> {
             .map(|&call| &self.history[call as usize].op)
             .collect();
         let are_equal = |one: usize, other: usize| ops[one] == ops[other];
-        let missing = Missing::new(&self.adds(updates), are_equal, self.effort.tables);
+        let missing = SubsetSums::new(&self.adds(updates), are_equal, self.effort.tables);
         self.sums_left = self.sums_left.checked_sub(missing.sums())?;
-        for &look in looks.iter().rev() {
-            let wanted = self.sums[look as usize].finds.unwrap_or_default();
-            let wanted = wanted.wrapping_sub(way.total);
+        for &read in reads.iter().rev() {
+            let wanted = self.sums[read as usize].finds.unwrap_or_default();
+            let wanted = wanted.wrapping_sub(config.total);
             let found = missing.find(wanted, self.adds(additional).into_iter());
             self.sums_left = self.sums_left.checked_sub(found.tried)?;
             self.exact &= missing.complete && !found.truncated;
             for choice in found.choices.into_iter().rev() {
                 let mut chosen: Vec<u32> = choice.numbers().map(|at| updates[at]).collect();
                 chosen.extend(choice.additional.map(|at| additional[at]));
-                let mut next = way.clone();
+                let mut next = config.clone();
                 if self.place_all(&mut next, chosen)
-                    && (next.has(look) || self.place(&mut next, look))
+                    && (next.has(read) || self.place(&mut next, read))
                 {
                     stack.push(next);
                 }
@@ -459,19 +459,19 @@ impl<M: Model> Orders<'_, M> {
 
     /// Pushes successors for a blocked call. If the call is legal now, places it, unless it is
     /// `ending`. Otherwise places one or two of `updates` that make it legal.
-    fn make_room(
+    fn unblock(
         &mut self,
-        way: &Way<M::State>,
+        config: &Configuration<M::State>,
         call: u32,
         ending: u32,
         updates: &[u32],
-        stack: &mut Vec<Way<M::State>>,
+        stack: &mut Vec<Configuration<M::State>>,
     ) {
-        let with = |this: &mut Self, way: &Way<M::State>, update: u32| {
-            let mut next = way.clone();
+        let with = |this: &mut Self, config: &Configuration<M::State>, update: u32| {
+            let mut next = config.clone();
             (!next.has(update) && this.place(&mut next, update)).then_some(next)
         };
-        if let Some(next) = with(self, way, call) {
+        if let Some(next) = with(self, config, call) {
             stack.extend((call != ending).then_some(next));
             return;
         }
@@ -479,10 +479,11 @@ impl<M: Model> Orders<'_, M> {
         let updates = updates.filter(|&update| update != call && update != ending);
         let mut firsts = Vec::new();
         for update in updates.clone() {
-            firsts.extend(with(self, way, update));
+            firsts.extend(with(self, config, update));
         }
-        let happens =
-            |this: &mut Self, way: &Way<M::State>| way.has(call) || with(this, way, call).is_some();
+        let happens = |this: &mut Self, config: &Configuration<M::State>| {
+            config.has(call) || with(this, config, call).is_some()
+        };
         let mut found = Vec::new();
         for first in &firsts {
             if happens(self, first) {
@@ -501,14 +502,14 @@ impl<M: Model> Orders<'_, M> {
     }
 
     /// Returns the open updates that this configuration may still need, latest first.
-    fn open_left(&self, way: &Way<M::State>) -> Vec<u32> {
-        let most = match self.trouble.attempts <= ATTEMPTS_PLAIN {
+    fn open_left(&self, config: &Configuration<M::State>) -> Vec<u32> {
+        let most = match self.failure.attempts <= ATTEMPTS_PLAIN {
             _ if self.effort.with_open => usize::MAX,
             true => OPEN_LATEST,
             false => OPEN_MAX,
         };
         let open = self.now.open.iter().rev().copied();
-        open.filter(|&call| !way.has(call)).take(most).collect()
+        open.filter(|&call| !config.has(call)).take(most).collect()
     }
 
     fn adds(&self, calls: &[u32]) -> Vec<u64> {
@@ -519,9 +520,9 @@ impl<M: Model> Orders<'_, M> {
     }
 
     /// Places all `calls` in a legal order. Returns `false` if it finds none.
-    fn place_all(&mut self, way: &mut Way<M::State>, mut calls: Vec<u32>) -> bool {
+    fn place_all(&mut self, config: &mut Configuration<M::State>, mut calls: Vec<u32>) -> bool {
         while !calls.is_empty() {
-            let Some(at) = calls.iter().position(|&call| self.place(way, call)) else {
+            let Some(at) = calls.iter().position(|&call| self.place(config, call)) else {
                 return false;
             };
             calls.remove(at);
@@ -530,41 +531,41 @@ impl<M: Model> Orders<'_, M> {
     }
 
     /// Places the call if it is legal, followed by the pending observers that become legal.
-    fn place(&mut self, way: &mut Way<M::State>, call: u32) -> bool {
-        if !self.place_one(way, call) {
+    fn place(&mut self, config: &mut Configuration<M::State>, call: u32) -> bool {
+        if !self.place_one(config, call) {
             return false;
         }
         if !self.observers[call as usize] {
-            for at in 0..self.now.under_way.len() {
-                let other = self.now.under_way[at];
-                if self.observers[other as usize] && !way.has(other) {
-                    self.place_one(way, other);
+            for at in 0..self.now.pending.len() {
+                let other = self.now.pending[at];
+                if self.observers[other as usize] && !config.has(other) {
+                    self.place_one(config, other);
                 }
             }
         }
         true
     }
 
-    fn place_one(&mut self, way: &mut Way<M::State>, call: u32) -> bool {
+    fn place_one(&mut self, config: &mut Configuration<M::State>, call: u32) -> bool {
         let Sum { adds, finds } = self.sums[call as usize];
         let interval = &self.history[call as usize];
         let (Err(at), true) = (
-            way.placed.binary_search(&call),
-            finds.is_none_or(|found| found == way.total),
+            config.placed.binary_search(&call),
+            finds.is_none_or(|found| found == config.total),
         ) else {
             return false;
         };
-        let Some(state) = self.model.step(&way.state, &interval.op) else {
+        let Some(state) = self.model.step(&config.state, &interval.op) else {
             // The call might be legal after other placements.
             self.exact = false;
             return false;
         };
-        way.state = state;
-        way.total = way.total.wrapping_add(adds);
-        way.open += u32::from(interval.ends.is_none());
-        way.placed.insert(at, call);
-        self.trail.push((call, way.last));
-        way.last = self.trail.len() as u32 - 1;
+        config.state = state;
+        config.total = config.total.wrapping_add(adds);
+        config.open += u32::from(interval.ends.is_none());
+        config.placed.insert(at, call);
+        self.trail.push((call, config.last));
+        config.last = self.trail.len() as u32 - 1;
         true
     }
 }

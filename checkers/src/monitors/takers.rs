@@ -2,7 +2,7 @@
 
 /// The budget: attempts per take, and total events over all attempts.
 const ATTEMPTS_PER_TAKER: usize = 4;
-const EVENTS_LOOKED_AT_MAX: usize = 10_000_000;
+const TOTAL_EVENTS_MAX: usize = 10_000_000;
 
 /// A pool of takes with an unknown result.
 ///
@@ -21,7 +21,7 @@ impl Takers {
         let mut left: Vec<(usize, usize)> = all.collect();
         left.sort_unstable();
         Takers {
-            attempts: (ATTEMPTS_PER_TAKER * left.len()).min(EVENTS_LOOKED_AT_MAX / gaps.max(1)),
+            attempts: (ATTEMPTS_PER_TAKER * left.len()).min(TOTAL_EVENTS_MAX / gaps.max(1)),
             left,
         }
     }
@@ -36,9 +36,9 @@ impl Takers {
         self.attempts
     }
 
-    /// Removes the last take that begins before `gone_by`, if any. Returns its first gap and call.
-    pub(crate) fn take(&mut self, gone_by: usize) -> Option<(usize, usize)> {
-        let last = self.left.partition_point(|(begins, _)| *begins < gone_by);
+    /// Removes the last take that begins before `deadline`, if any. Returns its first gap and call.
+    pub(crate) fn take(&mut self, deadline: usize) -> Option<(usize, usize)> {
+        let last = self.left.partition_point(|(begins, _)| *begins < deadline);
         Some(self.left.remove(last.checked_sub(1)?))
     }
 

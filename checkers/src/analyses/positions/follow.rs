@@ -3,7 +3,7 @@
 use histories::{Event, EventType, Packed, Position, Process, Value};
 use rustc_hash::FxHashMap;
 
-use super::readings::{Contradiction, Readings, Stands};
+use super::readings::{Contradiction, HoldsUnder, Readings};
 use super::words::{Response, Words};
 use super::{BACK, MOVED, SHARED};
 use crate::model::brief;
@@ -19,7 +19,7 @@ pub struct OnlinePositions {
     /// The state of each key, indexed by key number.
     keys: Vec<Key>,
     /// Whether an operation was invoked that may change any key.
-    is_any_untold: bool,
+    is_any_opaque: bool,
     /// The pending operation of each process.
     begun: FxHashMap<u64, Begun>,
     /// A response that describes the change at each position.
@@ -52,15 +52,15 @@ struct Key {
     /// Whether several operations may contribute to its value, as with `append`.
     is_composed: bool,
     /// Whether an operation with unknown semantics was invoked on the key.
-    is_untold: bool,
+    is_opaque: bool,
 }
 
 /// A position and the response that reported it.
 #[derive(Debug, Clone, Copy)]
 struct Mark {
     position: u64,
-    told: Response,
-    /// Whether the position belongs to a change of `told.key`.
+    response: Response,
+    /// Whether the position belongs to a change of `response.key`.
     is_of_key: bool,
 }
 
@@ -91,7 +91,7 @@ enum Call {
     /// Changes nothing.
     Nothing,
     /// Has an unknown effect.
-    Untold,
+    Opaque,
 }
 
 /// The attempts to write or add one value to one key.
@@ -138,7 +138,7 @@ impl OnlinePositions {
     pub fn violation(&self) -> Option<String> {
         let first = || self.readings.likely().first.first();
         let first = self.readings.are_all_contradicted().then(first)??;
-        Some(first.sentence())
+        Some(first.message())
     }
 
     /// Returns the approximate memory use in bytes.
@@ -180,9 +180,9 @@ impl OnlinePositions {
                 known.is_composed = true;
                 self.values.entry((key, value)).or_default().writers += 1;
             }
-            Call::Untold => match event.key {
-                Some(_) => known.is_untold = true,
-                None => self.is_any_untold = true,
+            Call::Opaque => match event.key {
+                Some(_) => known.is_opaque = true,
+                None => self.is_any_opaque = true,
             },
             Call::Read | Call::Take | Call::Nothing => {}
         }
@@ -219,32 +219,32 @@ impl OnlinePositions {
             // A delete returns whether the key existed.
             Call::Take if matches!(event.value, Value::Bool(_)) => Packed::NIL,
             Call::Read | Call::Take => self.words.value(&event.value),
-            Call::Rewrite(_) | Call::Nothing | Call::Untold => Packed::NIL,
+            Call::Rewrite(_) | Call::Nothing | Call::Opaque => Packed::NIL,
         };
         let is_change = match begun.call {
             // Writing the current value again may not count as a change.
             Call::Write(value) | Call::Add(value) => {
-                !is_refused && self.is_of_one(begun.key, value)
+                !is_refused && self.has_single_writer(begun.key, value)
             }
             Call::Take => !is_refused && !event.value.is_nil(),
-            Call::Read | Call::Rewrite(_) | Call::Nothing | Call::Untold => false,
+            Call::Read | Call::Rewrite(_) | Call::Nothing | Call::Opaque => false,
         };
-        let mut told = self.words.told(event, begun.number, begun.key, value);
-        told.is_change = is_change;
-        told.is_whole = match begun.call {
+        let mut response = self.words.response(event, begun.number, begun.key, value);
+        response.is_change = is_change;
+        response.is_whole = match begun.call {
             Call::Write(_) => true,
-            Call::Read => is_plain(&event.value),
+            Call::Read => is_scalar(&event.value),
             _ => false,
         };
         let known = [begun.newest, begun.newest_of_key];
         self.counts.compared += usize::from(known.iter().any(Option::is_some));
         if let Some(as_of) = position.as_of.filter(|_| !position.stale) {
-            self.judge_state(begun, &told, as_of, false);
+            self.judge_state(begun, &response, as_of, false);
         }
         match position.change {
-            Some(change) if is_change => self.judge_change(begun, &told, change),
+            Some(change) if is_change => self.judge_change(begun, &response, change),
             Some(change) if begun.call == Call::Read => {
-                self.judge_read(begun, &told, change, position);
+                self.judge_read(begun, &response, change, position);
             }
             _ => {}
         }
@@ -255,7 +255,7 @@ impl OnlinePositions {
             let Some(position) = position else { continue };
             let mark = Mark {
                 position,
-                told,
+                response,
                 is_of_key,
             };
             raise(&mut self.newest, mark);
@@ -266,40 +266,47 @@ impl OnlinePositions {
     }
 
     /// Checks that the responding state includes every position known at invocation.
-    fn judge_state(&mut self, begun: &Begun, told: &Response, as_of: u64, is_read_as_state: bool) {
+    fn judge_state(
+        &mut self,
+        begun: &Begun,
+        response: &Response,
+        as_of: u64,
+        is_read_as_state: bool,
+    ) {
         let Some(newest) = begun.newest.filter(|newest| as_of < newest.position) else {
             return;
         };
-        let stands = Stands {
-            as_said: !is_read_as_state,
+        let holds_under = HoldsUnder {
+            as_documented: !is_read_as_state,
             if_reads_are_states: true,
             if_counted_by_key: false,
         };
         let words = &self.words;
-        self.readings.note(BACK, stands, || {
-            let with_keys = newest.told.key != told.key;
+        self.readings.note(BACK, holds_under, || {
+            let with_keys = newest.response.key != response.key;
             let text = format!(
                 "{}{} was answered from the state as of position {as_of}, though {} was known before \
                  it began, from {}{}",
-                words.operation(told, with_keys),
-                words.place(told),
+                words.operation(response, with_keys),
+                words.place(response),
                 newest.position,
-                words.operation(&newest.told, with_keys),
-                words.place(&newest.told)
+                words.operation(&newest.response, with_keys),
+                words.place(&newest.response)
             );
-            contradiction(words, BACK, text, [&newest.told, told])
+            contradiction(words, BACK, text, [&newest.response, response])
         });
     }
 
     /// Checks that a change has a unique position, above every position known at its invocation.
-    fn judge_change(&mut self, begun: &Begun, told: &Response, change: u64) {
+    fn judge_change(&mut self, begun: &Begun, response: &Response, change: u64) {
         if change > self.keys[begun.key as usize].changes {
             self.readings.note_above_count();
         }
-        let before = self.changes.insert(change, *told);
-        let is_shared = before.is_some_and(|other| self.judge_shared(&other, told, change, true));
+        let before = self.changes.insert(change, *response);
+        let is_shared =
+            before.is_some_and(|other| self.judge_shared(&other, response, change, true));
         if let Some(newest) = begun.newest {
-            if !newest.is_of_key || newest.told.key != told.key {
+            if !newest.is_of_key || newest.response.key != response.key {
                 self.readings.vote(change > newest.position);
             }
             if change <= newest.position && !is_shared {
@@ -308,48 +315,48 @@ impl OnlinePositions {
                     .filter(|newest| change <= newest.position);
                 self.judge_order(
                     &of_key.unwrap_or(newest),
-                    told,
+                    response,
                     change,
                     of_key.is_some(),
                     true,
                 );
             }
         }
-        if told.is_whole {
-            self.judge_value(told, change, true);
+        if response.is_whole {
+            self.judge_value(response, change, true);
         }
     }
 
     /// Checks that the value read has a single position, and that no later change of the key was
     /// known at invocation.
-    fn judge_read(&mut self, begun: &Begun, told: &Response, change: u64, position: Position) {
+    fn judge_read(&mut self, begun: &Begun, response: &Response, change: u64, position: Position) {
         if position.as_of.is_some_and(|as_of| change < as_of) {
-            self.readings.tell_apart();
+            self.readings.note_distinct_as_of();
         }
         let is_fresh = begun.newest.is_none_or(|newest| newest.position <= change);
         if !position.stale {
-            self.judge_state(begun, told, change, true);
+            self.judge_state(begun, response, change, true);
         }
         // No change wrote a missing value.
-        if self.words.value_of(told).is_nil() {
+        if self.words.value_of(response).is_nil() {
             return;
         }
         let of_key = begun
             .newest_of_key
             .filter(|newest| change < newest.position);
         if let Some(newest) = of_key.filter(|_| !position.stale) {
-            self.judge_order(&newest, told, change, true, false);
+            self.judge_order(&newest, response, change, true, false);
         }
         match self.changes.get(&change).copied() {
             Some(other) => {
-                self.judge_shared(&other, told, change, is_fresh);
+                self.judge_shared(&other, response, change, is_fresh);
             }
             None => {
-                self.changes.insert(change, *told);
+                self.changes.insert(change, *response);
             }
         }
-        if told.is_whole {
-            self.judge_value(told, change, is_fresh);
+        if response.is_whole {
+            self.judge_value(response, change, is_fresh);
         }
     }
 
@@ -367,21 +374,26 @@ impl OnlinePositions {
         let differs = match (same_key, are_changes) {
             (_, true) => true,
             (true, false) => {
-                let is_untold = self.is_any_untold || self.keys[one.key as usize].is_untold;
-                !is_untold && one.is_whole && other.is_whole && one.value != other.value
+                let is_opaque = self.is_any_opaque || self.keys[one.key as usize].is_opaque;
+                !is_opaque && one.is_whole && other.is_whole && one.value != other.value
             }
             // One operation may have changed both keys, unless the writers are known.
             (false, false) => {
-                let has_keys = [one, other].map(|told| !self.words.key_of(told.key).is_nil());
-                let are_written = || [one, other].iter().all(|told| self.is_written(told));
-                has_keys == [true; 2] && (is_any_change || !self.is_any_untold && are_written())
+                let has_keys =
+                    [one, other].map(|response| !self.words.key_of(response.key).is_nil());
+                let are_written = || {
+                    [one, other]
+                        .iter()
+                        .all(|response| self.is_written(response))
+                };
+                has_keys == [true; 2] && (is_any_change || !self.is_any_opaque && are_written())
             }
         };
         if !differs {
             return false;
         }
-        let stands = Stands {
-            as_said: true,
+        let holds_under = HoldsUnder {
+            as_documented: true,
             // Reads as of one position must agree on each key, but may read different keys.
             if_reads_are_states: are_changes || same_key,
             if_counted_by_key: same_key,
@@ -389,11 +401,11 @@ impl OnlinePositions {
         if are_changes && !same_key {
             self.readings.vote(false);
         }
-        if !stands.if_reads_are_states && is_fresh {
-            self.readings.note_like_state(other.number);
+        if !holds_under.if_reads_are_states && is_fresh {
+            self.readings.note_as_of_like_read(other.number);
         }
         let words = &self.words;
-        self.readings.note(SHARED, stands, || {
+        self.readings.note(SHARED, holds_under, || {
             let text = format!(
                 "{} both have position {position}{}",
                 words.both(one, other),
@@ -408,88 +420,89 @@ impl OnlinePositions {
     fn judge_order(
         &mut self,
         newest: &Mark,
-        told: &Response,
+        response: &Response,
         change: u64,
         by_key: bool,
         any: bool,
     ) {
-        let stands = Stands {
-            as_said: true,
+        let holds_under = HoldsUnder {
+            as_documented: true,
             if_reads_are_states: any,
             if_counted_by_key: by_key,
         };
         let words = &self.words;
-        self.readings.note(BACK, stands, || {
-            let with_keys = newest.told.key != told.key;
+        self.readings.note(BACK, holds_under, || {
+            let with_keys = newest.response.key != response.key;
             let text = format!(
                 "{}{} has position {change}, though {} was known before it began, from {}{}",
-                words.operation(told, with_keys),
-                words.place(told),
+                words.operation(response, with_keys),
+                words.place(response),
                 newest.position,
-                words.operation(&newest.told, with_keys),
-                words.place(&newest.told)
+                words.operation(&newest.response, with_keys),
+                words.place(&newest.response)
             );
-            contradiction(words, BACK, text, [&newest.told, told])
+            contradiction(words, BACK, text, [&newest.response, response])
         });
     }
 
     /// Checks that a value with a single writer has a single position.
-    fn judge_value(&mut self, told: &Response, position: u64, is_fresh: bool) {
-        let key = self.keys[told.key as usize];
-        if key.is_composed || key.is_untold || self.is_any_untold {
+    fn judge_value(&mut self, response: &Response, position: u64, is_fresh: bool) {
+        let key = self.keys[response.key as usize];
+        if key.is_composed || key.is_opaque || self.is_any_opaque {
             return;
         }
-        if !self.is_of_one(told.key, told.value) {
+        if !self.has_single_writer(response.key, response.value) {
             return;
         }
-        let Some(written) = self.values.get_mut(&(told.key, told.value)) else {
+        let Some(written) = self.values.get_mut(&(response.key, response.value)) else {
             return;
         };
         let Some((before, other)) = written.mark else {
-            written.mark = Some((position, *told));
+            written.mark = Some((position, *response));
             return;
         };
         if before == position {
             return;
         }
-        if told.is_change {
-            written.mark = Some((position, *told));
+        if response.is_change {
+            written.mark = Some((position, *response));
         }
         // A state cannot contain a value that was written at a later position.
-        let is_too_early = match (other.is_change, told.is_change) {
+        let is_too_early = match (other.is_change, response.is_change) {
             (true, _) => position < before,
             (_, true) => before < position,
             _ => false,
         };
-        let stands = Stands {
-            as_said: true,
+        let holds_under = HoldsUnder {
+            as_documented: true,
             if_reads_are_states: is_too_early,
             if_counted_by_key: true,
         };
-        let goes_on = position > before && Words::same_node(&other, told) || told.is_change;
-        if !is_too_early && is_fresh && goes_on {
-            self.readings.note_like_state(told.number);
+        let advances =
+            position > before && Words::same_node(&other, response) || response.is_change;
+        if !is_too_early && is_fresh && advances {
+            self.readings.note_as_of_like_read(response.number);
         }
         let words = &self.words;
-        self.readings.note(MOVED, stands, || {
+        self.readings.note(MOVED, holds_under, || {
             let text = format!(
                 "{} has position {before}{}, and {position}{}",
-                brief(&words.value_of(told).to_string()),
+                brief(&words.value_of(response).to_string()),
                 words.place(&other),
-                words.place(told)
+                words.place(response)
             );
-            contradiction(words, MOVED, text, [&other, told])
+            contradiction(words, MOVED, text, [&other, response])
         });
     }
 
     /// Returns whether an operation in this history wrote the value.
-    fn is_written(&self, told: &Response) -> bool {
-        let written = self.values.get(&(told.key, told.value));
-        told.is_whole && written.is_some_and(|written| written.writers > 0)
+    fn is_written(&self, response: &Response) -> bool {
+        let written = self.values.get(&(response.key, response.value));
+        response.is_whole && written.is_some_and(|written| written.writers > 0)
     }
 
     /// Returns whether a single operation is the only possible source of this value of the key.
-    fn is_of_one(&self, key: u32, value: Packed) -> bool {
+    fn has_single_writer(&self, key: u32, value: Packed) -> bool {
         let written = self.values.get(&(key, value));
         written.is_some_and(|written| written.writers == 1 && !written.is_rewritten)
             && self.initial != Some(value)
@@ -505,7 +518,7 @@ fn call(event: &Event, words: &mut Words) -> Call {
         "cas" => match value.as_list() {
             Some([expected, new]) if expected != new => Call::Write(words.value(new)),
             Some([_, same]) => Call::Rewrite(words.value(same)),
-            _ => Call::Untold,
+            _ => Call::Opaque,
         },
         // Adding zero or an empty string changes nothing.
         "add" | "append" if matches!(value, Value::Int(0)) || value.as_text() == Some("") => {
@@ -513,12 +526,12 @@ fn call(event: &Event, words: &mut Words) -> Call {
         }
         "add" | "append" | "enqueue" | "push" | "broadcast" => Call::Add(words.value(value)),
         "delete" | "dequeue" | "pop" if value.is_nil() => Call::Take,
-        _ => Call::Untold,
+        _ => Call::Opaque,
     }
 }
 
 /// Returns whether a value has a unique representation. A list may represent a set in any order.
-fn is_plain(value: &Value) -> bool {
+fn is_scalar(value: &Value) -> bool {
     matches!(value, Value::Bool(_) | Value::Int(_) | Value::Text(_))
 }
 

@@ -17,17 +17,17 @@ const VOTES_MIN: u64 = 32;
 #[derive(Debug, Default)]
 pub(super) struct Readings {
     /// Contradictions if positions have their documented meaning.
-    pub said: Ledger,
+    pub documented: Ledger,
     /// Contradictions if a read's position is really `as_of`, the position of the whole state.
     pub states: Ledger,
     /// The number of reads whose position looks like `as_of`.
-    like_states: u64,
+    as_of_like_reads: u64,
     /// The operation number of the last such read.
-    last_like_state: Option<u32>,
+    last_as_of_like_read: Option<u32>,
     /// Whether a read reported both a change position and a different `as_of`.
-    is_told_apart: bool,
+    has_distinct_as_of: bool,
     /// Whether per-key counters are ruled out as an explanation.
-    is_against_keys: bool,
+    rules_out_key_counters: bool,
     /// Whether a change's position exceeded the possible number of changes of its key.
     is_above_count: bool,
     /// The numbers of changes whose position was, and was not, above that of a preceding change of
@@ -57,37 +57,42 @@ pub(super) struct Contradiction {
 
 /// The readings under which a contradiction holds.
 #[derive(Debug, Clone, Copy)]
-pub(super) struct Stands {
-    pub as_said: bool,
+pub(super) struct HoldsUnder {
+    pub as_documented: bool,
     pub if_reads_are_states: bool,
     pub if_counted_by_key: bool,
 }
 
 impl Readings {
     /// Records a contradiction.
-    pub fn note(&mut self, kind: &'static str, stands: Stands, of: impl Fn() -> Contradiction) {
+    pub fn note(
+        &mut self,
+        kind: &'static str,
+        holds_under: HoldsUnder,
+        of: impl Fn() -> Contradiction,
+    ) {
         let ledgers = [
-            (&mut self.said, stands.as_said),
-            (&mut self.states, stands.if_reads_are_states),
+            (&mut self.documented, holds_under.as_documented),
+            (&mut self.states, holds_under.if_reads_are_states),
         ];
-        for (ledger, stands) in ledgers {
-            if stands {
+        for (ledger, holds_under) in ledgers {
+            if holds_under {
                 ledger.add(kind, &of);
             }
         }
-        self.is_against_keys |= stands.as_said && stands.if_counted_by_key;
+        self.rules_out_key_counters |= holds_under.as_documented && holds_under.if_counted_by_key;
     }
 
     /// Records a read whose position looks like `as_of`.
-    pub fn note_like_state(&mut self, number: u32) {
-        if self.last_like_state.replace(number) != Some(number) {
-            self.like_states += 1;
+    pub fn note_as_of_like_read(&mut self, number: u32) {
+        if self.last_as_of_like_read.replace(number) != Some(number) {
+            self.as_of_like_reads += 1;
         }
     }
 
     /// Records a read that reported both `as_of` and a lower change position.
-    pub fn tell_apart(&mut self) {
-        self.is_told_apart = true;
+    pub fn note_distinct_as_of(&mut self) {
+        self.has_distinct_as_of = true;
     }
 
     /// Records a change whose position exceeds the possible number of changes of its key.
@@ -103,42 +108,42 @@ impl Readings {
         };
         *count += 1;
         // With per-key counters, at least half would be out of order.
-        self.is_against_keys |=
+        self.rules_out_key_counters |=
             self.in_order >= VOTES_MIN && self.out_of_order * 4 <= self.in_order;
     }
 
     /// Returns whether every reading is contradicted.
     pub fn are_all_contradicted(&self) -> bool {
-        !self.said.is_empty() && !self.may_reads_be_states() && self.is_against_keys
+        !self.documented.is_empty() && !self.may_reads_be_states() && self.rules_out_key_counters
     }
 
     /// Returns whether the history is consistent if the positions of reads mean `as_of`.
     pub fn may_reads_be_states(&self) -> bool {
-        !self.is_told_apart && self.states.is_empty()
+        !self.has_distinct_as_of && self.states.is_empty()
     }
 
     /// Returns the number of reads whose position looks like `as_of`.
-    pub fn like_states(&self) -> u64 {
-        self.like_states
+    pub fn as_of_like_reads(&self) -> u64 {
+        self.as_of_like_reads
     }
 
     /// Returns whether positions look like per-key counters and nothing rules that out.
     pub fn seem_counted_by_key(&self) -> bool {
         let are_many = self.out_of_order >= 3 && self.out_of_order * 2 >= self.in_order;
         let are_small = self.out_of_order > 0 && !self.is_above_count;
-        !self.is_against_keys && (are_many || are_small)
+        !self.rules_out_key_counters && (are_many || are_small)
     }
 
     /// Returns whether treating the positions of reads as `as_of` leaves fewer contradictions.
     pub fn are_reads_likely_states(&self) -> bool {
-        !self.is_told_apart && self.states.len() < self.said.len()
+        !self.has_distinct_as_of && self.states.len() < self.documented.len()
     }
 
     /// Returns the contradictions to report: those of the more likely reading.
     pub fn likely(&self) -> &Ledger {
         match self.are_reads_likely_states() {
             true => &self.states,
-            false => &self.said,
+            false => &self.documented,
         }
     }
 }
@@ -174,7 +179,7 @@ const KINDS: [&str; 3] = [SHARED, MOVED, BACK];
 
 impl Contradiction {
     /// Formats the message, such as `key "k": the writes of 17 and 21 …`.
-    pub fn sentence(&self) -> String {
+    pub fn message(&self) -> String {
         match &self.key {
             Value::Nil => self.text.clone(),
             key => format!("key {key}: {}", self.text),

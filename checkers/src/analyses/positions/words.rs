@@ -63,16 +63,16 @@ impl Words {
     }
 
     /// Builds the response record for a completion event.
-    pub fn told(&mut self, event: &Event, number: u32, key: u32, value: Packed) -> Response {
+    pub fn response(&mut self, event: &Event, number: u32, key: u32, value: Packed) -> Response {
         let has_time = event.time_ns != event.index;
-        let nowhere: Arc<str> = "".into();
+        let no_node: Arc<str> = "".into();
         Response {
             at_ns: if has_time { event.time_ns } else { NO_TIME },
             value,
             number,
             key,
             f: self.name(&event.f),
-            node: self.name(event.node.as_ref().unwrap_or(&nowhere)),
+            node: self.name(event.node.as_ref().unwrap_or(&no_node)),
             is_change: false,
             is_whole: false,
         }
@@ -84,11 +84,11 @@ impl Words {
     }
 
     /// Formats an operation as `the write of 17`, optionally with its key.
-    pub fn operation(&self, told: &Response, with_key: bool) -> String {
-        let f = &self.names[usize::from(told.f)];
-        let object = self.object(told);
+    pub fn operation(&self, response: &Response, with_key: bool) -> String {
+        let f = &self.names[usize::from(response.f)];
+        let object = self.object(response);
         let key = match with_key {
-            true => format!(" on key {}", self.key_of(told.key)),
+            true => format!(" on key {}", self.key_of(response.key)),
             false => String::new(),
         };
         format!("the {f}{object}{key}")
@@ -97,7 +97,7 @@ impl Words {
     /// Formats two operations as `the writes of 17 and 21` if they are alike, or else separately.
     pub fn both(&self, one: &Response, other: &Response) -> String {
         let f = &self.names[usize::from(one.f)];
-        let object = |told: &Response| self.object(told);
+        let object = |response: &Response| self.object(response);
         let with_keys = one.key != other.key;
         let alike = one.f == other.f && !with_keys;
         match (
@@ -114,12 +114,12 @@ impl Words {
     }
 
     /// Formats ` through n1 (at 1.203 s)`, omitting unrecorded parts.
-    pub fn place(&self, told: &Response) -> String {
-        let node = match &*self.names[usize::from(told.node)] {
+    pub fn place(&self, response: &Response) -> String {
+        let node = match &*self.names[usize::from(response.node)] {
             "" => String::new(),
             node => format!(" through {node}"),
         };
-        match told.at_ns {
+        match response.at_ns {
             NO_TIME => node,
             at_ns => format!("{node} (at {:.3} s)", at_ns as f64 / 1e9),
         }
@@ -127,7 +127,7 @@ impl Words {
 
     /// Formats `, through n1 (at 1.203 s) and n2 (at 2.317 s)`, omitting unrecorded parts.
     pub fn places(&self, one: &Response, other: &Response) -> String {
-        let [one, other] = [one, other].map(|told| self.place(told));
+        let [one, other] = [one, other].map(|response| self.place(response));
         let also = other.strip_prefix(" through").unwrap_or(&other);
         match one.starts_with(" through") {
             true => format!(",{one} and{also}"),
@@ -137,8 +137,8 @@ impl Words {
     }
 
     /// Returns the value of a response.
-    pub fn value_of(&self, told: &Response) -> Value {
-        self.table.value_of(told.value)
+    pub fn value_of(&self, response: &Response) -> Value {
+        self.table.value_of(response.value)
     }
 
     /// Returns the approximate memory use in bytes.
@@ -149,9 +149,9 @@ impl Words {
     }
 
     /// Formats ` of 17`, or an empty string if there is no value.
-    fn object(&self, told: &Response) -> String {
-        let is_cas = &*self.names[usize::from(told.f)] == "cas";
-        match self.value_of(told) {
+    fn object(&self, response: &Response) -> String {
+        let is_cas = &*self.names[usize::from(response.f)] == "cas";
+        match self.value_of(response) {
             Value::Nil => String::new(),
             value if is_cas => format!(" to {}", brief(&value.to_string())),
             value => format!(" of {}", brief(&value.to_string())),

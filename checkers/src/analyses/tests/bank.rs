@@ -51,7 +51,7 @@ fn banks() {
 
 /// Goal: the first read determines the initial balances, unless they are ambiguous.
 #[test]
-fn how_a_bank_began() {
+fn initial_balances_are_inferred_from_the_first_read() {
     let transfer = "1 transfer {from 0, to 1, amount 5} -> true";
     let rows = [
         ("", None),

@@ -20,7 +20,7 @@ enum Fault {
 
 /// The response fields that are configured as positions.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-enum Named {
+enum PositionField {
     /// The position of the change and `as_of`.
     Both,
     Change,
@@ -33,7 +33,7 @@ enum Named {
 
 /// A client request.
 #[derive(Debug, Clone, PartialEq)]
-enum Ask {
+enum Request {
     Read,
     Write(Value),
     Cas(Value, Value),
@@ -45,14 +45,14 @@ struct Client {
     process: u64,
     node: usize,
     key: u64,
-    ask: Ask,
+    request: Request,
     is_stale: bool,
     /// The result and the position, once it took effect.
     done: Option<(Value, Position)>,
 }
 
 /// A node's view of a key.
-struct Known {
+struct KeyView {
     value: Value,
     /// The position of the last change.
     change: Option<u64>,
@@ -62,50 +62,50 @@ struct Known {
 
 /// A system with a single log of keys and requests.
 struct System {
-    log: Vec<(u64, Ask)>,
+    log: Vec<(u64, Request)>,
     fault: Fault,
-    named: Named,
+    field: PositionField,
     /// Whether updates that change nothing are logged too.
     logs_all: bool,
 }
 
 const CLIENTS: u64 = 4;
 
-impl Ask {
+impl Request {
     /// Returns the new value, the result, and whether the request made a change.
     fn run(&self, value: Value) -> (Value, Value, bool) {
         match self {
-            Ask::Read => (value.clone(), value, false),
-            Ask::Write(new) => (new.clone(), Value::Nil, true),
-            Ask::Cas(expected, new) if *expected == value => (new.clone(), true.into(), true),
-            Ask::Cas(..) => (value, false.into(), false),
-            Ask::Append(end) => {
+            Request::Read => (value.clone(), value, false),
+            Request::Write(new) => (new.clone(), Value::Nil, true),
+            Request::Cas(expected, new) if *expected == value => (new.clone(), true.into(), true),
+            Request::Cas(..) => (value, false.into(), false),
+            Request::Append(end) => {
                 let begin = value.as_text().unwrap_or_default();
                 let text = format!("{begin}{}", end.as_text().unwrap_or_default());
                 (text.into(), Value::Nil, true)
             }
-            Ask::Delete => (Value::Nil, (!value.is_nil()).into(), !value.is_nil()),
+            Request::Delete => (Value::Nil, (!value.is_nil()).into(), !value.is_nil()),
         }
     }
 
     /// The name of the operation and its argument.
     fn call(&self, is_kv: bool) -> (&'static str, Value) {
         match (self, is_kv) {
-            (Ask::Read, false) => ("read", Value::Nil),
-            (Ask::Read, true) => ("get", Value::Nil),
-            (Ask::Write(value), false) => ("write", value.clone()),
-            (Ask::Write(value), true) => ("put", value.clone()),
-            (Ask::Cas(expected, new), _) => {
+            (Request::Read, false) => ("read", Value::Nil),
+            (Request::Read, true) => ("get", Value::Nil),
+            (Request::Write(value), false) => ("write", value.clone()),
+            (Request::Write(value), true) => ("put", value.clone()),
+            (Request::Cas(expected, new), _) => {
                 ("cas", Value::List(vec![expected.clone(), new.clone()]))
             }
-            (Ask::Append(value), _) => ("append", value.clone()),
-            (Ask::Delete, _) => ("delete", Value::Nil),
+            (Request::Append(value), _) => ("append", value.clone()),
+            (Request::Delete, _) => ("delete", Value::Nil),
         }
     }
 }
 
 impl System {
-    fn look(&self, node: usize, key: u64, behind: usize) -> Known {
+    fn key_view(&self, node: usize, key: u64, behind: usize) -> KeyView {
         let fault = if node == 2 {
             self.fault
         } else {
@@ -124,48 +124,48 @@ impl System {
         let mut seen: Vec<usize> = (0..applied).filter(is_seen).collect();
         seen.sort_by_key(|at| place(*at));
         let last = seen.last().map_or(99, |at| position(place(*at)));
-        let mut known = Known {
+        let mut view = KeyView {
             value: Value::Nil,
             change: None,
             versions: 0,
             as_of: last,
         };
         for at in seen.into_iter().filter(|at| self.log[*at].0 == key) {
-            let (value, _, is_change) = self.log[at].1.run(known.value);
-            known.value = value;
+            let (value, _, is_change) = self.log[at].1.run(view.value);
+            view.value = value;
             if is_change {
-                known.change = Some(position(place(at)));
-                known.versions += 1;
+                view.change = Some(position(place(at)));
+                view.versions += 1;
             }
         }
-        known
+        view
     }
 
     /// Executes the client's request.
     fn apply(&mut self, client: &mut Client, chance: &mut Stream) {
         let behind = if client.is_stale { chance.below(6) } else { 0 };
-        let is_read = client.ask == Ask::Read;
+        let is_read = client.request == Request::Read;
         let node = if is_read { client.node } else { 0 };
-        let before = self.look(node, client.key, behind as usize);
-        let (_, result, is_change) = client.ask.run(before.value.clone());
+        let before = self.key_view(node, client.key, behind as usize);
+        let (_, result, is_change) = client.request.run(before.value.clone());
         let is_logged = is_change || self.logs_all && !is_read;
         if is_logged {
-            self.log.push((client.key, client.ask.clone()));
+            self.log.push((client.key, client.request.clone()));
         }
         let after = match is_logged {
-            true => self.look(0, client.key, 0),
+            true => self.key_view(0, client.key, 0),
             false => before,
         };
-        let change = match self.named {
-            Named::Version => after.change.map(|_| after.versions),
-            Named::StateAsChange => Some(after.as_of),
-            Named::State => None,
-            Named::Both | Named::Change => after.change,
+        let change = match self.field {
+            PositionField::Version => after.change.map(|_| after.versions),
+            PositionField::StateAsChange => Some(after.as_of),
+            PositionField::State => None,
+            PositionField::Both | PositionField::Change => after.change,
         };
-        let says_state = [Named::Both, Named::State].contains(&self.named);
+        let reports_as_of = [PositionField::Both, PositionField::State].contains(&self.field);
         let position = Position {
             change,
-            as_of: says_state.then_some(after.as_of),
+            as_of: reports_as_of.then_some(after.as_of),
             stale: client.is_stale,
         };
         client.done = Some((result, position));
@@ -173,28 +173,28 @@ impl System {
 }
 
 /// Draws the next request. Some values are written twice.
-fn ask(chance: &mut Stream, is_kv: bool, value: &mut i64) -> Ask {
+fn request(chance: &mut Stream, is_kv: bool, value: &mut i64) -> Request {
     let new = |value: i64| match is_kv {
         true => Value::from(format!("{value} ")),
         false => Value::Int(value),
     };
     *value += i64::from(chance.below(12) > 0);
     match chance.below(if is_kv { 12 } else { 9 }) {
-        0..5 => Ask::Read,
-        5..8 => Ask::Write(new(*value)),
-        8 => Ask::Cas(new(*value - 1 - chance.below(3).cast_signed()), new(*value)),
-        9..11 => Ask::Append(new(*value)),
-        _ => Ask::Delete,
+        0..5 => Request::Read,
+        5..8 => Request::Write(new(*value)),
+        8 => Request::Cas(new(*value - 1 - chance.below(3).cast_signed()), new(*value)),
+        9..11 => Request::Append(new(*value)),
+        _ => Request::Delete,
     }
 }
 
 /// Generates a history with roughly the given number of operations.
-fn history(fault: Fault, named: Named, operations: usize, chance: &mut Stream) -> History {
+fn history(fault: Fault, field: PositionField, operations: usize, chance: &mut Stream) -> History {
     let (keys, is_kv) = (1 + chance.below(4), chance.below(2) == 0);
     let mut system = System {
         log: Vec::new(),
         fault,
-        named,
+        field,
         logs_all: chance.below(2) == 0,
     };
     let mut events = Events::new();
@@ -214,13 +214,13 @@ fn history(fault: Fault, named: Named, operations: usize, chance: &mut Stream) -
             events.push_at(event, done.map_or_else(Position::default, |done| done.1));
         };
         let Some(mut client) = clients[at].take() else {
-            let ask = ask(chance, is_kv, &mut value);
+            let request = request(chance, is_kv, &mut value);
             let client = Client {
                 process: processes[at],
                 node: chance.below(3) as usize,
                 key: chance.below(keys),
-                is_stale: ask == Ask::Read && chance.below(9) == 0,
-                ask,
+                is_stale: request == Request::Read && chance.below(9) == 0,
+                request,
                 done: None,
             };
             record(&client, EventType::Invoke);
@@ -250,7 +250,7 @@ fn history(fault: Fault, named: Named, operations: usize, chance: &mut Stream) -
 }
 
 fn event(client: &Client, kind: EventType, is_kv: bool, index: u64) -> Event {
-    let (f, argument) = client.ask.call(is_kv);
+    let (f, argument) = client.request.call(is_kv);
     let result = client.done.as_ref().map(|(value, _)| value.clone());
     Event {
         index,
@@ -307,29 +307,30 @@ fn seeds(few: u64) -> std::ops::Range<u64> {
 #[test]
 fn a_correct_log_is_never_blamed() {
     let names = [
-        Named::Both,
-        Named::Change,
-        Named::State,
-        Named::StateAsChange,
-        Named::Version,
+        PositionField::Both,
+        PositionField::Change,
+        PositionField::State,
+        PositionField::StateAsChange,
+        PositionField::Version,
     ];
     let mut states_recognised = 0;
     for seed in seeds(400) {
         let mut chance = chance(seed);
-        let named = names[seed as usize % names.len()];
+        let field = names[seed as usize % names.len()];
         let operations = [6, 30, 150][chance.below(3) as usize];
-        let history = history(Fault::Nothing, named, operations, &mut chance);
+        let history = history(Fault::Nothing, field, operations, &mut chance);
         let check = check(&history);
         let is_long = operations == 150;
-        states_recognised += u64::from(named == Named::StateAsChange && check.verdict == Valid);
-        let expected = match named {
+        states_recognised +=
+            u64::from(field == PositionField::StateAsChange && check.verdict == Valid);
+        let expected = match field {
             // There may be too few reads to recognize the mistake.
-            Named::Version | Named::StateAsChange => check.verdict != Invalid,
+            PositionField::Version | PositionField::StateAsChange => check.verdict != Invalid,
             _ if is_long => check.verdict == Valid,
             _ => check.verdict != Invalid,
         };
-        assert!(expected, "{seed} {named:?} {operations}: {check:#?}");
-        assert_eq!(follow(&history), None, "{seed} {named:?}");
+        assert!(expected, "{seed} {field:?} {operations}: {check:#?}");
+        assert_eq!(follow(&history), None, "{seed} {field:?}");
     }
     assert!(states_recognised > 0);
 }
@@ -339,12 +340,16 @@ fn a_correct_log_is_never_blamed() {
 #[ignore = "slow"]
 fn every_fault_of_a_replica_is_found() {
     for fault in [Fault::Skips, Fault::Reorders, Fault::Lags] {
-        for named in [Named::Both, Named::Change, Named::StateAsChange] {
+        for field in [
+            PositionField::Both,
+            PositionField::Change,
+            PositionField::StateAsChange,
+        ] {
             for seed in seeds(30) {
                 let mut chance = chance(seed);
-                let history = history(fault, named, 250, &mut chance);
+                let history = history(fault, field, 250, &mut chance);
                 let check = check(&history);
-                let what = format!("{fault:?} {named:?} {seed}");
+                let what = format!("{fault:?} {field:?} {seed}");
                 assert_eq!(check.verdict, Invalid, "{what}: {check:#?}");
                 assert!(follow(&history).is_some(), "{what}");
             }
@@ -354,7 +359,7 @@ fn every_fault_of_a_replica_is_found() {
 
 /// Parses sequential operations of the form `NODE F KEY ARGUMENT RESULT POSITION`, with `_` for
 /// nil. `POSITION` is `CHANGE` or `CHANGE/AS_OF`, followed by `~` if the state may be stale.
-fn told(row: &str) -> History {
+fn parse_history(row: &str) -> History {
     let mut events = Events::new();
     for (process, call) in (0..).zip(row.split(", ")) {
         let words: Vec<&str> = call.split(' ').collect();
@@ -402,7 +407,7 @@ fn told(row: &str) -> History {
 }
 
 #[test]
-fn sentences() {
+fn reasons_describe_the_contradiction() {
     let rows = [
         (
             "n1 write k 17 _ 48605, n2 write k 21 _ 48605",
@@ -504,7 +509,7 @@ fn sentences() {
         ),
     ];
     for (row, verdict, reason) in rows {
-        let check = check(&told(row));
+        let check = check(&parse_history(row));
         assert_eq!(check.reason.as_deref().unwrap_or_default(), reason, "{row}");
         assert_eq!(check.verdict, verdict, "{row}");
     }
@@ -512,9 +517,9 @@ fn sentences() {
 
 /// If only some operations have positions, those are checked and counted.
 #[test]
-fn a_few_positions_are_judged_and_counted() {
+fn partial_positions_are_checked_and_counted() {
     let row = "n1 write k 1 _ _, n1 write k 2 _ 7, n1 read k _ 2 _, n1 write k 3 _ 6";
-    let check = check(&told(row));
+    let check = check(&parse_history(row));
     assert_eq!(check.verdict, Invalid);
     assert_eq!(count(&check, "acknowledged"), 4);
     assert_eq!(count(&check, "with position"), 2);

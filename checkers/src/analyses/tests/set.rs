@@ -124,7 +124,7 @@ fn the_time_that_an_element_was_missing_is_measured() {
 }
 
 #[test]
-fn stable_latencies_are_of_all_broadcasts_and_not_only_of_stale_ones() {
+fn stable_latency_covers_all_broadcasts() {
     let row = "broadcast 1 -> nil @0 10; broadcast 2 -> nil @0 10; broadcast 3 -> nil @0 10; \
                read nil -> [1 2] @40 41; read nil -> [1 2 3] @50 51";
     let found = judge(Analysis::Set, samples(row)).findings.unwrap();

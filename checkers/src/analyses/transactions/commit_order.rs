@@ -79,10 +79,10 @@ enum Chosen {
 }
 
 /// An assumption: how many edges existed before it, and the alternative.
-struct Assumed {
+struct Assumption {
     edges: usize,
     key: u32,
-    instead: Dependency,
+    alternative: Dependency,
 }
 
 /// Searches for an order. The view must not have a cycle.
@@ -100,9 +100,9 @@ pub(super) fn find(
         order: TopologicalOrder::new(txns, view),
         added: Vec::new(),
         assumed: Vec::new(),
-        unsettled: (0..keys as u32).collect(),
-        is_unsettled: vec![true; keys],
-        seats: vec![0; txns.len()],
+        dirty_keys: (0..keys as u32).collect(),
+        is_dirty: vec![true; keys],
+        writer_ranks: vec![0; txns.len()],
     };
     match search.run(budget)? {
         true => Ok(Ordered::Yes),
@@ -117,27 +117,27 @@ struct Search<'s, 'a> {
     order: TopologicalOrder,
     /// The added dependencies, each with its key.
     added: Vec<(u32, Dependency)>,
-    assumed: Vec<Assumed>,
+    assumed: Vec<Assumption>,
     /// Keys to recheck because one of their transactions moved.
-    unsettled: Vec<u32>,
-    is_unsettled: Vec<bool>,
+    dirty_keys: Vec<u32>,
+    is_dirty: Vec<bool>,
     /// Each transaction's 1-based rank among the writers of the current key.
-    seats: Vec<u32>,
+    writer_ranks: Vec<u32>,
 }
 
 impl Search<'_, '_> {
     /// Returns whether an order exists.
     fn run(&mut self, budget: &Budget) -> Result<bool, Exhausted> {
-        while !self.unsettled.is_empty() {
+        while !self.dirty_keys.is_empty() {
             let added = self.added.len();
             let mut free = Vec::new();
             // Propagate forced dependencies first. Make assumptions only at a fixed point.
             let mut contradiction = None;
-            for key in std::mem::take(&mut self.unsettled) {
-                self.is_unsettled[key as usize] = false;
+            for key in std::mem::take(&mut self.dirty_keys) {
+                self.is_dirty[key as usize] = false;
                 budget.check()?;
                 for choice in self.conflicts(key) {
-                    self.unsettle(key);
+                    self.mark_dirty(key);
                     if contradiction.is_some() {
                         break;
                     }
@@ -159,7 +159,7 @@ impl Search<'_, '_> {
                 }
             }
             if let Some((key, dependency, deps)) = contradiction
-                && !self.retreat(key, dependency, deps, budget)?
+                && !self.backjump(key, dependency, deps, budget)?
             {
                 return Ok(false);
             }
@@ -167,16 +167,16 @@ impl Search<'_, '_> {
         Ok(true)
     }
 
-    fn unsettle(&mut self, key: u32) {
-        if !std::mem::replace(&mut self.is_unsettled[key as usize], true) {
-            self.unsettled.push(key);
+    fn mark_dirty(&mut self, key: u32) {
+        if !std::mem::replace(&mut self.is_dirty[key as usize], true) {
+            self.dirty_keys.push(key);
         }
     }
 
     /// Returns the choices that the current order violates on `key`: writes between a read and its
     /// source, and overlapping writers under snapshot isolation.
     fn conflicts(&mut self, key: u32) -> Vec<Choice> {
-        let (view, order, seats) = (self.view, &self.order, &mut self.seats);
+        let (view, order, writer_ranks) = (self.view, &self.order, &mut self.writer_ranks);
         let writers = of_key(&self.open.writers, key, |(key, _)| *key);
         let reads = of_key(&self.open.reads, key, |read| read.key);
         let mut by_rank: Vec<(u32, u32)> = writers
@@ -184,8 +184,8 @@ impl Search<'_, '_> {
             .map(|(_, txn)| (order.rank(view.commit(*txn)), *txn))
             .collect();
         by_rank.sort_unstable();
-        for (seat, (_, txn)) in (1..).zip(&by_rank) {
-            seats[*txn as usize] = seat;
+        for (writer_rank, (_, txn)) in (1..).zip(&by_rank) {
+            writer_ranks[*txn as usize] = writer_rank;
         }
         let ww = |from, to| Dependency {
             from,
@@ -210,7 +210,7 @@ impl Search<'_, '_> {
             let seen = by_rank.partition_point(|(rank, _)| *rank < begins);
             let source = match read.source {
                 START => 0,
-                source => seats[source as usize] as usize,
+                source => writer_ranks[source as usize] as usize,
             };
             let Some(between) = by_rank.get(source..seen) else {
                 continue;
@@ -271,15 +271,15 @@ impl Search<'_, '_> {
             (Some(deps), None, _) => self.add(choice.key, choice.other, deps),
             (None, Some(deps), Some(one)) => self.add(choice.key, one, deps),
             (None, None, Some(one)) if assume => {
-                let (chosen, instead) = match to_one.flatten() < Some(to_other) {
+                let (chosen, alternative) = match to_one.flatten() < Some(to_other) {
                     true => (one, choice.other),
                     false => (choice.other, one),
                 };
                 let number = self.assumed.len() as u32;
-                self.assumed.push(Assumed {
+                self.assumed.push(Assumption {
                     edges: self.added.len(),
                     key: choice.key,
-                    instead,
+                    alternative,
                 });
                 self.add(choice.key, chosen, vec![number]);
             }
@@ -295,7 +295,7 @@ impl Search<'_, '_> {
         for node in self.order.take_moved() {
             if let Node::Begin(txn) | Node::Commit(txn) = self.view.node(node) {
                 for step in self.txns.steps(txn) {
-                    self.unsettle(step.key);
+                    self.mark_dirty(step.key);
                 }
             }
         }
@@ -303,7 +303,7 @@ impl Search<'_, '_> {
 
     /// Backjumps after a contradiction, in which `dependency` must hold but cannot. Replaces the
     /// last assumption in `deps` with its alternative. Returns false if no assumption is left.
-    fn retreat(
+    fn backjump(
         &mut self,
         mut key: u32,
         mut dependency: Dependency,
@@ -319,7 +319,7 @@ impl Search<'_, '_> {
             if let Some(wrong) = self.assumed.pop() {
                 self.order.truncate(wrong.edges);
                 self.added.truncate(wrong.edges);
-                (key, dependency) = (wrong.key, wrong.instead);
+                (key, dependency) = (wrong.key, wrong.alternative);
             }
             let (from, to) = self.nodes(&dependency);
             match self.order.path(to, from, budget)? {

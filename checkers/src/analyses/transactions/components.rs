@@ -4,7 +4,7 @@ use super::graph::View;
 use crate::limits::{Budget, Exhausted};
 
 /// The number of nodes visited between budget checks.
-const NODES_PER_LOOK: u32 = 1 << 16;
+const BUDGET_CHECK_NODES: u32 = 1 << 16;
 
 /// Returns the components with more than one node. Each contains a cycle.
 ///
@@ -25,7 +25,7 @@ pub(super) fn cyclic_components(
     let mut waiting: Vec<u32> = Vec::new();
     let mut components = Vec::new();
     for root in 0..count {
-        if root % NODES_PER_LOOK == 0 {
+        if root % BUDGET_CHECK_NODES == 0 {
             budget.check()?;
         }
         if ranks[root as usize] != 0 {
@@ -39,7 +39,7 @@ pub(super) fn cyclic_components(
             if let Some(next) = view.next(node, cursor) {
                 match ranks[next as usize] {
                     0 => {
-                        if next_rank % NODES_PER_LOOK == 0 {
+                        if next_rank % BUDGET_CHECK_NODES == 0 {
                             budget.check()?;
                         }
                         ranks[next as usize] = next_rank;

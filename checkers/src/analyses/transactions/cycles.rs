@@ -8,7 +8,7 @@ use rustc_hash::FxHashSet;
 use super::commit_order::Derived;
 use super::graph::{Graph, Kind, Node, View};
 use super::models::{Demand, Level, Order};
-use super::parse::{Txns, What};
+use super::parse::{StepKind, Txns};
 use super::report::Report;
 use crate::analyses::name_of;
 use crate::words::amount;
@@ -44,13 +44,13 @@ pub(super) struct Broken {
 /// Skips components that share a transaction with a reported cycle, as they may show the same bug.
 /// Reports cycles that need process order or real time only if there are no others.
 pub(super) fn explain(txns: &Txns<'_>, graph: &Graph, broken: &[Broken], report: &mut Report) {
-    let mut told: Vec<(Demand, Vec<u32>)> = Vec::new();
+    let mut reported: Vec<(Demand, Vec<u32>)> = Vec::new();
     for components in broken {
         let demand = components.demand;
-        if demand.guarantee.is_some() && told.iter().any(|(other, _)| demand.implies(*other)) {
+        if demand.guarantee.is_some() && reported.iter().any(|(other, _)| demand.implies(*other)) {
             continue;
         }
-        let known = told.iter().filter(|(other, _)| demand.implies(*other));
+        let known = reported.iter().filter(|(other, _)| demand.implies(*other));
         let known: FxHashSet<u32> = known.flat_map(|(_, cycle)| cycle).copied().collect();
         if demand.order != Order::Any && !known.is_empty() {
             continue;
@@ -60,22 +60,22 @@ pub(super) fn explain(txns: &Txns<'_>, graph: &Graph, broken: &[Broken], report:
             Node::Begin(txn) | Node::Commit(txn) => known.contains(&txn),
             _ => false,
         };
-        let news = components
+        let unreported = components
             .components
             .iter()
             .filter(|component| !component.iter().any(is_known));
-        let mut news: Vec<&Vec<u32>> = news.collect();
+        let mut unreported: Vec<&Vec<u32>> = unreported.collect();
         // Small components give the clearest examples.
-        news.sort_by_key(|component| component.len());
+        unreported.sort_by_key(|component| component.len());
         let mut search = Search::new(&view);
-        for component in news.into_iter().take(CYCLES_MAX) {
+        for component in unreported.into_iter().take(CYCLES_MAX) {
             let cycle = search.cycle(component);
             explain_cycle(txns, demand, &cycle, report);
-            told.push((demand, cycle.iter().map(|link| link.from).collect()));
+            reported.push((demand, cycle.iter().map(|link| link.from).collect()));
         }
         for cycle in &components.cycles {
             explain_cycle(txns, demand, cycle, report);
-            told.push((demand, cycle.iter().map(|link| link.from).collect()));
+            reported.push((demand, cycle.iter().map(|link| link.from).collect()));
         }
     }
 }
@@ -85,7 +85,7 @@ fn explain_cycle(txns: &Txns<'_>, demand: Demand, cycle: &[Link], report: &mut R
     report.anomaly(kind(demand, cycle), txns, None, &by, |_| {
         let name = |txn: u32| name_of(&txns.operation(txn));
         let steps = cycle.iter().take(STEPS_MAX);
-        let steps = steps.map(|link| sentence(txns, link, &name(link.from), &name(link.to)));
+        let steps = steps.map(|link| describe_link(txns, link, &name(link.from), &name(link.to)));
         let mut steps: Vec<String> = steps.collect();
         if let Some(link) = cycle.get(STEPS_MAX) {
             let more = amount((cycle.len() - STEPS_MAX) as u64, "more step");
@@ -261,11 +261,11 @@ fn kind(demand: Demand, cycle: &[Link]) -> &'static str {
     names[demand.order as usize]
 }
 
-fn sentence(txns: &Txns<'_>, link: &Link, from: &str, to: &str) -> String {
+fn describe_link(txns: &Txns<'_>, link: &Link, from: &str, to: &str) -> String {
     let key = || txns.key(link.key);
     let writes = |txn: u32| {
         let steps = txns.steps(txn).iter();
-        steps.filter(|step| step.what == What::Write && step.key == link.key)
+        steps.filter(|step| step.kind == StepKind::Write && step.key == link.key)
     };
     // With several writes to the key, the edge does not identify the one that came later.
     let wrote = || match (writes(link.to).next(), writes(link.to).count()) {
@@ -279,7 +279,7 @@ fn sentence(txns: &Txns<'_>, link: &Link, from: &str, to: &str) -> String {
             let was_read = |value: Packed| {
                 let steps = txns.steps(link.to).iter();
                 let mut reads =
-                    steps.filter(|step| step.what == What::Read && step.key == link.key);
+                    steps.filter(|step| step.kind == StepKind::Read && step.key == link.key);
                 reads.any(|read| read.value == value || txns.list(read.value).contains(value))
             };
             let value = writes(link.from).rev().find(|step| was_read(step.value));
@@ -289,7 +289,7 @@ fn sentence(txns: &Txns<'_>, link: &Link, from: &str, to: &str) -> String {
         }
         Kind::Found => {
             let read = txns.steps(link.from).iter();
-            let mut read = read.filter(|step| step.what == What::Read && step.key == link.key);
+            let mut read = read.filter(|step| step.kind == StepKind::Read && step.key == link.key);
             let value = read.next().map_or(Packed::NIL, |step| step.value);
             let value = txns.value(value);
             format!(

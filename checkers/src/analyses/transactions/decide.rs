@@ -17,14 +17,14 @@ use crate::limits::{Budget, Exhausted};
 const OTHERS_MS: u64 = 2_000;
 
 /// The reads-from relation, computed on first use.
-pub(super) type LazySights = LazyCell<ReadsFrom, Box<dyn FnOnce() -> ReadsFrom>>;
+pub(super) type LazyReadsFrom = LazyCell<ReadsFrom, Box<dyn FnOnce() -> ReadsFrom>>;
 
 /// The result for each model.
 pub(super) struct Decisions<'d, 'a> {
     txns: &'d Txns<'a>,
     graph: &'d Graph,
     open: &'d Open,
-    sights: &'d LazySights,
+    reads_from: &'d LazyReadsFrom,
     objects: Objects,
     /// Models without a cycle of known dependencies.
     without_cycle: Vec<Demand>,
@@ -40,7 +40,7 @@ impl<'d, 'a> Decisions<'d, 'a> {
         txns: &'d Txns<'a>,
         graph: &'d Graph,
         open: &'d Open,
-        sights: &'d LazySights,
+        reads_from: &'d LazyReadsFrom,
         objects: Objects,
         budget: &Budget,
         report: &mut Report,
@@ -49,7 +49,7 @@ impl<'d, 'a> Decisions<'d, 'a> {
             txns,
             graph,
             open,
-            sights,
+            reads_from,
             objects,
             without_cycle: Vec::new(),
             holding: Vec::new(),
@@ -101,7 +101,7 @@ impl<'d, 'a> Decisions<'d, 'a> {
         let done = self
             .each(&models, budget, Self::look_for_cycles)
             .and_then(|()| self.each(&models, budget, Self::look_for_order))
-            .and_then(|()| self.each(&guarantees, budget, Self::look_at_sights));
+            .and_then(|()| self.each(&guarantees, budget, Self::check_guarantee));
         if let Err(limit) = done {
             self.limit = limit;
         }
@@ -142,7 +142,7 @@ impl<'d, 'a> Decisions<'d, 'a> {
     }
 
     /// Checks a guarantee. Every guarantee also requires read committed.
-    fn look_at_sights(&mut self, demand: Demand, budget: &Budget) -> Result<(), Exhausted> {
+    fn check_guarantee(&mut self, demand: Demand, budget: &Budget) -> Result<(), Exhausted> {
         let Some(guarantee) = demand.guarantee else {
             return Ok(());
         };
@@ -151,8 +151,8 @@ impl<'d, 'a> Decisions<'d, 'a> {
             return Ok(());
         }
         let (txns, graph, objects) = (self.txns, self.graph, self.objects);
-        let sights: &ReadsFrom = self.sights;
-        let found = guarantees::find(txns, graph, sights, objects, guarantee, budget)?;
+        let reads_from: &ReadsFrom = self.reads_from;
+        let found = guarantees::find(txns, graph, reads_from, objects, guarantee, budget)?;
         match found {
             None => self.holding.push(demand),
             Some(evidence) => {
@@ -177,14 +177,14 @@ impl<'d, 'a> Decisions<'d, 'a> {
                 .filter(|demand| demand.implies(*guarantee))
                 .any(|demand| {
                     let mut others = self.broken.iter();
-                    let is_told = |other: &Broken| {
+                    let is_explained = |other: &Broken| {
                         other.demand.guarantee.is_none() && demand.implies(other.demand)
                     };
-                    demand.guarantee.is_some() || !others.any(is_told)
+                    demand.guarantee.is_some() || !others.any(is_explained)
                 });
             let broken = self.broken.iter_mut();
             for broken in broken.filter(|broken| is_needed && broken.demand == *guarantee) {
-                broken.cycles = evidence.cycles(self.txns, self.graph, self.sights);
+                broken.cycles = evidence.cycles(self.txns, self.graph, self.reads_from);
             }
         }
     }

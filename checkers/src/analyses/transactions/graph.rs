@@ -27,7 +27,7 @@ pub(super) enum Kind {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub(super) struct Edge {
     pub to: u32,
-    why: u32,
+    label: u32,
 }
 
 const KIND_BITS: u32 = 2;
@@ -38,16 +38,16 @@ impl Edge {
     pub fn new(to: u32, kind: Kind, key: u32) -> Self {
         Edge {
             to,
-            why: key << KIND_BITS | kind as u32,
+            label: key << KIND_BITS | kind as u32,
         }
     }
 
     pub fn kind(self) -> Kind {
-        KINDS[(self.why & 3) as usize]
+        KINDS[(self.label & 3) as usize]
     }
 
     pub fn key(self) -> u32 {
-        self.why >> KIND_BITS
+        self.label >> KIND_BITS
     }
 }
 
@@ -88,7 +88,7 @@ impl Graph {
         for node in 0..nodes {
             starts[node + 1] += starts[node];
         }
-        let mut edges = vec![Edge { to: 0, why: 0 }; starts[nodes]];
+        let mut edges = vec![Edge { to: 0, label: 0 }; starts[nodes]];
         let mut places = starts.clone();
         each(&mut |from, edge| {
             if from != edge.to {

@@ -22,12 +22,12 @@ use crate::limits::{Account, Budget, Exhausted};
 /// Maximum number of violations explained.
 const SHOWN_MAX: usize = 10;
 /// The number of transactions between budget checks.
-const TXNS_PER_LOOK: usize = 256;
+const BUDGET_CHECK_TXNS: usize = 256;
 
 /// The unambiguous reads and writes of all transactions.
 pub(super) struct ReadsFrom {
     /// The reads, sorted by transaction.
-    pub reads: Vec<Sight>,
+    pub reads: Vec<ObservedRead>,
     /// The writers of the values read, or [`NEVER`] for an unknown writer.
     pub found: Vec<u32>,
     pub writes: Vec<Written>,
@@ -35,7 +35,7 @@ pub(super) struct ReadsFrom {
 
 /// A read of other transactions' writes.
 #[derive(Debug, Clone, Copy)]
-pub(super) struct Sight {
+pub(super) struct ObservedRead {
     pub txn: u32,
     pub key: u32,
     /// The range of [`ReadsFrom::found`] that holds the writers of the values read.
@@ -67,14 +67,14 @@ struct Row {
 
 impl ReadsFrom {
     /// Returns the other transactions whose writes a read observed.
-    fn found(&self, read: &Sight) -> impl Iterator<Item = u32> + use<'_> {
+    fn found(&self, read: &ObservedRead) -> impl Iterator<Item = u32> + use<'_> {
         let (begin, end) = read.found;
         let reader = read.txn;
         let found = self.found[begin..end].iter().copied();
         found.filter(move |txn| *txn != NEVER && *txn != reader)
     }
 
-    fn reads(&self, txn: u32) -> &[Sight] {
+    fn reads(&self, txn: u32) -> &[ObservedRead] {
         of_key(&self.reads, txn, |read| read.txn)
     }
 
@@ -146,13 +146,13 @@ pub(super) struct Evidence {
 pub(super) fn find(
     txns: &Txns<'_>,
     graph: &Graph,
-    sights: &ReadsFrom,
+    reads_from: &ReadsFrom,
     objects: Objects,
     guarantee: Guarantee,
     budget: &Budget,
 ) -> Result<Option<Evidence>, Exhausted> {
-    let mut search = Sessions::new(txns, sights, objects, guarantee, budget)?;
-    search.look(budget)?;
+    let mut search = Sessions::new(txns, reads_from, objects, guarantee, budget)?;
+    search.find_missed_writes(budget)?;
     let order = order(guarantee, objects);
     let missed = std::mem::take(&mut search.missed);
     if !missed.is_empty() {
@@ -209,9 +209,9 @@ fn derived(pairs: &Pairs) -> Derived {
 
 impl Evidence {
     /// Converts the evidence into cycles for the report.
-    pub fn cycles(&self, txns: &Txns<'_>, graph: &Graph, sights: &ReadsFrom) -> Vec<Vec<Link>> {
+    pub fn cycles(&self, txns: &Txns<'_>, graph: &Graph, reads_from: &ReadsFrom) -> Vec<Vec<Link>> {
         let previous = previous(txns);
-        let why = |from, to| sights.path(&previous, from, to);
+        let why = |from, to| reads_from.path(&previous, from, to);
         let missed = self.missed.iter().map(|(reader, writer, key)| {
             let mut cycle = why(*writer, *reader);
             cycle.push(Link {
@@ -267,7 +267,7 @@ fn order(guarantee: Guarantee, objects: Objects) -> Demand {
 /// The transactions of each process in order, with the writes they must see.
 struct Sessions<'s, 'a> {
     txns: &'s Txns<'a>,
-    sights: &'s ReadsFrom,
+    reads_from: &'s ReadsFrom,
     objects: Objects,
     guarantee: Guarantee,
     /// Each transaction's predecessor in its process.
@@ -286,7 +286,7 @@ struct Sessions<'s, 'a> {
 impl<'s, 'a> Sessions<'s, 'a> {
     fn new(
         txns: &'s Txns<'a>,
-        sights: &'s ReadsFrom,
+        reads_from: &'s ReadsFrom,
         objects: Objects,
         guarantee: Guarantee,
         budget: &Budget,
@@ -308,7 +308,7 @@ impl<'s, 'a> Sessions<'s, 'a> {
         }
         let mut sessions = Sessions {
             txns,
-            sights,
+            reads_from,
             objects,
             guarantee,
             previous,
@@ -324,7 +324,7 @@ impl<'s, 'a> Sessions<'s, 'a> {
     /// Returns the writes that seeing a session makes visible. Depending on the guarantee, these
     /// are its own writes or those of the transactions it read from.
     fn rows(&self, budget: &Budget) -> Result<Vec<Row>, Exhausted> {
-        let writes = &self.sights.writes;
+        let writes = &self.reads_from.writes;
         let row = |written: &Written, by: u32| {
             let (session, turn) = self.places[by as usize];
             Row {
@@ -341,8 +341,8 @@ impl<'s, 'a> Sessions<'s, 'a> {
                 let mut writes = writes.clone();
                 writes.sort_unstable_by_key(|written| written.txn);
                 let mut seen = Seen::default();
-                for (count, read) in self.sights.reads.iter().enumerate() {
-                    if count % TXNS_PER_LOOK == 0 {
+                for (count, read) in self.reads_from.reads.iter().enumerate() {
+                    if count % BUDGET_CHECK_TXNS == 0 {
                         budget.check()?;
                     }
                     let (session, _) = self.places[read.txn as usize];
@@ -364,7 +364,7 @@ impl<'s, 'a> Sessions<'s, 'a> {
     /// the session has already read.
     fn new_writers(
         &self,
-        read: &Sight,
+        read: &ObservedRead,
         seen: &mut Seen,
         session: u32,
     ) -> impl Iterator<Item = u32> + use<'s> {
@@ -375,17 +375,17 @@ impl<'s, 'a> Sessions<'s, 'a> {
             *seen = end.max(*seen);
         }
         let found = (begin, end);
-        self.sights.found(&Sight { found, ..*read })
+        self.reads_from.found(&ObservedRead { found, ..*read })
     }
 
     /// Finds the required writes that transactions did not observe.
-    fn look(&mut self, budget: &Budget) -> Result<(), Exhausted> {
+    fn find_missed_writes(&mut self, budget: &Budget) -> Result<(), Exhausted> {
         let mut account = Account::new(budget);
         let mut order: Vec<u32> = (0..self.txns.len() as u32).collect();
         order.sort_unstable_by_key(|txn| self.places[*txn as usize]);
         let (mut clock, mut seen) = (Clock::default(), Seen::default());
         for (count, txn) in order.into_iter().enumerate() {
-            if count % TXNS_PER_LOOK == 0 {
+            if count % BUDGET_CHECK_TXNS == 0 {
                 let pairs = self.pairs.values().map(Pairs::len).sum::<usize>();
                 account.set(32 * pairs as u64);
                 budget.check()?;
@@ -395,7 +395,7 @@ impl<'s, 'a> Sessions<'s, 'a> {
                 seen.clear();
             }
             self.advance(txn, &mut clock, &mut seen);
-            for read in self.sights.reads(txn) {
+            for read in self.reads_from.reads(txn) {
                 self.judge(read, &clock);
             }
             if self.missed.len() >= SHOWN_MAX {
@@ -408,10 +408,10 @@ impl<'s, 'a> Sessions<'s, 'a> {
     /// Advances `clock` from the previous transaction of the session to `txn`.
     fn advance(&self, txn: u32, clock: &mut Clock, seen: &mut Seen) {
         let found = || {
-            self.sights
+            self.reads_from
                 .reads(txn)
                 .iter()
-                .flat_map(|read| self.sights.found(read))
+                .flat_map(|read| self.reads_from.found(read))
         };
         let own = self.previous[txn as usize];
         match self.guarantee {
@@ -439,7 +439,7 @@ impl<'s, 'a> Sessions<'s, 'a> {
             }
             Guarantee::Pram => {
                 self.see(own, clock);
-                let reads = self.sights.reads(txn).iter();
+                let reads = self.reads_from.reads(txn).iter();
                 for other in reads.flat_map(|read| self.new_writers(read, seen, 0)) {
                     self.see(other, clock);
                     self.see(self.previous[other as usize], clock);
@@ -447,13 +447,13 @@ impl<'s, 'a> Sessions<'s, 'a> {
             }
             Guarantee::Causal => {
                 let mut left = vec![own];
-                for read in self.sights.reads(txn) {
+                for read in self.reads_from.reads(txn) {
                     left.extend(self.new_writers(read, seen, 0));
                 }
                 while let Some(mut other) = left.pop() {
                     // Follow the reads of each transaction that just became visible.
                     for _ in 0..self.see(other, clock) {
-                        for read in self.sights.reads(other) {
+                        for read in self.reads_from.reads(other) {
                             left.extend(self.new_writers(read, seen, 0));
                         }
                         other = self.previous[other as usize];
@@ -477,7 +477,7 @@ impl<'s, 'a> Sessions<'s, 'a> {
         *turns - before
     }
 
-    fn judge(&mut self, read: &Sight, clock: &Clock) {
+    fn judge(&mut self, read: &ObservedRead, clock: &Clock) {
         let rows = of_key(&self.rows, read.key, |row| row.key);
         let process = match self.guarantee {
             Guarantee::Atomic => 0,

@@ -48,11 +48,11 @@ impl<'a> Initial<'a> {
             Some(value) => (value, &[][..]),
             None => (&NIL, &[][..]),
         };
-        let is_fit = |value: &Value| {
+        let is_valid = |value: &Value| {
             objects == Objects::Registers || value.is_nil() || value.as_list().is_some()
         };
         let mut values = entries.iter().map(|(_, value)| value).chain([all]);
-        if let Some(value) = values.find(|value| !is_fit(value)) {
+        if let Some(value) = values.find(|value| !is_valid(value)) {
             return Err(format!(
                 "a list cannot be {value} at the start (hint: --initial with a list, or none)"
             ));
@@ -96,7 +96,7 @@ impl<'a> Initial<'a> {
     }
 
     /// Returns whether `found` starts with the key's initial list.
-    pub fn is_in(&self, key: Packed, found: List<'_>) -> bool {
+    pub fn is_prefix_of(&self, key: Packed, found: List<'_>) -> bool {
         let initial = self.list(key);
         let mut both = initial.iter().zip(found.iter());
         initial.len() <= found.len() && both.all(|(initial, found)| *initial == Some(found))

@@ -5,9 +5,9 @@ use rustc_hash::FxHashMap;
 
 use super::commit_order::Open;
 use super::graph::{Edge, Kind};
-use super::guarantees::{ReadsFrom, Sight, Written};
+use super::guarantees::{ObservedRead, ReadsFrom, Written};
 use super::initial::Initial;
-use super::parse::{Txns, What};
+use super::parse::{StepKind, Txns};
 use super::report::Report;
 use super::writes::{Write, Writer, Writes};
 
@@ -102,15 +102,15 @@ fn each_found<'a>(
     mut each: impl FnMut(Found<'a, '_>),
 ) {
     let steps = txns.steps(txn);
-    for step in steps.iter().filter(|step| step.what == What::Write) {
+    for step in steps.iter().filter(|step| step.kind == StepKind::Write) {
         own[step.key as usize].updates = true;
     }
     for step in steps {
         let known = &mut own[step.key as usize];
-        match step.what {
-            What::Asked => {}
-            What::Write => known.appended.push(step.value),
-            What::Read => {
+        match step.kind {
+            StepKind::UnknownRead => {}
+            StepKind::Write => known.appended.push(step.value),
+            StepKind::Read => {
                 let list = txns.list(step.value);
                 let (others, has_own) = without_own(list, &known.appended);
                 each(Found {
@@ -282,13 +282,13 @@ impl Lists {
     }
 
     /// Returns the reads-from relation.
-    pub fn sights(&self) -> ReadsFrom {
-        let sight = |read: &Read| {
+    pub fn reads_from(&self) -> ReadsFrom {
+        let observed_read = |read: &Read| {
             let start = self.keys[read.key as usize].start;
             let found = (start, start + read.len as usize);
             let others = self.writers[found.0..found.1].iter().rev();
             let mut others = others.filter(|writer| ![NONE, read.txn].contains(writer));
-            Sight {
+            ObservedRead {
                 txn: read.txn,
                 key: read.key,
                 found,
@@ -321,7 +321,7 @@ impl Lists {
         // A transaction is visible only if all its appends are, so keep its highest rank.
         writes.dedup_by_key(|written| (written.key, written.txn));
         ReadsFrom {
-            reads: self.reads.iter().map(sight).collect(),
+            reads: self.reads.iter().map(observed_read).collect(),
             found: self.writers.clone(),
             writes,
         }
@@ -526,7 +526,7 @@ impl Judge<'_, '_> {
                 });
         }
         let at_start = self.txns.keys()[key as usize];
-        if !self.initial.is_in(at_start, others) {
+        if !self.initial.is_prefix_of(at_start, others) {
             self.report.anomaly(
                 "incompatible-order",
                 self.txns,

@@ -36,18 +36,18 @@ pub(super) struct Txn {
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Step {
     pub key: u32,
-    pub what: What,
+    pub kind: StepKind,
     /// The value written or read.
     pub value: Packed,
 }
 
 /// The kind of a step.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum What {
+pub(super) enum StepKind {
     /// A read that returned the value.
     Read,
     /// A read with an unknown result.
-    Asked,
+    UnknownRead,
     /// A write or append of the value.
     Write,
 }
@@ -151,13 +151,13 @@ pub(super) fn txns<'a>(
         let is_read = steps.is_some_and(|steps| {
             steps.iter().all(|value| {
                 let step = step(events, value, outcome == Outcome::Ok, objects);
-                step.is_some_and(|(key, what, value)| {
+                step.is_some_and(|(key, kind, value)| {
                     let next = numbers.len() as u32;
                     let key = *numbers.entry(key).or_insert_with(|| {
                         txns.keys.push(key);
                         next
                     });
-                    txns.steps.push(Step { key, what, value });
+                    txns.steps.push(Step { key, kind, value });
                     true
                 })
             })
@@ -168,7 +168,7 @@ pub(super) fn txns<'a>(
             continue;
         }
         let steps = txns.steps[begin..].iter();
-        reads += steps.filter(|step| step.what == What::Read).count();
+        reads += steps.filter(|step| step.kind == StepKind::Read).count();
         outcomes[outcome as usize] += 1;
         let ended = operation.ended.filter(|_| outcome == Outcome::Ok);
         let ended = ended.map(|ended| ended.position);
@@ -207,7 +207,7 @@ fn step(
     step: Packed,
     is_known: bool,
     objects: Objects,
-) -> Option<(Packed, What, Packed)> {
+) -> Option<(Packed, StepKind, Packed)> {
     let step = events.list(step)?;
     let f = events.text(step.get(0)?)?;
     let key = step.get(1)?;
@@ -219,12 +219,12 @@ fn step(
     };
     let is_list = || value.is_nil() || events.list(value).is_some();
     match (f, objects) {
-        ("r" | "read", _) if !is_known => Some((key, What::Asked, value)),
+        ("r" | "read", _) if !is_known => Some((key, StepKind::UnknownRead, value)),
         // An unwritten list reads as nil or as an empty list.
         ("r" | "read", Objects::Lists) if !is_list() => None,
-        ("r" | "read", _) => Some((key, What::Read, value)),
+        ("r" | "read", _) => Some((key, StepKind::Read, value)),
         ("append", Objects::Lists) | ("w" | "write", Objects::Registers) => {
-            Some((key, What::Write, value))
+            Some((key, StepKind::Write, value))
         }
         _ => None,
     }

@@ -5,9 +5,9 @@ use histories::Packed;
 
 use super::commit_order::{Open, Read, START};
 use super::graph::{Edge, Kind};
-use super::guarantees::{ReadsFrom, Sight, Written};
+use super::guarantees::{ObservedRead, ReadsFrom, Written};
 use super::initial::Initial;
-use super::parse::{Txns, What};
+use super::parse::{StepKind, Txns};
 use super::report::Report;
 use super::writes::{Writer, Writes};
 
@@ -53,18 +53,18 @@ impl Registers {
         let mut reads = Vec::new();
         for txn in (0..txns.len() as u32).filter(|txn| txns.get(*txn).is_ok()) {
             let steps = txns.steps(txn);
-            for step in steps.iter().filter(|step| step.what == What::Write) {
+            for step in steps.iter().filter(|step| step.kind == StepKind::Write) {
                 own[step.key as usize].updates = true;
             }
             for step in steps {
                 let known = &mut own[step.key as usize];
-                match step.what {
-                    What::Asked => {}
-                    What::Write => {
+                match step.kind {
+                    StepKind::UnknownRead => {}
+                    StepKind::Write => {
                         known.written = Some(step.value);
                         known.writes += 1;
                     }
-                    What::Read => {
+                    StepKind::Read => {
                         let expected = known.written.or(known.found);
                         if expected == Some(step.value) {
                             continue;
@@ -156,7 +156,7 @@ impl Registers {
                     START => initial.value(txns.keys()[key as usize]).to_string(),
                     writer => {
                         let steps = txns.steps(writer).iter().rev();
-                        let mut writes = steps.filter(|step| step.what == What::Write);
+                        let mut writes = steps.filter(|step| step.kind == StepKind::Write);
                         let last = writes.find(|step| step.key == key);
                         last.map_or(String::new(), |step| txns.value(step.value).to_string())
                     }
@@ -228,10 +228,10 @@ impl Registers {
     }
 
     /// Returns the reads-from relation.
-    pub fn sights(&self) -> ReadsFrom {
+    pub fn reads_from(&self) -> ReadsFrom {
         let mut reads = self.reads.clone();
         reads.sort_unstable_by_key(|read| read.txn);
-        let sight = |(place, read): (usize, &Found)| Sight {
+        let observed_read = |(place, read): (usize, &Found)| ObservedRead {
             txn: read.txn,
             key: read.key,
             found: (place, place + 1),
@@ -244,7 +244,7 @@ impl Registers {
             rank: 0,
         };
         ReadsFrom {
-            reads: reads.iter().enumerate().map(sight).collect(),
+            reads: reads.iter().enumerate().map(observed_read).collect(),
             found: reads.iter().map(|read| read.source).collect(),
             writes: self.writers.iter().map(written).collect(),
         }

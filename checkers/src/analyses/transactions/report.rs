@@ -1,4 +1,4 @@
-//! Collects anomalies, and says which consistency models hold.
+//! Collects anomalies, and reports which consistency models hold.
 
 use histories::{Operation, Packed, Value};
 
@@ -23,7 +23,7 @@ const KEPT_MAX: u64 = 20;
 /// Maximum number of operations named per anomaly.
 const NAMED_MAX: usize = 10;
 
-/// The anomalies found, and the models that are wanted.
+/// The anomalies found, and the requested models.
 pub(super) struct Report {
     pub tally: Tally,
     wanted: Vec<Consistency>,
@@ -137,15 +137,17 @@ impl Report {
         let held_against = format!("held against {}", list(&self.wanted));
         check
             .details
-            .push(format!("{held_against}; {}", in_words(&standings)));
+            .push(format!("{held_against}; {}", summarize(&standings)));
         check
     }
 }
 
 /// Describes the strongest models that hold and the weakest that do not.
-fn in_words(standings: &[(Consistency, Standing)]) -> String {
-    let models = |is_so: fn(Standing) -> bool| -> Vec<Consistency> {
-        let found = standings.iter().filter(|(_, standing)| is_so(*standing));
+fn summarize(standings: &[(Consistency, Standing)]) -> String {
+    let models = |predicate: fn(Standing) -> bool| -> Vec<Consistency> {
+        let found = standings
+            .iter()
+            .filter(|(_, standing)| predicate(*standing));
         found.map(|(model, _)| *model).collect()
     };
     let holding = models(|standing| standing == Standing::Holds);

@@ -108,13 +108,13 @@ fn judge_within(
 }
 
 /// Asserts that a row has these anomalies and violates exactly the models that forbid them.
-fn shows(row: &str, objects: Objects, kinds: &[&str]) {
+fn assert_anomalies(row: &str, objects: Objects, kinds: &[&str]) {
     // Guarantees report the same anomalies under other names.
     let mut all = Consistency::ALL.to_vec();
     all.retain(|model| model.demand().guarantee.is_none());
     for wanted in all {
         let check = judge(row, objects, &[wanted]);
-        let findings = check.findings.as_ref().expect("counted");
+        let findings = check.findings.as_ref().expect("findings");
         let mut found: Vec<&str> = findings.anomalies.iter().map(|one| one.kind).collect();
         found.sort_unstable();
         found.dedup();
@@ -218,7 +218,7 @@ fn anomalies_of_lists() {
     for (row, kinds) in rows {
         let mut kinds = kinds.to_vec();
         kinds.sort_unstable();
-        shows(row, Objects::Lists, &kinds);
+        assert_anomalies(row, Objects::Lists, &kinds);
     }
 }
 
@@ -264,7 +264,7 @@ fn anomalies_of_registers() {
         ("0-1 ok w1=1; 2-3 ok r1=nil", &["G-single-realtime"]),
     ];
     for (row, kinds) in rows {
-        shows(row, Objects::Registers, kinds);
+        assert_anomalies(row, Objects::Registers, kinds);
     }
     // Each transaction read the other's write and then overwrote it.
     let check = judge(
@@ -281,7 +281,7 @@ fn anomalies_of_registers() {
 }
 
 #[test]
-fn what_says_nothing_is_unknown() {
+fn an_uninformative_history_is_unknown() {
     for row in [
         "",
         "0-1 ok a1=1",
@@ -316,7 +316,7 @@ fn anomalies_of_processes() {
         ("0-9@7 info a1=1; 2-3@7 ok r1=[]; 4-5 ok r1=[1]", &[]),
     ];
     for (row, kinds) in rows {
-        shows(row, Objects::Lists, kinds);
+        assert_anomalies(row, Objects::Lists, kinds);
     }
 }
 
@@ -339,7 +339,7 @@ fn many_permitted_cycles_hide_no_other() {
 }
 
 #[test]
-fn a_limit_makes_it_unknown_and_is_named() {
+fn the_time_limit_gives_unknown_with_a_reason() {
     let limits = Limits {
         time_ms: 0,
         ..Limits::default()
@@ -358,7 +358,7 @@ fn a_limit_makes_it_unknown_and_is_named() {
 }
 
 #[test]
-fn what_was_there_at_the_start_counts() {
+fn initial_values_are_respected() {
     let map = Value::Map(vec![(int("1"), int("5"))]);
     let list = Value::List(vec![int("5")]);
     for (row, objects, initial, expected) in [
@@ -415,7 +415,7 @@ fn what_was_there_at_the_start_counts() {
 }
 
 #[test]
-fn a_cycle_is_told_step_by_step() {
+fn a_cycle_is_explained_step_by_step() {
     let row = "0-2 ok r1=[], a2=1; 1-3 ok r2=[], a1=1; 4-5 ok r1=[1], r2=[1]";
     let check = judge(row, Objects::Lists, &[]);
     let reason = check.reason.expect("invalid");
@@ -426,7 +426,7 @@ fn a_cycle_is_told_step_by_step() {
     ] {
         assert!(reason.contains(part), "{reason}");
     }
-    let last = check.details.last().expect("what holds");
+    let last = check.details.last().expect("a summary of the models");
     assert!(
         last.contains("the strongest that nothing contradicts: strong-snapshot-isolation"),
         "{last}"
@@ -455,7 +455,7 @@ fn serial(stream: &mut seeds::Stream, objects: Objects) -> String {
     let mut lists: BTreeMap<u64, Vec<u64>> = BTreeMap::new();
     let mut next = 0;
     let mut rows = Vec::new();
-    let comes_again = stream.chance(1, 2);
+    let repeats_values = stream.chance(1, 2);
     for number in 0..30 {
         let outcome = ["ok", "ok", "ok", "info", "fail"][stream.below(5) as usize];
         let happens = outcome == "ok" || outcome == "info" && stream.chance(1, 2);
@@ -465,7 +465,7 @@ fn serial(stream: &mut seeds::Stream, objects: Objects) -> String {
                 let key = stream.below(3);
                 let list = after.entry(key).or_default();
                 if stream.chance(1, 2) {
-                    next += u64::from(!comes_again || stream.chance(4, 5));
+                    next += u64::from(!repeats_values || stream.chance(4, 5));
                     list.push(next);
                     return match objects {
                         Objects::Lists => format!("a{key}={next}"),

@@ -8,7 +8,7 @@ use crate::limits::{Budget, Exhausted};
 /// Stands for no edge.
 const NONE: u32 = u32::MAX;
 /// The number of nodes visited between budget checks.
-const NODES_PER_LOOK: u32 = 1 << 14;
+const BUDGET_CHECK_NODES: u32 = 1 << 14;
 
 /// The sorted indexes of the assumptions that an edge or path depends on.
 pub(super) type Deps = Vec<u32>;
@@ -156,9 +156,9 @@ impl TopologicalOrder {
         let mut left = vec![from];
         while let Some(node) = left.pop() {
             if node == to {
-                return Ok(Some(self.follows_from(from, to)));
+                return Ok(Some(self.path_deps(from, to)));
             }
-            self.look(budget)?;
+            self.count_visit(budget)?;
             let mut at = self.outs[node as usize];
             while let Some(link) = self.links.get(at as usize) {
                 let next = link.to as usize;
@@ -172,16 +172,16 @@ impl TopologicalOrder {
         Ok(None)
     }
 
-    fn look(&mut self, budget: &Budget) -> Result<(), Exhausted> {
+    fn count_visit(&mut self, budget: &Budget) -> Result<(), Exhausted> {
         self.visits = self.visits.wrapping_add(1);
-        match self.visits % NODES_PER_LOOK {
+        match self.visits % BUDGET_CHECK_NODES {
             0 => budget.check(),
             _ => Ok(()),
         }
     }
 
     /// Returns the assumptions behind the path just found.
-    fn follows_from(&self, from: u32, to: u32) -> Deps {
+    fn path_deps(&self, from: u32, to: u32) -> Deps {
         let (mut deps, mut node) = (Deps::new(), to);
         while node != from {
             let at = self.seen[node as usize].1 as usize;
@@ -203,13 +203,13 @@ impl TopologicalOrder {
         }
         // Reuse the ranks of the affected nodes: ancestors of `from` first, then descendants of
         // `to`. Each group keeps its relative order.
-        let mut before = self.around(
+        let mut before = self.reachable(
             from,
             |links, link| (links[link].from, links[link].next_in),
             true,
             first,
         );
-        let mut after = self.around(
+        let mut after = self.reachable(
             to,
             |links, link| (links[link].to, links[link].next_out),
             false,
@@ -229,7 +229,7 @@ impl TopologicalOrder {
     }
 
     /// Returns `node` and its descendants (ancestors if `backwards`) as far as rank `limit`.
-    fn around(
+    fn reachable(
         &mut self,
         node: u32,
         step: impl Fn(&[Link], usize) -> (u32, u32),

@@ -4,7 +4,7 @@ use histories::Packed;
 use rustc_hash::FxHashMap;
 
 use super::initial::Initial;
-use super::parse::{Txns, What};
+use super::parse::{StepKind, Txns};
 use super::report::Report;
 use crate::words::amount;
 
@@ -42,7 +42,7 @@ impl Writes {
     /// Indexes all writes. An initial value counts as one more write of that value.
     pub fn of(txns: &Txns<'_>, initial: &Initial<'_>, report: &mut Report) -> Self {
         let steps = txns.all_steps().iter();
-        let count = steps.filter(|step| step.what == What::Write).count();
+        let count = steps.filter(|step| step.kind == StepKind::Write).count();
         let mut of: FxHashMap<(u32, Packed), Write> = FxHashMap::default();
         of.reserve(count);
         let mut several = 0;
@@ -50,7 +50,7 @@ impl Writes {
         let mut counts = vec![(0_u32, 0_u32); txns.keys().len()];
         for number in 0..txns.len() as u32 {
             let steps = txns.steps(number).iter();
-            let writes = steps.filter(|step| step.what == What::Write);
+            let writes = steps.filter(|step| step.kind == StepKind::Write);
             for step in writes.clone() {
                 counts[step.key as usize].0 += 1;
             }

@@ -27,9 +27,9 @@ enum Fault {
     Nothing,
     StepPanics,
     HintPanics,
-    WordsPanic,
-    StepWavers,
-    ParseWavers,
+    DescribePanics,
+    FlakyStep,
+    FlakyParse,
     UnknownWriteIsLost,
     UnknownCasIsWrite,
     UnknownIsElsewhere,
@@ -47,7 +47,7 @@ enum Fault {
     CasLeavesNothing,
     UnobservedMismatches,
     UnobservedCas,
-    SpeaksOfOthers,
+    UnobservedTooLong,
     ViewsNotAsRead,
     ViewsForgetStart,
     ViewsTooFew,
@@ -56,15 +56,15 @@ enum Fault {
     AlwaysValid,
     NeverValid,
     BlamesNoOperation,
-    BlamesWhoIsNot,
-    StartWavers,
+    BlamesMissingOperation,
+    FlakyInitial,
 }
 
 /// A cas-register whose hints are correct except for one fault.
 struct Wrong {
     right: Register,
     fault: Fault,
-    asked: AtomicU64,
+    calls: AtomicU64,
 }
 
 impl Wrong {
@@ -73,8 +73,8 @@ impl Wrong {
     }
 
     /// True every other time.
-    fn wavers(&self, fault: Fault) -> bool {
-        self.has(fault) && self.asked.fetch_add(1, Ordering::Relaxed).is_multiple_of(2)
+    fn flakes(&self, fault: Fault) -> bool {
+        self.has(fault) && self.calls.fetch_add(1, Ordering::Relaxed).is_multiple_of(2)
     }
 }
 
@@ -88,7 +88,7 @@ impl Model for Wrong {
 
     fn parse(&self, operation: &Operation) -> Result<Option<RegisterOp>, ModelError> {
         let unknown = operation.outcome == Outcome::Info;
-        if self.wavers(Fault::ParseWavers) || unknown && self.has(Fault::UnknownWriteIsLost) {
+        if self.flakes(Fault::FlakyParse) || unknown && self.has(Fault::UnknownWriteIsLost) {
             return Ok(None);
         }
         if unknown && self.has(Fault::UnknownIsRefused) {
@@ -110,9 +110,9 @@ impl Model for Wrong {
     }
 
     fn initial(&self, part: Option<&Value>) -> Value {
-        match self.wavers(Fault::StartWavers) {
+        match self.flakes(Fault::FlakyInitial) {
             true => self.right.initial(part),
-            false if self.has(Fault::StartWavers) => Value::Int(1),
+            false if self.has(Fault::FlakyInitial) => Value::Int(1),
             false => self.right.initial(part),
         }
     }
@@ -122,7 +122,7 @@ impl Model for Wrong {
             !self.has(Fault::StepPanics) || *state != Value::Int(2),
             "two is too many"
         );
-        match self.wavers(Fault::StepWavers) {
+        match self.flakes(Fault::FlakyStep) {
             true => None,
             false => self.right.step(state, op),
         }
@@ -139,7 +139,7 @@ impl Model for Wrong {
         completed: &[&RegisterOp],
         open: &[&RegisterOp],
     ) -> Vec<bool> {
-        assert!(!self.has(Fault::HintPanics), "no idea");
+        assert!(!self.has(Fault::HintPanics), "the hint panics");
         let mut completed = completed.to_vec();
         if self.has(Fault::UnobservedMismatches) {
             completed.retain(|op| !matches!(op, Mismatch(_)));
@@ -147,11 +147,11 @@ impl Model for Wrong {
         if self.has(Fault::UnobservedCas) {
             completed.retain(|op| !matches!(op, Cas(..)));
         }
-        let mut said = self.right.unobserved(starts, &completed, open);
-        if self.has(Fault::SpeaksOfOthers) {
-            said.push(false);
+        let mut flags = self.right.unobserved(starts, &completed, open);
+        if self.has(Fault::UnobservedTooLong) {
+            flags.push(false);
         }
-        said
+        flags
     }
 
     fn touches(&self, op: &RegisterOp) -> Option<Touches> {
@@ -162,13 +162,13 @@ impl Model for Wrong {
             Cas(old, new) => (Some(old), Some(new)),
             Mismatch(value) => (self.has(Fault::MismatchFinds).then_some(value), None),
         };
-        let there = |value: Option<&Value>| {
+        let touched = |value: Option<&Value>| {
             let value = value.into_iter().cloned();
             value.map(|value| (Value::Nil, value)).collect()
         };
         Some(Touches {
-            finds: there(finds),
-            leaves: there(leaves),
+            finds: touched(finds),
+            leaves: touched(leaves),
         })
     }
 
@@ -196,9 +196,9 @@ impl Model for Wrong {
         initial: &Value,
         history: &[Interval<RegisterOp>],
     ) -> Option<RegisterView> {
-        let nowhere = Value::Int(99);
+        let wrong_start = Value::Int(99);
         let start = match self.has(Fault::ViewsForgetStart) {
-            true => &nowhere,
+            true => &wrong_start,
             false => initial,
         };
         let mut view = RegisterView::of(start, history, |interval| {
@@ -223,20 +223,20 @@ impl Model for Wrong {
     }
 
     fn monitor(&self, initial: &Value, history: &[Interval<RegisterOp>]) -> Option<Monitored> {
-        let everybody: Vec<usize> = (0..history.len()).collect();
+        let all_calls: Vec<usize> = (0..history.len()).collect();
         let truth = oracle::is_linearizable(&self.right, initial, history, 100_000)?;
         Some(match self.fault {
             Fault::AlwaysValid => Monitored::Linearizable,
-            Fault::NeverValid => Monitored::Violated(everybody),
+            Fault::NeverValid => Monitored::Violated(all_calls),
             _ if truth => Monitored::Linearizable,
             Fault::BlamesNoOperation => Monitored::Violated(Vec::new()),
-            Fault::BlamesWhoIsNot => Monitored::Violated(vec![history.len()]),
-            _ => Monitored::Violated(everybody),
+            Fault::BlamesMissingOperation => Monitored::Violated(vec![history.len()]),
+            _ => Monitored::Violated(all_calls),
         })
     }
 
     fn describe(&self, op: &RegisterOp) -> String {
-        assert!(!self.has(Fault::WordsPanic), "lost for words");
+        assert!(!self.has(Fault::DescribePanics), "describe panics");
         self.right.describe(op)
     }
 
@@ -300,7 +300,7 @@ fn try_fault(fault: Fault) -> Result<Report, LawViolation> {
     let model = Wrong {
         right: Register::with_cas(Value::Int(0), NilReads::Observe),
         fault,
-        asked: AtomicU64::new(0),
+        calls: AtomicU64::new(0),
     };
     try_laws(&model, vocabulary(ModelKind::CasRegister).0)
 }
@@ -318,9 +318,9 @@ fn every_wrong_hint_is_caught() {
     let faults = [
         (Fault::StepPanics, Law::NoPanic),
         (Fault::HintPanics, Law::NoPanic),
-        (Fault::WordsPanic, Law::NoPanic),
-        (Fault::StepWavers, Law::Deterministic),
-        (Fault::ParseWavers, Law::Deterministic),
+        (Fault::DescribePanics, Law::NoPanic),
+        (Fault::FlakyStep, Law::Deterministic),
+        (Fault::FlakyParse, Law::Deterministic),
         (Fault::UnknownWriteIsLost, Law::UnknownOutcome),
         (Fault::UnknownCasIsWrite, Law::UnknownOutcome),
         (Fault::UnknownIsElsewhere, Law::UnknownOutcome),
@@ -338,7 +338,7 @@ fn every_wrong_hint_is_caught() {
         (Fault::CasLeavesNothing, Law::Touches),
         (Fault::UnobservedMismatches, Law::Unobserved),
         (Fault::UnobservedCas, Law::Unobserved),
-        (Fault::SpeaksOfOthers, Law::Unobserved),
+        (Fault::UnobservedTooLong, Law::Unobserved),
         (Fault::ViewsNotAsRead, Law::RegisterView),
         (Fault::ViewsForgetStart, Law::RegisterView),
         (Fault::ViewsTooFew, Law::RegisterView),
@@ -347,8 +347,8 @@ fn every_wrong_hint_is_caught() {
         (Fault::AlwaysValid, Law::Monitor),
         (Fault::NeverValid, Law::Monitor),
         (Fault::BlamesNoOperation, Law::Monitor),
-        (Fault::BlamesWhoIsNot, Law::Monitor),
-        (Fault::StartWavers, Law::Verdict),
+        (Fault::BlamesMissingOperation, Law::Monitor),
+        (Fault::FlakyInitial, Law::Verdict),
     ];
     faults.into_par_iter().for_each(|(fault, law)| {
         let violation = try_fault(fault).expect_err(&format!("{fault:?}"));
@@ -357,10 +357,10 @@ fn every_wrong_hint_is_caught() {
 }
 
 #[test]
-fn a_violation_is_told_with_state_and_few_operations() {
-    let told = |fault| try_fault(fault).unwrap_err().to_string();
+fn a_violation_shows_the_state_and_few_operations() {
+    let message = |fault| try_fault(fault).unwrap_err().to_string();
     assert_eq!(
-        told(Fault::CasObserves),
+        message(Fault::CasObserves),
         "the model wrong breaks the law \"is_observer\": an operation declared read-only \
          leaves: the value is 1\n  state: the value is 0\n  operation: cas from 0 to 1"
     );
@@ -425,7 +425,7 @@ fn parts_that_influence_each_other_are_caught() {
     assert_eq!(
         report.cases(Law::Parts),
         0,
-        "nothing is apart here: {report}"
+        "all parts are joined: {report}"
     );
 }
 
@@ -551,7 +551,7 @@ fn careless_equality_is_caught() {
 }
 
 #[test]
-fn samples_that_mean_nothing_are_refused() {
+fn unusable_samples_are_refused() {
     let register = Register::new(Value::Nil, NilReads::Any);
     for (row, what) in [
         (

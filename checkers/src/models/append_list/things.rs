@@ -3,7 +3,7 @@
 use histories::Value;
 use rustc_hash::{FxHashMap, FxHashSet};
 
-use super::{AppendListOp, THINGS_MAX};
+use super::{AppendListOp, CANDIDATES_MAX};
 
 /// Returns candidates of one or two elements, likely ones first: elements read more often than
 /// appended, elements that one read has and another lacks, appended elements, and pairs that two
@@ -16,7 +16,7 @@ pub(super) fn of(
     let reads: Vec<&[Value]> = ops.iter().copied().filter_map(found).collect();
     let mut things: Vec<Vec<Value>> = Vec::new();
     let mut add = |more: Vec<Vec<&Value>>| {
-        let owned = more.into_iter().take(THINGS_MAX);
+        let owned = more.into_iter().take(CANDIDATES_MAX);
         things.extend(owned.map(|thing| thing.into_iter().cloned().collect()));
     };
     add(surplus(initial, among));
@@ -25,7 +25,7 @@ pub(super) fn of(
     add(appended.iter().map(|element| vec![*element]).collect());
     let pairs = appended.windows(2).filter(|pair| pair[0] != pair[1]);
     add(pairs.map(<[&Value]>::to_vec).collect());
-    add(turned(&reads, among));
+    add(reordered(&reads, among));
     things
 }
 
@@ -63,7 +63,7 @@ fn surplus<'a>(initial: &'a [Value], among: &[&'a AppendListOp]) -> Vec<Vec<&'a 
                 surplus.push(vec![element]);
             }
         }
-        if surplus.len() >= THINGS_MAX {
+        if surplus.len() >= CANDIDATES_MAX {
             break;
         }
     }
@@ -90,20 +90,20 @@ fn missed<'a>(reads: &[&'a [Value]]) -> Vec<Vec<&'a Value>> {
 
 /// Returns the first differing elements of a read in `reads` and a read in `among`. Each read shows
 /// its own element before the other one, or without it.
-fn turned<'a>(reads: &[&'a [Value]], among: &[&'a AppendListOp]) -> Vec<Vec<&'a Value>> {
-    let mut turned = Vec::new();
+fn reordered<'a>(reads: &[&'a [Value]], among: &[&'a AppendListOp]) -> Vec<Vec<&'a Value>> {
+    let mut reordered = Vec::new();
     for read in reads {
         for other in among.iter().copied().filter_map(found) {
             let mut both = read.iter().zip(other);
             if let Some((here, there)) = both.find(|(here, there)| here != there)
-                && !turned.contains(&vec![here, there])
+                && !reordered.contains(&vec![here, there])
             {
-                turned.push(vec![here, there]);
-                if turned.len() == THINGS_MAX {
-                    return turned;
+                reordered.push(vec![here, there]);
+                if reordered.len() == CANDIDATES_MAX {
+                    return reordered;
                 }
             }
         }
     }
-    turned
+    reordered
 }

@@ -110,7 +110,7 @@ impl Bound {
         Some(state)
     }
 
-    fn is_of(&self, other: &Bound) -> bool {
+    fn is_same_bound(&self, other: &Bound) -> bool {
         self.account == other.account && self.side == other.side
     }
 
@@ -125,11 +125,11 @@ impl Bound {
 }
 
 /// Returns whether all operations concern the same bound of the same account.
-pub(super) fn are_of_one<'a>(mut ops: impl Iterator<Item = &'a BankOp>) -> bool {
+pub(super) fn share_one_bound<'a>(mut ops: impl Iterator<Item = &'a BankOp>) -> bool {
     let Some(BankOp::Bound(first)) = ops.next() else {
         return false;
     };
-    ops.all(|op| matches!(op, BankOp::Bound(bound) if bound.is_of(first)))
+    ops.all(|op| matches!(op, BankOp::Bound(bound) if bound.is_same_bound(first)))
 }
 
 /// Finds a read that violates the bound, or returns `None`.
@@ -138,7 +138,7 @@ pub(super) fn are_of_one<'a>(mut ops: impl Iterator<Item = &'a BankOp>) -> bool 
 /// happened since. Transfers that completed before the earlier read are part of the conflict,
 /// because they cannot have taken effect later.
 pub(super) fn contradiction(initial: &Balances, history: &[Interval<BankOp>]) -> Option<Monitored> {
-    if !are_of_one(history.iter().map(|interval| &interval.op)) {
+    if !share_one_bound(history.iter().map(|interval| &interval.op)) {
         return None;
     }
     let bound = |call: usize| match &history[call].op {
@@ -159,17 +159,18 @@ pub(super) fn contradiction(initial: &Balances, history: &[Interval<BankOp>]) ->
     }
     events.sort_unstable();
     // The sums of the transfers that have begun and of those that have completed.
-    let (mut begun, mut over) = (0_i128, 0_i128);
-    // `over_at` is `over` at each read's start. `most` is the completed read with the best bound.
-    let mut over_at = vec![0_i128; history.len()];
+    let (mut begun, mut completed_sum) = (0_i128, 0_i128);
+    // `completed_sum_at` is `completed_sum` at each read's start. `most` is the completed read with
+    // the best bound.
+    let mut completed_sum_at = vec![0_i128; history.len()];
     let mut most: (i128, Option<usize>) = (start, None);
     let mut before = vec![most; history.len()];
     for (_, call, ends) in events {
         match (bound(call)?.does, ends) {
             (Does::Moves(amount), false) => begun += i128::from(amount),
-            (Does::Moves(amount), true) => over += i128::from(amount),
+            (Does::Moves(amount), true) => completed_sum += i128::from(amount),
             (Does::Finds(_), false) => {
-                over_at[call] = over;
+                completed_sum_at[call] = completed_sum;
                 before[call] = most;
             }
             (Does::Finds(found), true) => {
@@ -178,7 +179,7 @@ pub(super) fn contradiction(initial: &Balances, history: &[Interval<BankOp>]) ->
                 if found < left - begun {
                     return Some(Monitored::Violated(blamed(history, earlier, call)));
                 }
-                let leaves = found + over_at[call];
+                let leaves = found + completed_sum_at[call];
                 if leaves > most.0 {
                     most = (leaves, Some(call));
                 }

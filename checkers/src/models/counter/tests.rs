@@ -12,7 +12,7 @@ fn counter() -> Counter {
 }
 
 #[test]
-fn operations_mean_what_they_say() {
+fn operations_are_parsed() {
     let rows = [
         ("add 5 -> nil", Some(CounterOp::Add(5))),
         ("add -5 -> -5", Some(CounterOp::Add(-5))),
@@ -33,7 +33,7 @@ fn operations_mean_what_they_say() {
 }
 
 #[test]
-fn what_makes_no_sense_is_refused() {
+fn malformed_input_is_refused() {
     let rows = [
         ("add x -> nil", "the argument \"x\""),
         (
@@ -102,7 +102,7 @@ fn counter_histories() {
 
 /// Goal: dropping unobserved operations keeps the verdict. Method: every small history.
 #[test]
-fn leaving_out_the_unobserved_changes_nothing() {
+fn dropping_unobserved_operations_keeps_the_verdict() {
     let ops = [
         CounterOp::Add(1),
         CounterOp::AddAndGet(1, 1),

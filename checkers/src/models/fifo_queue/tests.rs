@@ -28,7 +28,7 @@ fn operation(f: &str, input: Value, output: Value, outcome: Outcome) -> Operatio
 }
 
 #[test]
-fn operations_mean_what_they_say() {
+fn operations_are_parsed() {
     let queue = FifoQueue::new(None).unwrap();
     let (one, nil) = (Value::Int(1), Value::Nil);
     let rows = [
@@ -82,7 +82,7 @@ fn operations_mean_what_they_say() {
 }
 
 #[test]
-fn what_makes_no_sense_is_refused() {
+fn malformed_input_is_refused() {
     let queue = FifoQueue::new(None).unwrap();
     let rows = [
         ("enqueue", Value::Nil, Value::Nil, "an enqueue of nil"),
@@ -143,7 +143,7 @@ fn a_queue_starts_with_its_initial_values() {
 /// Goal: dropping unobserved operations keeps the verdict. Method: every small history.
 #[test]
 #[ignore = "slow"]
-fn leaving_out_the_unobserved_changes_nothing() {
+fn dropping_unobserved_operations_keeps_the_verdict() {
     let queue = FifoQueue::new(None).unwrap();
     let mut ops = vec![FifoQueueOp::DequeueEmpty, FifoQueueOp::DequeueUnknown];
     for value in [1, 2].map(Value::Int) {

@@ -14,7 +14,7 @@ fn mutex() -> Mutex {
 }
 
 #[test]
-fn operations_mean_what_they_say() {
+fn operations_are_parsed() {
     let process = Owner::Process(3);
     let client = Owner::Client("a".into());
     let rows = [
@@ -33,7 +33,7 @@ fn operations_mean_what_they_say() {
 }
 
 #[test]
-fn what_makes_no_sense_is_refused() {
+fn malformed_input_is_refused() {
     let rows = [
         ("acquire [1] -> nil", "with the argument [1]"),
         ("acquire nil -> 17", "fenced-lock knows tokens"),
@@ -84,7 +84,7 @@ fn mutex_histories() {
 /// Goal: dropping unobserved operations keeps the verdict. Method: every small history.
 #[test]
 #[ignore = "slow"]
-fn leaving_out_the_unobserved_changes_nothing() {
+fn dropping_unobserved_operations_keeps_the_verdict() {
     let (one, two) = (Owner::Process(1), Owner::Process(2));
     let ops = [
         MutexOp::Acquire(one.clone()),

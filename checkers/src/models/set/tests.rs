@@ -20,7 +20,7 @@ fn element(value: i64) -> Element {
 }
 
 #[test]
-fn operations_mean_what_they_say() {
+fn operations_are_parsed() {
     let rows = [
         ("add 5 -> nil", Some(SetOp::Add(element(5)))),
         ("add 5 -> 5", Some(SetOp::Add(element(5)))),
@@ -54,7 +54,7 @@ fn operations_mean_what_they_say() {
 }
 
 #[test]
-fn what_makes_no_sense_is_refused() {
+fn malformed_input_is_refused() {
     let rows = [
         ("add nil -> nil", "an element as argument"),
         ("add 1 -> 7", "whether the set changed"),
@@ -138,7 +138,7 @@ fn ops() -> Vec<SetOp> {
 
 /// Goal: dropping unobserved operations keeps the verdict. Method: every small history.
 #[test]
-fn leaving_out_the_unobserved_changes_nothing() {
+fn dropping_unobserved_operations_keeps_the_verdict() {
     every(
         3,
         &ops(),

@@ -44,12 +44,12 @@ pub(super) fn decide(version: u64, value: &Value, history: &History) -> Option<M
     if let Err(calls) = versions.check_links().and_then(|()| versions.check_times()) {
         return Some(violated(calls));
     }
-    let makers = match versions.find_makers()? {
-        Ok(makers) => makers,
+    let writers = match versions.find_writers()? {
+        Ok(writers) => writers,
         Err(calls) => return Some(violated(calls)),
     };
     versions
-        .fit_mismatches(&makers)
+        .fit_mismatches(&writers)
         .then_some(Monitored::Linearizable)
 }
 
@@ -66,7 +66,7 @@ struct Seen<'a> {
     /// `None` if the version appears only as the expected version of a compare-and-set.
     value: Option<&'a Value>,
     /// The completed operation that wrote it.
-    maker: Option<usize>,
+    writer: Option<usize>,
     reads: Vec<usize>,
     /// Some operation that names it.
     named_by: Option<usize>,
@@ -84,7 +84,7 @@ type Conflict = Vec<usize>;
 impl<'a> Versions<'a> {
     fn of(start: u64, value: &'a Value, history: &'a History) -> Option<Result<Self, Conflict>> {
         // Every mention of a version, with the call and its role.
-        let mut named: Vec<(u64, usize, Naming<'a>)> = Vec::new();
+        let mut named: Vec<(u64, usize, Mention<'a>)> = Vec::new();
         for (call, interval) in history.iter().enumerate() {
             let version = match (&interval.op, interval.ends) {
                 (VersionedOp::Write(_, Some(_)) | VersionedOp::Cas(_, _, Some(_)), None)
@@ -93,16 +93,16 @@ impl<'a> Versions<'a> {
                 }
                 (VersionedOp::Mismatch(_), _) | (_, None) => continue,
                 (VersionedOp::Read(version, value), Some(_)) => {
-                    named.push((*version, call, Naming::Reads(value)));
+                    named.push((*version, call, Mention::Reads(value)));
                     *version
                 }
                 (VersionedOp::Write(value, Some(version)), Some(_)) => {
-                    named.push((*version, call, Naming::Makes(value)));
+                    named.push((*version, call, Mention::Writes(value)));
                     version.saturating_sub(1)
                 }
                 (VersionedOp::Cas(expected, value, Some(version)), Some(_)) => {
-                    named.push((*expected, call, Naming::Finds));
-                    named.push((*version, call, Naming::Makes(value)));
+                    named.push((*expected, call, Mention::Finds));
+                    named.push((*version, call, Mention::Writes(value)));
                     if version <= expected {
                         return Some(Err(vec![call]));
                     }
@@ -119,13 +119,13 @@ impl<'a> Versions<'a> {
             seen: vec![Seen {
                 version: start,
                 value: Some(value),
-                maker: None,
+                writer: None,
                 reads: Vec::new(),
                 named_by: None,
             }],
         };
-        for (version, call, naming) in named {
-            if let Err(conflict) = versions.add(version, call, naming) {
+        for (version, call, mention) in named {
+            if let Err(conflict) = versions.add(version, call, mention) {
                 return Some(Err(conflict));
             }
         }
@@ -134,12 +134,12 @@ impl<'a> Versions<'a> {
     }
 
     /// Records a mention of a version. Versions must be added in ascending order.
-    fn add(&mut self, version: u64, call: usize, naming: Naming<'a>) -> Result<(), Conflict> {
+    fn add(&mut self, version: u64, call: usize, mention: Mention<'a>) -> Result<(), Conflict> {
         if self.seen.last().is_none_or(|last| last.version < version) {
             self.seen.push(Seen {
                 version,
                 value: None,
-                maker: None,
+                writer: None,
                 reads: Vec::new(),
                 named_by: Some(call),
             });
@@ -148,14 +148,14 @@ impl<'a> Versions<'a> {
         let Some(seen) = self.seen.last_mut() else {
             return Ok(());
         };
-        let value = match naming {
-            Naming::Finds => return Ok(()),
-            Naming::Reads(value) => {
+        let value = match mention {
+            Mention::Finds => return Ok(()),
+            Mention::Reads(value) => {
                 seen.reads.push(call);
                 value
             }
-            Naming::Makes(value) => {
-                let other = seen.maker.replace(call);
+            Mention::Writes(value) => {
+                let other = seen.writer.replace(call);
                 if other.is_some() || is_start {
                     return Err(other.into_iter().chain([call]).collect());
                 }
@@ -165,12 +165,12 @@ impl<'a> Versions<'a> {
         match seen.value {
             Some(known) if known != value => {
                 // The other value came from the writer, the first read or the initial state.
-                let makes = matches!(naming, Naming::Makes(_));
-                let teller = seen
-                    .maker
-                    .filter(|_| !makes)
+                let is_write = matches!(mention, Mention::Writes(_));
+                let source = seen
+                    .writer
+                    .filter(|_| !is_write)
                     .or(seen.reads.first().copied());
-                Err(teller.into_iter().chain([call]).collect())
+                Err(source.into_iter().chain([call]).collect())
             }
             _ => {
                 seen.value = Some(value);
@@ -191,11 +191,11 @@ impl<'a> Versions<'a> {
     fn check_links(&self) -> Result<(), Conflict> {
         for pair in self.seen.windows(2) {
             let [before, seen] = pair else { continue };
-            let Some(maker) = seen.maker else { continue };
-            if let VersionedOp::Cas(expected, ..) = self.history[maker].op
+            let Some(writer) = seen.writer else { continue };
+            if let VersionedOp::Cas(expected, ..) = self.history[writer].op
                 && expected != before.version
             {
-                return Err(before.named_by.into_iter().chain([maker]).collect());
+                return Err(before.named_by.into_iter().chain([writer]).collect());
             }
         }
         Ok(())
@@ -205,7 +205,7 @@ impl<'a> Versions<'a> {
     fn check_times(&self) -> Result<(), Conflict> {
         let mut last_begun: Option<usize> = None;
         for seen in &self.seen {
-            let steps: [&[usize]; 2] = [seen.maker.as_slice(), &seen.reads];
+            let steps: [&[usize]; 2] = [seen.writer.as_slice(), &seen.reads];
             for calls in steps {
                 for &call in calls {
                     if let Some(last) = last_begun
@@ -222,26 +222,26 @@ impl<'a> Versions<'a> {
     }
 
     /// Assigns a writer with an unknown outcome to each version that needs one.
-    fn find_makers(&self) -> Option<Result<Vec<Option<usize>>, Conflict>> {
+    fn find_writers(&self) -> Option<Result<Vec<Option<usize>>, Conflict>> {
         let mut open = Open::of(self.history);
         let limits = self.limits();
-        let mut makers = vec![None; self.seen.len()];
+        let mut writers = vec![None; self.seen.len()];
         // For each value, the versions that need a plain write.
         let mut wanting: FxHashMap<&Value, Vec<usize>> = FxHashMap::default();
         for place in 1..self.seen.len() {
             let (seen, before) = (&self.seen[place], &self.seen[place - 1]);
-            let (None, Some(value)) = (seen.maker, seen.value) else {
+            let (None, Some(value)) = (seen.writer, seen.value) else {
                 continue;
             };
             let (limit, limited_by) = limits[place];
             if let Some(cas) = open.take_cas(before.version, value, limit) {
-                makers[place] = Some(cas);
+                writers[place] = Some(cas);
                 continue;
             }
             let wanting = wanting.entry(value).or_default();
             wanting.push(place);
             if let Some(write) = open.take_write(value, limit) {
-                makers[place] = Some(write);
+                writers[place] = Some(write);
                 continue;
             }
             if open.may_come_from_unseen(value, self) {
@@ -256,7 +256,7 @@ impl<'a> Versions<'a> {
             }
             return Some(Err(calls));
         }
-        Some(Ok(makers))
+        Some(Ok(writers))
     }
 
     /// Returns for each version the earliest return on it or a larger one, as time and call.
@@ -264,7 +264,7 @@ impl<'a> Versions<'a> {
         let mut limits = vec![(u64::MAX, 0); self.seen.len()];
         let mut first = (u64::MAX, 0);
         for (place, seen) in self.seen.iter().enumerate().rev() {
-            for &call in seen.reads.iter().chain(&seen.maker) {
+            for &call in seen.reads.iter().chain(&seen.writer) {
                 first = first.min((self.ends(call), call));
             }
             limits[place] = first;
@@ -273,7 +273,7 @@ impl<'a> Versions<'a> {
     }
 
     /// Returns whether every compare-and-set mismatch can be placed at an observed version.
-    fn fit_mismatches(&self, makers: &[Option<usize>]) -> bool {
+    fn fit_mismatches(&self, writers: &[Option<usize>]) -> bool {
         let mut mismatches: Vec<(usize, u64)> = Vec::new();
         for (call, interval) in self.history.iter().enumerate() {
             if let (VersionedOp::Mismatch(version), Some(_)) = (&interval.op, interval.ends) {
@@ -292,13 +292,13 @@ impl<'a> Versions<'a> {
         let mut begun: Vec<u64> = Vec::with_capacity(self.seen.len());
         let mut latest = 0;
         for (place, seen) in self.seen.iter().enumerate() {
-            let maker = seen.maker.or(makers[place]);
-            latest = maker.map_or(latest, |maker| latest.max(self.begins(maker)));
+            let writer = seen.writer.or(writers[place]);
+            latest = writer.map_or(latest, |writer| latest.max(self.begins(writer)));
             begun.push(latest);
             for &read in &seen.reads {
                 latest = latest.max(self.begins(read));
             }
-            let completed = seen.reads.iter().chain(&seen.maker);
+            let completed = seen.reads.iter().chain(&seen.writer);
             returns.extend(completed.map(|call| (self.ends(*call), place)));
         }
         let mut returns: std::collections::BinaryHeap<_> =
@@ -327,9 +327,9 @@ impl<'a> Versions<'a> {
 
 /// How an operation names a version.
 #[derive(Debug, Clone, Copy)]
-enum Naming<'a> {
+enum Mention<'a> {
     Reads(&'a Value),
-    Makes(&'a Value),
+    Writes(&'a Value),
     Finds,
 }
 

@@ -70,7 +70,7 @@ fn versioned_register_histories() {
 }
 
 #[test]
-fn what_is_no_versioned_register_is_refused() {
+fn malformed_input_is_refused() {
     let rows = [
         (
             "write a -> nil",
@@ -107,13 +107,13 @@ fn what_is_no_versioned_register_is_refused() {
 
 /// Counts the histories that the monitor found valid, found invalid or left undecided.
 #[derive(Debug, Default)]
-struct Said {
+struct Verdicts {
     valid: u32,
     invalid: u32,
-    nothing: u32,
+    undecided: u32,
 }
 
-impl Said {
+impl Verdicts {
     /// Checks that the monitor's verdict, if any, is right and that the blamed calls conflict.
     fn compare(&mut self, intervals: &[Interval<VersionedOp>]) {
         let model = register();
@@ -121,17 +121,17 @@ impl Said {
         let truth = |intervals: &[Interval<VersionedOp>]| {
             oracle::is_linearizable(&model, &initial, intervals, NODES_MAX).unwrap()
         };
-        let Some(said) = model.monitor(&initial, intervals) else {
-            self.nothing += 1;
+        let Some(verdict) = model.monitor(&initial, intervals) else {
+            self.undecided += 1;
             return;
         };
         let expected = truth(intervals);
-        match said {
+        match verdict {
             Monitored::Linearizable | Monitored::Ordered(_) => {
                 assert!(expected, "{intervals:#?}");
                 self.valid += 1;
             }
-            Monitored::ViolatedAt(_) => unreachable!("it names calls"),
+            Monitored::ViolatedAt(_) => unreachable!("the monitor blames calls"),
             Monitored::Violated(calls) => {
                 assert!(!expected, "{calls:?} {intervals:#?}");
                 let weak: Vec<_> = intervals
@@ -177,7 +177,7 @@ fn cut(intervals: &[Interval<VersionedOp>], end: u64) -> Vec<Interval<VersionedO
 
 #[test]
 #[ignore = "slow"]
-fn every_history_of_few_operations_is_judged_as_by_trying_every_order() {
+fn small_histories_agree_with_the_oracle() {
     use VersionedOp::{Cas, Mismatch, Read, Write};
     let value = Value::Int;
     let mut ops = vec![
@@ -197,14 +197,14 @@ fn every_history_of_few_operations_is_judged_as_by_trying_every_order() {
             ops.push(Write(value(v), Some(version)));
         }
     }
-    let mut said = Said::default();
+    let mut verdicts = Verdicts::default();
     for (count, stride) in [(2, 1), (3, 7), (4, 499)] {
         each_history(count, stride, &ops, |_, whole| {
-            said.compare(&cut(whole, u64::MAX));
+            verdicts.compare(&cut(whole, u64::MAX));
         });
     }
-    let least = said.valid.min(said.invalid).min(said.nothing);
-    assert!(least > 1_000, "{said:?}");
+    let least = verdicts.valid.min(verdicts.invalid).min(verdicts.undecided);
+    assert!(least > 1_000, "{verdicts:?}");
 }
 
 /// Simulates a register that sometimes returns a wrong result.
@@ -214,28 +214,28 @@ fn random_history(chance: &mut Stream) -> Vec<Interval<VersionedOp>> {
     let values = 1 + chance.below(6);
     let wrong = chance.below(3);
     let mismatches = chance.below(2);
-    let mut there = vec![(0, Value::Nil)];
+    let mut versions = vec![(0, Value::Nil)];
     random_intervals(chance, count, width, |chance| {
         let back = chance.below(2 + wrong) as usize;
-        let (mut version, found) = there[there.len().saturating_sub(1 + back)].clone();
+        let (mut version, found) = versions[versions.len().saturating_sub(1 + back)].clone();
         if chance.below(30) < wrong {
             version += chance.below(3);
         }
         let value = Value::Int(chance.below(values) as i64);
-        let made = there[there.len() - 1].0 + 1 + chance.below(3);
+        let made = versions[versions.len() - 1].0 + 1 + chance.below(3);
         let made = match chance.chance(1, 4) {
-            true => there[there.len().saturating_sub(2)].0 + 1,
+            true => versions[versions.len().saturating_sub(2)].0 + 1,
             false => made,
         };
         match chance.below(6) {
             0..=2 => VersionedOp::Read(version, found),
             3 if mismatches == 1 && chance.chance(1, 2) => VersionedOp::Mismatch(version),
             3 => {
-                there.push((made, value.clone()));
+                versions.push((made, value.clone()));
                 VersionedOp::Cas(version, value, Some(made))
             }
             _ => {
-                there.push((made, value.clone()));
+                versions.push((made, value.clone()));
                 VersionedOp::Write(value, Some(made))
             }
         }
@@ -244,16 +244,16 @@ fn random_history(chance: &mut Stream) -> Vec<Interval<VersionedOp>> {
 
 #[test]
 #[ignore = "slow"]
-fn random_histories_and_their_prefixes_are_judged_as_by_trying_every_order() {
+fn random_histories_and_their_prefixes_agree_with_the_oracle() {
     let mut chance = chance(8);
-    let mut said = Said::default();
+    let mut verdicts = Verdicts::default();
     for _ in 0..2_000 {
         let whole = random_history(&mut chance);
         let end = whole.iter().filter_map(|interval| interval.ends).max();
         for end in 0..=end.unwrap_or(0) + 1 {
-            said.compare(&cut(&whole, end));
+            verdicts.compare(&cut(&whole, end));
         }
     }
-    let least = said.valid.min(said.invalid).min(said.nothing);
-    assert!(least > 1_000, "{said:?}");
+    let least = verdicts.valid.min(verdicts.invalid).min(verdicts.undecided);
+    assert!(least > 1_000, "{verdicts:?}");
 }

@@ -126,7 +126,7 @@ fn random_histories() {
 
 /// Goal: only the relevant calls are blamed. Method: one history for each kind of violation.
 #[test]
-fn what_contradicts_each_other_is_named() {
+fn only_the_conflicting_calls_are_blamed() {
     let at = |op, begins, ends| Interval {
         op,
         begins,

@@ -25,18 +25,18 @@ pub(super) fn order(items: &[Item], empties: &[Empty], points: &[u64]) -> Option
     ends.dedup();
     // An item belongs to the first period that ends after both of its operations have begun.
     let part = |item: &Item| {
-        let begun = item.comes.begins.max(item.leaves.begins);
+        let begun = item.enqueue_span.begins.max(item.dequeue_span.begins);
         ends.partition_point(|end| *end < begun)
     };
-    let mut line = line(items)?;
-    line.sort_by_key(|&item| part(&items[item]));
+    let mut queue_order = queue_order(items)?;
+    queue_order.sort_by_key(|&item| part(&items[item]));
     let mut placed: Vec<(Place, usize)> = Vec::new();
     let (mut came, mut left) = (0, 0);
-    for (turn, item) in line.into_iter().map(|item| &items[item]).enumerate() {
+    for (turn, item) in queue_order.into_iter().map(|item| &items[item]).enumerate() {
         let part = part(item);
         let begins = part.checked_sub(1).map_or(0, |before| ends[before]);
-        came = item.comes.begins.max(begins).max(came);
-        left = item.leaves.begins.max(came).max(left);
+        came = item.enqueue_span.begins.max(begins).max(came);
+        left = item.dequeue_span.begins.max(came).max(left);
         let enqueue = (part, came, Kind::Enqueue, turn);
         placed.extend(item.enqueue.map(|call| (enqueue, call)));
         let dequeue = (part, left, Kind::Dequeue, turn);
@@ -52,29 +52,29 @@ pub(super) fn order(items: &[Item], empties: &[Empty], points: &[u64]) -> Option
 }
 
 /// Orders the items consistently with the real-time order of both their enqueues and dequeues.
-fn line(items: &[Item]) -> Option<Vec<usize>> {
+fn queue_order(items: &[Item]) -> Option<Vec<usize>> {
     let mut sides = [
-        Side::of(items.iter().map(|item| item.comes)),
-        Side::of(items.iter().map(|item| item.leaves)),
+        Side::of(items.iter().map(|item| item.enqueue_span)),
+        Side::of(items.iter().map(|item| item.dequeue_span)),
     ];
-    let mut line = Vec::with_capacity(items.len());
+    let mut queue_order = Vec::with_capacity(items.len());
     let mut placed = vec![false; items.len()];
     let mut may_be_next = vec![0; items.len()];
     let mut next = BinaryHeap::new();
-    while line.len() < items.len() {
+    while queue_order.len() < items.len() {
         for side in &mut sides {
             side.pass(&placed, |item| {
                 may_be_next[item] += 1;
                 if may_be_next[item] == 2 {
-                    next.push(Reverse((items[item].leaves.ends, item)));
+                    next.push(Reverse((items[item].dequeue_span.ends, item)));
                 }
             });
         }
         let Reverse((_, item)) = next.pop()?;
         placed[item] = true;
-        line.push(item);
+        queue_order.push(item);
     }
-    Some(line)
+    Some(queue_order)
 }
 
 /// Either the enqueues or the dequeues.
@@ -103,8 +103,8 @@ impl Side {
         }
     }
 
-    /// Calls `tell` once for each item that begins no later than the first unplaced item ends.
-    fn pass(&mut self, placed: &[bool], mut tell: impl FnMut(usize)) {
+    /// Calls `visit` once for each item that begins no later than the first unplaced item ends.
+    fn pass(&mut self, placed: &[bool], mut visit: impl FnMut(usize)) {
         while self
             .by_end
             .get(self.ended)
@@ -117,7 +117,7 @@ impl Side {
         while let Some(&item) = self.by_begin.get(self.begun)
             && self.spans[item].begins <= first
         {
-            tell(item);
+            visit(item);
             self.begun += 1;
         }
     }

@@ -135,7 +135,7 @@ fn simulate(seed: u64, unknown_percent: u64, repeated: u64) -> Comparison {
     judge(&queue, &history)
 }
 
-fn jumbled(seed: u64) -> Comparison {
+fn arbitrary(seed: u64) -> Comparison {
     let mut chance = chance(seed);
     let ops = ops(4);
     let (count, width) = (4 + chance.below(7) as usize, 1 + chance.below(5) as usize);
@@ -163,9 +163,9 @@ fn random_histories() {
     assert!(unknown.applicable_percent() >= 80, "{unknown:?}");
     let repeated = random(SEEDS, |seed| simulate(seed, 20, 6));
     repeated.assert_right();
-    let jumbled = random(SEEDS, jumbled);
-    jumbled.assert_right();
-    assert!(jumbled.applicable_percent() >= 60, "{jumbled:?}");
+    let arbitrary = random(SEEDS, arbitrary);
+    arbitrary.assert_right();
+    assert!(arbitrary.applicable_percent() >= 60, "{arbitrary:?}");
 }
 
 fn at(op: FifoQueueOp, begins: u64, ends: u64) -> Interval<FifoQueueOp> {
@@ -178,7 +178,7 @@ fn at(op: FifoQueueOp, begins: u64, ends: u64) -> Interval<FifoQueueOp> {
 
 /// Goal: only the relevant calls are blamed. Method: one history for each kind of violation.
 #[test]
-fn what_contradicts_each_other_is_named() {
+fn only_the_conflicting_calls_are_blamed() {
     let enqueue = |value: i64, begins, ends| at(Enqueue(Value::Int(value)), begins, ends);
     let dequeue = |value: i64, begins, ends| at(Dequeue(Value::Int(value)), begins, ends);
     let rows: [(Vec<Interval<FifoQueueOp>>, Vec<usize>); 5] = [

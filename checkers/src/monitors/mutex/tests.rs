@@ -73,9 +73,9 @@ fn the_register_of_a_lock_has_the_same_verdict() {
                 ends: interval.ends,
             })
             .collect();
-        let said = oracle::is_linearizable(&register, &Value::Int(0), &as_register, 100_000);
+        let verdict = oracle::is_linearizable(&register, &Value::Int(0), &as_register, 100_000);
         match (
-            said,
+            verdict,
             oracle::is_linearizable(&mutex(), &None, history, 100_000),
         ) {
             (Some(true), Some(true)) => Comparison::Linearizable,
@@ -151,7 +151,7 @@ fn simulate(seed: u64) -> Comparison {
     judge(&simulated(&mut chance(seed)))
 }
 
-fn jumbled(seed: u64) -> Comparison {
+fn arbitrary(seed: u64) -> Comparison {
     let mut chance = chance(seed);
     let mut ops = ops(2);
     if chance.chance(1, 4) {
@@ -173,13 +173,13 @@ fn random_histories() {
     let simulated = random(SEEDS, simulate);
     simulated.assert_right();
     assert!(simulated.applicable_percent() >= 85, "{simulated:?}");
-    let jumbled = random(SEEDS, jumbled);
-    jumbled.assert_right();
+    let arbitrary = random(SEEDS, arbitrary);
+    arbitrary.assert_right();
 }
 
 /// Goal: only the relevant calls are blamed. Method: one history for each kind of violation.
 #[test]
-fn what_contradicts_each_other_is_named() {
+fn only_the_conflicting_calls_are_blamed() {
     let at = |op, begins, ends| Interval {
         op,
         begins,

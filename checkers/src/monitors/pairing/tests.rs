@@ -4,10 +4,10 @@ use std::collections::VecDeque;
 
 use histories::Value;
 
-use super::Gives;
+use super::Discipline;
 use crate::Model;
 use crate::models::{FifoQueue, FifoQueueOp, Stack, StackOp};
-use crate::monitors::compare::{Comparison, Tally, at_moments, compare, every, random};
+use crate::monitors::compare::{Comparison, Tally, compare, every, random, simulate_history};
 use crate::oracle::Interval;
 use crate::testing::{chance, random_intervals};
 
@@ -17,31 +17,36 @@ const SEEDS: u64 = 2_000;
 /// known (`Some(None)` for an empty container).
 type ValueOps = (Option<Value>, Option<Option<Value>>);
 
-fn simulate(seed: u64, gives: Gives, unknown_percent: u64, values: u64) -> Vec<Interval<ValueOps>> {
+fn simulate(
+    seed: u64,
+    discipline: Discipline,
+    unknown_percent: u64,
+    values: u64,
+) -> Vec<Interval<ValueOps>> {
     let mut chance = chance(seed);
     let wrong_percent = 10 * chance.below(3);
     let (count, width) = (4 + chance.below(9) as usize, 1 + chance.below(5) as usize);
-    let asked = random_intervals(&mut chance, count, width, |chance| {
+    let requests = random_intervals(&mut chance, count, width, |chance| {
         let value = Value::Int(chance.below(values) as i64);
         chance.chance(1, 2).then_some(value)
     });
     let mut held: VecDeque<Value> = start().into();
-    at_moments(
+    simulate_history(
         &mut chance,
-        asked,
+        requests,
         unknown_percent,
-        |chance, asked| {
-            if let Some(value) = asked {
+        |chance, request| {
+            if let Some(value) = request {
                 held.push_back(value.clone());
                 return None;
             }
-            match gives {
+            match discipline {
                 _ if chance.chance(wrong_percent, 100) => held.remove(held.len() / 2),
-                Gives::First => held.pop_front(),
-                Gives::Last => held.pop_back(),
+                Discipline::Fifo => held.pop_front(),
+                Discipline::Lifo => held.pop_back(),
             }
         },
-        |asked, found, known| (asked, known.then_some(found)),
+        |request, found, known| (request, known.then_some(found)),
     )
 }
 
@@ -49,8 +54,8 @@ fn start() -> Vec<Value> {
     [0, 1].map(Value::Int).to_vec()
 }
 
-fn with_ops<Op>(told: Vec<Interval<ValueOps>>, op: fn(ValueOps) -> Op) -> Vec<Interval<Op>> {
-    let all = told.into_iter();
+fn with_ops<Op>(ops: Vec<Interval<ValueOps>>, op: fn(ValueOps) -> Op) -> Vec<Interval<Op>> {
+    let all = ops.into_iter();
     all.map(|interval| Interval {
         op: op(interval.op),
         begins: interval.begins,
@@ -59,8 +64,8 @@ fn with_ops<Op>(told: Vec<Interval<ValueOps>>, op: fn(ValueOps) -> Op) -> Vec<In
     .collect()
 }
 
-fn queue_op(told: ValueOps) -> FifoQueueOp {
-    match told {
+fn queue_op(op: ValueOps) -> FifoQueueOp {
+    match op {
         (Some(value), _) => FifoQueueOp::Enqueue(value),
         (None, Some(Some(value))) => FifoQueueOp::Dequeue(value),
         (None, Some(None)) => FifoQueueOp::DequeueEmpty,
@@ -68,8 +73,8 @@ fn queue_op(told: ValueOps) -> FifoQueueOp {
     }
 }
 
-fn stack_op(told: ValueOps) -> StackOp {
-    match told {
+fn stack_op(op: ValueOps) -> StackOp {
+    match op {
         (Some(value), _) => StackOp::Push(value),
         (None, Some(Some(value))) => StackOp::Pop(value),
         (None, Some(None)) => StackOp::PopEmpty,
@@ -78,8 +83,8 @@ fn stack_op(told: ValueOps) -> StackOp {
 }
 
 fn judge<M: Model>(model: &M, history: &[Interval<M::Op>]) -> Comparison {
-    let said = model.monitor(&model.initial(None), history);
-    compare(model, history, said)
+    let verdict = model.monitor(&model.initial(None), history);
+    compare(model, history, verdict)
 }
 
 fn models() -> (FifoQueue, Stack) {
@@ -91,12 +96,12 @@ fn models() -> (FifoQueue, Stack) {
 fn both(unknown_percent: u64, values: u64) -> [Tally; 2] {
     let (queue, stack) = models();
     let queues = random(SEEDS, |seed| {
-        let told = simulate(seed, Gives::First, unknown_percent, values);
-        judge(&queue, &with_ops(told, queue_op))
+        let ops = simulate(seed, Discipline::Fifo, unknown_percent, values);
+        judge(&queue, &with_ops(ops, queue_op))
     });
     let stacks = random(SEEDS, |seed| {
-        let told = simulate(seed, Gives::Last, unknown_percent, values);
-        judge(&stack, &with_ops(told, stack_op))
+        let ops = simulate(seed, Discipline::Lifo, unknown_percent, values);
+        judge(&stack, &with_ops(ops, stack_op))
     });
     [queues, stacks]
 }
@@ -105,7 +110,7 @@ fn both(unknown_percent: u64, values: u64) -> [Tally; 2] {
 /// faulty queues and stacks with few distinct values.
 #[test]
 #[ignore = "slow"]
-fn values_that_come_up_again_are_told_apart() {
+fn histories_with_repeated_values_are_usually_decided() {
     for values in [1, 2, 4] {
         for tally in both(0, values) {
             assert_eq!(tally.wrong, 0, "{:?}", tally.example);
@@ -122,7 +127,7 @@ fn values_that_come_up_again_are_told_apart() {
 #[test]
 #[ignore = "slow"]
 fn all_small_histories() {
-    let told: Vec<ValueOps> = [0, 1]
+    let ops: Vec<ValueOps> = [0, 1]
         .map(Value::Int)
         .into_iter()
         .flat_map(|value| [(Some(value.clone()), None), (None, Some(Some(value)))])
@@ -131,13 +136,13 @@ fn all_small_histories() {
     let (queue, stack) = models();
     let queues = every(
         4,
-        &told,
+        &ops,
         |_| true,
         |history| judge(&queue, &with_ops(history.to_vec(), queue_op)),
     );
     let stacks = every(
         4,
-        &told,
+        &ops,
         |_| true,
         |history| judge(&stack, &with_ops(history.to_vec(), stack_op)),
     );

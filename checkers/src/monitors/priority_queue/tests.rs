@@ -5,7 +5,7 @@ use seeds::Stream;
 use super::decide;
 use crate::Model;
 use crate::models::{PriorityQueue, PriorityQueueOp};
-use crate::monitors::compare::{Comparison, at_moments, compare, every, random};
+use crate::monitors::compare::{Comparison, compare, every, random, simulate_history};
 use crate::oracle::Interval;
 use crate::testing::{chance, random_intervals};
 use histories::Value;
@@ -51,22 +51,22 @@ fn simulate(seed: u64, unknown_percent: u64, numbers: u64) -> Comparison {
     let queue = PriorityQueue::new(Some(&Value::List(start.collect()))).unwrap();
     let wrong_percent = 10 * chance.below(3);
     let (count, width) = (4 + chance.below(8) as usize, 1 + chance.below(5) as usize);
-    let asked = random_intervals(&mut chance, count, width, |chance| {
+    let requests = random_intervals(&mut chance, count, width, |chance| {
         (chance.chance(1, 2)).then(|| chance.below(numbers) as i64)
     });
     let mut held: Vec<i64> = queue.initial(None).to_vec();
-    let op = |asked: Option<i64>, found: Option<i64>, known: bool| match (asked, found) {
+    let op = |request: Option<i64>, found: Option<i64>, known: bool| match (request, found) {
         (Some(number), _) => Push(number),
         (None, _) if !known => PopAny,
         (None, Some(number)) => Pop(number),
         (None, None) => PopEmpty,
     };
-    let history = at_moments(
+    let history = simulate_history(
         &mut chance,
-        asked,
+        requests,
         unknown_percent,
-        |chance, asked| {
-            if let Some(number) = asked {
+        |chance, request| {
+            if let Some(number) = request {
                 held.push(*number);
                 held.sort_unstable_by(|a, b| b.cmp(a));
                 return None;
@@ -82,7 +82,7 @@ fn simulate(seed: u64, unknown_percent: u64, numbers: u64) -> Comparison {
 }
 
 /// Judges a history of arbitrary operations.
-fn jumbled(seed: u64) -> Comparison {
+fn arbitrary(seed: u64) -> Comparison {
     let mut chance = chance(seed);
     let (count, width) = (4 + chance.below(7) as usize, 1 + chance.below(5) as usize);
     let ops = ops(3);
@@ -107,6 +107,6 @@ fn random_histories() {
         assert!(numbers < 1_000 || known.violated.min(unknown.violated) > 0);
         assert!(unknown.applicable_percent() >= 95, "{unknown:?}");
     }
-    let jumbled = random(SEEDS, jumbled);
-    assert_eq!(jumbled.wrong, 0, "{:?}", jumbled.example);
+    let arbitrary = random(SEEDS, arbitrary);
+    assert_eq!(arbitrary.wrong, 0, "{:?}", arbitrary.example);
 }

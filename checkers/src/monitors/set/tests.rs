@@ -30,7 +30,7 @@ fn add_new(value: i64) -> SetOp {
     SetOp::AddNew(element(value))
 }
 
-fn look(value: i64, found: bool) -> SetOp {
+fn contains(value: i64, found: bool) -> SetOp {
     SetOp::Contains(element(value), found)
 }
 
@@ -61,8 +61,8 @@ fn all_small_histories() {
     let rich = [
         add(1),
         add_new(1),
-        look(1, true),
-        look(1, false),
+        contains(1, true),
+        contains(1, false),
         read(&[1]),
     ];
     let odd = [
@@ -70,7 +70,7 @@ fn all_small_histories() {
         add(2),
         read(&[1, 1]),
         read(&[1, 2]),
-        look(2, false),
+        contains(2, false),
         add_new(2),
     ];
     // Skip histories that only rename the elements.
@@ -95,7 +95,7 @@ fn simulated(chance: &mut Stream, initial: &[i64], removals: bool) -> Vec<Interv
         let value = chance.below(elements) as i64;
         match chance.below(if removals { 9 } else { 8 }) {
             0..4 => add(value),
-            4 => look(value, true),
+            4 => contains(value, true),
             8 => SetOp::Remove(element(value)),
             _ => read(&[]),
         }
@@ -125,7 +125,7 @@ fn simulated(chance: &mut Stream, initial: &[i64], removals: bool) -> Vec<Interv
                 let new = held.insert(value) != wrong;
                 match interval.ends.is_some() && chance.chance(1, 3) {
                     true if new => add_new(value),
-                    true => look(value, true),
+                    true => contains(value, true),
                     false => add(value),
                 }
             }
@@ -133,7 +133,7 @@ fn simulated(chance: &mut Stream, initial: &[i64], removals: bool) -> Vec<Interv
                 held.remove(&value);
                 SetOp::Remove(element(value))
             }
-            (_, Some(value)) => look(value, held.contains(&value) != wrong),
+            (_, Some(value)) => contains(value, held.contains(&value) != wrong),
             (_, None) => {
                 let mut shown = held.clone();
                 if wrong {
@@ -178,7 +178,7 @@ fn random_histories() {
 
 /// Goal: only the relevant calls are blamed. Method: one history for each kind of violation.
 #[test]
-fn what_contradicts_each_other_is_named() {
+fn only_the_conflicting_calls_are_blamed() {
     let at = |op, begins, ends| Interval {
         op,
         begins,
@@ -207,7 +207,7 @@ fn what_contradicts_each_other_is_named() {
                 at(add(1), 0, 20),
                 at(read(&[1]), 1, 9),
                 at(add(2), 2, 3),
-                at(look(1, false), 4, 5),
+                at(contains(1, false), 4, 5),
             ],
             vec![1, 2, 3],
         ),
@@ -215,8 +215,8 @@ fn what_contradicts_each_other_is_named() {
         (
             vec![
                 at(add(1), 0, 9),
-                at(look(1, true), 2, 3),
-                at(look(1, false), 4, 5),
+                at(contains(1, true), 2, 3),
+                at(contains(1, false), 4, 5),
             ],
             vec![1, 2],
         ),
@@ -229,7 +229,7 @@ fn what_contradicts_each_other_is_named() {
 
 /// Goal: sets with different keys do not mix. Method: one is right, the other is not.
 #[test]
-fn sets_are_told_apart() {
+fn sets_with_different_keys_are_independent() {
     let of = |key: i64, value: i64| Element {
         set: Value::Int(key),
         value: Value::Int(value),

@@ -5,7 +5,7 @@ use histories::Value;
 use super::decide;
 use crate::Model;
 use crate::models::{Stack, StackOp};
-use crate::monitors::compare::{Comparison, at_moments, compare, every, in_order, random};
+use crate::monitors::compare::{Comparison, compare, every, in_order, random, simulate_history};
 use crate::oracle::Interval;
 use crate::testing::{chance, random_intervals};
 
@@ -13,9 +13,9 @@ use StackOp::{Pop, PopAny, PopEmpty, Push};
 
 fn judge(stack: &Stack, history: &[Interval<StackOp>]) -> Comparison {
     let initial = stack.initial(None);
-    let mut there: Vec<Value> = initial.elements().cloned().collect();
-    there.reverse();
-    compare(stack, history, decide(&there, history))
+    let mut contents: Vec<Value> = initial.elements().cloned().collect();
+    contents.reverse();
+    compare(stack, history, decide(&contents, history))
 }
 
 fn empty() -> Stack {
@@ -58,7 +58,7 @@ fn simulate(seed: u64, unknown_percent: u64, repeated: u64) -> Comparison {
     let wrong_percent = 10 * chance.below(3);
     let (count, width) = (4 + chance.below(9) as usize, 1 + chance.below(5) as usize);
     let mut next = 100;
-    let asked = random_intervals(&mut chance, count, width, |chance| {
+    let requests = random_intervals(&mut chance, count, width, |chance| {
         next += 1;
         let new = match repeated {
             0 => next,
@@ -69,18 +69,18 @@ fn simulate(seed: u64, unknown_percent: u64, repeated: u64) -> Comparison {
     let initial = stack.initial(None);
     let mut held: Vec<Value> = initial.elements().cloned().collect();
     held.reverse();
-    let op = |asked: Option<Value>, found: Option<Value>, known: bool| match (asked, found) {
+    let op = |request: Option<Value>, found: Option<Value>, known: bool| match (request, found) {
         (Some(value), _) => Push(value),
         (None, _) if !known => PopAny,
         (None, Some(value)) => Pop(value),
         (None, None) => PopEmpty,
     };
-    let history = at_moments(
+    let history = simulate_history(
         &mut chance,
-        asked,
+        requests,
         unknown_percent,
-        |chance, asked| {
-            if let Some(value) = asked {
+        |chance, request| {
+            if let Some(value) = request {
                 held.push(value.clone());
                 return None;
             }
@@ -95,7 +95,7 @@ fn simulate(seed: u64, unknown_percent: u64, repeated: u64) -> Comparison {
 }
 
 /// Judges a history of arbitrary operations. Each value is pushed and popped at most once.
-fn jumbled(seed: u64, values: i64) -> Comparison {
+fn arbitrary(seed: u64, values: i64) -> Comparison {
     let mut chance = chance(seed);
     let (count, width) = (4 + chance.below(7) as usize, 1 + chance.below(6) as usize);
     let mut left = ops(values);
@@ -123,8 +123,8 @@ fn random_histories() {
     let repeated = random(SEEDS, |seed| simulate(seed, 20, 6));
     repeated.assert_right();
     for values in [3, 5] {
-        let jumbled = random(SEEDS, |seed| jumbled(seed, values));
-        jumbled.assert_right();
-        assert!(jumbled.applicable_percent() >= 40, "{jumbled:?}");
+        let arbitrary = random(SEEDS, |seed| arbitrary(seed, values));
+        arbitrary.assert_right();
+        assert!(arbitrary.applicable_percent() >= 40, "{arbitrary:?}");
     }
 }

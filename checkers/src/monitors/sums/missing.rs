@@ -16,7 +16,7 @@ pub(super) struct Tables {
 
 /// The subset sums of each half of some numbers. A full table omits the larger subsets.
 #[derive(Debug)]
-pub(super) struct Missing {
+pub(super) struct SubsetSums {
     /// Sorted by sum.
     first: Vec<(u64, u64)>,
     second: Vec<(u64, u64)>,
@@ -58,7 +58,7 @@ impl Choice {
     }
 }
 
-impl Missing {
+impl SubsetSums {
     /// Builds the tables from the first `NUMBERS_MAX` numbers. `are_equal` takes two indexes, the
     /// lower one first, and returns whether they are interchangeable.
     pub(super) fn new(
@@ -89,7 +89,7 @@ impl Missing {
         let ((mut first, all_first), (second, all_second)) = (sums(first), sums(second));
         first.sort_unstable();
         let complete = numbers.len() <= NUMBERS_MAX && all_first && all_second;
-        Missing {
+        SubsetSums {
             equal_before,
             first,
             second,
@@ -124,7 +124,7 @@ impl Missing {
                         numbers: numbers | others,
                         additional,
                     };
-                    if self.is_first(choice) {
+                    if self.is_canonical(choice) {
                         found.choices.push(choice);
                     }
                 }
@@ -141,7 +141,7 @@ impl Missing {
     }
 
     /// Returns whether the subset is canonical: among equal numbers it uses the earliest.
-    fn is_first(&self, choice: Choice) -> bool {
+    fn is_canonical(&self, choice: Choice) -> bool {
         let mut numbers = choice.numbers();
         numbers.all(|number| self.equal_before[number] & !choice.numbers == 0)
     }
@@ -192,7 +192,7 @@ mod tests {
             let numbers: Vec<u64> = (0..count).map(|_| draw()).collect();
             let additional: Vec<u64> = (0..count % 3).map(|_| draw().wrapping_add(100)).collect();
             let wanted = draw().wrapping_add(if count.is_multiple_of(2) { 0 } else { 100 });
-            let missing = Missing::new(
+            let missing = SubsetSums::new(
                 &numbers,
                 |one, other| numbers[one] == numbers[other],
                 TABLES,
@@ -211,7 +211,7 @@ mod tests {
                     additional,
                 })
             });
-            let is_one = |choice: &Choice| sum(choice) == wanted && missing.is_first(*choice);
+            let is_one = |choice: &Choice| sum(choice) == wanted && missing.is_canonical(*choice);
             let fits = all.filter(is_one).count();
             assert_eq!(found.len(), fits.min(TABLES.choices_max));
         }

@@ -6,7 +6,7 @@ use super::missing::Tables;
 use super::{Effort, Sum, decide_with};
 use crate::models::bank::sums_of;
 use crate::models::{Bank, BankOp, Counter, CounterOp};
-use crate::monitors::compare::{Comparison, at_moments, compare, every, random};
+use crate::monitors::compare::{Comparison, compare, every, random, simulate_history};
 use crate::oracle::{self, Interval};
 use crate::testing::{chance, each_history, random_intervals, samples};
 use crate::{Model, NilReads};
@@ -19,12 +19,12 @@ fn bank(initial: &str) -> Bank {
 /// Compares the monitor with the oracle. Missing a linearization counts as wrong.
 fn judge<M: Model>(model: &M, history: &[Interval<M::Op>]) -> Comparison {
     let initial = model.initial(None);
-    let said = model.monitor(&initial, history);
-    let missed = said.is_none()
+    let verdict = model.monitor(&initial, history);
+    let missed = verdict.is_none()
         && oracle::is_linearizable(model, &initial, history, 1_000_000) == Some(true);
     match missed {
         true => Comparison::Wrong(format!("missed an order of {history:#?}")),
-        false => compare(model, history, said),
+        false => compare(model, history, verdict),
     }
 }
 
@@ -85,12 +85,12 @@ fn simulated<M: Model>(
 ) -> Vec<Interval<M::Op>> {
     let mut chance = chance(seed);
     let (count, width) = (4 + chance.below(9) as usize, 1 + chance.below(6) as usize);
-    let asked = random_intervals(&mut chance, count, width, |chance| ask(chance));
+    let requests = random_intervals(&mut chance, count, width, |chance| ask(chance));
     let wrong_percent = 10 * chance.below(3);
     let (mut state, mut before) = (model.initial(None), model.initial(None));
-    let history = at_moments(
+    let history = simulate_history(
         &mut chance,
-        asked,
+        requests,
         20,
         |chance, op| {
             let seen = match chance.chance(wrong_percent, 100) {
@@ -103,7 +103,7 @@ fn simulated<M: Model>(
             }
             Some(found)
         },
-        |asked, found, _| found.unwrap_or(asked),
+        |request, found, _| found.unwrap_or(request),
     );
     // Drop the open observers, whose results are unknown.
     history
@@ -165,7 +165,7 @@ fn random_histories() {
 }
 
 /// Judges a simulated counter history in which some amounts are equal.
-fn counted(seed: u64, effort: Effort) -> Comparison {
+fn judge_random_counter(seed: u64, effort: Effort) -> Comparison {
     let counter = Counter::new(None, NilReads::Observe).unwrap();
     let ask = |chance: &mut Stream| match chance.below(3) {
         0 => CounterOp::Read(0),
@@ -191,11 +191,11 @@ fn judge_counter(history: &[Interval<CounterOp>], effort: Effort) -> Comparison 
                 adds: amount as u64,
                 finds: None,
             },
-            CounterOp::Reached(_) | CounterOp::Below(_) => unreachable!("only made to explain"),
+            CounterOp::Reached(_) | CounterOp::Below(_) => unreachable!("only in projections"),
         })
         .collect();
-    let said = decide_with(&counter, (&0, 0), history, &sums, effort);
-    compare(&counter, history, said)
+    let verdict = decide_with(&counter, (&0, 0), history, &sums, effort);
+    compare(&counter, history, verdict)
 }
 
 /// Two subsets explain the first read, but only the larger one leads to a linearization.
@@ -216,7 +216,7 @@ fn two_choices() -> Vec<Interval<CounterOp>> {
 }
 
 /// Judges a simulated bank history in which funds are often insufficient.
-fn moved(seed: u64, effort: Effort) -> Comparison {
+fn judge_random_bank(seed: u64, effort: Effort) -> Comparison {
     let bank = bank("{0 1, 1 1, 2 1}");
     let transfers = bank_ops(
         "transfer {:from 0, :to 1, :amount 1} -> nil; transfer {:from 1, :to 2, :amount 2} -> nil; \
@@ -238,8 +238,8 @@ fn judge_bank(bank: &Bank, history: &[Interval<BankOp>], effort: Effort) -> Comp
     let initial = bank.initial(None);
     let (start, sums) = sums_of(&initial, history);
     let start = (&initial, start);
-    let said = decide_with(bank, start, history, &sums, effort);
-    compare(bank, history, said)
+    let verdict = decide_with(bank, start, history, &sums, effort);
+    compare(bank, history, verdict)
 }
 
 /// A transfer that can only happen after three others.
@@ -263,7 +263,7 @@ fn three_before(effort: Effort) -> Comparison {
 /// matter, and compare with the oracle.
 #[test]
 #[ignore = "slow"]
-fn with_little_effort_no_verdict_is_wrong() {
+fn low_limits_never_cause_a_wrong_verdict() {
     let all = Effort::THOROUGH;
     let tables = |sums_max, choices_max| Tables {
         sums_max,
@@ -289,16 +289,16 @@ fn with_little_effort_no_verdict_is_wrong() {
             ..all
         },
         Effort {
-            ways_max: 1,
-            ways_more_max: 1,
+            configs_max: 1,
+            configs_retry_max: 1,
             ..all
         },
     ];
     for effort in efforts {
-        for said in [judge_counter(&two_choices(), effort), three_before(effort)] {
-            assert!(!matches!(said, Comparison::Wrong(_)), "{said:?}");
+        for verdict in [judge_counter(&two_choices(), effort), three_before(effort)] {
+            assert!(!matches!(verdict, Comparison::Wrong(_)), "{verdict:?}");
         }
-        random(SEEDS, |seed| counted(seed, effort)).assert_never_wrong();
-        random(SEEDS, |seed| moved(seed, effort)).assert_never_wrong();
+        random(SEEDS, |seed| judge_random_counter(seed, effort)).assert_never_wrong();
+        random(SEEDS, |seed| judge_random_bank(seed, effort)).assert_never_wrong();
     }
 }

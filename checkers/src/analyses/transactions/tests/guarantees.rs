@@ -17,7 +17,7 @@ const MODELS: [Consistency; 7] = [
 ];
 
 /// Asserts that exactly these models are violated.
-fn breaks(row: &str, objects: Objects, broken: &[Consistency]) {
+fn assert_violates(row: &str, objects: Objects, broken: &[Consistency]) {
     for wanted in MODELS {
         let check = judge(row, objects, &[wanted]);
         let expected = match broken.contains(&wanted) {
@@ -91,7 +91,7 @@ fn each_guarantee_of_registers_is_broken_by_its_example() {
         ),
     ];
     for (row, broken) in rows {
-        breaks(row, Objects::Registers, broken);
+        assert_violates(row, Objects::Registers, broken);
     }
 }
 
@@ -133,12 +133,12 @@ fn each_guarantee_of_lists_is_broken_by_its_example() {
         ),
     ];
     for (row, broken) in rows {
-        breaks(row, Objects::Lists, broken);
+        assert_violates(row, Objects::Lists, broken);
     }
 }
 
 #[test]
-fn a_broken_guarantee_is_told_step_by_step() {
+fn a_broken_guarantee_is_explained_step_by_step() {
     for (row, objects, wanted, kind, text) in [
         (
             "0-1@1 ok w1=1; 2-3@2 ok r1=1; 4-5@2 ok w2=1; 6-7@3 ok r2=1, r1=nil",
@@ -161,7 +161,7 @@ fn a_broken_guarantee_is_told_step_by_step() {
         ),
     ] {
         let check = judge(row, objects, &[wanted]);
-        let findings = check.findings.as_ref().expect("counted");
+        let findings = check.findings.as_ref().expect("findings");
         let anomaly = findings.anomalies.iter().find(|one| one.kind == kind);
         let anomaly = anomaly.unwrap_or_else(|| panic!("{check:?}"));
         assert_eq!(anomaly.text, text);
@@ -169,7 +169,7 @@ fn a_broken_guarantee_is_told_step_by_step() {
 }
 
 #[test]
-fn a_long_cycle_is_told_in_part() {
+fn the_explanation_of_a_long_cycle_is_truncated() {
     let count = 14;
     let txn = |number: u64| {
         let next = (number + 1) % count;
@@ -178,7 +178,7 @@ fn a_long_cycle_is_told_in_part() {
     let row: Vec<String> = (0..count).map(txn).collect();
     let check = judge(&row.join("; "), Objects::Lists, &[]);
     assert_eq!(check.verdict, Verdict::Invalid);
-    let text = &check.findings.as_ref().expect("counted").anomalies[0].text;
+    let text = &check.findings.as_ref().expect("findings").anomalies[0].text;
     assert!(
         text.ends_with("; 4 more steps from operation 0 to operation 0"),
         "{text}"

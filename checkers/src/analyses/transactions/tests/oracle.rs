@@ -237,7 +237,7 @@ fn share_processes(txns: &mut [Txn]) {
 }
 
 /// Generates a short history from a store with at most one bug.
-fn history(stream: &mut Stream, objects: Objects, is_read_in_the_end: bool) -> Vec<Txn> {
+fn history(stream: &mut Stream, objects: Objects, has_final_read: bool) -> Vec<Txn> {
     let mut next = 0;
     let count = 2 + stream.below(3);
     let mut txns: Vec<Txn> = (0..count)
@@ -316,7 +316,7 @@ fn history(stream: &mut Stream, objects: Objects, is_read_in_the_end: bool) -> V
             states.push(state);
         }
     }
-    if !is_read_in_the_end {
+    if !has_final_read {
         return txns;
     }
     let last = states.last().cloned().unwrap_or_default();
@@ -392,17 +392,17 @@ fn wanted() -> Option<u64> {
 
 #[test]
 #[ignore = "slow"]
-fn random_histories_are_judged_as_trying_every_order_does() {
+fn random_histories_agree_with_the_oracle() {
     let histories = wanted().unwrap_or(2_000);
     for objects in [Objects::Lists, Objects::Registers] {
-        for is_read_in_the_end in [true, false] {
+        for has_final_read in [true, false] {
             let compare = |seed| {
                 let mut stream = Stream::new(seed, Purpose::Client, 0);
-                compare(&history(&mut stream, objects, is_read_in_the_end), objects)
+                compare(&history(&mut stream, objects, has_final_read), objects)
             };
             let seeds = (0..histories).into_par_iter();
             let blamed = seeds.map(compare).reduce(Blamed::new, add);
-            println!("{objects:?}: of {histories} histories were blamed {blamed:?}");
+            println!("{objects:?}: invalid among {histories} histories: {blamed:?}");
             for model in Consistency::ALL {
                 let is_tried = blamed
                     .get(&model)
@@ -412,7 +412,7 @@ fn random_histories_are_judged_as_trying_every_order_does() {
                     (objects, model) == (Objects::Registers, Consistency::ReadUncommitted);
                 assert!(
                     is_tried || is_open,
-                    "{model} was tried too little: {blamed:?}"
+                    "{model} was violated too rarely: {blamed:?}"
                 );
             }
         }
@@ -421,7 +421,7 @@ fn random_histories_are_judged_as_trying_every_order_does() {
 
 /// Calls `each` once for every sequence of choices. `each` makes a choice among `n` options by
 /// calling its argument with `n`.
-fn in_all_ways(mut each: impl FnMut(&mut dyn FnMut(usize) -> usize)) {
+fn each_choice_sequence(mut each: impl FnMut(&mut dyn FnMut(usize) -> usize)) {
     let mut choices: Vec<(usize, usize)> = Vec::new();
     loop {
         let mut place = 0;
@@ -501,7 +501,7 @@ fn chosen(sizes: &[u64], objects: Objects, choose: &mut dyn FnMut(usize) -> usiz
 
 #[test]
 #[ignore = "slow"]
-fn all_small_histories_are_judged_as_trying_every_order_does() {
+fn all_small_histories_agree_with_the_oracle() {
     let few: &[&[u64]] = &[&[1, 1], &[2, 1], &[1, 2]];
     let many: &[&[u64]] = &[
         &[2, 2],
@@ -523,7 +523,7 @@ fn all_small_histories_are_judged_as_trying_every_order_does() {
                     compare(&txns, objects);
                 });
             };
-            in_all_ways(|choose| {
+            each_choice_sequence(|choose| {
                 waiting.push(chosen(sizes, objects, choose));
                 if waiting.len() == 10_000 {
                     compare_all(&mut waiting);

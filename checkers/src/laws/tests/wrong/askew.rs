@@ -7,12 +7,12 @@ use crate::laws::Law;
 use crate::models::{ModelKind, Set, SetOp};
 use crate::{Model, ModelError, NilReads};
 
-type Seen = fn(&SetOp, &Value) -> Option<SetOp>;
+type Projection = fn(&SetOp, &Value) -> Option<SetOp>;
 
 /// A set with a replaceable `aspect` hint.
 struct Askew {
     right: Set,
-    seen: Seen,
+    projection: Projection,
 }
 
 impl Model for Askew {
@@ -44,7 +44,7 @@ impl Model for Askew {
     }
 
     fn aspect(&self, op: &SetOp, thing: &Value) -> Option<SetOp> {
-        (self.seen)(op, thing)
+        (self.projection)(op, thing)
     }
 }
 
@@ -53,30 +53,31 @@ fn right(op: &SetOp, thing: &Value) -> Option<SetOp> {
 }
 
 #[test]
-fn what_does_not_happen_to_an_element_is_caught() {
+fn a_wrong_projection_is_caught() {
     let (rows, initial) = vocabulary(ModelKind::Set);
     let row = rows.split('|').nth(1).unwrap();
     let initial = histories::edn::parse_value(initial).unwrap();
     let set = Set::new(Some(&initial), NilReads::Observe).unwrap();
-    let said: [Seen; 4] = [
+    let projections: [Projection; 4] = [
         right,
         // These projections drop adds and removes, respectively.
         |op, thing| {
-            right(op, thing).filter(|seen| !matches!(seen, SetOp::Add(_) | SetOp::AddNew(_)))
+            right(op, thing)
+                .filter(|projection| !matches!(projection, SetOp::Add(_) | SetOp::AddNew(_)))
         },
-        |op, thing| right(op, thing).filter(|seen| !matches!(seen, SetOp::Remove(_))),
+        |op, thing| right(op, thing).filter(|projection| !matches!(projection, SetOp::Remove(_))),
         // This projection inverts the result of a full read.
         |op, thing| match (op, right(op, thing)?) {
             (SetOp::ReadAll(..), SetOp::Contains(element, found)) => {
                 Some(SetOp::Contains(element, !found))
             }
-            (_, seen) => Some(seen),
+            (_, projection) => Some(projection),
         },
     ];
-    for (number, seen) in said.into_iter().enumerate() {
+    for (number, projection) in projections.into_iter().enumerate() {
         let model = Askew {
             right: set.clone(),
-            seen,
+            projection,
         };
         match (number, try_laws(&model, row)) {
             (0, found) => assert!(found.unwrap().cases(Law::Aspect) > 0),

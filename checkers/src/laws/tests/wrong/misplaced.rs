@@ -7,12 +7,12 @@ use crate::laws::Law;
 use crate::models::{FifoQueue, FifoQueueOp, ModelKind};
 use crate::{Model, ModelError, Moves};
 
-type Said = fn(&FifoQueueOp) -> Option<Moves>;
+type MovesHint = fn(&FifoQueueOp) -> Option<Moves>;
 
 /// A queue that can misreport its moves or its contents.
 struct Misplaced {
     right: FifoQueue,
-    said: Said,
+    hint: MovesHint,
     has_all: bool,
 }
 
@@ -41,7 +41,7 @@ impl Model for Misplaced {
     }
 
     fn moves(&self, op: &FifoQueueOp) -> Option<Moves> {
-        (self.said)(op)
+        (self.hint)(op)
     }
 
     fn contents(&self, state: &Self::State) -> Option<Vec<Value>> {
@@ -52,11 +52,11 @@ impl Model for Misplaced {
 }
 
 #[test]
-fn what_is_moved_otherwise_is_caught() {
+fn wrong_moves_and_contents_are_caught() {
     let (row, initial) = vocabulary(ModelKind::FifoQueue);
     let initial = histories::edn::parse_value(initial).unwrap();
     let right = FifoQueue::new(Some(&initial)).unwrap();
-    let said: [(Said, bool); 6] = [
+    let hints: [(MovesHint, bool); 6] = [
         (|op| right_moves(op), true),
         (|op| right_moves(op), false),
         (
@@ -73,10 +73,10 @@ fn what_is_moved_otherwise_is_caught() {
         ),
         (|op| right_moves(op).map(|_| Moves::TakesAny), true),
     ];
-    for (number, (said, has_all)) in said.into_iter().enumerate() {
+    for (number, (hint, has_all)) in hints.into_iter().enumerate() {
         let model = Misplaced {
             right: right.clone(),
-            said,
+            hint,
             has_all,
         };
         match (number, try_laws(&model, row)) {

@@ -41,30 +41,30 @@ fn history(seed: u64) -> Vec<Interval<BankOp>> {
 }
 
 /// Projects the history onto a bound chosen by `seed`.
-fn seen(history: &[Interval<BankOp>], seed: u64) -> Vec<Interval<BankOp>> {
+fn projected(history: &[Interval<BankOp>], seed: u64) -> Vec<Interval<BankOp>> {
     let names: [Arc<str>; 3] = ["a".into(), "b".into(), "c".into()];
     let things = things(names.iter());
     let thing = &things[seed as usize % things.len()];
-    let see = |interval: &Interval<BankOp>| {
+    let project = |interval: &Interval<BankOp>| {
         Some(Interval {
             op: aspect(&interval.op, thing)?,
             begins: interval.begins,
             ends: interval.ends,
         })
     };
-    history.iter().filter_map(see).collect()
+    history.iter().filter_map(project).collect()
 }
 
 /// Goal: projection preserves linearizability. Method: small histories against the oracle.
 #[test]
 #[ignore = "slow"]
-fn what_has_an_order_has_one_on_each_account() {
+fn projection_preserves_linearizability() {
     let judge = |seed: u64| {
         let history = history(seed);
         let has_order = |history: &[Interval<BankOp>]| {
             oracle::is_linearizable(&bank(), &bank().initial(None), history, NODES_MAX).unwrap()
         };
-        match (has_order(&history), has_order(&seen(&history, seed))) {
+        match (has_order(&history), has_order(&projected(&history, seed))) {
             (true, false) => Comparison::Wrong(format!("{history:#?}")),
             (false, false) => Comparison::Violated,
             (true, true) => Comparison::Linearizable,
@@ -83,9 +83,9 @@ fn what_has_an_order_has_one_on_each_account() {
 /// Method: small histories against the oracle.
 #[test]
 #[ignore = "slow"]
-fn what_is_blamed_on_an_account_has_no_order() {
+fn blamed_operations_are_not_linearizable() {
     let blames = |seed: u64| {
-        let history = seen(&history(seed), seed);
+        let history = projected(&history(seed), seed);
         compare(
             &bank(),
             &history,
@@ -98,6 +98,6 @@ fn what_is_blamed_on_an_account_has_no_order() {
         tally.violated > 1_000 && tally.not_applicable > 1_000,
         "{tally:?}"
     );
-    let left_out = |seed: u64| without_unobserved(&bank(), &seen(&history(seed), seed));
+    let left_out = |seed: u64| without_unobserved(&bank(), &projected(&history(seed), seed));
     random(20_000, left_out).assert_right();
 }

@@ -103,7 +103,7 @@ fn is_legal(
     let number = |txn: &Txn| {
         txns.iter()
             .position(|other| std::ptr::eq(other, txn))
-            .expect("one of them")
+            .expect("a known transaction")
     };
     let pairs = order
         .iter()
