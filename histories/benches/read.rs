@@ -125,20 +125,20 @@ fn peak_kib() -> Result<u64, Box<dyn Error>> {
 
 /// Generates a history of `count` events.
 fn generate(count: usize) -> History {
-    let mut chance = Chance(7);
+    let mut rng = SplitMix64(7);
     let mut events = Events::new();
     let mut open: Vec<Option<Event>> = vec![None; CLIENTS as usize];
     let mut process: Vec<u64> = (0..CLIENTS).collect();
     let mut held = vec![Value::Nil; KEYS as usize];
     let (mut time_ns, mut next) = (1_000_000, 0);
     while events.len() < count {
-        time_ns += 500 + chance.below(20_000);
-        let client = chance.below(CLIENTS) as usize;
+        time_ns += 500 + rng.below(20_000);
+        let client = rng.below(CLIENTS) as usize;
         let index = events.len() as u64;
         let event = match open[client].take() {
             None => {
-                let key = chance.below(KEYS);
-                let read = chance.below(2) == 0;
+                let key = rng.below(KEYS);
+                let read = rng.below(2) == 0;
                 next += i64::from(!read);
                 let event = Event {
                     index,
@@ -159,7 +159,7 @@ fn generate(count: usize) -> History {
                 event
             }
             Some(invocation) => {
-                let unknown = chance.below(100) == 0;
+                let unknown = rng.below(100) == 0;
                 let key = invocation.key.as_ref().and_then(Value::as_text);
                 let key = key.and_then(|key| key[1..key.len() - 2].parse::<usize>().ok());
                 let read = &*invocation.f == "read" && !unknown;
@@ -178,7 +178,7 @@ fn generate(count: usize) -> History {
                         Some(key) if read => held[key].clone(),
                         _ => Value::Nil,
                     },
-                    node: Some(format!("n{}", 1 + chance.below(5)).into()),
+                    node: Some(format!("n{}", 1 + rng.below(5)).into()),
                     error: unknown.then(|| "timed out".into()),
                     ..invocation
                 }
@@ -202,9 +202,9 @@ fn generate(count: usize) -> History {
 }
 
 /// A deterministic splitmix64 generator.
-struct Chance(u64);
+struct SplitMix64(u64);
 
-impl Chance {
+impl SplitMix64 {
     fn below(&mut self, bound: u64) -> u64 {
         self.0 = self.0.wrapping_add(0x9e37_79b9_7f4a_7c15);
         let mut mixed = self.0;

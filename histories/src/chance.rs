@@ -1,9 +1,9 @@
 //! Pseudo-random numbers for tests.
 
 /// splitmix64.
-pub(crate) struct Chance(pub u64);
+pub(crate) struct SplitMix64(pub u64);
 
-impl Chance {
+impl SplitMix64 {
     pub fn below(&mut self, bound: usize) -> usize {
         self.0 = self.0.wrapping_add(0x9e37_79b9_7f4a_7c15);
         let mut mixed = self.0;

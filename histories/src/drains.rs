@@ -45,7 +45,7 @@ mod tests {
     use crate::read;
 
     #[test]
-    fn a_drain_is_many_dequeues() {
+    fn a_drain_expands_to_dequeues() {
         let text = b"{:process 0, :type :invoke, :f :drain, :value nil}\n\
                      {:process 1, :type :invoke, :f :enqueue, :value 3}\n\
                      {:process 0, :type :ok, :f :drain, :value [1 2]}";
@@ -64,6 +64,6 @@ mod tests {
             "enqueue nil 1 0",
         ];
         assert_eq!(shown, expected);
-        assert!(!history.expand_drains(), "once is enough");
+        assert!(!history.expand_drains(), "no drain is left");
     }
 }

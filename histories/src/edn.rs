@@ -71,8 +71,8 @@ impl<'a> Reader<'a> {
     }
 
     /// Returns the syntax deviations seen so far.
-    pub fn liberties(&self) -> SyntaxDeviations {
-        self.scanner.liberties()
+    pub fn deviations(&self) -> SyntaxDeviations {
+        self.scanner.deviations()
     }
 
     /// Returns the current byte offset.
@@ -120,13 +120,13 @@ impl<'a> Reader<'a> {
         }
         self.scanner.take(b'{');
         // Keep the first callback error but finish parsing: syntax errors take precedence.
-        let mut complaint = Ok(());
+        let mut callback_result = Ok(());
         self.entries("", |key, is_keyword, value| {
-            if complaint.is_ok() {
-                complaint = entry(key, is_keyword, value);
+            if callback_result.is_ok() {
+                callback_result = entry(key, is_keyword, value);
             }
         })?;
-        Ok(complaint)
+        Ok(callback_result)
     }
 
     /// Parses the next value.

@@ -17,7 +17,7 @@ const RACE_NS_MAX: u64 = 1_000_000_000;
 
 /// The optional fields that the file's events have.
 #[derive(Debug, Clone, Copy)]
-pub(crate) struct Given {
+pub(crate) struct PresentFields {
     /// Whether they have an index.
     pub indexes: bool,
     /// Whether they have a process.
@@ -25,26 +25,29 @@ pub(crate) struct Given {
 }
 
 /// Validates a foreign history, repairing harmless inconsistencies.
-pub(crate) fn prove(history: &mut History, given: Given) -> Result<(), ReadError> {
+pub(crate) fn repair_and_validate(
+    history: &mut History,
+    present: PresentFields,
+) -> Result<(), ReadError> {
     let mut notes = Vec::new();
     while let Err(found) = history.validate() {
         let events = &mut history.events;
         let note = match &found.contradiction {
-            Contradiction::TimeGoesBack { .. } => Some(follow_order(events, given.indexes)?),
-            Contradiction::IndexGoesBack { .. } => Some(follow_index(events)),
-            Contradiction::StillOpen { .. } if !given.processes => name_processes(events),
+            Contradiction::TimeGoesBack { .. } => Some(repair_times(events, present.indexes)?),
+            Contradiction::IndexGoesBack { .. } => Some(sort_by_index(events)),
+            Contradiction::StillOpen { .. } if !present.processes => assign_processes(events),
             Contradiction::NotInvoked { .. } => add_invocations(events),
             Contradiction::OtherName { .. } => split_drains(events),
             _ => None,
         };
         notes.push(note.ok_or(found)?);
     }
-    if is_without_times(&history.events) {
+    if has_constant_times(&history.events) {
         history.events.count_as_time();
         let note = "all events have the same time: the order of the file counts";
         notes.push(note.to_owned());
     }
-    if !given.processes && notes.is_empty() {
+    if !present.processes && notes.is_empty() {
         let note = "no operation names a process: assuming one sequential process";
         notes.push(note.to_owned());
     }
@@ -53,7 +56,7 @@ pub(crate) fn prove(history: &mut History, given: Given) -> Result<(), ReadError
 }
 
 /// Returns true if all times are equal, which would leave the order of events unknown.
-fn is_without_times(events: &Events) -> bool {
+fn has_constant_times(events: &Events) -> bool {
     let times = events.times_ns();
     times.len() > 2 && times.first() == times.last()
 }
@@ -63,9 +66,9 @@ fn is_without_times(events: &Events) -> bool {
 /// Jepsen stamps an event, appends it to the history and only then sends the request. Threads race
 /// between the first two steps, so the file order is authoritative. A time that steps back is moved
 /// to just after its predecessor.
-fn follow_order(events: &mut Events, indexed: bool) -> Result<String, ReadError> {
+fn repair_times(events: &mut Events, indexed: bool) -> Result<String, ReadError> {
     let (mut steps, mut farthest_ns) = (0, 0);
-    let [mut before, mut latest, mut put] = [0_u64; 3];
+    let [mut before, mut latest, mut adjusted] = [0_u64; 3];
     for position in 0..events.len() {
         let time_ns = events.times[position];
         steps += usize::from(time_ns < before);
@@ -77,13 +80,13 @@ fn follow_order(events: &mut Events, indexed: bool) -> Result<String, ReadError>
         }
         farthest_ns = farthest_ns.max(back_ns);
         // Preserve ties: the order of simultaneous events is unknown.
-        let is_tie = time_ns == before && time_ns == put;
-        if time_ns <= put && !is_tie && position > 0 {
-            put = put.saturating_add(1);
+        let is_tie = time_ns == before && time_ns == adjusted;
+        if time_ns <= adjusted && !is_tie && position > 0 {
+            adjusted = adjusted.saturating_add(1);
         } else {
-            put = time_ns;
+            adjusted = time_ns;
         }
-        events.times[position] = put;
+        events.times[position] = adjusted;
         (before, latest) = (time_ns, latest.max(time_ns));
     }
     let often = match steps {
@@ -98,7 +101,7 @@ fn follow_order(events: &mut Events, indexed: bool) -> Result<String, ReadError>
 
 /// Sorts the events by index, for files that were sorted by another field. If an index repeats,
 /// the indexes do not number the events, and the file order is kept.
-fn follow_index(events: &mut Events) -> String {
+fn sort_by_index(events: &mut Events) -> String {
     let mut order: Vec<usize> = (0..events.len()).collect();
     order.sort_by_key(|at| events.index(*at));
     let repeats = |pair: &[usize]| events.index(pair[0]) == events.index(pair[1]);
@@ -126,7 +129,7 @@ fn is_timed(events: &Events) -> bool {
 
 /// Assigns processes to overlapping operations that have none. A completion matches the only open
 /// operation with its name, or with its name and value. Returns `None` if there is no unique match.
-fn name_processes(events: &mut Events) -> Option<String> {
+fn assign_processes(events: &mut Events) -> Option<String> {
     // The position of each process's open invocation.
     let mut open: Vec<Option<usize>> = Vec::new();
     let mut named = Vec::with_capacity(events.len());
@@ -142,7 +145,7 @@ fn name_processes(events: &mut Events) -> Option<String> {
                 open.len() - 1
             })
         } else {
-            begun_by(events, &open, position)?
+            matching_process(events, &open, position)?
         };
         let begins = events.kinds[position] == EventType::Invoke;
         open[process] = begins.then_some(position);
@@ -159,7 +162,7 @@ fn name_processes(events: &mut Events) -> Option<String> {
 }
 
 /// Returns the process whose operation `end` completes, if the match is unique.
-fn begun_by(events: &Events, open: &[Option<usize>], end: usize) -> Option<usize> {
+fn matching_process(events: &Events, open: &[Option<usize>], end: usize) -> Option<usize> {
     let of_name = |(process, begun): (usize, &Option<usize>)| {
         let begun = (*begun)?;
         (events.fs[begun] == events.fs[end]).then_some((process, begun))

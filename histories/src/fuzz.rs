@@ -22,30 +22,30 @@ pub fn survive(format: Format, bytes: &[u8]) {
             binary::repair(&mut bytes);
         }
         match read("h", &bytes, Some(format)) {
-            Ok(history) => try_all(&history),
+            Ok(history) => exercise(&history),
             Err(error) => assert!(error.to_string().starts_with("h:"), "{error}"),
         }
         if format == Format::Jsonl {
             assert!(
-                jsonl::ways_agree(&bytes),
+                jsonl::readers_agree(&bytes),
                 "the plain and the exact reader disagree"
             );
         }
         if format == Format::Edn {
             assert!(
-                edn_lines::ways_agree(&bytes),
+                edn_lines::readers_agree(&bytes),
                 "reading lines and reading any shape disagree"
             );
         }
         if format == Format::Binary {
             assert!(
-                binary::ways_agree(&bytes),
+                binary::readers_agree(&bytes),
                 "reading on one thread and on two disagree"
             );
         }
         if [Format::Edn, Format::ElleJson].contains(&format) {
             assert!(
-                window::ways_agree(format, &bytes),
+                window::readers_agree(format, &bytes),
                 "reading in pieces and as a whole disagree"
             );
         }
@@ -55,8 +55,12 @@ pub fn survive(format: Format, bytes: &[u8]) {
 }
 
 /// Exercises validation, the views and round trips through every format.
-fn try_all(history: &History) {
-    assert_eq!(history.validate(), Ok(()), "read, and not consistent");
+fn exercise(history: &History) {
+    assert_eq!(
+        history.validate(),
+        Ok(()),
+        "an accepted history is inconsistent"
+    );
     let operations = history.operations().to_vec();
     assert_eq!(operations.len(), history.operations().len());
     history.faults();
@@ -65,12 +69,12 @@ fn try_all(history: &History) {
         let _ = tuples.validate();
     }
     let mut text = Vec::new();
-    write_jsonl(history, &mut text).expect("memory takes it");
-    let again = read("h", &text, Some(Format::Jsonl)).expect("what was read is written");
+    write_jsonl(history, &mut text).expect("writing to memory succeeds");
+    let again = read("h", &text, Some(Format::Jsonl)).expect("the written history is readable");
     assert_eq!(again.events, history.events);
     let mut bytes = Vec::new();
-    write_binary(history, &mut bytes).expect("memory takes it");
-    let again = read("h", &bytes, Some(Format::Binary)).expect("what was read is written");
+    write_binary(history, &mut bytes).expect("writing to memory succeeds");
+    let again = read("h", &bytes, Some(Format::Binary)).expect("the written history is readable");
     assert_eq!(again.events, history.events);
     assert_eq!(again.header, history.header);
     for format in Format::ALL {
@@ -90,30 +94,30 @@ mod tests {
     use std::path::Path;
 
     use super::*;
-    use crate::chance::Chance;
+    use crate::chance::SplitMix64;
 
     /// The number of mutations per corpus file.
     const ROUNDS: usize = 800;
 
     /// Applies a few random edits.
-    fn mutate(bytes: &mut Vec<u8>, chance: &mut Chance) {
-        for _ in 0..=chance.below(3) {
-            let at = chance.below(bytes.len());
-            let end = (at + chance.below(24)).min(bytes.len());
-            match chance.below(7) {
+    fn mutate(bytes: &mut Vec<u8>, rng: &mut SplitMix64) {
+        for _ in 0..=rng.below(3) {
+            let at = rng.below(bytes.len());
+            let end = (at + rng.below(24)).min(bytes.len());
+            match rng.below(7) {
                 0 => bytes.truncate(at),
                 1 => drop(bytes.drain(at..end)),
                 2 => {
                     let copied = bytes[at..end].to_vec();
-                    let to = chance.below(bytes.len());
+                    let to = rng.below(bytes.len());
                     drop(bytes.splice(to..to, copied));
                 }
-                3 if at < bytes.len() => bytes[at] ^= 1 << chance.below(8),
-                4 if at < bytes.len() => bytes[at] = [0, 0x7f, 0x80, 0xff][chance.below(4)],
-                5 => bytes.insert(at, b"{}[]()\"\\:,;#\n\t 09-e"[chance.below(19)]),
+                3 if at < bytes.len() => bytes[at] ^= 1 << rng.below(8),
+                4 if at < bytes.len() => bytes[at] = [0, 0x7f, 0x80, 0xff][rng.below(4)],
+                5 => bytes.insert(at, b"{}[]()\"\\:,;#\n\t 09-e"[rng.below(19)]),
                 _ => {
-                    let long = [b'[', b'(', b'{', b'"', b'9', b'#'][chance.below(6)];
-                    let count = chance.below(3_000);
+                    let long = [b'[', b'(', b'{', b'"', b'9', b'#'][rng.below(6)];
+                    let count = rng.below(3_000);
                     drop(bytes.splice(at..at, std::iter::repeat_n(long, count)));
                 }
             }
@@ -136,10 +140,10 @@ mod tests {
             for file in files {
                 let bytes = fs::read(&file).unwrap();
                 survive(format, &bytes);
-                let mut chance = Chance(bytes.len() as u64);
+                let mut rng = SplitMix64(bytes.len() as u64);
                 for _ in 0..ROUNDS {
                     let mut bytes = bytes.clone();
-                    mutate(&mut bytes, &mut chance);
+                    mutate(&mut bytes, &mut rng);
                     survive(format, &bytes);
                 }
             }

@@ -46,9 +46,9 @@ pub(crate) fn parse_object(
     mut member: impl FnMut(&str, Value) -> Result<(), String>,
 ) -> Result<Result<(), String>, SyntaxError> {
     let mut scanner = Scanner::new(text);
-    let complaint = next_object(&mut scanner, &mut member)?;
+    let callback_result = next_object(&mut scanner, &mut member)?;
     end(&mut scanner)?;
-    Ok(complaint)
+    Ok(callback_result)
 }
 
 /// Parses the next JSON object, calling `member` for each member.
@@ -62,13 +62,13 @@ pub(crate) fn next_object(
     }
     // Keep the first callback error but finish parsing. Syntax errors take precedence, so that a
     // torn line is never reported as malformed.
-    let mut complaint = Ok(());
+    let mut callback_result = Ok(());
     members(scanner, 0, |name, value| {
-        if complaint.is_ok() {
-            complaint = member(&name, value);
+        if callback_result.is_ok() {
+            callback_result = member(&name, value);
         }
     })?;
-    Ok(complaint)
+    Ok(callback_result)
 }
 
 /// Writes a value, on one line.
@@ -86,7 +86,7 @@ pub(crate) fn write(value: &Value, out: &mut Vec<u8>) {
 
 /// Writes a number.
 pub(crate) fn write_number(number: impl Display, out: &mut Vec<u8>) {
-    write!(out, "{number}").expect("a vector takes all that is written to it");
+    write!(out, "{number}").expect("writing to a Vec cannot fail");
 }
 
 /// Writes a string with its quotes.
@@ -433,7 +433,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn others_read_values_as_a_history_does() {
+    fn serde_agrees_with_the_history_parser() {
         for text in [
             "null",
             "true",

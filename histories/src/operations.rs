@@ -389,9 +389,9 @@ impl<'a> Operations<'a> {
     fn result(&self, invoked: usize, ended: usize) -> (Outcome, Packed) {
         let value = self.events.values[ended];
         let cas = Some(self.events.fs[invoked]) == self.cas;
-        let says_nothing = || value.is_nil() || value == self.events.values[invoked];
+        let has_no_result = || value.is_nil() || value == self.events.values[invoked];
         match self.events.kinds[ended] {
-            EventType::Ok if cas && says_nothing() => (Outcome::Ok, Packed::TRUE),
+            EventType::Ok if cas && has_no_result() => (Outcome::Ok, Packed::TRUE),
             EventType::Ok => (Outcome::Ok, value),
             EventType::Fail
                 if cas

@@ -26,10 +26,10 @@ impl Operation {
     /// Updates the operation from its completion event.
     pub fn complete(&mut self, event: &Event, failed_cas: FailedCas) {
         let cas = &*self.f == CAS;
-        let says_nothing = event.value.is_nil() || event.value == self.input;
+        let has_no_result = event.value.is_nil() || event.value == self.input;
         let observed = failed_cas == FailedCas::Observed && event.error.is_none();
         (self.outcome, self.output) = match event.kind {
-            EventType::Ok if cas && says_nothing => (Outcome::Ok, Value::Bool(true)),
+            EventType::Ok if cas && has_no_result => (Outcome::Ok, Value::Bool(true)),
             EventType::Ok => (Outcome::Ok, event.value.clone()),
             EventType::Fail if cas && observed => (Outcome::Ok, Value::Bool(false)),
             EventType::Fail => (Outcome::Fail, Value::Nil),
@@ -55,7 +55,7 @@ mod tests {
 
     /// Incremental pairing gives the same operation as pairing the whole history.
     #[test]
-    fn operations_are_the_same_one_by_one_and_of_a_whole_history() {
+    fn incremental_pairing_matches_batch_pairing() {
         let event = |index, kind, f: &str, value: Value| Event {
             index,
             time_ns: 10 * index,

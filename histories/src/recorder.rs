@@ -30,7 +30,7 @@ pub const CHUNK_LINGER_MS_MAX: u64 = 50;
 const LINGER: Duration = Duration::from_millis(1);
 
 /// The number of empty polls before the writer blocks on the queue.
-const LOOKS_MAX: usize = 20;
+const POLLS_MAX: usize = 20;
 
 /// A callback that receives each event after it is written, in order, on the writer thread.
 pub type Observer = Box<dyn FnMut(&Event) + Send>;
@@ -177,9 +177,7 @@ impl Recorder {
                 jsonl::write_header(header, FailedCas::NoEffect, &mut beginning);
                 Ok(())
             }
-            Encoding::Binary => {
-                binary::write_beginning(header, FailedCas::NoEffect, &mut beginning)
-            }
+            Encoding::Binary => binary::write_preamble(header, FailedCas::NoEffect, &mut beginning),
         }
         .and_then(|()| out.write_all(&beginning))
         .and_then(|()| out.flush())
@@ -493,7 +491,7 @@ impl Pending {
 /// Waking a writer that is blocked in `recv` costs the caller several times as much as the rest of
 /// recording. The writer therefore polls, and blocks only after an idle period.
 fn wait(queue: &Receiver<Placed>, due: Option<Instant>) -> Result<Placed, RecvTimeoutError> {
-    for _ in 0..LOOKS_MAX {
+    for _ in 0..POLLS_MAX {
         match queue.try_recv() {
             Ok(event) => return Ok(event),
             Err(TryRecvError::Disconnected) => return Err(RecvTimeoutError::Disconnected),

@@ -59,8 +59,8 @@ impl SyntaxDeviations {
                 "lines that begin with # are ignored as comments",
             ),
         ];
-        let taken = notes.into_iter().filter(|(taken, _)| *taken);
-        taken.map(|(_, note)| note.to_owned())
+        let seen = notes.into_iter().filter(|(seen, _)| *seen);
+        seen.map(|(_, note)| note.to_owned())
     }
 }
 
@@ -70,7 +70,7 @@ pub(crate) struct Scanner<'a> {
     text: &'a str,
     at: usize,
     /// The deviations seen so far, or `None` in strict mode.
-    liberties: Option<SyntaxDeviations>,
+    deviations: Option<SyntaxDeviations>,
 }
 
 impl<'a> Scanner<'a> {
@@ -78,21 +78,21 @@ impl<'a> Scanner<'a> {
         Scanner {
             text,
             at: 0,
-            liberties: None,
+            deviations: None,
         }
     }
 
     /// Creates a scanner that tolerates [`SyntaxDeviations`].
     pub fn lenient(text: &'a str) -> Self {
         Scanner {
-            liberties: Some(SyntaxDeviations::default()),
+            deviations: Some(SyntaxDeviations::default()),
             ..Scanner::new(text)
         }
     }
 
     /// Returns the syntax deviations seen so far.
-    pub fn liberties(&self) -> SyntaxDeviations {
-        self.liberties.unwrap_or_default()
+    pub fn deviations(&self) -> SyntaxDeviations {
+        self.deviations.unwrap_or_default()
     }
 
     /// In lenient mode, skips a `#` comment if one is next.
@@ -108,8 +108,8 @@ impl<'a> Scanner<'a> {
                 self.peek_ahead(1),
                 Some(b' ' | b'\t' | b'#' | b'!' | b'\r' | b'\n')
             );
-        match &mut self.liberties {
-            Some(liberties) if is_next => liberties.comment = true,
+        match &mut self.deviations {
+            Some(deviations) if is_next => deviations.comment = true,
             _ => return false,
         }
         self.take_while(|byte| byte != b'\n');
@@ -117,11 +117,11 @@ impl<'a> Scanner<'a> {
     }
 
     /// In lenient mode, skips a redundant comma if one is next.
-    pub fn take_needless_comma(&mut self) {
-        if let Some(liberties) = &mut self.liberties
+    pub fn skip_extra_comma(&mut self) {
+        if let Some(deviations) = &mut self.deviations
             && self.text.as_bytes().get(self.at) == Some(&b',')
         {
-            liberties.trailing_comma = true;
+            deviations.trailing_comma = true;
             self.at += 1;
         }
     }
@@ -129,8 +129,8 @@ impl<'a> Scanner<'a> {
     /// In lenient mode, consumes `close` if it is next. Call this after a comma.
     pub fn take_after_comma(&mut self, close: u8) -> bool {
         let is_next = self.peek() == Some(close);
-        match &mut self.liberties {
-            Some(liberties) if is_next => liberties.trailing_comma = true,
+        match &mut self.deviations {
+            Some(deviations) if is_next => deviations.trailing_comma = true,
             _ => return false,
         }
         self.take(close)

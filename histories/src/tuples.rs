@@ -4,7 +4,7 @@ use crate::events::NEMESIS;
 use crate::{EventType, Events, History, Packed, Process, Value};
 
 /// Operations that take no argument besides the key.
-const ASKS: [&str; 8] = [
+const QUERIES: [&str; 8] = [
     "read", "get", "dequeue", "drain", "pop", "acquire", "release", "generate",
 ];
 
@@ -35,7 +35,7 @@ impl History {
     /// Detects whether the values are `[key value]` tuples.
     pub fn tuples(&self) -> Tuples {
         let events = &self.events;
-        let (mut surely, mut asks, mut any) = (true, false, false);
+        let (mut surely, mut has_query, mut any) = (true, false, false);
         for position in 0..events.len() {
             if events.process(position) == Process::Nemesis {
                 continue;
@@ -57,19 +57,19 @@ impl History {
             match events.symbol_name(events.fs[position]) {
                 "cas" => surely &= value.as_list().is_some_and(|pair| pair.len() == 2),
                 "write" => {}
-                name if ASKS.contains(&name) => {
-                    asks = true;
+                name if QUERIES.contains(&name) => {
+                    has_query = true;
                     surely &= value.is_nil();
                 }
                 _ if key.as_list().is_some() => return Tuples::No,
                 // This may be a keyed transaction: `[key steps]`.
                 _ => {
                     let steps = value.as_list().unwrap_or_default();
-                    asks |= !steps.is_empty() && steps.iter().all(is_step);
+                    has_query |= !steps.is_empty() && steps.iter().all(is_step);
                 }
             }
         }
-        match (any, surely && asks && !self.answers_are_bare()) {
+        match (any, surely && has_query && !self.answers_are_bare()) {
             (false, _) => Tuples::No,
             (true, true) => Tuples::Surely,
             (true, false) => Tuples::Perhaps,

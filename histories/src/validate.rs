@@ -113,11 +113,11 @@ pub(crate) fn validate(events: &Events) -> Result<(), Inconsistency> {
     let rows = events.kinds.iter().zip(&events.slots).zip(&events.times);
     for (position, ((kind, slot), time)) in rows.enumerate() {
         let next = events.indexes.get(position);
-        let goes_on = *time >= time_ns && (next > index || position == 0);
-        let contradiction = if goes_on {
+        let is_ordered = *time >= time_ns && (next > index || position == 0);
+        let contradiction = if is_ordered {
             pairs(events, position, *kind, *slot, &mut open)
         } else {
-            Some(goes_back(events, position))
+            Some(order_violation(events, position))
         };
         if let Some(contradiction) = contradiction {
             return Err(Inconsistency {
@@ -131,7 +131,7 @@ pub(crate) fn validate(events: &Events) -> Result<(), Inconsistency> {
 }
 
 /// Returns the contradiction for an event that is out of order with its predecessor.
-fn goes_back(events: &Events, position: usize) -> Contradiction {
+fn order_violation(events: &Events, position: usize) -> Contradiction {
     let before = at(events, position - 1);
     let (index, before_index) = (events.index(position), events.index(position - 1));
     if index <= before_index {

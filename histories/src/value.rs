@@ -97,7 +97,7 @@ impl PartialEq for Value {
             (Value::Int(a), Value::Int(b)) => a == b,
             (Value::Text(a), Value::Text(b)) => a == b,
             (Value::List(a), Value::List(b)) => a == b,
-            (Value::Map(a), Value::Map(b)) => hold_the_same(a, b),
+            (Value::Map(a), Value::Map(b)) => same_entries(a, b),
             _ => false,
         }
     }
@@ -140,7 +140,7 @@ impl Ord for Value {
 
 /// Returns true if two maps have the same entries, in any order. Each pair of entries is compared
 /// at most once, so that nesting does not multiply the work.
-fn hold_the_same(entries: &[(Value, Value)], others: &[(Value, Value)]) -> bool {
+fn same_entries(entries: &[(Value, Value)], others: &[(Value, Value)]) -> bool {
     let count = others.len();
     let mut taken = vec![false; count];
     entries.len() == count
@@ -167,7 +167,7 @@ fn digest(entries: &[(Value, Value)]) -> u64 {
 /// because sorting would double the work at each level of nesting.
 fn compare(entries: &[(Value, Value)], others: &[(Value, Value)]) -> Ordering {
     let by_digest = digest(entries).cmp(&digest(others));
-    let by_entries = || match hold_the_same(entries, others) {
+    let by_entries = || match same_entries(entries, others) {
         true => Ordering::Equal,
         false => sorted(entries).cmp(&sorted(others)),
     };
@@ -244,7 +244,7 @@ mod tests {
 
     /// Values in the same row are equal, and values in different rows are not.
     #[test]
-    fn maps_are_equal_in_whatever_order_they_were_written() {
+    fn map_equality_ignores_entry_order() {
         let rows = [
             ["{:a 1, :b 2}", "{:b 2, :a 1}"],
             ["{:a 2, :b 1}", "{:b 1, :a 2}"],
@@ -273,7 +273,7 @@ mod tests {
 
     /// Comparing each level twice would take exponential time here.
     #[test]
-    fn maps_in_maps_are_compared_in_good_time() {
+    fn comparing_nested_maps_is_not_exponential() {
         let nest = |leaf: i64, turn: bool| {
             (0..60).fold(Value::Int(leaf), |inner, depth| {
                 let mut entries = vec![(inner, Value::Nil), (Value::Int(depth), Value::Nil)];

@@ -37,7 +37,7 @@ pub fn last_words(text: String, code: u8) {
 
 /// Returns `block`, or exits if it is null and `last_words` was called.
 #[inline]
-fn given(block: *mut u8) -> *mut u8 {
+fn exit_if_null(block: *mut u8) -> *mut u8 {
     if block.is_null()
         && let Some((text, code)) = LAST_WORDS.get()
     {
@@ -56,21 +56,21 @@ fn given(block: *mut u8) -> *mut u8 {
 unsafe impl GlobalAlloc for HugePages {
     unsafe fn alloc(&self, layout: Layout) -> *mut u8 {
         // SAFETY: the caller upholds the contract of `alloc`, which `System` shares.
-        let block = given(unsafe { System.alloc(layout) });
+        let block = exit_if_null(unsafe { System.alloc(layout) });
         advise(block, layout.size());
         block
     }
 
     unsafe fn alloc_zeroed(&self, layout: Layout) -> *mut u8 {
         // SAFETY: the caller upholds the contract of `alloc_zeroed`, which `System` shares.
-        let block = given(unsafe { System.alloc_zeroed(layout) });
+        let block = exit_if_null(unsafe { System.alloc_zeroed(layout) });
         advise(block, layout.size());
         block
     }
 
     unsafe fn realloc(&self, block: *mut u8, layout: Layout, size: usize) -> *mut u8 {
         // SAFETY: the caller upholds the contract of `realloc`, which `System` shares.
-        let block = given(unsafe { System.realloc(block, layout, size) });
+        let block = exit_if_null(unsafe { System.realloc(block, layout, size) });
         advise(block, size);
         block
     }
@@ -112,7 +112,7 @@ mod tests {
     static ALLOCATOR: HugePages = HugePages;
 
     #[test]
-    fn what_is_in_a_block_stays_as_it_grows_and_shrinks() {
+    fn reallocation_preserves_contents() {
         let sizes = [1, 4_095, HUGE_BYTES, LARGE_BYTES - 1, LARGE_BYTES];
         for size in sizes
             .into_iter()
@@ -157,7 +157,7 @@ mod tests {
     }
 
     #[test]
-    fn large_blocks_are_asked_for_in_huge_pages() {
+    fn large_blocks_request_huge_pages() {
         if !fs::exists("/sys/kernel/mm/transparent_hugepage/enabled").unwrap_or(false) {
             println!("skipped: this kernel has no transparent huge pages");
             return;

@@ -28,15 +28,15 @@ pub struct Challenge {
     name: &'static str,
     checks: &'static [&'static str],
     operations: &'static [&'static str],
-    draws: Draws,
+    generator_kind: GeneratorKind,
     /// Whether the workload is eventually consistent, and needs a pause before the final reads.
     pub settles: bool,
-    pub(crate) ask: fn(&mut Session, &Invocation) -> Result<Value, CallError>,
+    pub(crate) perform: fn(&mut Session, &Invocation) -> Result<Value, CallError>,
 }
 
 /// The kind of generator that a workload uses.
 #[derive(Debug)]
-enum Draws {
+enum GeneratorKind {
     /// One kind of update, plus optional reads. The function builds the update's argument from a
     /// random stream or a unique number.
     Keyless(fn(&mut Stream, i64) -> Value),
@@ -51,81 +51,83 @@ pub static CHALLENGES: [Challenge; 10] = [
         name: "echo",
         checks: &["echo"],
         operations: &["echo"],
-        draws: Draws::Keyless(|_, fresh| format!("echo number {fresh}").into()),
+        generator_kind: GeneratorKind::Keyless(|_, fresh| format!("echo number {fresh}").into()),
         settles: false,
-        ask: keyless::echo,
+        perform: keyless::echo,
     },
     Challenge {
         name: "broadcast",
         checks: &["set", "eventual-set"],
         operations: &["broadcast", "read"],
-        draws: Draws::Keyless(|_, fresh| fresh.into()),
+        generator_kind: GeneratorKind::Keyless(|_, fresh| fresh.into()),
         settles: true,
-        ask: |session, operation| keyless::set(session, operation, "message", "messages"),
+        perform: |session, operation| keyless::set(session, operation, "message", "messages"),
     },
     Challenge {
         name: "g-set",
         checks: &["set", "eventual-set"],
         operations: &["add", "read"],
-        draws: Draws::Keyless(|_, fresh| fresh.into()),
+        generator_kind: GeneratorKind::Keyless(|_, fresh| fresh.into()),
         settles: true,
-        ask: |session, operation| keyless::set(session, operation, "element", "value"),
+        perform: |session, operation| keyless::set(session, operation, "element", "value"),
     },
     Challenge {
         name: "g-counter",
         checks: &["final-counter"],
         operations: &["add", "read"],
-        draws: Draws::Keyless(|stream, _| stream.below(5).cast_signed().into()),
+        generator_kind: GeneratorKind::Keyless(|stream, _| stream.below(5).cast_signed().into()),
         settles: true,
-        ask: keyless::counter,
+        perform: keyless::counter,
     },
     Challenge {
         name: "pn-counter",
         checks: &["final-counter"],
         operations: &["add", "read"],
-        draws: Draws::Keyless(|stream, _| (stream.below(10).cast_signed() - 5).into()),
+        generator_kind: GeneratorKind::Keyless(|stream, _| {
+            (stream.below(10).cast_signed() - 5).into()
+        }),
         settles: true,
-        ask: keyless::counter,
+        perform: keyless::counter,
     },
     Challenge {
         name: "unique-ids",
         checks: &["unique-ids"],
         operations: &["generate"],
-        draws: Draws::Keyless(|_, _| Value::Nil),
+        generator_kind: GeneratorKind::Keyless(|_, _| Value::Nil),
         settles: false,
-        ask: keyless::generate,
+        perform: keyless::generate,
     },
     Challenge {
         name: "lin-kv",
         checks: &[],
         operations: &["read", "write", "cas"],
-        draws: Draws::Registers,
+        generator_kind: GeneratorKind::Registers,
         settles: false,
-        ask: lin_kv::ask,
+        perform: lin_kv::perform,
     },
     Challenge {
         name: "txn-list-append",
         checks: &["list-append"],
         operations: &["txn"],
-        draws: Draws::Transactions(&LIST_APPEND),
+        generator_kind: GeneratorKind::Transactions(&LIST_APPEND),
         settles: false,
-        ask: txn::ask,
+        perform: txn::perform,
     },
     Challenge {
         name: "txn-rw-register",
         checks: &["rw-register"],
         operations: &["txn"],
-        draws: Draws::Transactions(&RW_REGISTER),
+        generator_kind: GeneratorKind::Transactions(&RW_REGISTER),
         settles: false,
-        ask: txn::ask_registers,
+        perform: txn::perform_registers,
     },
     Challenge {
         name: "kafka",
         checks: &["kafka"],
         operations: &["send", "poll", "commit", "list"],
-        draws: Draws::Logs,
+        generator_kind: GeneratorKind::Logs,
         settles: true,
-        ask: kafka::ask,
+        perform: kafka::perform,
     },
 ];
 
@@ -153,13 +155,13 @@ impl Challenge {
             .map(|(node, others)| (node.to_string(), json!(others)))
             .collect();
         for node in nodes {
-            let told = client.call(
+            let reply = client.call(
                 node,
                 "topology",
                 json!({"topology": topology}),
                 TOPOLOGY_LIMIT_MS,
             );
-            told.map_err(|error| {
+            reply.map_err(|error| {
                 format!(
                     "node {node} did not take its `topology`: {}",
                     client.explain(&error)
@@ -178,7 +180,7 @@ impl Workload for Challenge {
     fn model(&self) -> Option<&'static str> {
         Register
             .model()
-            .filter(|_| matches!(self.draws, Draws::Registers))
+            .filter(|_| matches!(self.generator_kind, GeneratorKind::Registers))
     }
 
     fn checks(&self) -> &'static [&'static str] {
@@ -198,11 +200,11 @@ impl Workload for Challenge {
     }
 
     fn defaults(&self) -> Options {
-        let (keys, ops_per_key) = match self.draws {
-            Draws::Keyless(_) => (1, 1),
-            Draws::Registers => (3, 200),
-            Draws::Transactions(_) => (10, 16),
-            Draws::Logs => (4, 16),
+        let (keys, ops_per_key) = match self.generator_kind {
+            GeneratorKind::Keyless(_) => (1, 1),
+            GeneratorKind::Registers => (3, 200),
+            GeneratorKind::Transactions(_) => (10, 16),
+            GeneratorKind::Logs => (4, 16),
         };
         Options {
             keys,
@@ -212,15 +214,15 @@ impl Workload for Challenge {
     }
 
     fn generator(&self, seed: u64, context: &Context, options: &Options) -> Box<dyn Generator> {
-        match self.draws {
-            Draws::Keyless(argument) => {
+        match self.generator_kind {
+            GeneratorKind::Keyless(argument) => {
                 Box::new(keyless::Keyless::new(self, argument, seed, context))
             }
-            Draws::Registers => Box::new(lin_kv::Registers(
+            GeneratorKind::Registers => Box::new(lin_kv::Registers(
                 Register.generator(seed, context, options),
             )),
-            Draws::Transactions(workload) => workload.generator(seed, context, options),
-            Draws::Logs => Box::new(kafka::Consumer::new(seed, context)),
+            GeneratorKind::Transactions(workload) => workload.generator(seed, context, options),
+            GeneratorKind::Logs => Box::new(kafka::Consumer::new(seed, context)),
         }
     }
 
@@ -230,18 +232,18 @@ impl Workload for Challenge {
         context: &Context,
         options: &TransactionOptions,
     ) -> Option<Box<dyn Generator>> {
-        match self.draws {
-            Draws::Transactions(workload) => workload.transactions(seed, context, options),
+        match self.generator_kind {
+            GeneratorKind::Transactions(workload) => workload.transactions(seed, context, options),
             _ => None,
         }
     }
 
     fn final_reads(&self, keys: &KeyRing) -> Vec<Invocation> {
-        let mut reads = match self.draws {
-            Draws::Registers => Register.final_reads(keys),
-            Draws::Transactions(workload) => workload.final_reads(keys),
+        let mut reads = match self.generator_kind {
+            GeneratorKind::Registers => Register.final_reads(keys),
+            GeneratorKind::Transactions(workload) => workload.final_reads(keys),
             // Each client reads at its own node.
-            Draws::Keyless(_) | Draws::Logs => Vec::new(),
+            GeneratorKind::Keyless(_) | GeneratorKind::Logs => Vec::new(),
         };
         reads.truncate(FINAL_READS_MAX);
         reads

@@ -81,10 +81,11 @@ impl Client {
                 Err(RecvTimeoutError::Timeout | RecvTimeoutError::Disconnected) => {
                     match &self.unmatched {
                         Some(why) => self.remark(Remark::Unmatched, why.clone()),
-                        None => {
-                            self.net
-                                .give_up(&self.name, self.last_msg_id.cast_signed(), timeout_ms)
-                        }
+                        None => self.net.record_timeout(
+                            &self.name,
+                            self.last_msg_id.cast_signed(),
+                            timeout_ms,
+                        ),
                     }
                     return Err(CallError::Timeout(timeout_ms));
                 }

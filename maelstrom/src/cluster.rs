@@ -5,7 +5,7 @@ use std::path::PathBuf;
 use std::time::Instant;
 
 use crate::journal::Journal;
-use crate::link::Weather;
+use crate::link::Conditions;
 use crate::nodes::{Nodes, NodesSpec, StartError};
 use crate::{Latency, Net, Shown};
 
@@ -61,11 +61,17 @@ impl Cluster {
             let path = spec.messages.clone();
             OpenError::Journal { path, error }
         })?;
-        let weather = Weather {
+        let conditions = Conditions {
             latency: spec.latency,
             loss_ppm: spec.loss_ppm,
         };
-        let net = Net::new(spec.nodes.names.clone(), spec.seed, weather, journal, start);
+        let net = Net::new(
+            spec.nodes.names.clone(),
+            spec.seed,
+            conditions,
+            journal,
+            start,
+        );
         net.deliver_in_background().map_err(OpenError::Thread)?;
         let nodes = Nodes::new(spec.nodes, net.clone())?;
         Ok(Cluster { nodes, net })

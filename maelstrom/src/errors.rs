@@ -76,7 +76,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_defined_codes_promise_that_nothing_happened() {
+    fn only_documented_codes_are_definite() {
         let definite: Vec<i64> = (-1..2_000)
             .filter(|code| {
                 let error = ErrorReply {

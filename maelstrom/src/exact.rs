@@ -89,7 +89,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_is_read_is_written_digit_for_digit() {
+    fn numbers_round_trip_exactly() {
         let deep = format!("{}1.10{}", "[".repeat(5_000), "]".repeat(5_000));
         for text in [
             "340282366920938463463374607431768211455",
@@ -103,7 +103,7 @@ mod tests {
     }
 
     #[test]
-    fn equality_sees_every_digit_and_no_spacing() {
+    fn equality_compares_all_digits_and_ignores_whitespace() {
         let read = |text| read_within(text, DEPTH_MAX);
         assert_ne!(read("18446744073709551616"), read("18446744073709551617"));
         assert_eq!(

@@ -45,7 +45,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn latencies_have_their_mean_and_their_spread() {
+    fn latencies_have_the_expected_mean_and_range() {
         for (dist, least, most) in [
             (LatencyDist::Constant, 10_000_000, 10_000_000),
             (LatencyDist::Uniform, 0, 20_000_000),

@@ -14,7 +14,7 @@ const COPIES_MAX: usize = 8;
 
 /// A link's baseline latency and loss, without faults.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
-pub(crate) struct Weather {
+pub(crate) struct Conditions {
     pub latency: Latency,
     /// The loss rate in parts per million.
     pub loss_ppm: u32,
@@ -62,7 +62,7 @@ pub(crate) struct Departure {
 /// The state of a directed link.
 #[derive(Debug)]
 pub(crate) struct Link {
-    weather: Weather,
+    conditions: Conditions,
     stream: Stream,
     /// The fault rules, in the order they apply.
     rules: Vec<LinkRule>,
@@ -76,10 +76,10 @@ pub(crate) struct Link {
 
 impl Link {
     /// Creates the link from port `from` to port `to`.
-    pub fn new(seed: u64, from: u8, to: u8, weather: Weather) -> Self {
+    pub fn new(seed: u64, from: u8, to: u8, conditions: Conditions) -> Self {
         let number = u32::from(from) << 8 | u32::from(to);
         Link {
-            weather,
+            conditions,
             stream: Stream::new(seed, Purpose::Messages, number),
             rules: Vec::new(),
             messages: 0,
@@ -122,16 +122,21 @@ impl Link {
 
     /// Returns the next message's sequence number, and either its scheduled copies or the reason
     /// for dropping it.
-    pub fn judge(&mut self, now_ns: u64) -> (u64, Result<Vec<Departure>, Dropped>) {
+    pub fn schedule(&mut self, now_ns: u64) -> (u64, Result<Vec<Departure>, Dropped>) {
         self.messages += 1;
         // Always draw, so that a fault does not shift the random stream for later messages.
-        let is_lost = self.stream.below(1_000_000) < u64::from(self.weather.loss_ppm);
-        let latency_ns = self.weather.latency.draw_ns(&mut self.stream);
-        let fate = self.obey(now_ns, now_ns.saturating_add(latency_ns), is_lost);
-        (self.messages, fate)
+        let is_lost = self.stream.below(1_000_000) < u64::from(self.conditions.loss_ppm);
+        let latency_ns = self.conditions.latency.draw_ns(&mut self.stream);
+        let outcome = self.apply_rules(now_ns, now_ns.saturating_add(latency_ns), is_lost);
+        (self.messages, outcome)
     }
 
-    fn obey(&mut self, now_ns: u64, due_ns: u64, is_lost: bool) -> Result<Vec<Departure>, Dropped> {
+    fn apply_rules(
+        &mut self,
+        now_ns: u64,
+        due_ns: u64,
+        is_lost: bool,
+    ) -> Result<Vec<Departure>, Dropped> {
         let mut copies = vec![Departure {
             due_ns,
             held: Vec::new(),
@@ -145,7 +150,7 @@ impl Link {
                 continue;
             }
             let decision = rule.decide();
-            rule.counts.affected += u64::from(does_something(decision));
+            rule.counts.affected += u64::from(always_affects(decision));
             match decision {
                 Decision::Cut => dropped = Some(Dropped::Cut),
                 Decision::Lose => dropped = Some(Dropped::Lost),
@@ -197,7 +202,7 @@ impl Link {
 }
 
 /// Returns true if the decision always affects the message. A delay counts only if it is non-zero.
-fn does_something(decision: Decision) -> bool {
+fn always_affects(decision: Decision) -> bool {
     matches!(
         decision,
         Decision::Cut | Decision::Lose | Decision::Duplicate { .. } | Decision::Overtake { .. }
@@ -223,8 +228,8 @@ mod tests {
 
     fn link(mean_ms: u64, dist: LatencyDist, loss_ppm: u32) -> Link {
         let latency = Latency { mean_ms, dist };
-        let weather = Weather { latency, loss_ppm };
-        Link::new(42, 1, 2, weather)
+        let conditions = Conditions { latency, loss_ppm };
+        Link::new(42, 1, 2, conditions)
     }
 
     fn rule(fault: u64, treatment: Treatment) -> LinkRule {
@@ -238,32 +243,32 @@ mod tests {
     }
 
     /// Sends `count` messages and shows the results: `.` delivered, `2` twice, `x` cut, `l` lost.
-    fn fates(link: &mut Link, count: usize) -> String {
-        let fate = |_| match link.judge(0).1 {
+    fn outcomes(link: &mut Link, count: usize) -> String {
+        let outcome = |_| match link.schedule(0).1 {
             Ok(copies) if copies.len() > 1 => '2',
             Ok(_) => '.',
             Err(Dropped::Cut) => 'x',
             Err(_) => 'l',
         };
-        (0..count).map(fate).collect()
+        (0..count).map(outcome).collect()
     }
 
     #[test]
-    fn the_same_link_meets_the_same_fates() {
+    fn link_decisions_are_deterministic() {
         let mut first = link(10, LatencyDist::Exponential, 300_000);
         let mut second = link(10, LatencyDist::Exponential, 300_000);
-        let fates = |link: &mut Link| -> Vec<_> { (0..50).map(|_| link.judge(7)).collect() };
-        assert_eq!(fates(&mut first), fates(&mut second));
+        let outcomes = |link: &mut Link| -> Vec<_> { (0..50).map(|_| link.schedule(7)).collect() };
+        assert_eq!(outcomes(&mut first), outcomes(&mut second));
         // A fault does not change the random draws after it is healed.
         first.replace(vec![rule(1, Treatment::Cut { flap_period_ms: 0 })]);
-        assert_eq!(self::fates(&mut first, 5), "xxxxx");
-        self::fates(&mut second, 5);
+        assert_eq!(self::outcomes(&mut first, 5), "xxxxx");
+        self::outcomes(&mut second, 5);
         first.replace(Vec::new());
-        assert_eq!(fates(&mut first), fates(&mut second));
+        assert_eq!(outcomes(&mut first), outcomes(&mut second));
     }
 
     #[test]
-    fn rules_act_in_their_order_and_count_what_they_did() {
+    fn rules_apply_in_order_and_count_affected_messages() {
         let lose = Treatment::Lose {
             permille: 1_000,
             correlation_permille: 0,
@@ -283,7 +288,7 @@ mod tests {
             let mut link = link(0, LatencyDist::Constant, 0);
             let rules = (1..).zip(treatments).map(|(fault, it)| rule(fault, it));
             link.replace(rules.collect());
-            assert_eq!(fates(&mut link, 3), expected);
+            assert_eq!(outcomes(&mut link, 3), expected);
             let counted: Vec<u64> = (1..=affected.len() as u64)
                 .map(|fault| link.rule_counts(fault).map(|counts| counts.affected).sum())
                 .collect();
@@ -301,11 +306,11 @@ mod tests {
                 hold_us: 5,
             },
         )]);
-        let (first, fate) = link.judge(0);
-        let held = fate.expect("delivered").remove(0);
+        let (first, outcome) = link.schedule(0);
+        let held = outcome.expect("delivered").remove(0);
         assert_eq!((held.due_ns, held.overtakable), (5_000, Some(1)));
         link.replace(Vec::new());
-        let (second, _) = link.judge(0);
+        let (second, _) = link.schedule(0);
         assert!(!link.delivered(second));
         assert!(link.delivered(first));
     }

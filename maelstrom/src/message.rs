@@ -136,7 +136,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn lines_are_messages_or_say_what_they_lack() {
+    fn lines_parse_or_name_the_problem() {
         let rows = [
             (r#"{"src":"n0","dest":"c1","body":{"type":"x"}}"#, Ok(())),
             (

@@ -16,7 +16,7 @@ use faults::{Name, Rule, RuleCounts};
 use histories::Value;
 
 use crate::journal::Journal;
-use crate::link::{Departure, Dropped, Link, Weather};
+use crate::link::{Conditions, Departure, Dropped, Link};
 use crate::message::{Body, Message, is_client};
 use crate::services::{self, SERVICES, Service};
 use crate::stats::{Remark, Stats};
@@ -54,7 +54,7 @@ struct State {
     /// The ports of nodes and services.
     ports: BTreeMap<Name, u8>,
     seed: u64,
-    weather: Weather,
+    conditions: Conditions,
     links: BTreeMap<Ports, Link>,
     /// The active fault rules, each with the links it applies to.
     rules: Vec<(Arc<Rule>, BTreeSet<Ports>)>,
@@ -69,7 +69,7 @@ struct State {
     /// The client that sends `init`. Its traffic bypasses all faults.
     init_client: Option<Name>,
     /// For each timed-out request: the time it expired (ns) and its timeout (ms).
-    given_up: BTreeMap<(Name, i64), (u64, u64)>,
+    timed_out: BTreeMap<(Name, i64), (u64, u64)>,
     inboxes: BTreeMap<Name, Inbox>,
     services: BTreeMap<Name, Box<dyn Service>>,
     stats: Stats,
@@ -92,7 +92,7 @@ struct Flight {
 /// The error for a message with an unknown source or destination.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("has the `{field}` {name:?}, and there is no node, client or service of that name")]
-pub(crate) struct Stranger {
+pub(crate) struct UnknownEndpoint {
     /// Either `src` or `dest`.
     pub field: &'static str,
     /// The unknown name.
@@ -104,7 +104,7 @@ impl Net {
     pub(crate) fn new(
         nodes: Vec<Name>,
         seed: u64,
-        weather: Weather,
+        conditions: Conditions,
         journal: Journal,
         start: Instant,
     ) -> Self {
@@ -115,7 +115,7 @@ impl Net {
             is_over: false,
             ports: nodes.iter().cloned().zip(free).chain(of_services).collect(),
             seed,
-            weather,
+            conditions,
             links: BTreeMap::new(),
             rules: Vec::new(),
             retired: BTreeMap::new(),
@@ -125,7 +125,7 @@ impl Net {
             next_client: 0,
             clients: BTreeMap::new(),
             init_client: None,
-            given_up: BTreeMap::new(),
+            timed_out: BTreeMap::new(),
             inboxes: nodes
                 .into_iter()
                 .map(|node| (node, Inbox::default()))
@@ -215,9 +215,9 @@ impl Net {
     }
 
     /// Records that a request timed out, so that a late reply can be reported.
-    pub(crate) fn give_up(&self, client: &Name, msg_id: i64, timeout_ms: u64) {
+    pub(crate) fn record_timeout(&self, client: &Name, msg_id: i64, timeout_ms: u64) {
         self.state()
-            .given_up
+            .timed_out
             .insert((client.clone(), msg_id), (self.now_ns(), timeout_ms));
     }
 
@@ -250,21 +250,21 @@ impl Net {
     ///
     /// # Errors
     /// Fails if `src` or `dest` is unknown.
-    pub(crate) fn send(&self, message: Message) -> Result<(), Stranger> {
+    pub(crate) fn send(&self, message: Message) -> Result<(), UnknownEndpoint> {
         let mut state = self.state();
         let now_ns = self.now_ns();
         for (field, name) in [("src", &message.src), ("dest", &message.dest)] {
             if !state.is_known(name) {
                 let name = name.clone();
-                return Err(Stranger { field, name });
+                return Err(UnknownEndpoint { field, name });
             }
         }
         state.send(now_ns, message);
         state.run_due(now_ns);
-        let is_crowded = state.flights.len() > FLIGHTS_MAX;
+        let is_overloaded = state.flights.len() > FLIGHTS_MAX;
         drop(state);
         self.0.changed.notify_all();
-        if is_crowded {
+        if is_overloaded {
             self.fail(format!("more than {FLIGHTS_MAX} messages are under way"));
         }
         Ok(())
@@ -326,17 +326,17 @@ impl State {
     fn link(&mut self, ports: Ports, now_ns: u64) -> &mut Link {
         if !self.links.contains_key(&ports) {
             let is_of_clients = ports.0 == CLIENTS_PORT || ports.1 == CLIENTS_PORT;
-            let weather = match is_of_clients {
-                true => Weather::default(),
-                false => self.weather,
+            let conditions = match is_of_clients {
+                true => Conditions::default(),
+                false => self.conditions,
             };
-            let mut link = Link::new(self.seed, ports.0, ports.1, weather);
+            let mut link = Link::new(self.seed, ports.0, ports.1, conditions);
             link.replace(self.rules_of(ports, now_ns));
             self.links.insert(ports, link);
         }
         self.links
             .entry(ports)
-            .or_insert_with(|| Link::new(self.seed, ports.0, ports.1, Weather::default()))
+            .or_insert_with(|| Link::new(self.seed, ports.0, ports.1, Conditions::default()))
     }
 
     fn send(&mut self, now_ns: u64, message: Message) {
@@ -350,12 +350,12 @@ impl State {
         self.note_sender(now_ns, &message);
         let init_client = self.init_client.as_ref();
         if init_client.is_some_and(|name| [&message.sender, &message.dest].contains(&name)) {
-            self.hand_over(now_ns, message);
+            self.dispatch(now_ns, message);
             return;
         }
         let ports = (self.port(&message.sender), self.port(&message.dest));
-        let (number, fate) = self.link(ports, now_ns).judge(now_ns);
-        match fate {
+        let (number, outcome) = self.link(ports, now_ns).schedule(now_ns);
+        match outcome {
             Err(why) => self.drop_message(now_ns, why, &message),
             Ok(copies) => {
                 self.stats.duplicated(copies.len() as u64 - 1);
@@ -383,7 +383,7 @@ impl State {
         if self.init_client.as_ref() == Some(&message.dest) && message.kind() == "init_ok" {
             inbox.is_ready = true;
             for held in std::mem::take(&mut inbox.held) {
-                self.hand_over(now_ns, held);
+                self.dispatch(now_ns, held);
             }
         }
     }
@@ -394,7 +394,7 @@ impl State {
             .in_reply_to()
             .map(|msg_id| (answer.dest.clone(), msg_id));
         if let Some((at_ns, timeout_ms)) =
-            request.and_then(|request| self.given_up.remove(&request))
+            request.and_then(|request| self.timed_out.remove(&request))
         {
             let took_ms = timeout_ms + now_ns.saturating_sub(at_ns) / 1_000_000;
             let (node, kind) = (&answer.sender, answer.kind());
@@ -431,11 +431,11 @@ impl State {
             }
             self.stats.overtaken();
         }
-        self.hand_over(now_ns, flight.message);
+        self.dispatch(now_ns, flight.message);
     }
 
     /// Delivers a message to its destination.
-    fn hand_over(&mut self, now_ns: u64, message: Message) {
+    fn dispatch(&mut self, now_ns: u64, message: Message) {
         if let Some(service) = self.services.get_mut(&message.dest) {
             let mut answer = service.answer(&message.src, &message.body);
             self.received(now_ns, &message);

@@ -53,14 +53,14 @@ pub struct NodesSpec {
 pub struct Nodes {
     spec: NodesSpec,
     net: Net,
-    lives: BTreeMap<Name, Mutex<Option<Life>>>,
+    incarnations: BTreeMap<Name, Mutex<Option<Incarnation>>>,
     inits: Arc<Inits>,
 }
 
 /// One incarnation of a node's process.
-struct Life {
+struct Incarnation {
     program: Arc<Program>,
-    is_end_expected: Arc<AtomicBool>,
+    is_exit_expected: Arc<AtomicBool>,
 }
 
 /// Tracks the nodes' replies to `init`.
@@ -112,12 +112,12 @@ impl Nodes {
         });
         let (listener, of) = (inits.clone(), net.clone());
         spawn("inits".to_owned(), move || listener.listen(&of, &answers))?;
-        let lives = spec
+        let incarnations = spec
             .names
             .iter()
             .map(|name| (name.clone(), Mutex::new(None)));
         Ok(Nodes {
-            lives: lives.collect(),
+            incarnations: incarnations.collect(),
             spec,
             net,
             inits,
@@ -140,7 +140,7 @@ impl Nodes {
     /// # Errors
     /// Returns a message that names the node that timed out, or gives the reason the run failed.
     pub fn await_inits(&self) -> Result<(), String> {
-        const LOOK: Duration = Duration::from_millis(20);
+        const POLL_INTERVAL: Duration = Duration::from_millis(20);
         let limit = Duration::from_millis(self.spec.init_limit_ms);
         let mut state = self.inits.state();
         loop {
@@ -161,27 +161,27 @@ impl Nodes {
                     self.inits.client
                 ));
             }
-            let waited = self.inits.changed.wait_timeout(state, LOOK);
+            let waited = self.inits.changed.wait_timeout(state, POLL_INTERVAL);
             state = waited.unwrap_or_else(PoisonError::into_inner).0;
         }
     }
 
     /// Starts a node unless it is running. Does not wait for its reply to `init`.
     pub(crate) fn start(&self, name: &str) -> Result<(), StartError> {
-        let Some((name, life)) = self.lives.get_key_value(name) else {
+        let Some((name, incarnation)) = self.incarnations.get_key_value(name) else {
             return Err(cluster::ClusterError::NoSuchNode(name.to_owned()).into());
         };
-        let mut life = locked(life);
-        if let Some(life) = &*life
-            && life.program.exit().is_none()
+        let mut incarnation = locked(incarnation);
+        if let Some(incarnation) = &*incarnation
+            && incarnation.program.exit().is_none()
         {
             return Ok(());
         }
-        *life = Some(self.launch(name)?);
+        *incarnation = Some(self.launch(name)?);
         Ok(())
     }
 
-    fn launch(&self, name: &Name) -> Result<Life, StartError> {
+    fn launch(&self, name: &Name) -> Result<Incarnation, StartError> {
         let log = self.open_log(name)?;
         let (program, pipes) = Program::start(ProgramSpec {
             name: name.clone(),
@@ -190,7 +190,7 @@ impl Nodes {
             folder: PathBuf::from("."),
         })?;
         let program = Arc::new(program);
-        let is_end_expected = Arc::new(AtomicBool::new(false));
+        let is_exit_expected = Arc::new(AtomicBool::new(false));
         let (sender, inbox) = sync_channel(INBOX_MESSAGES_MAX);
         let stdin = pipes.stdin;
         spawn(format!("{name} stdin"), move || feed(stdin, &inbox))?;
@@ -199,13 +199,13 @@ impl Nodes {
         let lines = tail.clone();
         let stderr = pipes.stderr;
         let logger = spawn(format!("{name} stderr"), move || {
-            keep_log(stderr, log, &lines, show.as_ref());
+            copy_log(stderr, log, &lines, show.as_ref());
         })?;
         let reader = Reader {
             name: name.clone(),
             net: self.net.clone(),
             program: program.clone(),
-            is_end_expected: is_end_expected.clone(),
+            is_exit_expected: is_exit_expected.clone(),
             lines: 0,
         };
         let stdout = pipes.stdout;
@@ -217,9 +217,9 @@ impl Nodes {
             });
         })?;
         self.send_init(name, sender);
-        Ok(Life {
+        Ok(Incarnation {
             program,
-            is_end_expected,
+            is_exit_expected,
         })
     }
 
@@ -254,15 +254,15 @@ impl Nodes {
         ends: bool,
         act: impl FnOnce(&Program) -> T,
     ) -> Option<T> {
-        let (name, life) = self.lives.get_key_value(name)?;
-        let life = locked(life);
-        let life = life.as_ref()?;
+        let (name, incarnation) = self.incarnations.get_key_value(name)?;
+        let incarnation = locked(incarnation);
+        let incarnation = incarnation.as_ref()?;
         if ends {
-            life.is_end_expected.store(true, Ordering::SeqCst);
+            incarnation.is_exit_expected.store(true, Ordering::SeqCst);
             self.net.close_inbox(name);
             self.inits.state().open.remove(name);
         }
-        Some(act(&life.program))
+        Some(act(&incarnation.program))
     }
 
     /// Kills all nodes.
@@ -324,7 +324,7 @@ fn feed(mut stdin: ChildStdin, inbox: &Receiver<String>) {
 }
 
 /// Copies a node's standard error to its log, and keeps the last lines in `tail`.
-fn keep_log(
+fn copy_log(
     stderr: impl Read,
     mut log: File,
     tail: &Mutex<VecDeque<String>>,
@@ -359,7 +359,7 @@ struct Reader {
     name: Name,
     net: Net,
     program: Arc<Program>,
-    is_end_expected: Arc<AtomicBool>,
+    is_exit_expected: Arc<AtomicBool>,
     /// How many lines this process has written.
     lines: u64,
 }
@@ -380,11 +380,11 @@ impl Reader {
                 break;
             }
             self.lines += 1;
-            let said = match is_whole {
+            let routed = match is_whole {
                 true => self.take(&String::from_utf8_lossy(&line)),
                 false => Err(format!("is longer than {LINE_BYTES_MAX} bytes")),
             };
-            if let Err(why) = said {
+            if let Err(why) = routed {
                 let text = quoted(&String::from_utf8_lossy(&line));
                 self.net.fail(format!(
                     "line {} that node {} wrote on standard output {why}: {text}",
@@ -395,11 +395,11 @@ impl Reader {
                 return;
             }
         }
-        if !self.is_end_expected.load(Ordering::SeqCst) {
+        if !self.is_exit_expected.load(Ordering::SeqCst) {
             let exit = self.program.exit_within(EXIT_LIMIT);
             let torn = String::from_utf8_lossy(&line).into_owned();
-            if !self.is_end_expected.load(Ordering::SeqCst) {
-                self.tell_end(exit, &torn, last_lines);
+            if !self.is_exit_expected.load(Ordering::SeqCst) {
+                self.report_exit(exit, &torn, last_lines);
             }
         }
     }
@@ -414,7 +414,7 @@ impl Reader {
         self.net.send(message).map_err(|error| error.to_string())
     }
 
-    fn tell_end(
+    fn report_exit(
         &self,
         exit: Option<ExitStatus>,
         torn: &str,

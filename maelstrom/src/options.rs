@@ -149,7 +149,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn availability_is_read_as_it_is_written() {
+    fn availability_round_trips() {
         for text in ["total", "0.9", "0.000001", "0.5"] {
             let availability: Availability = text.parse().expect(text);
             assert_eq!(availability.to_string(), text);

@@ -138,7 +138,7 @@ mod tests {
     }
 
     #[test]
-    fn each_key_value_store_answers_one_client_as_a_map_would() {
+    fn lin_kv_and_seq_kv_act_like_a_map_for_one_client() {
         let rows = [
             ("r 1", "20"),
             ("c 1 2 3", "20"),
@@ -247,7 +247,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_not_understood_is_refused() {
+    fn invalid_requests_are_rejected() {
         let mut service = by_name("lin-kv", 1).expect("a service");
         for (request, code) in [
             (json!({"type": "fly"}), NOT_SUPPORTED),

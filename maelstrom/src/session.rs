@@ -41,7 +41,7 @@ impl Session {
         challenge: &Challenge,
         operation: &Invocation,
     ) -> Result<Completion, String> {
-        let called = (challenge.ask)(self, operation);
+        let called = (challenge.perform)(self, operation);
         let error = called
             .as_ref()
             .err()

@@ -156,7 +156,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn messages_are_counted_by_who_is_involved() {
+    fn client_and_server_messages_are_counted_separately() {
         let message = |src: &str, dest: &str, kind: &str| {
             let line = format!(r#"{{"src":"{src}","dest":"{dest}","body":{{"type":"{kind}"}}}}"#);
             Message::parse(&line).expect("a message")

@@ -19,7 +19,7 @@ impl Target for Cluster {
         let killed = self
             .nodes
             .with_program(node, true, |program| program.kill());
-        Ok(killed.transpose()?.unwrap_or_else(nothing_gone))
+        Ok(killed.transpose()?.unwrap_or_else(no_process_evidence))
     }
 
     fn terminate(&self, node: &str, grace_ms: u64) -> Result<Value, TargetError> {
@@ -27,7 +27,7 @@ impl Target for Cluster {
         let ended = self
             .nodes
             .with_program(node, true, |program| program.terminate(grace));
-        Ok(ended.transpose()?.unwrap_or_else(nothing_gone))
+        Ok(ended.transpose()?.unwrap_or_else(no_process_evidence))
     }
 
     fn start(&self, node: &str) -> Result<Value, TargetError> {
@@ -110,7 +110,7 @@ impl Network for Cluster {
     }
 }
 
-fn nothing_gone() -> Value {
+fn no_process_evidence() -> Value {
     Value::Map(vec![("gone".into(), Value::List(Vec::new()))])
 }
 

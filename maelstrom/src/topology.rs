@@ -96,7 +96,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn neighbours_are_these() {
+    fn each_topology_has_the_expected_neighbours() {
         let nodes: Vec<Name> = (0..5).map(|n| Name::from(format!("n{n}"))).collect();
         for (topology, expected) in [
             ("line", "1 02 13 24 3"),

@@ -107,7 +107,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn golden_vectors_hold_streams_still_across_releases() {
+    fn streams_match_the_golden_vectors() {
         let mut schedule = Stream::new(1, Purpose::Schedule, 0);
         let mut client = Stream::new(1, Purpose::Client, 3);
         let drawn: Vec<u64> = (0..3).map(|_| schedule.next_u64()).collect();
@@ -142,7 +142,7 @@ mod tests {
     }
 
     #[test]
-    fn exponential_draws_have_their_mean_and_their_tail() {
+    fn exponential_draws_have_the_expected_mean_and_tail() {
         let mut stream = Stream::new(7, Purpose::Arrivals, 0);
         let draws: Vec<u64> = (0..20_000).map(|_| stream.exponential(1_000)).collect();
         let mean = draws.iter().sum::<u64>() / draws.len() as u64;

@@ -44,7 +44,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn every_definition_is_sound_and_has_the_name_it_is_found_by() {
+    fn every_definition_is_valid_and_matches_its_name() {
         for (name, text) in BUILTIN {
             match Definition::parse(text) {
                 Ok(definition) => assert_eq!(definition.name, name),
@@ -54,9 +54,9 @@ mod tests {
     }
 
     #[test]
-    fn a_definition_survives_being_written() {
+    fn a_definition_round_trips() {
         for (name, text) in BUILTIN {
-            let definition = Definition::parse(text).expect("sound");
+            let definition = Definition::parse(text).expect("valid");
             let written = toml::to_string(&definition).expect("plain data");
             assert_eq!(
                 Definition::parse(&written),
@@ -67,8 +67,8 @@ mod tests {
     }
 
     #[test]
-    fn a_name_that_is_none_is_refused_with_the_nearest() {
-        let problem = builtin("raftkv").expect_err("there is none").to_string();
+    fn an_unknown_name_gets_a_suggestion() {
+        let problem = builtin("raftkv").expect_err("an unknown name").to_string();
         assert!(problem.contains("did you mean `raft-kv`?"), "{problem}");
     }
 }

@@ -79,11 +79,11 @@ impl Layout<'_> {
     pub fn args(&self, at: usize) -> Result<Vec<String>, String> {
         let scope = self.scope(at)?;
         let node = &self.definition.node;
-        let besides = match at {
+        let extra = match at {
             0 => &node.args_of_first,
             _ => &node.args_of_others,
         };
-        let templates = node.args.iter().chain(besides);
+        let templates = node.args.iter().chain(extra);
         let mut args: Vec<String> = templates
             .map(|template| scope.fill(template))
             .collect::<Result<_, _>>()?;
@@ -230,17 +230,17 @@ mod tests {
     use super::*;
 
     #[test]
-    fn an_unknown_placeholder_is_refused_with_the_nearest() {
+    fn an_unknown_placeholder_gets_a_suggestion() {
         let known = [("node.name".to_owned(), "n1".to_owned())].into();
         let problem = Scope { known }.fill("{nod.name}").expect_err("unknown");
         assert!(problem.contains("did you mean {node.name}?"), "{problem}");
     }
 
     #[test]
-    fn what_is_filled_into_a_pattern_stands_for_itself() {
+    fn values_in_a_pattern_match_literally() {
         let known = [("node.ip".to_owned(), "10.0.0.1".to_owned())].into();
         let scope = Scope { known };
-        let pattern = scope.pattern(r"^\w+={node.ip}\b").expect("sound");
+        let pattern = scope.pattern(r"^\w+={node.ip}\b").expect("valid");
         assert!(pattern.regex().is_match("n1=10.0.0.1"));
         assert!(!pattern.regex().is_match("n1=10x0.0.1"));
         assert!(!pattern.regex().is_match("n1=10.0.0.11"));
@@ -269,14 +269,14 @@ mod tests {
             options: &options,
         };
         assert_eq!(
-            layout.args(1).expect("sound").join(" "),
+            layout.args(1).expect("valid").join(" "),
             "--node n2 --cluster n1=10.77.0.1,n2=10.77.0.2 --client-port 8080 --peer-port 8081 \
              --data /run/n2/data --reads {lease}"
         );
     }
 
     #[test]
-    fn the_first_node_and_the_others_differ_where_they_are_to() {
+    fn the_first_node_and_the_others_get_their_own_arguments() {
         let mut definition = (*crate::builtin("raft-kv").expect("it is built in")).clone();
         definition.node.args = vec!["{list.others}".into()];
         definition.node.args_of_first = vec!["first".into()];

@@ -158,7 +158,7 @@ mod tests {
 
     fn check(roles: &str, answer: &str, expected: (bool, Option<u64>, Option<&str>)) {
         let text = format!("ask = {{ http = {{ path = \"/\" }} }}\n{roles}");
-        let roles: Roles = parse::toml(&text).expect("sound roles");
+        let roles: Roles = parse::toml(&text).expect("valid roles");
         let (leads, term, follows) = expected;
         let follows = follows.map(str::to_owned);
         let expected = Standing {
@@ -171,10 +171,10 @@ mod tests {
     }
 
     #[test]
-    fn what_leads_may_be_the_node_itself() {
+    fn the_leader_test_may_use_node_placeholders() {
         let roles = "ask = { tcp = { send = \"who?\" } }\n\
                      leads = { pattern = 'leader ([0-9.]+)', equals = \"{node.ip}\" }";
-        let roles: Roles = parse::toml(roles).expect("sound roles");
+        let roles: Roles = parse::toml(roles).expect("valid roles");
         for (ip, leads) in [("10.77.0.1", true), ("10.77.0.2", false)] {
             let mut scope = Scope::of_folder(std::path::Path::new("/"));
             scope.set("node.ip".to_owned(), ip.to_owned());
@@ -186,7 +186,7 @@ mod tests {
     }
 
     #[test]
-    fn what_a_node_says_of_itself_is_read_from_json() {
+    fn status_is_read_from_json() {
         let roles = "leads = { pointer = \"/role\", equals = \"leader\" }\n\
                      term = { pointer = \"/term\" }\nfollows = { pointer = \"/leader\" }";
         let leader = r#"{"role":"leader","term":7,"leader":"n1"}"#;
@@ -197,7 +197,7 @@ mod tests {
         check(roles, "{}", (false, None, None));
         let with_commit = "ask = { http = { path = \"/\" } }\nleads = { pointer = \"/leads\" }\n\
                            commit = { pointer = \"/commit\" }";
-        let with_commit: Roles = parse::toml(with_commit).expect("sound roles");
+        let with_commit: Roles = parse::toml(with_commit).expect("valid roles");
         assert_eq!(with_commit.judge(r#"{"commit":"12"}"#).commit, Some(12));
         let member = "leads = { pointer = \"/leader\", same_as = \"/header/member_id\" }";
         check(
@@ -214,7 +214,7 @@ mod tests {
     }
 
     #[test]
-    fn what_a_node_says_of_itself_is_read_from_text() {
+    fn status_is_read_from_text() {
         let roles = "leads = { pattern = \"(?m)^role:(\\\\w+)\", equals = \"master\" }\n\
                      term = { pattern = \"epoch:(\\\\d+)\" }";
         check(

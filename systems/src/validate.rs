@@ -43,12 +43,12 @@ impl Definition {
 
     /// Checks `[vary]`, and that `[timing]` is numeric with the defaults and each varied value.
     fn validate_variations(&self) -> Check {
-        let about = |field: &str, problem| Invalid {
+        let invalid_field = |field: &str, problem| Invalid {
             field: field.to_owned(),
             problem,
         };
         self.timing_with(&BTreeMap::new(), None)
-            .map_err(|problem| about("timing", problem))?;
+            .map_err(|problem| invalid_field("timing", problem))?;
         if let Some(found) = self
             .vary
             .nodes
@@ -63,7 +63,7 @@ impl Definition {
         for (name, values) in &self.vary.options {
             let field = format!("vary.options.{name}");
             if !self.options.contains_key(name) && self.node.pass_option.is_empty() {
-                return Err(about(&field, self.unknown_option(name)));
+                return Err(invalid_field(&field, self.unknown_option(name)));
             }
             if values.is_empty() {
                 return Err(invalid(field, "expected at least one value"));
@@ -71,7 +71,7 @@ impl Definition {
             for value in values {
                 let options = BTreeMap::from([(name.clone(), value.clone())]);
                 self.timing_with(&options, None)
-                    .map_err(|problem| about(&field, problem))?;
+                    .map_err(|problem| invalid_field(&field, problem))?;
             }
         }
         Ok(())
@@ -443,7 +443,7 @@ fn validate_test(field: &str, test: &Test) -> Check {
 mod tests {
     use super::*;
 
-    const SOUND: &str = r#"name = "mine"
+    const VALID: &str = r#"name = "mine"
 workloads = ["register"]
 [program]
 candidates = ["mine"]
@@ -459,20 +459,20 @@ args = ["{data}"]
     #[track_caller]
     fn check(old: &str, new: &str, expected: &str) {
         let text = match old {
-            "" => format!("{SOUND}{new}\n"),
-            old => SOUND.replace(old, new),
+            "" => format!("{VALID}{new}\n"),
+            old => VALID.replace(old, new),
         };
         let problem = Definition::parse(&text).expect_err(new);
         let line = problem.line.map_or("?".to_owned(), |line| line.to_string());
-        let told = format!("{line}: {problem}");
+        let reported = format!("{line}: {problem}");
         for part in expected.split('|') {
-            assert!(told.contains(part), "{new}: {told}");
+            assert!(reported.contains(part), "{new}: {reported}");
         }
     }
 
     #[test]
-    fn what_is_wrong_is_told_with_line_field_and_what_was_meant() {
-        assert!(Definition::parse(SOUND).is_ok());
+    fn errors_give_the_line_the_field_and_a_suggestion() {
+        assert!(Definition::parse(VALID).is_ok());
         check("name = \"mine\"", "name = \"a b\"", "1: `name`|\"a b\"");
         check(
             "name =",
@@ -543,7 +543,7 @@ args = ["{data}"]
             format!("[members.requests]\nadd = {ask}\nremove = {ask}\nlist = {ask}\n{last}")
         };
         let seen = "is_member = '\"{node.name}\"'";
-        assert!(Definition::parse(&format!("{SOUND}{}", requests(seen))).is_ok());
+        assert!(Definition::parse(&format!("{VALID}{}", requests(seen))).is_ok());
         check(
             "",
             &requests("is_member = \"{node.nam}\""),

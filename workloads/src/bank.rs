@@ -42,7 +42,7 @@ pub static BANK: ByWeight = ByWeight {
         let account = |number: u64| (number.to_string().into(), INITIAL_BALANCE.into());
         Some(Value::Map((0..ACCOUNTS).map(account).collect()))
     },
-    is_emptied: false,
+    is_drained: false,
     keys: 2,
     ops_per_key: 80,
 };

@@ -24,7 +24,7 @@ pub static COUNTER: ByWeight = ByWeight {
         has_keys: true,
     },
     initial: || None,
-    is_emptied: false,
+    is_drained: false,
     keys: 3,
     ops_per_key: 200,
 };

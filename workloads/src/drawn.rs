@@ -20,7 +20,7 @@ pub struct ByWeight {
     /// Returns the initial value of each key, if there is one.
     pub(crate) initial: fn() -> Option<Value>,
     /// Whether a read removes an element. If so, the final reads drain each key.
-    pub(crate) is_emptied: bool,
+    pub(crate) is_drained: bool,
     /// How many keys are in use at once.
     pub(crate) keys: u64,
     /// The number of operations after which a key is retired.
@@ -49,7 +49,7 @@ impl Workload for ByWeight {
     }
 
     fn has_pure_reads(&self) -> bool {
-        self.read.is_some() && !self.is_emptied
+        self.read.is_some() && !self.is_drained
     }
 
     fn operations(&self) -> Vec<&'static str> {
@@ -69,7 +69,7 @@ impl Workload for ByWeight {
     }
 
     fn is_unfinished(&self, _read: &Invocation, outcome: &Outcome) -> bool {
-        self.is_emptied && matches!(outcome, Outcome::Ok(value) if !value.is_nil())
+        self.is_drained && matches!(outcome, Outcome::Ok(value) if !value.is_nil())
     }
 }
 

@@ -120,7 +120,7 @@ mod tests {
     }
 
     #[test]
-    fn senseless_sizes_are_brought_into_bounds() {
+    fn out_of_range_sizes_are_clamped() {
         let ring = KeyRing::new(0, 0);
         assert_eq!(ring.slots(), 1);
         assert_eq!(texts(&[ring.take(7), ring.take(7)]), ["k0-0", "k0-1"]);

@@ -24,7 +24,7 @@ pub static LEADER_ELECTION: ByWeight = ByWeight {
         has_keys: true,
     },
     initial: || None,
-    is_emptied: false,
+    is_drained: false,
     keys: 2,
     ops_per_key: 200,
 };

@@ -121,8 +121,8 @@ impl Generator for Holder {
             };
         }
         let slot = self.stream.below(context.keys.slots());
-        let gives_back = self.stream.chance(1, 2);
-        if self.held.len() < HELD_MAX && (self.held.is_empty() || !gives_back) {
+        let releases = self.stream.chance(1, 2);
+        if self.held.len() < HELD_MAX && (self.held.is_empty() || !releases) {
             let key = context.keys.take(slot);
             // Acquiring a lock that this client already holds would only be refused.
             if self.held.iter().all(|(held, _)| *held != key) {

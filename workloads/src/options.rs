@@ -143,29 +143,29 @@ mod tests {
     use super::*;
 
     #[test]
-    fn transactions_have_a_step_and_an_end() {
+    fn transaction_options_are_range_checked() {
         let options = |steps_min, steps_max, read_only_percent| TransactionOptions {
             steps_min,
             steps_max,
             read_only_percent,
             ..TransactionOptions::default()
         };
-        for sound in [options(1, 1, None), options(1, STEPS_MAX, Some(99))] {
-            assert_eq!(sound.validate(), Ok(()));
+        for valid in [options(1, 1, None), options(1, STEPS_MAX, Some(99))] {
+            assert_eq!(valid.validate(), Ok(()));
         }
-        for (odd, told) in [
+        for (invalid, expected) in [
             (options(0, 4, None), "0 to 4 steps"),
             (options(5, 4, None), "5 to 4 steps"),
             (options(1, STEPS_MAX + 1, None), "1 to 101 steps"),
             (options(1, 4, Some(100)), "100 percent"),
         ] {
-            let why = odd.validate().expect_err("it is odd");
-            assert!(why.contains(told), "{why}");
+            let why = invalid.validate().expect_err("it is invalid");
+            assert!(why.contains(expected), "{why}");
         }
     }
 
     #[test]
-    fn values_are_read_as_they_are_written() {
+    fn values_round_trip() {
         for values in [Values::Unique, Values::Few(1), Values::Few(20)] {
             assert_eq!(values.to_string().parse(), Ok(values));
         }

@@ -26,7 +26,7 @@ pub static QUEUE: ByWeight = ByWeight {
         has_keys: true,
     },
     initial: || None,
-    is_emptied: true,
+    is_drained: true,
     keys: 3,
     ops_per_key: 100,
 };

@@ -20,7 +20,7 @@ pub static UNIQUE_IDS: ByWeight = ByWeight {
         has_keys: false,
     },
     initial: || None,
-    is_emptied: false,
+    is_drained: false,
     keys: 1,
     ops_per_key: 100,
 };

@@ -194,7 +194,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn every_name_is_found_and_others_are_refused_with_what_is_known() {
+    fn lookup_finds_every_workload_and_rejects_unknown_names() {
         for workload in ALL {
             let found = by_name(workload.name()).expect("it is in the list");
             assert_eq!(
@@ -202,7 +202,7 @@ mod tests {
                 (workload.name(), workload.model())
             );
         }
-        let error = by_name("regiser").expect_err("there is none").to_string();
+        let error = by_name("regiser").expect_err("an unknown name").to_string();
         let expected = "unknown workload \"regiser\" (known: register, kv, set, append,";
         assert!(error.starts_with(expected), "{error}");
     }

@@ -23,7 +23,7 @@ impl Symbol {
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Symbols {
     names: Vec<Arc<str>>,
-    numbers: Numbers,
+    numbers: HashIndex,
 }
 
 impl Symbols {
@@ -70,12 +70,12 @@ impl Symbols {
 /// The table uses linear probing and is at most half full. A slot holds the number plus one (0
 /// means empty) and the hash, so growing does not rehash the items.
 #[derive(Debug, Clone, Default)]
-pub(crate) struct Numbers {
+pub(crate) struct HashIndex {
     slots: Vec<(u32, u32)>,
     len: usize,
 }
 
-impl Numbers {
+impl HashIndex {
     /// Returns the number that has this hash and satisfies `same`.
     #[inline]
     pub fn find(&self, hash: u32, same: impl Fn(u32) -> bool) -> Option<u32> {
@@ -128,20 +128,20 @@ impl Numbers {
 
 #[inline]
 pub(crate) fn hash_text(text: &str) -> u32 {
-    let mut hasher = Folded::new();
+    let mut hasher = FoldedHasher::new();
     hasher.write(text.as_bytes());
     hasher.finish() as u32
 }
 
 /// A folded-multiply hasher, fast on short strings. It is seeded randomly per process to resist
 /// files crafted to collide.
-pub(crate) struct Folded(u64);
+pub(crate) struct FoldedHasher(u64);
 
-impl Folded {
+impl FoldedHasher {
     #[inline]
     pub fn new() -> Self {
         static SEED: OnceLock<u64> = OnceLock::new();
-        Folded(*SEED.get_or_init(|| RandomState::new().build_hasher().finish()))
+        FoldedHasher(*SEED.get_or_init(|| RandomState::new().build_hasher().finish()))
     }
 
     #[inline]
@@ -157,7 +157,7 @@ impl Folded {
     }
 }
 
-impl Hasher for Folded {
+impl Hasher for FoldedHasher {
     #[inline]
     fn write(&mut self, bytes: &[u8]) {
         let mut words = bytes.chunks_exact(8);

@@ -160,7 +160,7 @@ mod tests {
 
     /// Packing preserves equality and inequality, and round-trips.
     #[test]
-    fn packed_equality_is_equality() {
+    fn packing_preserves_equality() {
         let list = |values: &[i64]| Value::List(values.iter().copied().map(Value::Int).collect());
         let wide = 1 << 29;
         let rows = [

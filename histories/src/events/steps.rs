@@ -93,7 +93,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn whatever_the_steps_the_numbers_are_kept() {
+    fn even_and_uneven_sequences_round_trip() {
         let rows: [&[u64]; 7] = [
             &[],
             &[7],

@@ -3,7 +3,7 @@
 use std::hash::Hasher;
 use std::sync::Arc;
 
-use super::intern::{Folded, Numbers, hash_text};
+use super::intern::{FoldedHasher, HashIndex, hash_text};
 use super::list::{Elements, List};
 use super::packed::Packed;
 use crate::Value;
@@ -12,8 +12,8 @@ use crate::Value;
 /// the same numbers. An element's number is always lower than its container's.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Values {
-    kept: Vec<Kept>,
-    numbers: Numbers,
+    stored: Vec<Stored>,
+    numbers: HashIndex,
     texts: Vec<Arc<str>>,
     /// List elements, and alternating map keys and values.
     elements: Vec<Packed>,
@@ -25,7 +25,7 @@ pub(crate) struct Values {
 
 /// The storage location of a value.
 #[derive(Debug, Clone, Copy)]
-enum Kept {
+enum Stored {
     /// An index into `texts`.
     Text(u32),
     /// The low and high halves of a 64-bit integer.
@@ -39,7 +39,7 @@ enum Kept {
 }
 
 /// The hash of a value that is not yet in the table.
-struct Unknown(u32);
+struct Vacant(u32);
 
 impl Values {
     /// Packs a value, interning it if necessary.
@@ -78,12 +78,13 @@ impl Values {
             let unknown = self.find_wide(number);
             let bits = number.cast_unsigned();
             unknown.unwrap_or_else(|hash| {
-                self.keep(hash, Kept::Wide(bits as u32, (bits >> 32) as u32))
+                self.insert(hash, Stored::Wide(bits as u32, (bits >> 32) as u32))
             })
         })
     }
 
-    /// Starts a list or map and returns a marker for [`Values::end_list`] or [`Values::give_up`].
+    /// Starts a list or map and returns a marker for [`Values::end_list`] or
+    /// [`Values::discard_list`].
     #[inline]
     pub fn begin(&self) -> usize {
         self.open.len()
@@ -100,27 +101,27 @@ impl Values {
         let elements = &self.open[begin..];
         let packed = self.find_list(elements).unwrap_or_else(|hash| {
             let elements = &self.open[begin..];
-            let kept = match elements.iter().all(|element| small(*element).is_some()) {
+            let stored = match elements.iter().all(|element| small(*element).is_some()) {
                 true => {
-                    let from = place(self.small.len());
+                    let from = to_offset(self.small.len());
                     let numbers = elements.iter().copied().filter_map(small);
                     self.small.extend(numbers);
-                    Kept::Small(from, elements.len() as u32)
+                    Stored::Small(from, elements.len() as u32)
                 }
                 false => {
-                    let from = place(self.elements.len());
+                    let from = to_offset(self.elements.len());
                     self.elements.extend_from_slice(elements);
-                    Kept::List(from, elements.len() as u32)
+                    Stored::List(from, elements.len() as u32)
                 }
             };
-            self.keep(hash, kept)
+            self.insert(hash, stored)
         });
         self.open.truncate(begin);
         packed
     }
 
     /// Discards the elements added since `begin`.
-    pub fn give_up(&mut self, begin: usize) {
+    pub fn discard_list(&mut self, begin: usize) {
         self.open.truncate(begin);
     }
 
@@ -150,10 +151,10 @@ impl Values {
         let Some(number) = packed.table_number() else {
             return packed.inline_value().unwrap_or_default();
         };
-        match self.kept[number] {
-            Kept::Text(at) => Value::Text(self.texts[at as usize].clone()),
-            Kept::Wide(low, high) => Value::Int(wide(low, high)),
-            Kept::Small(from, len) => {
+        match self.stored[number] {
+            Stored::Text(at) => Value::Text(self.texts[at as usize].clone()),
+            Stored::Wide(low, high) => Value::Int(wide(low, high)),
+            Stored::Small(from, len) => {
                 let numbers = self.small[range(from, len)].iter();
                 Value::List(
                     numbers
@@ -161,11 +162,11 @@ impl Values {
                         .collect(),
                 )
             }
-            Kept::List(from, len) => {
+            Stored::List(from, len) => {
                 let elements = self.elements[range(from, len)].iter();
                 Value::List(elements.map(|element| self.value_of(*element)).collect())
             }
-            Kept::Map(from, len) => {
+            Stored::Map(from, len) => {
                 let (entries, _) = self.elements[range(from, len)].as_chunks();
                 let entry =
                     |[key, value]: &[Packed; 2]| (self.value_of(*key), self.value_of(*value));
@@ -177,8 +178,8 @@ impl Values {
     /// Returns the string, if `packed` is text.
     #[inline]
     pub fn text(&self, packed: Packed) -> Option<&str> {
-        match self.kept[packed.table_number()?] {
-            Kept::Text(at) => Some(&self.texts[at as usize]),
+        match self.stored[packed.table_number()?] {
+            Stored::Text(at) => Some(&self.texts[at as usize]),
             _ => None,
         }
     }
@@ -190,59 +191,59 @@ impl Values {
             let (first, second) = packed.as_pair()?;
             return Some(List::pair(first, second));
         };
-        match self.kept[number] {
-            Kept::List(from, len) => {
+        match self.stored[number] {
+            Stored::List(from, len) => {
                 Some(List::of(Elements::Any(&self.elements[range(from, len)])))
             }
-            Kept::Small(from, len) => {
+            Stored::Small(from, len) => {
                 Some(List::of(Elements::Small(&self.small[range(from, len)])))
             }
-            Kept::Text(_) | Kept::Wide(..) | Kept::Map(..) => None,
+            Stored::Text(_) | Stored::Wide(..) | Stored::Map(..) => None,
         }
     }
 
     /// Returns the number of interned values.
     pub fn len(&self) -> usize {
-        self.kept.len()
+        self.stored.len()
     }
 
     /// Interns all values of `other`. Returns their new packed forms, indexed by old number.
     pub fn append(&mut self, other: &Values) -> Vec<Packed> {
-        let mut here: Vec<Packed> = Vec::with_capacity(other.len());
-        for kept in &other.kept {
+        let mut remapped: Vec<Packed> = Vec::with_capacity(other.len());
+        for stored in &other.stored {
             let begin = self.begin();
-            let moved = |packed: &Packed| packed.table_number().map_or(*packed, |at| here[at]);
-            let packed = match *kept {
-                Kept::Text(at) => {
+            let moved = |packed: &Packed| packed.table_number().map_or(*packed, |at| remapped[at]);
+            let packed = match *stored {
+                Stored::Text(at) => {
                     let text = &other.texts[at as usize];
                     self.pack_with(text, || text.clone())
                 }
-                Kept::Wide(low, high) => self.pack_int(wide(low, high)),
-                Kept::Small(from, len) => {
+                Stored::Wide(low, high) => self.pack_int(wide(low, high)),
+                Stored::Small(from, len) => {
                     let numbers = other.small[range(from, len)].iter();
                     self.open
                         .extend(numbers.map(|number| Packed::from_u32(*number)));
                     self.end_list(begin)
                 }
-                Kept::List(from, len) => {
+                Stored::List(from, len) => {
                     self.open
                         .extend(other.elements[range(from, len)].iter().map(moved));
                     self.end_list(begin)
                 }
-                Kept::Map(from, len) => {
+                Stored::Map(from, len) => {
                     self.open
                         .extend(other.elements[range(from, len)].iter().map(moved));
                     self.end_map(begin)
                 }
             };
-            here.push(packed);
+            remapped.push(packed);
         }
-        here
+        remapped
     }
 
     /// Returns heap usage in bytes, excluding string contents.
     pub fn heap_bytes(&self) -> usize {
-        self.kept.capacity() * size_of::<Kept>()
+        self.stored.capacity() * size_of::<Stored>()
             + self.texts.capacity() * size_of::<Arc<str>>()
             + self.elements.capacity() * size_of::<Packed>()
             + self.small.capacity() * size_of::<u32>()
@@ -251,44 +252,44 @@ impl Values {
 
     fn pack_with(&mut self, text: &str, shared: impl FnOnce() -> Arc<str>) -> Packed {
         self.find_text(text).unwrap_or_else(|hash| {
-            let at = place(self.texts.len());
+            let at = to_offset(self.texts.len());
             self.texts.push(shared());
-            self.keep(hash, Kept::Text(at))
+            self.insert(hash, Stored::Text(at))
         })
     }
 
     fn end_map(&mut self, begin: usize) -> Packed {
         let packed = self.find_map(&self.open[begin..]).unwrap_or_else(|hash| {
-            let from = place(self.elements.len());
+            let from = to_offset(self.elements.len());
             let entries = &self.open[begin..];
             self.elements.extend_from_slice(entries);
-            self.keep(hash, Kept::Map(from, entries.len() as u32))
+            self.insert(hash, Stored::Map(from, entries.len() as u32))
         });
         self.open.truncate(begin);
         packed
     }
 
-    fn keep(&mut self, Unknown(hash): Unknown, kept: Kept) -> Packed {
-        self.kept.push(kept);
+    fn insert(&mut self, Vacant(hash): Vacant, stored: Stored) -> Packed {
+        self.stored.push(stored);
         Packed::in_table(self.numbers.add(hash))
     }
 
-    fn find_text(&self, text: &str) -> Result<Packed, Unknown> {
-        self.find_kept(hash_text(text), |kept| match kept {
-            Kept::Text(at) => *self.texts[at as usize] == *text,
+    fn find_text(&self, text: &str) -> Result<Packed, Vacant> {
+        self.find_stored(hash_text(text), |stored| match stored {
+            Stored::Text(at) => *self.texts[at as usize] == *text,
             _ => false,
         })
     }
 
-    fn find_wide(&self, number: i64) -> Result<Packed, Unknown> {
+    fn find_wide(&self, number: i64) -> Result<Packed, Vacant> {
         let hash = hash(&mut [number.cast_unsigned()].into_iter());
-        self.find_kept(hash, |kept| match kept {
-            Kept::Wide(low, high) => wide(low, high) == number,
+        self.find_stored(hash, |stored| match stored {
+            Stored::Wide(low, high) => wide(low, high) == number,
             _ => false,
         })
     }
 
-    fn find_list(&self, elements: &[Packed]) -> Result<Packed, Unknown> {
+    fn find_list(&self, elements: &[Packed]) -> Result<Packed, Vacant> {
         if let [first, second] = elements
             && let (Some(first), Some(second)) = (first.as_int(), second.as_int())
             && let Some(pair) = Packed::from_pair(first, second)
@@ -296,9 +297,9 @@ impl Values {
             return Ok(pair);
         }
         let hash = hash(&mut elements.iter().map(|element| element.to_bits()));
-        self.find_kept(hash, |kept| match kept {
-            Kept::List(from, len) => self.elements[range(from, len)] == *elements,
-            Kept::Small(from, len) => {
+        self.find_stored(hash, |stored| match stored {
+            Stored::List(from, len) => self.elements[range(from, len)] == *elements,
+            Stored::Small(from, len) => {
                 let numbers = self.small[range(from, len)].iter();
                 numbers
                     .map(|number| Packed::from_u32(*number))
@@ -309,7 +310,7 @@ impl Values {
     }
 
     /// Looks up a map, ignoring the order of its entries.
-    fn find_map(&self, both: &[Packed]) -> Result<Packed, Unknown> {
+    fn find_map(&self, both: &[Packed]) -> Result<Packed, Vacant> {
         let entries: &[[Packed; 2]] = both.as_chunks().0;
         let of_entry = |entry: &[Packed; 2]| hash(&mut entry.iter().map(|packed| packed.to_bits()));
         let hash = entries.iter().map(of_entry).fold(0, u32::wrapping_add);
@@ -318,8 +319,8 @@ impl Values {
             entries.sort_unstable();
             entries
         };
-        self.find_kept(hash, |kept| match kept {
-            Kept::Map(from, len) => {
+        self.find_stored(hash, |stored| match stored {
+            Stored::Map(from, len) => {
                 let others = self.elements[range(from, len)].as_chunks().0;
                 others == entries || sorted(others) == sorted(entries)
             }
@@ -328,11 +329,11 @@ impl Values {
     }
 
     #[inline]
-    fn find_kept(&self, hash: u32, is_it: impl Fn(Kept) -> bool) -> Result<Packed, Unknown> {
+    fn find_stored(&self, hash: u32, is_match: impl Fn(Stored) -> bool) -> Result<Packed, Vacant> {
         let found = self
             .numbers
-            .find(hash, |number| is_it(self.kept[number as usize]));
-        found.map(Packed::in_table).ok_or(Unknown(hash))
+            .find(hash, |number| is_match(self.stored[number as usize]));
+        found.map(Packed::in_table).ok_or(Vacant(hash))
     }
 }
 
@@ -352,13 +353,13 @@ fn range(from: u32, len: u32) -> std::ops::Range<usize> {
     from as usize..from as usize + len as usize
 }
 
-fn place(len: usize) -> u32 {
+fn to_offset(len: usize) -> u32 {
     u32::try_from(len).expect("2^32 elements of lists do not fit into memory")
 }
 
 #[inline]
 fn hash(words: &mut impl Iterator<Item = u64>) -> u32 {
-    let mut hasher = Folded::new();
+    let mut hasher = FoldedHasher::new();
     while let Some(first) = words.next() {
         // Pad an odd number of words with a bit pattern that no packed value has.
         hasher.fold_both(first, words.next().unwrap_or(u64::MAX));

@@ -25,7 +25,7 @@ use std::thread;
 
 pub(crate) use encode::Chunk;
 
-use chunks::{Chunks, Raw};
+use chunks::{Chunks, RawChunk};
 
 use super::HISTORY_BYTES_MAX;
 use super::error::{ReadError, ReadErrorKind};
@@ -66,7 +66,7 @@ const FRAME_BYTES: usize = 20;
 /// Fails if writing to `out` fails.
 pub fn write_binary(history: &History, mut out: impl Write) -> io::Result<()> {
     let mut bytes = Vec::new();
-    write_beginning(&history.header, history.failed_cas, &mut bytes)?;
+    write_preamble(&history.header, history.failed_cas, &mut bytes)?;
     let mut chunk = Chunk::default();
     for (at, event) in history.events.iter().enumerate() {
         chunk.push(&event, history.events.log_position(at));
@@ -82,7 +82,7 @@ pub fn write_binary(history: &History, mut out: impl Write) -> io::Result<()> {
 }
 
 /// Writes the magic number, the version and the header frame.
-pub(crate) fn write_beginning(
+pub(crate) fn write_preamble(
     header: &Header,
     failed_cas: FailedCas,
     out: &mut Vec<u8>,
@@ -159,7 +159,7 @@ fn read_with(source: impl Read, length: u64, two: bool) -> Result<History, ReadE
     let mut source = source.take(HISTORY_BYTES_MAX.max(length).saturating_add(1));
     let mut payload = Vec::new();
     let mut history = History::default();
-    if !read_beginning(&mut source, &mut payload, &mut history)? {
+    if !read_preamble(&mut source, &mut payload, &mut history)? {
         history.torn = true;
         return Ok(history);
     }
@@ -181,7 +181,7 @@ pub(crate) fn read_section(
     bytes: u64,
 ) -> Result<History, ReadError> {
     let (mut history, mut payload, mut read) = (History::default(), Vec::new(), 0);
-    history.torn = start.offset == 0 && !read_beginning(source, &mut payload, &mut history)?;
+    history.torn = start.offset == 0 && !read_preamble(source, &mut payload, &mut history)?;
     while read < bytes && !history.torn {
         let first = start.events + history.events.len();
         match read_frame(source, &mut payload, start.records, first)? {
@@ -208,23 +208,23 @@ fn decode_chunk(
     first: usize,
 ) -> Result<Events, ReadError> {
     check_frame(frame, number)?;
-    let raw = Raw {
+    let raw = RawChunk {
         number,
         first: 0,
         events: frame.events,
         has_positions: frame.has_positions(),
-        room: None,
+        estimated_events: None,
         payload: payload.to_vec(),
     };
     let mut chunk = Events::new();
     let (mut stamps, mut contents) = chunk.halves();
-    decode::both(&mut stamps, &mut contents, &raw).map_err(|bad| bad.error(first))?;
+    decode::both(&mut stamps, &mut contents, &raw).map_err(|failure| failure.error(first))?;
     Ok(chunk)
 }
 
 /// Checks that reading on one thread and on two gives the same result.
 #[cfg(any(test, feature = "fuzz"))]
-pub(crate) fn ways_agree(bytes: &[u8]) -> bool {
+pub(crate) fn readers_agree(bytes: &[u8]) -> bool {
     let length = bytes.len() as u64;
     match [false, true].map(|two| read_with(bytes, length, two)) {
         [Ok(one), Ok(other)] => one == other,
@@ -252,7 +252,7 @@ pub(crate) fn repair(bytes: &mut [u8]) {
 
 /// An incremental reader for a growing binary history. Input may be split at any byte.
 #[derive(Debug, Default)]
-pub(crate) struct Growing {
+pub(crate) struct IncrementalReader {
     /// The buffered bytes of an incomplete frame.
     rest: Vec<u8>,
     /// Whether the header has been read.
@@ -262,7 +262,7 @@ pub(crate) struct Growing {
     events: usize,
 }
 
-impl Growing {
+impl IncrementalReader {
     /// Consumes the next bytes and returns the events of the chunks they complete.
     pub fn take(&mut self, bytes: &[u8]) -> Result<Events, ReadError> {
         self.rest.extend_from_slice(bytes);
@@ -271,7 +271,7 @@ impl Growing {
         if !self.began {
             let mut source = &self.rest[..];
             let mut payload = Vec::new();
-            if !read_beginning(&mut source, &mut payload, &mut History::default())? {
+            if !read_preamble(&mut source, &mut payload, &mut History::default())? {
                 return Ok(events);
             }
             at = self.rest.len() - source.len();
@@ -307,7 +307,7 @@ impl Growing {
 }
 
 /// Reads the magic number, the version and the header. Returns false if they are truncated.
-fn read_beginning(
+fn read_preamble(
     source: &mut impl Read,
     payload: &mut Vec<u8>,
     history: &mut History,

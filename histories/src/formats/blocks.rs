@@ -111,9 +111,9 @@ mod tests {
     use super::*;
 
     /// A source that gives a few bytes at a time.
-    struct Dribble<'a>(&'a [u8], usize);
+    struct ShortReads<'a>(&'a [u8], usize);
 
-    impl Read for Dribble<'_> {
+    impl Read for ShortReads<'_> {
         fn read(&mut self, out: &mut [u8]) -> io::Result<usize> {
             let count = self.1.min(self.0.len()).min(out.len());
             out[..count].copy_from_slice(&self.0[..count]);
@@ -122,8 +122,8 @@ mod tests {
         }
     }
 
-    fn blocks(text: &[u8], dribble: usize) -> Vec<Vec<u8>> {
-        let mut blocks = Blocks::new(Dribble(text, dribble), u64::MAX);
+    fn blocks(text: &[u8], read_bytes_max: usize) -> Vec<Vec<u8>> {
+        let mut blocks = Blocks::new(ShortReads(text, read_bytes_max), u64::MAX);
         let mut found = Vec::new();
         let mut block = Vec::new();
         while blocks.next_into(&mut block).unwrap() {
@@ -137,8 +137,8 @@ mod tests {
         let long = [b"x".repeat(BLOCK_BYTES * 2 + 5), b"\ny\nz".to_vec()].concat();
         let many = b"0123456789abcdef\n".repeat(BLOCK_BYTES / 8);
         for text in [&b""[..], b"\n", b"no end", b"a\nb\n", &long, &many] {
-            for dribble in [4097, usize::MAX] {
-                let blocks = blocks(text, dribble);
+            for read_bytes_max in [4097, usize::MAX] {
+                let blocks = blocks(text, read_bytes_max);
                 assert_eq!(blocks.concat(), text);
                 for block in blocks.iter().rev().skip(1) {
                     assert!(block.is_empty() || block.ends_with(b"\n"));

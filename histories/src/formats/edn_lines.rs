@@ -19,7 +19,7 @@ pub(super) fn read(mut source: impl Read + Seek + Send, length: u64) -> Result<H
     let unreadable = |error| ReadErrorKind::Unreadable(error).nowhere();
     source.rewind().map_err(unreadable)?;
     if let Some(lines) = threads::read::<Operations>(&mut source, length)? {
-        return lines.assembly.finish();
+        return lines.builder.finish();
     }
     source.rewind().map_err(unreadable)?;
     maps::read_edn(Window::new(source))
@@ -27,7 +27,7 @@ pub(super) fn read(mut source: impl Read + Seek + Send, length: u64) -> Result<H
 
 /// The operations parsed so far.
 struct Operations {
-    assembly: HistoryBuilder,
+    builder: HistoryBuilder,
     /// The number of lines read.
     count: u32,
 }
@@ -35,7 +35,7 @@ struct Operations {
 impl Lines for Operations {
     fn new(_: bool) -> Self {
         Operations {
-            assembly: HistoryBuilder::new(Style::Edn),
+            builder: HistoryBuilder::new(Style::Edn),
             count: 0,
         }
     }
@@ -44,7 +44,7 @@ impl Lines for Operations {
         let mut rest = block;
         while !rest.is_empty() {
             self.count = self.count.saturating_add(1);
-            let length = self.assembly.push_plain(rest, self.count).or_else(|| {
+            let length = self.builder.push_plain(rest, self.count).or_else(|| {
                 let newline = rest.iter().position(|byte| *byte == b'\n');
                 let length = newline.map_or(rest.len(), |newline| newline + 1);
                 self.read_line(&rest[..length]).map(|()| length)
@@ -60,15 +60,15 @@ impl Lines for Operations {
     fn append(&mut self, next: Self) -> bool {
         let base = self.count;
         self.count = base.saturating_add(next.count);
-        self.assembly.append(next.assembly, base)
+        self.builder.append(next.builder, base)
     }
 
     fn is_torn(&self) -> bool {
         false
     }
 
-    fn assembly(&mut self) -> &mut HistoryBuilder {
-        &mut self.assembly
+    fn builder(&mut self) -> &mut HistoryBuilder {
+        &mut self.builder
     }
 }
 
@@ -81,18 +81,18 @@ impl Operations {
             let has = |field: &Option<Value>| field.as_ref().is_some_and(|value| !value.is_nil());
             let is_whole = has(&fields.process) && has(&fields.f) && reader.at_end().ok()?;
             is_whole.then_some(())?;
-            self.assembly.push(fields).ok()?;
+            self.builder.push(fields).ok()?;
         }
-        (reader.liberties() == SyntaxDeviations::default()).then_some(())
+        (reader.deviations() == SyntaxDeviations::default()).then_some(())
     }
 }
 
 /// Checks that this reader agrees with the general one on any input that it accepts.
 #[cfg(any(test, feature = "fuzz"))]
-pub(crate) fn ways_agree(bytes: &[u8]) -> bool {
+pub(crate) fn readers_agree(bytes: &[u8]) -> bool {
     let lines = threads::read::<Operations>(bytes, bytes.len() as u64).unwrap_or_default();
     lines.is_none_or(|lines| {
-        let found = lines.assembly.finish();
+        let found = lines.builder.finish();
         let exact = maps::read_edn(Window::new(bytes));
         match (found, exact) {
             (Ok(found), Ok(exact)) => found == exact && found.notes() == exact.notes(),

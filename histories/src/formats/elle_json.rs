@@ -27,7 +27,7 @@ const TRANSACTION: &str = "txn";
 pub(super) fn read(mut text: Window<impl Read>) -> Result<History, ReadError> {
     let layout = Layout::default();
     let mut objects = Lines::new(true);
-    let is_array = text.take(|rest| Ok(layout.taking(rest, b'[')))?;
+    let is_array = text.take(|rest| Ok(layout.consume(rest, b'[')))?;
     let mut more = text.take(|rest| Ok(layout.first(rest, is_array)))?;
     if more {
         let begin = text.begin();
@@ -41,15 +41,15 @@ pub(super) fn read(mut text: Window<impl Read>) -> Result<History, ReadError> {
         let begin = text.begin();
         let mut fields = text.take(|rest| layout.operation(rest, begin))??;
         if objects.header.is_none() {
-            objects.assembly.name_process(&mut fields)?;
+            objects.builder.assign_process(&mut fields)?;
             fields.f.get_or_insert_with(|| TRANSACTION.into());
         }
         objects.push(fields)?;
         more = text.take(|rest| layout.has_next(rest, is_array))?;
     }
     text.take(|rest| layout.end(rest))?;
-    let mut history = objects.prove()?;
-    history.events.notes.extend(layout.taken.get().notes());
+    let mut history = objects.into_validated()?;
+    history.events.notes.extend(layout.seen.get().notes());
     Ok(history)
 }
 
@@ -57,18 +57,18 @@ pub(super) fn read(mut text: Window<impl Read>) -> Result<History, ReadError> {
 #[derive(Default)]
 struct Layout {
     /// The syntax deviations seen so far.
-    taken: Cell<SyntaxDeviations>,
+    seen: Cell<SyntaxDeviations>,
 }
 
 impl Layout {
     /// Records the scanner's syntax deviations and returns its offset.
     fn at(&self, scanner: &Scanner<'_>) -> usize {
-        self.taken.set(self.taken.get().and(scanner.liberties()));
+        self.seen.set(self.seen.get().and(scanner.deviations()));
         scanner.offset()
     }
 
     /// Skips whitespace, then consumes `byte` if it is next. Returns true if it was.
-    fn taking(&self, text: &str, byte: u8) -> (bool, usize) {
+    fn consume(&self, text: &str, byte: u8) -> (bool, usize) {
         let mut scanner = Scanner::lenient(text);
         json::skip_space(&mut scanner);
         (scanner.take(byte), self.at(&scanner))
@@ -91,7 +91,7 @@ impl Layout {
         json::skip_space(&mut scanner);
         if !is_array {
             // An excerpt from an array still has its commas.
-            scanner.take_needless_comma();
+            scanner.skip_extra_comma();
             json::skip_space(&mut scanner);
             return Ok((scanner.peek().is_some(), self.at(&scanner)));
         }

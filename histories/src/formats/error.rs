@@ -95,7 +95,7 @@ impl ReadErrorKind {
 
 impl ReadError {
     /// Adapts an inconsistency error for a history that names no processes.
-    pub(crate) fn of_one_process(self) -> Self {
+    pub(crate) fn for_single_process(self) -> Self {
         let kind = match self.kind {
             ReadErrorKind::Inconsistent(found) => ReadErrorKind::InconsistentAlone(Box::new(found)),
             kind => kind,

@@ -4,8 +4,8 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use super::error::{ReadError, ReadErrorKind};
-use super::plain::{self, Known};
-use crate::foreign::{self, Given};
+use super::plain::{self, InternCache};
+use crate::foreign::{self, PresentFields};
 use crate::{Event, EventType, Events, History, Position, Process, Value};
 
 /// Names of unknown fields are no longer collected once there are this many.
@@ -114,7 +114,7 @@ impl Style {
 pub(crate) struct HistoryBuilder {
     style: Style,
     events: Events,
-    known: Box<Known>,
+    cache: Box<InternCache>,
     /// Whether the events have explicit indexes. Either all do or none, and likewise for times.
     indexed: Option<bool>,
     timed: Option<bool>,
@@ -129,7 +129,7 @@ impl HistoryBuilder {
         HistoryBuilder {
             style,
             events: Events::new(),
-            known: Box::default(),
+            cache: Box::default(),
             indexed: None,
             timed: None,
             anonymous: None,
@@ -142,7 +142,7 @@ impl HistoryBuilder {
     /// # Errors
     ///
     /// Fails if this operation has a process and the earlier ones had none.
-    pub fn name_process(&mut self, fields: &mut Fields) -> Result<(), ReadError> {
+    pub fn assign_process(&mut self, fields: &mut Fields) -> Result<(), ReadError> {
         let is_unnamed = fields.process.as_ref().is_none_or(Value::is_nil);
         if *self.anonymous.get_or_insert(is_unnamed) {
             if !is_unnamed {
@@ -182,10 +182,11 @@ impl HistoryBuilder {
     #[inline]
     pub fn push_plain(&mut self, text: &[u8], line: u32) -> Option<usize> {
         let path_start = self.events.path_nodes.len();
-        let (event, length) = plain::read(text, self.style, &mut self.events, &mut self.known)?;
+        let (event, length) = plain::read(text, self.style, &mut self.events, &mut self.cache)?;
         let (indexed, timed) = (event.index.is_some(), event.time_ns.is_some());
-        let goes_with = |before: Option<bool>, now: bool| before.is_none_or(|before| before == now);
-        if !goes_with(self.indexed, indexed) || !goes_with(self.timed, timed) {
+        let is_consistent =
+            |before: Option<bool>, now: bool| before.is_none_or(|before| before == now);
+        if !is_consistent(self.indexed, indexed) || !is_consistent(self.timed, timed) {
             self.events.path_nodes.truncate(path_start);
             return None;
         }
@@ -263,7 +264,7 @@ impl HistoryBuilder {
 
     /// Repairs, validates and returns a foreign history.
     pub fn finish(self) -> Result<History, ReadError> {
-        let given = Given {
+        let present = PresentFields {
             indexes: self.indexed == Some(true),
             processes: self.anonymous != Some(true),
         };
@@ -273,9 +274,9 @@ impl HistoryBuilder {
             passed_over,
             ..History::default()
         };
-        match foreign::prove(&mut history, given) {
+        match foreign::repair_and_validate(&mut history, present) {
             Ok(()) => Ok(history),
-            Err(error) if !given.processes => Err(error.of_one_process()),
+            Err(error) if !present.processes => Err(error.for_single_process()),
             Err(error) => Err(error),
         }
     }
@@ -362,7 +363,7 @@ impl HistoryBuilder {
         wanted: Option<bool>,
     ) -> Result<Option<u64>, String> {
         let value = value.filter(|value| !value.is_nil());
-        let read = if name == "time" { moment } else { whole };
+        let read = if name == "time" { timestamp } else { whole };
         let number = value.as_ref().and_then(read);
         if number.is_none() && (value.is_some() || wanted == Some(true)) {
             return Err(self.expected(name, "a whole number, not negative", value.as_ref()));
@@ -418,7 +419,7 @@ fn whole(value: &Value) -> Option<u64> {
 }
 
 /// Parses a time. Rounding is harmless here, so `1.7029384001234568e+18` is accepted.
-fn moment(value: &Value) -> Option<u64> {
+fn timestamp(value: &Value) -> Option<u64> {
     whole_below(1.8e19, value)
 }
 

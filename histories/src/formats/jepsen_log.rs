@@ -27,7 +27,7 @@ const NEMESIS: &str = ":nemesis";
 
 /// Reads the operations of a log. In this format, a failed `cas` observed a different value.
 pub(super) fn read(source: impl Read) -> Result<History, ReadError> {
-    let mut assembly = HistoryBuilder::new(Style::Edn);
+    let mut builder = HistoryBuilder::new(Style::Edn);
     let mut operations = 0;
     each_line(source, |number, line| {
         let line = &*strip_ansi(line);
@@ -35,9 +35,9 @@ pub(super) fn read(source: impl Read) -> Result<History, ReadError> {
             return Ok(());
         };
         operations += 1;
-        let event = assembly.push(operation(line, start, number)?)?;
+        let event = builder.push(operation(line, start, number)?)?;
         let is_whole = line.ends_with('\n') || is_pasted(line, start);
-        if !is_whole && !is_surely_whole(&line[start..], &event, &assembly) {
+        if !is_whole && !is_certainly_complete(&line[start..], &event, &builder) {
             let what = "the last line has no newline at its end, so that its value may be \
                         incomplete (hint: append a newline if the file is whole)";
             return Err(ReadErrorKind::CutOff(what.to_owned()).at_line(number as usize));
@@ -51,7 +51,7 @@ pub(super) fn read(source: impl Read) -> Result<History, ReadError> {
     }
     Ok(History {
         failed_cas: FailedCas::Observed,
-        ..assembly.finish()?
+        ..builder.finish()?
     })
 }
 
@@ -133,9 +133,10 @@ fn operation(line: &str, start: usize, number: u32) -> Result<Fields, ReadError>
     fields.value_is_keyword = reader.peek().map_err(failed)? == Some(b':');
     if text.starts_with(NEMESIS) && reader.peek().map_err(failed)?.is_some() {
         // Nemesis values are meant for humans and are not always valid EDN.
-        let said = &text[at..];
-        fields.value =
-            Some(crate::edn::parse_value(said).unwrap_or_else(|_| said.trim_ascii().into()));
+        let raw_value = &text[at..];
+        fields.value = Some(
+            crate::edn::parse_value(raw_value).unwrap_or_else(|_| raw_value.trim_ascii().into()),
+        );
         return Ok(fields);
     }
     fields.value = Some(reader.value().map_err(failed)?);
@@ -171,7 +172,7 @@ fn is_pasted(line: &str, start: usize) -> bool {
 /// `1` or `:time` could be a truncated value, but `[1 2]` and `nil` cannot. A number is accepted if
 /// it is not a prefix of another value in the file. A failure could have lost its reason, which
 /// matters only for a compare-and-set.
-fn is_surely_whole(text: &str, last: &Event, before: &HistoryBuilder) -> bool {
+fn is_certainly_complete(text: &str, last: &Event, before: &HistoryBuilder) -> bool {
     match last.kind {
         EventType::Info => true,
         EventType::Fail => last.error.is_some() || &*last.f != "cas",

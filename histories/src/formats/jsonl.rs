@@ -56,30 +56,30 @@ pub fn write_jsonl(history: &History, mut out: impl Write) -> io::Result<()> {
 pub(crate) fn read(mut source: impl Read + Seek + Send, length: u64) -> Result<History, ReadError> {
     source.rewind().map_err(unreadable)?;
     if let Some(lines) = threads::read::<Lines>(&mut source, length)? {
-        return lines.prove();
+        return lines.into_validated();
     }
     source.rewind().map_err(unreadable)?;
-    let wrong = match lines::read(&mut source) {
-        Ok(lines) => return lines.prove(),
+    let line_error = match lines::read(&mut source) {
+        Ok(lines) => return lines.into_validated(),
         Err(error) => error,
     };
     source.rewind().map_err(unreadable)?;
     elle_json::read(Window::new(source)).map_err(|error| {
         // Prefer the error of the reader that got further. On a tie, a syntax error from the line
         // reader (it has a column) may only mean that the line starts a multi-line value.
-        let is_further = error.line > wrong.line;
-        let is_as_far = error.line == wrong.line && wrong.column.is_some();
+        let is_further = error.line > line_error.line;
+        let is_as_far = error.line == line_error.line && line_error.column.is_some();
         if is_further || is_as_far {
             error
         } else {
-            wrong
+            line_error
         }
     })
 }
 
 /// Checks that the fast reader agrees with the exact one on any input that it accepts.
 #[cfg(any(test, feature = "fuzz"))]
-pub(crate) fn ways_agree(bytes: &[u8]) -> bool {
+pub(crate) fn readers_agree(bytes: &[u8]) -> bool {
     let plain: Option<Lines> = threads::read(bytes, bytes.len() as u64).unwrap_or_default();
     plain.is_none_or(|plain| {
         let exact = lines::read(bytes);

@@ -21,30 +21,30 @@ const KV_OPERATIONS: [&str; 3] = ["get", "put", "append"];
 /// Reads a list, a vector or a bare sequence of operation maps.
 pub(super) fn read_edn(mut text: Window<impl Read>) -> Result<History, ReadError> {
     let mut operations = Operations {
-        assembly: HistoryBuilder::new(Style::Edn),
+        builder: HistoryBuilder::new(Style::Edn),
         unnamed: None,
     };
-    let taken = Taken::default();
-    let close = text.take(|rest| opening(rest, &taken))?;
-    while text.take(|rest| has_next(rest, close, &taken))? {
+    let seen = SeenDeviations::default();
+    let close = text.take(|rest| opening(rest, &seen))?;
+    while text.take(|rest| has_next(rest, close, &seen))? {
         let begin = text.begin();
         let fields = text.take(|rest| {
             let mut reader = Reader::lenient(rest);
-            Ok((operation(&mut reader, begin)?, taken.by(&reader)))
+            Ok((operation(&mut reader, begin)?, seen.record(&reader)))
         })?;
         operations.push(fields?)?;
     }
-    taken.note(operations.assembly.finish()?)
+    seen.note(operations.builder.finish()?)
 }
 
 /// The syntax deviations seen so far.
 #[derive(Default)]
-struct Taken(Cell<SyntaxDeviations>);
+struct SeenDeviations(Cell<SyntaxDeviations>);
 
-impl Taken {
+impl SeenDeviations {
     /// Records the reader's syntax deviations and returns its offset.
-    fn by(&self, reader: &Reader<'_>) -> usize {
-        self.0.set(self.0.get().and(reader.liberties()));
+    fn record(&self, reader: &Reader<'_>) -> usize {
+        self.0.set(self.0.get().and(reader.deviations()));
         reader.offset()
     }
 
@@ -56,7 +56,7 @@ impl Taken {
 }
 
 /// Consumes the opening bracket of an enclosing list or vector, and returns its closing bracket.
-fn opening(text: &str, taken: &Taken) -> Result<(Option<u8>, usize), SyntaxError> {
+fn opening(text: &str, seen: &SeenDeviations) -> Result<(Option<u8>, usize), SyntaxError> {
     let mut reader = Reader::lenient(text);
     if reader.at_end()? {
         return Ok((None, text.len()));
@@ -68,11 +68,15 @@ fn opening(text: &str, taken: &Taken) -> Result<(Option<u8>, usize), SyntaxError
         None => return Err(reader.error("a value")),
     };
     reader.open();
-    Ok((close, taken.by(&reader)))
+    Ok((close, seen.record(&reader)))
 }
 
 /// Advances to the next operation. Returns false after consuming the end of the history.
-fn has_next(rest: &str, close: Option<u8>, taken: &Taken) -> Result<(bool, usize), SyntaxError> {
+fn has_next(
+    rest: &str,
+    close: Option<u8>,
+    seen: &SeenDeviations,
+) -> Result<(bool, usize), SyntaxError> {
     let mut reader = Reader::lenient(rest);
     let mut end = reader.at_end()?;
     if let Some(close) = close {
@@ -81,13 +85,13 @@ fn has_next(rest: &str, close: Option<u8>, taken: &Taken) -> Result<(bool, usize
             return Err(reader.error("the end of the history"));
         }
     }
-    Ok((!end, taken.by(&reader)))
+    Ok((!end, seen.record(&reader)))
 }
 
 /// Reads one operation per line.
 pub(super) fn read_porcupine_kv(source: impl Read) -> Result<History, ReadError> {
-    let mut assembly = HistoryBuilder::new(Style::Edn);
-    let taken = Taken::default();
+    let mut builder = HistoryBuilder::new(Style::Edn);
+    let seen = SeenDeviations::default();
     each_line(source, |number, line| {
         let (line, whole) = (line.trim_ascii_end(), line.ends_with('\n'));
         let failed = |error: SyntaxError| {
@@ -97,30 +101,30 @@ pub(super) fn read_porcupine_kv(source: impl Read) -> Result<History, ReadError>
                 false => ReadErrorKind::Malformed(error.to_string()).at(place),
             }
         };
-        if let Some(fields) = kv_line(line, number, &taken).map_err(failed)? {
-            assembly.push(fields?)?;
+        if let Some(fields) = kv_line(line, number, &seen).map_err(failed)? {
+            builder.push(fields?)?;
         }
         Ok(())
     })?;
-    taken.note(assembly.finish()?)
+    seen.note(builder.finish()?)
 }
 
 /// Parses the operation on a line, if there is one.
 fn kv_line(
     line: &str,
     number: u32,
-    taken: &Taken,
+    seen: &SeenDeviations,
 ) -> Result<Option<Result<Fields, ReadError>>, SyntaxError> {
     let mut reader = Reader::lenient(line);
     if reader.at_end()? {
-        taken.by(&reader);
+        seen.record(&reader);
         return Ok(None);
     }
     let fields = operation(&mut reader, (number, 1))?;
     if !reader.at_end()? {
         return Err(reader.error("the end of the line"));
     }
-    taken.by(&reader);
+    seen.record(&reader);
     let name = |fields: &Fields| {
         fields
             .f
@@ -182,14 +186,14 @@ pub(super) fn operation(
 
 /// Collects the operations of an EDN history.
 struct Operations {
-    assembly: HistoryBuilder,
+    builder: HistoryBuilder,
     /// Whether the operations omit `:f`, as in some of Elle's examples. They are then transactions.
     unnamed: Option<bool>,
 }
 
 impl Operations {
     fn push(&mut self, mut fields: Fields) -> Result<(), ReadError> {
-        self.assembly.name_process(&mut fields)?;
+        self.builder.assign_process(&mut fields)?;
         let is_client = fields
             .process
             .as_ref()
@@ -197,7 +201,7 @@ impl Operations {
         if is_client && *self.unnamed.get_or_insert(fields.f.is_none()) {
             fields.f.get_or_insert_with(|| TRANSACTION.into());
         }
-        self.assembly.push(fields)?;
+        self.builder.push(fields)?;
         Ok(())
     }
 }

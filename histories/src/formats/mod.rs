@@ -40,10 +40,10 @@ use crate::History;
 pub const HISTORY_BYTES_MAX: u64 = 4 << 30;
 
 /// Format detection searches this many lines of a log for an operation.
-const CHATTER_LINES_MAX: usize = 100_000;
+const DETECTION_LINES_MAX: usize = 100_000;
 
 /// The size of the file prefix that format detection tries first.
-const BEGINNING_BYTES: u64 = 1 << 20;
+const PREFIX_BYTES: u64 = 1 << 20;
 
 /// A history file format.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
@@ -165,12 +165,12 @@ fn read_open(path: &Path, format: Option<Format>) -> Result<(History, Format), R
     let mut file = File::open(path).map_err(unreadable)?;
     let metadata = file.metadata().map_err(unreadable)?;
     let mut bytes = Vec::new();
-    let mut beginning = (&mut file).take(BEGINNING_BYTES);
+    let mut beginning = (&mut file).take(PREFIX_BYTES);
     beginning.read_to_end(&mut bytes).map_err(unreadable)?;
     if metadata.len() > HISTORY_BYTES_MAX && parts::own_encoding(&bytes).is_none() {
         return Err(ReadErrorKind::TooLong.nowhere());
     }
-    if (bytes.len() as u64) < BEGINNING_BYTES {
+    if (bytes.len() as u64) < PREFIX_BYTES {
         return read_bytes(&bytes, format);
     }
     let recognised = match wrapping::is_wrapped(&bytes) {
@@ -288,7 +288,7 @@ pub fn detect(bytes: &[u8]) -> Result<Format, ReadError> {
             Ok(Format::ElleJson)
         }
         Some(b'[') if begins(element, b"{]#^;") => Ok(Format::Edn),
-        Some(_) if jepsen_log::is_log(start, CHATTER_LINES_MAX) => Ok(Format::JepsenLog),
+        Some(_) if jepsen_log::is_log(start, DETECTION_LINES_MAX) => Ok(Format::JepsenLog),
         Some(_) => Err(ReadErrorKind::Unrecognised.nowhere()),
     }
 }

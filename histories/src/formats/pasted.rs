@@ -14,7 +14,7 @@ const LOOKALIKES: [(char, char); 7] = [
 ];
 
 /// Prefixes of lines to ignore: Markdown code fences and comments.
-const NO_DATA: [&str; 2] = ["```", "//"];
+const IGNORED_PREFIXES: [&str; 2] = ["```", "//"];
 
 /// The note added to a history that needed this cleanup.
 pub(super) const NOTE: &str = "lines that begin with ``` or // are ignored, and typographic spaces and quotes read as plain ones";
@@ -32,11 +32,11 @@ pub(super) fn plain(bytes: &[u8]) -> Option<String> {
     let text = str::from_utf8(bytes).ok()?;
     let mut plain = String::with_capacity(text.len());
     for line in text.split_inclusive('\n') {
-        let is_data = !NO_DATA
+        let is_data = !IGNORED_PREFIXES
             .iter()
             .any(|start| line.trim_start().starts_with(start));
         match is_data {
-            true => plain.extend(line.chars().map(meant)),
+            true => plain.extend(line.chars().map(to_ascii)),
             // Lines keep their numbers.
             false => plain.push('\n'),
         }
@@ -44,7 +44,9 @@ pub(super) fn plain(bytes: &[u8]) -> Option<String> {
     (plain != text).then_some(plain)
 }
 
-fn meant(character: char) -> char {
-    let known = LOOKALIKES.iter().find(|(looks, _)| *looks == character);
-    known.map_or(character, |(_, meant)| *meant)
+fn to_ascii(character: char) -> char {
+    let known = LOOKALIKES
+        .iter()
+        .find(|(lookalike, _)| *lookalike == character);
+    known.map_or(character, |(_, ascii)| *ascii)
 }

@@ -26,7 +26,7 @@ const POSITION: u16 = 1 << 10;
 const AS_OF: u16 = 1 << 11;
 const STALE: u16 = 1 << 12;
 /// The required fields.
-const NEEDED: u16 = PROCESS | TYPE | F;
+const REQUIRED: u16 = PROCESS | TYPE | F;
 
 /// Lists nested deeper than this go to the exact reader.
 const LIST_DEPTH_MAX: usize = 8;
@@ -73,18 +73,18 @@ pub(crate) fn read(
     text: &[u8],
     style: Style,
     events: &mut Events,
-    known: &mut Known,
+    cache: &mut InternCache,
 ) -> Option<(PlainEvent, usize)> {
     let mut line = Line { text, at: 0 };
     let (path_start, list_start) = (events.path_nodes.len(), events.table.begin());
     let event = match style {
-        Style::Json => json::event(&mut line, events, known),
-        Style::Edn => edn::event(&mut line, events, known),
+        Style::Json => json::event(&mut line, events, cache),
+        Style::Edn => edn::event(&mut line, events, cache),
     };
     if event.is_none() {
         // Roll back any partial path or list.
         events.path_nodes.truncate(path_start);
-        events.table.give_up(list_start);
+        events.table.discard_list(list_start);
     }
     Some((event?, line.at))
 }
@@ -92,20 +92,20 @@ pub(crate) fn read(
 /// A direct-mapped cache of names and strings of up to seven bytes, keyed by their bytes as an
 /// integer. A hit avoids hashing the string.
 #[derive(Debug, Clone)]
-pub(crate) struct Known {
-    names: [(u64, Symbol); KNOWN],
-    texts: [(u64, Packed); KNOWN],
+pub(crate) struct InternCache {
+    names: [(u64, Symbol); CACHE_SLOTS],
+    texts: [(u64, Packed); CACHE_SLOTS],
 }
 
-const KNOWN_BITS: u32 = 8;
-const KNOWN: usize = 1 << KNOWN_BITS;
+const CACHE_BITS: u32 = 8;
+const CACHE_SLOTS: usize = 1 << CACHE_BITS;
 
-impl Default for Known {
+impl Default for InternCache {
     fn default() -> Self {
         // Plain strings have no zero bytes, so 0 marks an empty slot.
-        Known {
-            names: [(0, Symbol(0)); KNOWN],
-            texts: [(0, Packed::NIL); KNOWN],
+        InternCache {
+            names: [(0, Symbol(0)); CACHE_SLOTS],
+            texts: [(0, Packed::NIL); CACHE_SLOTS],
         }
     }
 }
@@ -113,10 +113,10 @@ impl Default for Known {
 /// Returns the cache slot for a short string.
 #[inline]
 fn place(short: u64) -> usize {
-    (short.wrapping_mul(0x9e37_79b9_7f4a_7c15) >> (64 - KNOWN_BITS)) as usize
+    (short.wrapping_mul(0x9e37_79b9_7f4a_7c15) >> (64 - CACHE_BITS)) as usize
 }
 
-impl Known {
+impl InternCache {
     #[inline]
     fn symbol(&mut self, text: Text<'_>, events: &mut Events) -> Option<Symbol> {
         look_up(&mut self.names, text, |name| events.symbols.intern(name))
@@ -131,13 +131,13 @@ impl Known {
 /// Looks `text` up in the cache, and interns it on a miss.
 #[inline]
 fn look_up<T: Copy>(
-    known: &mut [(u64, T); KNOWN],
+    cache: &mut [(u64, T); CACHE_SLOTS],
     text: Text<'_>,
     intern: impl FnOnce(&str) -> T,
 ) -> Option<T> {
     match text {
         Text::Short(short, bytes) => {
-            let place = &mut known[place(short)];
+            let place = &mut cache[place(short)];
             if place.0 != short {
                 *place = (short, intern(std::str::from_utf8(bytes).ok()?));
             }

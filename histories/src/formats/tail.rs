@@ -1,6 +1,6 @@
 //! Follows a Whitewater history while it is being written.
 
-use super::binary::{self, Growing};
+use super::binary::{self, IncrementalReader};
 use super::error::{ReadError, ReadErrorKind};
 use super::fields::{Fields, HistoryBuilder, Style};
 use crate::{Event, Events, json};
@@ -19,7 +19,7 @@ pub struct Tail {
     /// The number of lines read.
     lines: u32,
     /// `None` before the first byte. Then the binary reader, or `Some(None)` for JSON lines.
-    chunks: Option<Option<Growing>>,
+    chunks: Option<Option<IncrementalReader>>,
 }
 
 impl Tail {
@@ -50,11 +50,11 @@ impl Tail {
         let is_binary = *first == binary::MAGIC[0];
         let chunks = self
             .chunks
-            .get_or_insert_with(|| is_binary.then(Growing::default));
+            .get_or_insert_with(|| is_binary.then(IncrementalReader::default));
         if let Some(chunks) = chunks {
             return chunks.take(bytes);
         }
-        let mut assembly = HistoryBuilder::new(Style::Json);
+        let mut builder = HistoryBuilder::new(Style::Json);
         let mut lines = bytes.split_inclusive(|byte| *byte == b'\n');
         if !self.rest.is_empty()
             && let Some(first) = lines.next()
@@ -62,24 +62,24 @@ impl Tail {
             self.rest.extend_from_slice(first);
             if first.ends_with(b"\n") {
                 let line = std::mem::take(&mut self.rest);
-                self.line(&line, &mut assembly)?;
+                self.line(&line, &mut builder)?;
             }
         }
         for line in lines {
             if line.ends_with(b"\n") {
-                self.line(line, &mut assembly)?;
+                self.line(line, &mut builder)?;
             } else {
                 self.rest.extend_from_slice(line);
             }
         }
         match self.rest.len() > LINE_BYTES_MAX {
             true => Err(ReadErrorKind::TooLong.at_line(self.lines as usize + 1)),
-            false => Ok(assembly.into_events().0),
+            false => Ok(builder.into_events().0),
         }
     }
 
     /// Adds the event on a complete line. Skips the header and blank lines.
-    fn line(&mut self, line: &[u8], assembly: &mut HistoryBuilder) -> Result<(), ReadError> {
+    fn line(&mut self, line: &[u8], builder: &mut HistoryBuilder) -> Result<(), ReadError> {
         self.lines = self.lines.saturating_add(1);
         let number = self.lines as usize;
         let Ok(text) = std::str::from_utf8(line.trim_ascii()) else {
@@ -101,7 +101,7 @@ impl Tail {
         .map_err(|error| malformed(error.to_string()))?
         .map_err(malformed)?;
         if !is_header {
-            assembly.push(fields)?;
+            builder.push(fields)?;
         }
         Ok(())
     }
@@ -163,7 +163,7 @@ mod tests {
     }
 
     #[test]
-    fn a_chunk_that_is_damaged_is_named() {
+    fn a_damaged_chunk_is_reported() {
         let mut bytes = Vec::new();
         write_binary(&history(), &mut bytes).unwrap();
         let last = bytes.len() - 1;
@@ -178,7 +178,7 @@ mod tests {
     }
 
     #[test]
-    fn a_line_that_has_not_ended_waits_and_one_that_is_no_event_is_named() {
+    fn a_partial_line_is_buffered_and_an_invalid_line_is_reported() {
         let mut tail = Tail::new();
         let line = br#"{"index":0,"time":1,"process":0,"type":"invoke","f":"read"}"#;
         assert_eq!(tail.push(line).unwrap(), []);

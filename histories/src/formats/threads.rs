@@ -33,7 +33,7 @@ pub(super) trait Lines: Send + Sized {
     fn is_torn(&self) -> bool;
 
     /// Returns the events parsed so far.
-    fn assembly(&mut self) -> &mut HistoryBuilder;
+    fn builder(&mut self) -> &mut HistoryBuilder;
 }
 
 /// Reads all lines of a source of about `length` bytes. Returns `None` if a line may be invalid.
@@ -61,12 +61,10 @@ pub(super) fn read<L: Lines>(
         return Ok(Some(whole));
     }
     let read_so_far = block.len() as u64;
-    let events = whole.assembly().events_len() as u64;
+    let events = whole.builder().events_len() as u64;
     let expected = events.saturating_mul(length.min(HISTORY_BYTES_MAX)) / read_so_far;
     // Reserve a little extra to avoid reallocating the columns.
-    whole
-        .assembly()
-        .reserve((expected + expected / 32) as usize);
+    whole.builder().reserve((expected + expected / 32) as usize);
     let threads = thread::available_parallelism().map_or(1, NonZero::get);
     read_on(whole, blocks, threads.min(THREADS_MAX))
 }
@@ -120,7 +118,7 @@ fn read_blocks<L: Lines>(blocks: &Mutex<(Blocks<impl Read>, usize)>, parts: &Syn
             Ok(false) => return,
             Ok(true) => {
                 let mut lines = L::new(false);
-                lines.assembly().reserve(block.len() / USUAL_LINE_BYTES);
+                lines.builder().reserve(block.len() / USUAL_LINE_BYTES);
                 Ok(lines.read(&block).then_some(lines))
             }
             Err(error) => Err(error),

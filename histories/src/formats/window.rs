@@ -183,7 +183,7 @@ fn add(number: u32, more: usize) -> u32 {
 
 /// Checks that the result does not depend on the block size.
 #[cfg(any(test, feature = "fuzz"))]
-pub(crate) fn ways_agree(format: super::Format, bytes: &[u8]) -> bool {
+pub(crate) fn readers_agree(format: super::Format, bytes: &[u8]) -> bool {
     let read = |block_bytes| {
         let window = Window::with_blocks(bytes, block_bytes);
         match format {

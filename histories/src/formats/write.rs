@@ -116,7 +116,7 @@ pub fn left_out(history: &History, format: Format) -> Vec<&'static str> {
 /// Fails at the first event that differs.
 pub fn compare(history: &History, again: &History, format: Format) -> Result<(), CannotExpress> {
     let kv = format == Format::PorcupineKv;
-    let strange = is_strange(format);
+    let fixed_fields = has_fixed_fields(format);
     let written = history.events.iter().enumerate();
     let written = written.filter(|(_, event)| !kv || event.process != Process::Nemesis);
     let mut read = again.events.iter().enumerate();
@@ -129,8 +129,8 @@ pub fn compare(history: &History, again: &History, format: Format) -> Result<(),
         let Some((read_at, read)) = read.next() else {
             return Err(cannot("it is not read back".to_owned()));
         };
-        let expected = kept(event.clone(), format);
-        if kept(read.clone(), format) != expected {
+        let expected = stored_fields(event.clone(), format);
+        if stored_fields(read.clone(), format) != expected {
             let what = format!(
                 "{} of {} {} would be read back as {} of {} {}",
                 event.kind.name(),
@@ -144,7 +144,7 @@ pub fn compare(history: &History, again: &History, format: Format) -> Result<(),
         }
         let [position, again] =
             [(history, at), (again, read_at)].map(|(it, at)| it.events.log_position(at));
-        if !strange && position != again {
+        if !fixed_fields && position != again {
             let what = "its position in the system's log would be read back as another";
             return Err(cannot(what.to_owned()));
         }
@@ -160,13 +160,13 @@ pub fn compare(history: &History, again: &History, format: Format) -> Result<(),
 }
 
 /// Returns true if the format has a fixed set of fields and cannot hold Whitewater's extra ones.
-fn is_strange(format: Format) -> bool {
+fn has_fixed_fields(format: Format) -> bool {
     matches!(format, Format::JepsenLog | Format::PorcupineKv)
 }
 
 /// Clears the fields that `format` does not store.
-fn kept(event: Event, format: Format) -> Event {
-    if !is_strange(format) {
+fn stored_fields(event: Event, format: Format) -> Event {
+    if !has_fixed_fields(format) {
         return event;
     }
     let log = format == Format::JepsenLog;
@@ -182,11 +182,11 @@ fn kept(event: Event, format: Format) -> Event {
 
 /// Rejects a failed `cas` whose meaning would change. The format, not the event, defines it.
 fn check_failed_cas(history: &History, format: Format) -> Result<(), CannotExpress> {
-    let meant = match format {
+    let implied = match format {
         Format::JepsenLog => FailedCas::Observed,
         _ => FailedCas::NoEffect,
     };
-    if history.failed_cas == meant {
+    if history.failed_cas == implied {
         return Ok(());
     }
     let events = &history.events;

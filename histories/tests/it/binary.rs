@@ -40,7 +40,7 @@ fn history(events: usize) -> History {
 
 fn written(history: &History) -> Vec<u8> {
     let mut bytes = Vec::new();
-    write_binary(history, &mut bytes).expect("memory takes it");
+    write_binary(history, &mut bytes).expect("writing to memory succeeds");
     bytes
 }
 
@@ -72,7 +72,7 @@ fn several_chunks() {
     let history = history(CHUNK_EVENTS_MAX * 2 + 10);
     let bytes = written(&history);
     assert_eq!(frames(&bytes).len(), 4, "a header and three chunks");
-    let again = histories::read("h", &bytes, None).expect("our own");
+    let again = histories::read("h", &bytes, None).expect("a valid native history");
     assert_eq!(again, history);
     assert_eq!(again.events.line(0), None);
 }

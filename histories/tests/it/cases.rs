@@ -97,10 +97,10 @@ fn counts(path: &Path, format: Format) -> [usize; 5] {
     assert_eq!(crate::lines(&history).len(), history.events.len());
 
     for written in Format::ALL {
-        there_and_back(&history, written);
+        round_trip(&history, written);
     }
     let mut ours = Vec::new();
-    write_jsonl(&history, &mut ours).expect("memory takes it");
+    write_jsonl(&history, &mut ours).expect("writing to memory succeeds");
     let again = histories::read("ours", &ours, None).unwrap_or_else(|error| panic!("{error}"));
     assert_eq!(again.events, history.events, "{}", path.display());
     assert_eq!(again.failed_cas, history.failed_cas);
@@ -141,7 +141,7 @@ fn counts(path: &Path, format: Format) -> [usize; 5] {
 }
 
 /// Round-trips a history through `format`, if the format can express it.
-fn there_and_back(history: &History, format: Format) {
+fn round_trip(history: &History, format: Format) {
     let mut bytes = Vec::new();
     if histories::write(history, format, &mut bytes).is_err() {
         let ours = matches!(format, Format::Jsonl | Format::Binary);

@@ -77,7 +77,7 @@ fn contradictions() {
 
 /// Whitewater records times in order, so a backward step means that the file is damaged.
 #[test]
-fn our_own_time_never_steps_back() {
+fn a_native_history_must_have_monotonic_times() {
     let header = "{\"format\":\"whitewater-history\",\"version\":1}\n";
     let events = jsonl("0 invoke read@5, 1 invoke read@4");
     let what = "time 4 is before the time 5 of line 2: time must not go back";
@@ -97,7 +97,7 @@ fn the_index_must_grow() {
 
 /// A process may continue after `info`. The old operation's outcome remains unknown.
 #[test]
-fn a_process_that_goes_on() {
+fn a_process_may_continue_after_info() {
     let text = jsonl("0 invoke write, 0 info write, 0 invoke read, 0 ok read, 1 invoke read");
     let history = read(&text, None).expect("consistent");
     let operations = history.operations();
@@ -114,7 +114,7 @@ fn a_process_that_goes_on() {
 }
 
 #[test]
-fn the_nemesis_may_do_as_it_likes() {
+fn nemesis_events_need_no_pairing() {
     let text = jsonl("nemesis info start, nemesis info start, nemesis invoke stop, 0 invoke read");
     assert_eq!(read(&text, None).expect("consistent").operations().len(), 1);
 }

@@ -71,7 +71,7 @@ fn values() {
 }
 
 #[test]
-fn what_is_no_value() {
+fn invalid_values_are_rejected() {
     let rows = [
         ("", "expected a value, found the end at byte 0"),
         ("; only", "expected a value, found the end at byte 6"),
@@ -215,7 +215,7 @@ fn transactions_without_process() {
 }
 
 #[test]
-fn what_is_refused() {
+fn invalid_histories_are_rejected() {
     let op = "{:process 0 :type :invoke :f :read}";
     let rows = [
         (
@@ -350,7 +350,7 @@ fn truncation_at_every_byte() {
 }
 
 #[test]
-fn a_symbolic_number_is_no_comment() {
+fn a_symbolic_number_is_not_a_comment() {
     let history = crate::read("[{:process 0 :type :invoke :value ##NaN :f :write}]", None).unwrap();
     assert_eq!(history.events.get(0).value, "NaN".into());
 }

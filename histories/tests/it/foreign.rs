@@ -57,11 +57,11 @@ fn time_that_steps_back() {
     for (written, expected, steps) in rows {
         let history = read(&stamped(EDN, written, false), None).expect("in order");
         assert_eq!(times(&history), expected, "{written:?}");
-        let said = history.notes().first().is_some_and(|note| match steps {
+        let is_noted = history.notes().first().is_some_and(|note| match steps {
             1 => note.contains("back once"),
             _ => note.contains(&format!("back {steps} times")),
         });
-        assert_eq!(said, steps > 0, "{:?}", history.notes());
+        assert_eq!(is_noted, steps > 0, "{:?}", history.notes());
     }
 }
 
@@ -95,7 +95,7 @@ fn time_that_steps_back_too_far() {
 
 /// If all times are equal they give no order, so the indexes replace them.
 #[test]
-fn times_that_say_nothing() {
+fn constant_times_are_replaced_by_indexes() {
     let history = read(&stamped(EDN, [7; 4], false), None).expect("without times");
     assert_eq!(times(&history), [0, 1, 2, 3]);
     assert_eq!(history.notes().len(), 1);
@@ -103,7 +103,7 @@ fn times_that_say_nothing() {
 
 /// JSON layout does not affect the result, with detection or with either explicit JSON format.
 #[test]
-fn json_as_tools_print_it() {
+fn json_layout_does_not_matter() {
     let header = r#"{"format":"whitewater-history","version":1,"run":{"seed":7}}"#;
     let ours = stamped(JSON, [1, 2, 3, 4], true);
     let ours: Vec<&str> = [header].into_iter().chain(ours.lines()).collect();
@@ -138,7 +138,7 @@ fn json_as_tools_print_it() {
 
 /// The error comes from the reader that got further.
 #[test]
-fn errors_of_json_that_is_laid_out_otherwise() {
+fn errors_in_multi_line_json() {
     refused(
         "{\n \"process\": 0,\n \"type\": \"okay\",\n \"f\": \"read\"\n}\n",
         None,
@@ -153,7 +153,7 @@ fn errors_of_json_that_is_laid_out_otherwise() {
 
 /// Extra commas and comments are accepted, as found in array excerpts and configuration files.
 #[test]
-fn commas_too_many_and_comments() {
+fn extra_commas_and_comments() {
     let rows = [
         (format!("# from n1\n{}", EDN.join("\n# then\n")), 1),
         (format!("[{},\n]", JSON.join(",\n")), 1),
@@ -274,7 +274,7 @@ fn indexes_in_another_order() {
 
 /// A history without processes is read as one process, as in Elle's examples. A note says so.
 #[test]
-fn one_process_that_is_not_named() {
+fn a_history_without_processes_has_one_process() {
     let text = EDN
         .join("\n")
         .replace(":process 0, ", "")

@@ -12,7 +12,7 @@ fn written(history: &History, format: Format) -> Result<Vec<u8>, String> {
 
 /// Round-trips a history, both with an explicit format and with detection.
 #[track_caller]
-fn there_and_back(history: &History, format: Format) {
+fn round_trip(history: &History, format: Format) {
     let bytes = written(history, format).expect("expressible");
     for named in [Some(format), None] {
         let again = histories::read("h", &bytes, named).unwrap_or_else(|error| panic!("{error}"));
@@ -43,10 +43,10 @@ const OURS: &str = concat!(
 );
 
 #[test]
-fn all_of_ours_survives() {
-    let history = read(OURS, None).expect("ours");
+fn a_native_history_round_trips() {
+    let history = read(OURS, None).expect("a valid native history");
     for format in [Format::Jsonl, Format::Binary, Format::Edn, Format::ElleJson] {
-        there_and_back(&history, format);
+        round_trip(&history, format);
         let headerless = matches!(format, Format::Edn | Format::ElleJson);
         assert_eq!(
             left_out(&history, format).len(),
@@ -71,7 +71,7 @@ fn all_of_ours_survives() {
             )
             .expect("a cas"),
         };
-        let error = written(&history, format).expect_err("more than it can say");
+        let error = written(&history, format).expect_err("the format cannot express it");
         if !message.is_empty() {
             assert_eq!(error, message);
         }
@@ -80,7 +80,7 @@ fn all_of_ours_survives() {
 
 /// The limited formats round-trip the histories they can express, and reject the rest.
 #[test]
-fn the_poorer_formats() {
+fn limited_formats_round_trip_or_reject() {
     let kv = "{:process 0, :type :invoke, :f :put, :key \"a b\", :value \"x\\\"\\n\"}\n\
               {:process 1, :type :invoke, :f :get, :key \"a b\", :value nil}\n\
               {:process 0, :type :ok, :f :put, :key \"a b\", :value \"x\\\"\\n\"}\n\
@@ -91,7 +91,7 @@ fn the_poorer_formats() {
             let error = written(&history, format).expect_err("keys");
             assert_eq!(error, "cannot be expressed in jepsen-log: event 0: a key");
         } else {
-            there_and_back(&history, format);
+            round_trip(&history, format);
             assert_eq!(left_out(&history, format), Vec::<&str>::new());
         }
     }
@@ -106,7 +106,7 @@ fn the_poorer_formats() {
     let history = read(log, None).expect("a log");
     assert_eq!(history.failed_cas, FailedCas::Observed);
     for format in [Format::JepsenLog, Format::Jsonl, Format::Binary] {
-        there_and_back(&history, format);
+        round_trip(&history, format);
     }
     for format in [Format::Edn, Format::ElleJson] {
         let error = written(&history, format).expect_err("another meaning of fail");
@@ -117,7 +117,7 @@ fn the_poorer_formats() {
         failed_cas: FailedCas::NoEffect,
         ..history
     };
-    there_and_back(&plain, Format::Edn);
+    round_trip(&plain, Format::Edn);
     let error = written(&plain, Format::PorcupineKv).expect_err("a cas");
     assert!(
         error.ends_with("event 0: the operation cas: only get, put and append"),
@@ -127,13 +127,13 @@ fn the_poorer_formats() {
 
 /// `left_out` lists the data that a format omits.
 #[test]
-fn left_out_is_told() {
+fn left_out_lists_omitted_data() {
     let text = OURS
         .replace("put it", "put")
         .replace(r#""type":"fail""#, r#""type":"ok""#);
     let history = History {
         torn: true,
-        ..read(&text, None).expect("ours")
+        ..read(&text, None).expect("a valid native history")
     };
     assert_eq!(
         left_out(&history, Format::PorcupineKv),
@@ -155,8 +155,8 @@ fn left_out_is_told() {
 
 /// `compare` detects changed, missing and extra events.
 #[test]
-fn what_differs_is_found() {
-    let history = read(OURS, None).expect("ours");
+fn compare_detects_differences() {
+    let history = read(OURS, None).expect("a valid native history");
     let mut events: Vec<Event> = history.events.iter().collect();
     events[1].value = Value::Int(7);
     let changed = History {
@@ -268,7 +268,7 @@ fn edn(ops: &[&str]) -> History {
 }
 
 #[test]
-fn tuples_are_recognised_only_where_nothing_else_is_meant() {
+fn tuples_are_certain_only_when_unambiguous() {
     let rows: [(&[&str], Tuples); 15] = [
         (&[], Tuples::No),
         (&[":nemesis info start [1 2]"], Tuples::No),

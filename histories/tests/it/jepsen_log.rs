@@ -22,7 +22,7 @@ INFO [2023-10-08 18:08:39,970] jepsen worker 4 - jepsen.util 4 :fail :cas :timed
 INFO  jepsen.core - Everything looks good!\n";
 
 #[test]
-fn operations_between_chatter() {
+fn unrelated_lines_are_skipped() {
     let history = read(LOG, None).expect("a log");
     assert_eq!(lines(&history), [2, 5, 6, 7, 8, 9, 10, 11, 12]);
     let nemesis: Vec<Value> = history
@@ -163,7 +163,7 @@ fn pasted_text() {
 }
 
 #[test]
-fn a_log_of_nothing() {
+fn a_log_without_operations_is_rejected() {
     let message = "h: expected lines of operations, such as \
                    `INFO  jepsen.util - 0\\t:invoke\\t:read\\tnil`, found none";
     refused("", Some(Format::JepsenLog), message);

@@ -73,9 +73,9 @@ fn history() -> History {
 #[test]
 fn golden() {
     let mut text = Vec::new();
-    write_jsonl(&history(), &mut text).expect("memory takes it");
+    write_jsonl(&history(), &mut text).expect("writing to memory succeeds");
     assert_eq!(String::from_utf8_lossy(&text), GOLDEN);
-    let again = read(GOLDEN, None).expect("our own");
+    let again = read(GOLDEN, None).expect("a valid native history");
     assert_eq!(again, history());
     assert_eq!(lines(&again), [2, 3, 4]);
 }
@@ -179,12 +179,15 @@ fn failed_cas_is_kept() {
         ..History::default()
     };
     let mut text = Vec::new();
-    write_jsonl(&history, &mut text).expect("memory takes it");
-    assert_eq!(histories::read("h", &text, None).expect("our own"), history);
+    write_jsonl(&history, &mut text).expect("writing to memory succeeds");
+    assert_eq!(
+        histories::read("h", &text, None).expect("a valid native history"),
+        history
+    );
 }
 
 #[test]
-fn what_is_refused() {
+fn invalid_histories_are_rejected() {
     let header = "{\"format\":\"whitewater-history\",\"version\":1}\n";
     let event = "{\"index\":0,\"time\":5,\"process\":0,\"type\":\"invoke\",\"f\":\"read\"}\n";
     let with = |from: &str, to: &str| format!("{header}{}", event.replace(from, to));
@@ -255,7 +258,7 @@ fn what_is_refused() {
 }
 
 #[test]
-fn recognised_or_not() {
+fn format_detection() {
     let rows: [(&[u8], Result<Format, &str>); 12] = [
         (b"", Err("history: is empty: expected a history")),
         (b" \n ", Err("history: is empty: expected a history")),
@@ -321,7 +324,9 @@ fn files() {
     assert_eq!(error, format!("{name}:4: {message}"));
     std::fs::write(&path, GOLDEN).expect("writable");
     assert_eq!(
-        histories::read_file(&path, None).expect("our own").events,
+        histories::read_file(&path, None)
+            .expect("a valid native history")
+            .events,
         history().events
     );
 }

@@ -53,7 +53,7 @@ fn history(rounds: u64) -> History {
 
 fn file(bytes: &[u8]) -> NamedTempFile {
     let file = NamedTempFile::new().expect("a temporary file");
-    std::fs::write(&file, bytes).expect("room");
+    std::fs::write(&file, bytes).expect("the file is writable");
     file
 }
 
@@ -103,7 +103,7 @@ fn every_key_is_whole_in_exactly_one_part() {
 }
 
 #[test]
-fn a_damaged_line_is_reported_as_by_the_reader_of_whole_files() {
+fn a_damaged_line_gives_the_same_error_as_a_whole_read() {
     let text = String::from_utf8(jsonl(&history(12))).unwrap();
     let damages: [fn(&mut Vec<&str>, usize); 3] = [
         |lines, at| lines.swap(at, at + 1),

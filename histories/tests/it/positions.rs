@@ -43,8 +43,8 @@ fn stored_files_stay_readable() {
         assert!(history.events.log_positions().eq(expected.iter().copied()));
         assert_eq!(history.events, same.events, "{name}");
         let (mut text, mut binary) = (Vec::new(), Vec::new());
-        write_jsonl(&history, &mut text).expect("memory takes it");
-        write_binary(&history, &mut binary).expect("memory takes it");
+        write_jsonl(&history, &mut text).expect("writing to memory succeeds");
+        write_binary(&history, &mut binary).expect("writing to memory succeeds");
         assert_eq!(String::from_utf8(text), String::from_utf8(lines), "{name}");
         assert_eq!(binary, chunks, "{name}");
     }
@@ -62,7 +62,7 @@ fn only_a_chunk_with_positions_has_the_flag() {
 }
 
 #[test]
-fn a_field_that_is_no_position_is_passed_over_and_named() {
+fn an_invalid_position_field_is_ignored_and_listed() {
     let line = |fields: &str| format!("{{\"process\":0,\"type\":\"invoke\",\"f\":\"f\"{fields}}}");
     let rows: [(&str, &[&str], Position); 6] = [
         (",\"position\":7", &[], Position::of_change(7)),
@@ -108,7 +108,7 @@ fn a_field_that_is_no_position_is_passed_over_and_named() {
 }
 
 #[test]
-fn a_format_without_a_place_for_them_says_so() {
+fn omitted_positions_are_reported() {
     let (_, history) = stored("edn/positions.edn");
     for format in Format::ALL {
         let left = left_out(&history, format);
@@ -146,7 +146,7 @@ impl std::io::Write for Memory {
 }
 
 #[test]
-fn what_is_recorded_at_a_position_is_read_at_it() {
+fn recorded_positions_round_trip() {
     let positions = [
         Position::of_change(5),
         Position::default(),
@@ -156,7 +156,7 @@ fn what_is_recorded_at_a_position_is_read_at_it() {
         let memory = Memory::default();
         let header = Header::default();
         let recorder = Recorder::start_as(encoding, memory.clone(), &header, || 0, None);
-        let recorder = recorder.expect("memory takes it");
+        let recorder = recorder.expect("writing to memory succeeds");
         for position in positions {
             let invocation = Invocation {
                 process: 0,
@@ -181,7 +181,7 @@ fn what_is_recorded_at_a_position_is_read_at_it() {
         }
         recorder.finish().expect("it is written");
         let bytes = memory.0.lock().expect("no writer panics").clone();
-        let history = histories::read("h", &bytes, None).expect("our own");
+        let history = histories::read("h", &bytes, None).expect("a valid native history");
         let operations = history.operations();
         let read: Vec<Position> = (0..3).map(|at| operations.log_position(at)).collect();
         assert_eq!(read, positions, "{encoding:?}");

@@ -14,9 +14,9 @@ proptest! {
     #[test]
     fn write_then_read_is_the_same(history in history()) {
         let mut text = Vec::new();
-        write_jsonl(&history, &mut text).expect("memory takes it");
+        write_jsonl(&history, &mut text).expect("writing to memory succeeds");
         let mut binary = Vec::new();
-        write_binary(&history, &mut binary).expect("memory takes it");
+        write_binary(&history, &mut binary).expect("writing to memory succeeds");
         for format in [Format::Edn, Format::ElleJson] {
             let mut bytes = Vec::new();
             if histories::write(&history, format, &mut bytes).is_ok() {
@@ -60,7 +60,7 @@ proptest! {
 
     /// Operations round-trip through `History::from_operations`.
     #[test]
-    fn operations_there_and_back(history in history()) {
+    fn operations_round_trip(history in history()) {
         let operations = history.operations().to_vec();
         let again = History::from_operations(&operations);
         let mut expected = operations;
@@ -75,7 +75,7 @@ proptest! {
     #[test]
     fn cut_anywhere(history in history(), cut in any::<prop::sample::Index>()) {
         let mut text = Vec::new();
-        write_jsonl(&history, &mut text).expect("memory takes it");
+        write_jsonl(&history, &mut text).expect("writing to memory succeeds");
         let cut = cut.index(text.len());
         let again = histories::read("h", &text[..cut], Some(Format::Jsonl))
             .map_err(failed)?;
@@ -89,7 +89,7 @@ proptest! {
     #[test]
     fn binary_cut_anywhere(history in history(), cut in any::<prop::sample::Index>()) {
         let mut bytes = Vec::new();
-        write_binary(&history, &mut bytes).expect("memory takes it");
+        write_binary(&history, &mut bytes).expect("writing to memory succeeds");
         let cut = cut.index(bytes.len());
         let again = histories::read("h", &bytes[..cut], Some(Format::Binary));
         if cut == 0 {
@@ -99,7 +99,7 @@ proptest! {
             prop_assert_eq!(again.events.len(), 0);
             let mut beginning = Vec::new();
             let empty = History { events: Events::new(), ..history };
-            write_binary(&empty, &mut beginning).expect("memory takes it");
+            write_binary(&empty, &mut beginning).expect("writing to memory succeeds");
             prop_assert_eq!(again.torn, cut != beginning.len());
         }
     }
@@ -108,7 +108,7 @@ proptest! {
     #[test]
     fn binary_damaged_anywhere(history in history(), at in any::<prop::sample::Index>(), bit in 0..8) {
         let mut bytes = Vec::new();
-        write_binary(&history, &mut bytes).expect("memory takes it");
+        write_binary(&history, &mut bytes).expect("writing to memory succeeds");
         let at = at.index(bytes.len());
         bytes[at] ^= 1_u8 << bit;
         let damaged = histories::read("h", &bytes, Some(Format::Binary));
@@ -117,14 +117,14 @@ proptest! {
 
     /// This crate and `serde_json` agree on a value's JSON.
     #[test]
-    fn json_as_others_read_it(value in value()) {
+    fn json_values_match_serde_json(value in value()) {
         let text = serde_json::to_string(&value).expect("a value is JSON");
         let line = with_value(&format!(" {text} "));
         let history = histories::read("h", line.as_bytes(), None)
             .map_err(failed)?;
         prop_assert_eq!(&history.events.get(0).value, &value);
         let mut written = Vec::new();
-        write_jsonl(&history, &mut written).expect("memory takes it");
+        write_jsonl(&history, &mut written).expect("writing to memory succeeds");
         let event = written.split(|byte| *byte == b'\n').nth(1).expect("a line");
         let event: serde_json::Value = serde_json::from_slice(event).expect("JSON");
         let theirs: serde_json::Value = serde_json::from_str(&text).expect("JSON");
@@ -133,7 +133,7 @@ proptest! {
 
     /// This crate and `serde_json` reject the same inputs.
     #[test]
-    fn json_as_others_refuse_it(text in "[\\[\\]{}:,\"\\\\ntrue0-9.eE+-]{0,12}") {
+    fn json_rejections_match_serde_json(text in "[\\[\\]{}:,\"\\\\ntrue0-9.eE+-]{0,12}") {
         let theirs = serde_json::from_str::<serde_json::Value>(&text);
         let line = with_value(&text);
         let ours = histories::read("h", line.as_bytes(), Some(Format::Jsonl));
@@ -195,7 +195,7 @@ fn never_panics(bytes: &[u8]) -> Result<(), TestCaseError> {
                 history.operations();
                 history.faults();
                 let mut text = Vec::new();
-                write_jsonl(&history, &mut text).expect("memory takes it");
+                write_jsonl(&history, &mut text).expect("writing to memory succeeds");
                 let again = histories::read("again", &text, Some(Format::Jsonl));
                 let again = again.map_err(failed)?;
                 prop_assert_eq!(again.events, history.events);

@@ -101,7 +101,7 @@ fn one_order() {
         move || time.fetch_add(1, Ordering::SeqCst)
     };
     let recorder = Recorder::start(disk.clone(), &header, tick, Some(Box::new(observer)))
-        .expect("memory takes it");
+        .expect("writing to memory succeeds");
     thread::scope(|scope| {
         for process in 0..10 {
             let (recorder, time) = (&recorder, &time);
@@ -191,7 +191,7 @@ fn faults_and_the_end() {
     assert_eq!(
         disk.contents().len() as u64,
         bytes,
-        "nothing is written for who is late"
+        "nothing is written after finish"
     );
 
     let history = histories::read("memory", &disk.contents(), None).expect("consistent");
@@ -330,7 +330,7 @@ fn a_broken_observer() {
     assert_eq!(
         history.events.len(),
         1,
-        "it was written before it was shown"
+        "the event is written before the observer runs"
     );
 }
 

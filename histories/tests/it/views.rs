@@ -44,7 +44,7 @@ fn inputs_and_outputs() {
 /// `from_operations` accepts impossible input: overlapping operations of one process, and an end
 /// before its start. An invocation precedes a completion with the same index.
 #[test]
-fn operations_as_they_are_given() {
+fn from_operations_accepts_impossible_input() {
     let at = |index| Point { index, time_ns: 3 };
     let operation = |process, f: &str, invoked, ended, outcome| Operation {
         process,
@@ -89,7 +89,7 @@ fn operations_as_they_are_given() {
 
 /// Whitewater records the result of a `cas`. Foreign formats repeat its argument.
 #[test]
-fn a_cas_that_says_nothing_swapped() {
+fn an_ok_cas_without_a_result_swapped() {
     for (value, output) in [
         ("true", true.into()),
         ("false", false.into()),

@@ -17,13 +17,15 @@ fn utf16(text: &str, bytes: fn(u16) -> [u8; 2]) -> Vec<u8> {
 
 fn gzip(bytes: &[u8]) -> Vec<u8> {
     let mut encoder = GzEncoder::new(Vec::new(), Compression::fast());
-    encoder.write_all(bytes).expect("memory takes it");
-    encoder.finish().expect("memory takes it")
+    encoder
+        .write_all(bytes)
+        .expect("writing to memory succeeds");
+    encoder.finish().expect("writing to memory succeeds")
 }
 
 /// Every wrapping gives the same history, from a file and from memory.
 #[test]
-fn what_is_around_a_history_is_taken_off() {
+fn wrappings_are_removed() {
     let expected = read(EDN, None).expect("EDN");
     let marked = format!("\u{feff}{EDN}");
     let wrapped = [
@@ -50,7 +52,7 @@ fn what_is_around_a_history_is_taken_off() {
 }
 
 #[test]
-fn what_is_left_to_other_programs_is_named() {
+fn unsupported_and_damaged_wrappings_are_reported() {
     let mut tar = vec![b'x'; 512];
     tar[257..262].copy_from_slice(b"ustar");
     let rows: [(&[u8], &str); 6] = [

@@ -25,7 +25,7 @@ const FINAL_LOGS_MAX: usize = 200;
 /// The maximum number of final polls per client.
 const FINAL_POLLS_MAX: usize = 2_000;
 
-pub(super) fn ask(session: &mut Session, operation: &Invocation) -> Result<Value, CallError> {
+pub(super) fn perform(session: &mut Session, operation: &Invocation) -> Result<Value, CallError> {
     let value = json_of(&operation.value);
     match &*operation.f {
         "send" => {

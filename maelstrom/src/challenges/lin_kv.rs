@@ -11,7 +11,7 @@ use crate::CallError;
 use crate::errors::{KEY_DOES_NOT_EXIST, PRECONDITION_FAILED};
 use crate::session::{Session, json_of, value_of};
 
-pub(super) fn ask(session: &mut Session, operation: &Invocation) -> Result<Value, CallError> {
+pub(super) fn perform(session: &mut Session, operation: &Invocation) -> Result<Value, CallError> {
     let key = operation.key.as_ref().map(json_of);
     let value = &operation.value;
     match &*operation.f {

@@ -11,7 +11,7 @@ use crate::CallError;
 use crate::session::{Session, json_of, value_of};
 use crate::stats::Remark;
 
-pub(super) fn ask(session: &mut Session, operation: &Invocation) -> Result<Value, CallError> {
+pub(super) fn perform(session: &mut Session, operation: &Invocation) -> Result<Value, CallError> {
     let asked = operation.value.as_list().unwrap_or(&[]);
     let answer = session.call("txn", json!({"txn": json_of(&operation.value)}))?;
     let expected = "the transaction that was asked for, with what its reads found";
@@ -20,11 +20,11 @@ pub(super) fn ask(session: &mut Session, operation: &Invocation) -> Result<Value
 
 /// Runs a register transaction and treats a read of 0 as a missing key. Go maps return 0 for
 /// missing keys, and no client writes 0.
-pub(super) fn ask_registers(
+pub(super) fn perform_registers(
     session: &mut Session,
     operation: &Invocation,
 ) -> Result<Value, CallError> {
-    let mut done = ask(session, operation)?;
+    let mut done = perform(session, operation)?;
     if let Value::List(steps) = &mut done {
         for step in steps {
             if let Value::List(step) = step

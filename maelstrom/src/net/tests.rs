@@ -13,12 +13,12 @@ fn state(mean_ms: u64) -> (State, Receiver<String>) {
         mean_ms,
         dist: LatencyDist::Constant,
     };
-    let weather = Weather {
+    let conditions = Conditions {
         latency,
         loss_ppm: 0,
     };
     let nodes = vec![Name::from("n0"), Name::from("n1")];
-    let net = Net::new(nodes, 1, weather, Journal::none(), Instant::now());
+    let net = Net::new(nodes, 1, conditions, Journal::none(), Instant::now());
     let Ok(shared) = Arc::try_unwrap(net.0) else {
         panic!("it has no other owner");
     };
@@ -73,7 +73,7 @@ fn a_message_is_delivered_when_it_is_due() {
 }
 
 #[test]
-fn a_cut_is_of_one_direction_and_over_when_it_is_healed() {
+fn a_cut_is_one_way_and_ends_when_healed() {
     let cut = Treatment::Cut { flap_period_ms: 0 };
     for (from, to, expected) in [("n0", "n1", vec![3]), ("n1", "n0", vec![1, 2])] {
         let (mut state, inbox) = state(0);
@@ -97,7 +97,7 @@ fn a_cut_is_of_one_direction_and_over_when_it_is_healed() {
 /// A follower hands a client's request to its leader as the client wrote it. It goes over the link
 /// between the two nodes, with that link's latency and faults.
 #[test]
-fn what_a_node_passes_on_takes_the_link_of_the_node() {
+fn a_forwarded_message_uses_the_forwarders_link() {
     let (mut state, inbox) = state(10);
     let body = body(json!({"type": "read", "number": 1, "msg_id": 7}));
     let message = Message {
@@ -115,14 +115,14 @@ fn what_a_node_passes_on_takes_the_link_of_the_node() {
     state.set_rules(20_000_000, &[rule(1, "n0", "n1", cut)]);
     state.send(20_000_000, message);
     state.run_due(100_000_000);
-    assert!(received(&inbox).is_empty(), "cut as the node is");
+    assert!(received(&inbox).is_empty(), "the forwarder's link is cut");
     let stats = state.stats.to_value(1);
     let servers = stats.get("servers").and_then(|counts| counts.get("sent"));
     assert_eq!(servers.map(ToString::to_string), Some("2".to_owned()));
 }
 
 #[test]
-fn a_held_message_keeps_none_waiting_and_goes_on_when_the_fault_is_healed() {
+fn a_held_message_is_released_only_when_due_or_healed() {
     let (mut state, inbox) = state(0);
     let delays = Delays {
         mean_us: 50_000,
@@ -135,7 +135,7 @@ fn a_held_message_keeps_none_waiting_and_goes_on_when_the_fault_is_healed() {
     send(&mut state, 0, 1);
     state.set_rules(1_000_000, &[]);
     state.run_due(1_000_000);
-    assert_eq!(received(&inbox), [1], "given back");
+    assert_eq!(received(&inbox), [1], "released on heal");
     let reorder = Treatment::Reorder {
         permille: 1_000,
         hold_us: 50_000,
@@ -153,7 +153,7 @@ fn a_held_message_keeps_none_waiting_and_goes_on_when_the_fault_is_healed() {
 }
 
 #[test]
-fn a_node_that_does_not_read_loses_what_does_not_fit() {
+fn a_full_inbox_drops_messages() {
     let (mut state, inbox) = state(0);
     for number in 1..=4 {
         send(&mut state, 0, number);
@@ -224,7 +224,7 @@ fn every_node_of_the_largest_network_has_a_port_of_its_own() {
     let net = Net::new(
         nodes,
         1,
-        Weather::default(),
+        Conditions::default(),
         Journal::none(),
         Instant::now(),
     );

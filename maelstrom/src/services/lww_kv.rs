@@ -40,14 +40,14 @@ impl LwwKv {
 }
 
 impl Replica {
-    fn learn(&mut self, other: &Replica) {
+    fn merge(&mut self, other: &Replica) {
         self.clock = self.clock.max(other.clock);
         for (key, theirs) in &other.values {
-            let is_news = self
+            let is_newer = self
                 .values
                 .get(key)
                 .is_none_or(|ours| (ours.0, ours.1) < (theirs.0, theirs.1));
-            if is_news {
+            if is_newer {
                 self.values.insert(key.clone(), theirs.clone());
             }
         }
@@ -59,7 +59,7 @@ impl Service for LwwKv {
         let (from, to) = (self.draw(), self.draw());
         if from != to {
             let known = std::mem::take(&mut self.replicas[from]);
-            self.replicas[to].learn(&known);
+            self.replicas[to].merge(&known);
             self.replicas[from] = known;
         }
         let at = self.draw();

@@ -19,7 +19,7 @@ pub(crate) enum Class {
 
 impl Class {
     /// Prefixes the error message with the node's name.
-    pub fn about(self, node: &str) -> Class {
+    pub fn at_node(self, node: &str) -> Class {
         match self {
             Class::Done(value) => Class::Done(value),
             Class::NotDone(why) => Class::NotDone(format!("{node}: {why}")),
@@ -28,7 +28,7 @@ impl Class {
     }
 
     /// Turns an unknown outcome into a failure. Only valid for a request without side effects.
-    pub fn of_a_read(self) -> Class {
+    pub fn for_read(self) -> Class {
         match self {
             Class::Unknown(why) => Class::NotDone(why),
             known => known,

@@ -134,13 +134,13 @@ mod tests {
         }
         let error = "sat"
             .parse::<Data>()
-            .expect_err("there is none")
+            .expect_err("an unknown name")
             .to_string();
         assert_eq!(error, "no built-in client serves the workload \"sat\"");
     }
 
     #[test]
-    fn elements_are_read_as_they_were_written() {
+    fn elements_round_trip() {
         for value in [
             Value::Int(5),
             Value::Int(i64::MIN),

@@ -102,7 +102,7 @@ impl EtcdOptions {
 
 /// The maximum number of attempts at a read-modify-write. If all of them conflict, the operation
 /// fails without effect.
-const CHANGES_MAX: u32 = 5;
+const ATTEMPTS_MAX: u32 = 5;
 
 /// A client of etcd.
 #[derive(Debug)]
@@ -168,7 +168,7 @@ impl Etcd {
         let lost_conflict = call.lost_conflict;
         let class = done.map_or_else(|class| class, Class::Done);
         match lost_conflict {
-            true => self.route.complete_at_once(place, class),
+            true => self.route.complete_without_pause(place, class),
             false => self.route.complete(place, class).await,
         }
     }
@@ -177,7 +177,7 @@ impl Etcd {
     fn choose(&mut self, invocation: &Invocation) -> Option<(usize, Node)> {
         let next = self.route.next();
         let watched = match (self.options.data, &invocation.key) {
-            _ if self.route.is_kept() => None,
+            _ if self.route.is_pinned() => None,
             (Data::Watch, Some(Value::Text(key))) if &*invocation.f == "watch" => {
                 self.watches.place(key, invocation.value.as_int())
             }
@@ -231,23 +231,23 @@ struct Call<'a> {
 
 impl Call<'_> {
     /// Sends one request and classifies the response.
-    async fn ask(&mut self, path: &str, body: &Json) -> Step<Json> {
+    async fn send(&mut self, path: &str, body: &Json) -> Step<Json> {
         let request = request::post(path, body);
         let reply = self
             .line
             .exchange(self.node.address, &request, self.until)
             .await;
-        answer::understand(reply)
+        answer::classify(reply)
     }
 
-    /// Like `ask`, for a request without side effects. A missing response is a definite failure.
-    async fn look(&mut self, path: &str, body: &Json) -> Step<Json> {
-        self.ask(path, body).await.map_err(Class::of_a_read)
+    /// Like `send`, for a request without side effects. A missing response is a definite failure.
+    async fn send_read(&mut self, path: &str, body: &Json) -> Step<Json> {
+        self.send(path, body).await.map_err(Class::for_read)
     }
 
     async fn read(&mut self, key: &str, serializable: bool) -> Step<Option<answer::Found>> {
         let answer = self
-            .look("kv/range", &request::range(key, serializable))
+            .send_read("kv/range", &request::range(key, serializable))
             .await?;
         let found = answer::found(&answer)?.pop();
         let changed_at = found.as_ref().map(|found| found.revision);
@@ -257,7 +257,7 @@ impl Call<'_> {
 
     /// Puts the value and returns the revision.
     async fn put(&mut self, key: &str, value: &str) -> Step<i64> {
-        let answer = self.ask("kv/put", &request::put(key, value, 0)).await?;
+        let answer = self.send("kv/put", &request::put(key, value, 0)).await?;
         let revision = answer::revision(&answer)?;
         self.position = answer::position(&answer, Some(revision), false);
         Ok(revision)
@@ -285,7 +285,7 @@ impl Call<'_> {
 
     /// Sends a write transaction. Returns whether its conditions held, and the revision.
     async fn transact(&mut self, transaction: &Json) -> Step<(bool, i64)> {
-        let answer = self.ask("kv/txn", transaction).await?;
+        let answer = self.send("kv/txn", transaction).await?;
         let (succeeded, revision) = (answer::succeeded(&answer)?, answer::revision(&answer)?);
         self.position = answer::position(&answer, succeeded.then_some(revision), false);
         Ok((succeeded, revision))
@@ -297,7 +297,7 @@ impl Call<'_> {
         key: &str,
         change: impl Fn(Option<&str>) -> Result<String, String>,
     ) -> Step<()> {
-        for _ in 0..CHANGES_MAX {
+        for _ in 0..ATTEMPTS_MAX {
             let found = self.read(key, false).await?;
             let (text, revision) = match &found {
                 Some(found) => (Some(found.text()?), found.revision),
@@ -309,7 +309,7 @@ impl Call<'_> {
                 return Ok(());
             }
         }
-        let why = format!("it was changed concurrently in all {CHANGES_MAX} attempts");
+        let why = format!("it was changed concurrently in all {ATTEMPTS_MAX} attempts");
         Err(Class::NotDone(why))
     }
 }
@@ -379,7 +379,7 @@ async fn perform(
             Ok(call.put_if(&condition, put).await?.0.into())
         }
         (Data::Kv, "delete") => {
-            let answer = call.ask("kv/deleterange", &request::delete(key)).await?;
+            let answer = call.send("kv/deleterange", &request::delete(key)).await?;
             let deleted = answer::deleted(&answer)? > 0;
             let revision = answer::revision(&answer)?;
             call.position = answer::position(&answer, deleted.then_some(revision), false);
@@ -444,7 +444,7 @@ async fn perform(
 /// Reads a set's elements from the key names under the prefix `below`.
 async fn read_set(call: &mut Call<'_>, below: &str, serializable: bool) -> Step<Value> {
     let range = request::range_below(below, serializable);
-    let answer = call.look("kv/range", &range).await?;
+    let answer = call.send_read("kv/range", &range).await?;
     let found = answer::found(&answer)?;
     // A set results from many writes, so no single revision wrote it.
     call.position = answer::position(&answer, None, serializable);
@@ -481,13 +481,15 @@ async fn acquire(
 ) -> Step<Value> {
     let ttl_s = options.lease_ttl_s;
     // A lease without a lock is harmless: it expires.
-    let granted = call.look("lease/grant", &request::grant(ttl_s)).await?;
+    let granted = call
+        .send_read("lease/grant", &request::grant(ttl_s))
+        .await?;
     let lease = answer::lease(&granted)?;
     let put = request::put(key, "held", lease);
     let (taken, revision) = call.put_if(&Condition::Revision(key, 0), put).await?;
     if !taken {
         // This is only cleanup, so errors do not matter.
-        let _ = call.look("lease/revoke", &request::lease(lease)).await;
+        let _ = call.send_read("lease/revoke", &request::lease(lease)).await;
         return Ok(false.into());
     }
     held.retain(|held| held.key != key);
@@ -511,7 +513,7 @@ async fn release(call: &mut Call<'_>, key: &str, held: &mut Vec<Held>) -> Step<V
     };
     let condition = Condition::Created(key, held[place].revision);
     let (released, _) = call.put_if(&condition, request::delete_op(key)).await?;
-    // Not before the answer: a release that certainly failed is tried again.
+    // Forget the lock only after a response, so that a failed release can be retried.
     held.swap_remove(place);
     Ok(released.into())
 }

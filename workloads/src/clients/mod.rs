@@ -51,7 +51,7 @@ pub(crate) use class::Class;
 pub use complaints::Complaints;
 pub use data::{Data, UnservedWorkload};
 pub use options::{ClientError, ClientOptions, Factory, Setting};
-pub(crate) use standing::standing;
+pub(crate) use standing::log_position;
 
 /// A node and where clients reach it.
 #[derive(Debug, Clone, PartialEq, Eq)]

@@ -191,8 +191,9 @@ impl ClientOptions {
             ClientOptions::Http(options) => by_name(workload).is_ok_and(|workload| {
                 let needed = workload.operations().into_iter();
                 let mut needed = needed.filter(|f| !workload.optional().contains(f));
-                let says = |f: &str| f != "txn" || options.says_transactions_of(workload.name());
-                needed.all(|f| self.does(f) && says(f))
+                let can_encode =
+                    |f: &str| f != "txn" || options.encodes_transactions_of(workload.name());
+                needed.all(|f| self.does(f) && can_encode(f))
             }),
             ClientOptions::Etcd(_) => matches!(
                 workload,
@@ -262,29 +263,37 @@ impl ClientOptions {
         Ok(match self.clone() {
             ClientOptions::RaftKv(mut options) => {
                 options.timeout_ms = timeout_ms;
-                made(move |number| RaftKv::new(seed, number, nodes.clone(), options.clone()))
+                boxed_factory(move |number| {
+                    RaftKv::new(seed, number, nodes.clone(), options.clone())
+                })
             }
             ClientOptions::Http(options) => {
                 let options = Arc::new(options);
-                made(move |number| Http::new(number, &setting, options.clone()))
+                boxed_factory(move |number| Http::new(number, &setting, options.clone()))
             }
             ClientOptions::Etcd(mut options) => {
                 (options.data, options.timeout_ms) = (data, timeout_ms);
-                made(move |number| Etcd::new(seed, number, nodes.clone(), options.clone()))
+                boxed_factory(move |number| Etcd::new(seed, number, nodes.clone(), options.clone()))
             }
             ClientOptions::Redis(mut options) => {
                 (options.data, options.timeout_ms) = (data, timeout_ms);
-                made(move |number| Redis::new(seed, number, nodes.clone(), options.clone()))
+                boxed_factory(move |number| {
+                    Redis::new(seed, number, nodes.clone(), options.clone())
+                })
             }
             ClientOptions::Zookeeper(mut options) => {
                 (options.data, options.timeout_ms) = (data, timeout_ms);
-                made(move |number| Zookeeper::new(seed, number, nodes.clone(), options.clone()))
+                boxed_factory(move |number| {
+                    Zookeeper::new(seed, number, nodes.clone(), options.clone())
+                })
             }
             ClientOptions::Postgres(mut options) => {
                 (options.data, options.timeout_ms) = (data, timeout_ms);
-                made(move |number| Postgres::new(seed, number, nodes.clone(), options.clone()))
+                boxed_factory(move |number| {
+                    Postgres::new(seed, number, nodes.clone(), options.clone())
+                })
             }
-            ClientOptions::Mysql(options) => made(move |number| {
+            ClientOptions::Mysql(options) => boxed_factory(move |number| {
                 Mysql::new(
                     seed,
                     number,
@@ -294,7 +303,7 @@ impl ClientOptions {
                     options.clone(),
                 )
             }),
-            ClientOptions::Program(options) => made(move |number| {
+            ClientOptions::Program(options) => boxed_factory(move |number| {
                 let options = ProgramOptions {
                     timeout_ms,
                     workload: workload.clone(),
@@ -308,6 +317,8 @@ impl ClientOptions {
     }
 }
 
-fn made<C: Client + 'static>(new: impl Fn(u32) -> C + Send + Sync + 'static) -> Box<dyn Factory> {
+fn boxed_factory<C: Client + 'static>(
+    new: impl Fn(u32) -> C + Send + Sync + 'static,
+) -> Box<dyn Factory> {
     Box::new(move |number| -> Box<dyn Client> { Box::new(new(number)) })
 }

@@ -127,14 +127,14 @@ impl OverKv {
                 let completion = self.call("append", &key, text.into(), &mut trail).await;
                 trail.finish(completion.outcome, completion.error)
             }
-            Ok(Plan::Look(read)) => {
+            Ok(Plan::Read(read)) => {
                 let completion = self.call("get", &key, Value::Nil, &mut trail).await;
                 let Outcome::Ok(found) = &completion.outcome else {
                     return trail.finish(completion.outcome, completion.error);
                 };
                 match read(found.as_text()) {
                     Some(value) => trail.finish(Outcome::Ok(value), None),
-                    None => trail.not_understood(found),
+                    None => trail.malformed_value(found),
                 }
             }
             Ok(Plan::Change(change)) => self.change(&key, &change, trail).await,
@@ -152,7 +152,7 @@ impl OverKv {
             let (new, result) = match change(found.as_text()) {
                 Some(Step::Nothing(observed)) => return trail.finish(Outcome::Ok(observed), None),
                 Some(Step::Swap { new, result }) => (new, result),
-                // Nothing was changed, nor will it be.
+                // No write was sent, so the failure is definite.
                 None => {
                     let why =
                         format!("the store holds {found}, which this workload cannot have written");
@@ -207,7 +207,7 @@ impl Trail {
         }
     }
 
-    fn not_understood(self, found: &Value) -> Completion {
+    fn malformed_value(self, found: &Value) -> Completion {
         let why = format!("the store holds {found}, which this workload cannot have written");
         self.finish(Outcome::Info, Some(why.into()))
     }

@@ -39,7 +39,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::json;
 
 use crate::clients::route::{FAIL_PAUSE_MS, pause_if_failed};
-use crate::clients::{Complaints, Node, standing, transaction};
+use crate::clients::{Complaints, Node, log_position, transaction};
 use crate::{Client, Completion, Invocation, Outcome};
 use answer::{Ability, Answer, Kind};
 use running::{RequestError, Running};
@@ -91,7 +91,7 @@ const GRACE_MS: u64 = 500;
 
 /// A program that leaves this many operations unanswered from the start is at fault. It should
 /// report an unresponsive system itself.
-const SILENCES_MAX: u32 = 5;
+const TIMEOUTS_MAX: u32 = 5;
 
 /// A program as a client.
 #[derive(Debug)]
@@ -104,13 +104,13 @@ pub struct Program {
     /// Whether the program has answered `open` for the current process.
     is_open: bool,
     /// The number of unanswered operations so far. `None` after the first answer.
-    silences: Option<u32>,
+    timeouts: Option<u32>,
     /// The abilities declared in its last answer to `open`.
     can: Vec<Ability>,
     /// The operations that it declared. `None` means all.
     operations: Option<Vec<String>>,
     /// The pinned node, and whether reads may be stale.
-    kept: Option<(Arc<str>, bool)>,
+    pinned: Option<(Arc<str>, bool)>,
     position: Position,
 }
 
@@ -124,10 +124,10 @@ impl Program {
             process: u64::from(client),
             running: None,
             is_open: false,
-            silences: Some(0),
+            timeouts: Some(0),
             can: Vec::new(),
             operations: None,
-            kept: None,
+            pinned: None,
             position: Position::default(),
         }
     }
@@ -135,32 +135,32 @@ impl Program {
     async fn operate(&mut self, invocation: &Invocation) -> Completion {
         self.position = Position::default();
         let limit_ms = self.options.timeout_ms.saturating_add(GRACE_MS);
-        let kept = self.kept.clone();
+        let pinned = self.pinned.clone();
         let ready = match self.ready().await {
             Ok(running) => running,
             // No request reached the system.
-            Err(trouble) => {
-                let why = self.give_up(&trouble, "open", true);
+            Err(failure) => {
+                let why = self.kill_and_report(&failure, "open", true);
                 return complete(Outcome::Fail, None, Some(why));
             }
         };
         let Invocation { f, key, value } = invocation;
         let mut line = json!({ "type": "invoke", "f": f, "key": key, "value": value });
-        if let Some((node, stale)) = kept {
+        if let Some((node, stale)) = pinned {
             line["node"] = (*node).into();
             if stale {
                 line["stale"] = true.into();
             }
         }
         let asked = ready.ask(line, limit_ms).await;
-        let understood = asked.and_then(|answer| self.understand(answer, invocation));
-        let is_silent = matches!(understood, Err(RequestError::Silent(_)));
-        self.silences = self.silences.filter(|_| is_silent).map(|count| count + 1);
-        understood.unwrap_or_else(|trouble| {
+        let interpreted = asked.and_then(|answer| self.interpret(answer, invocation));
+        let timed_out = matches!(interpreted, Err(RequestError::Timeout(_)));
+        self.timeouts = self.timeouts.filter(|_| timed_out).map(|count| count + 1);
+        interpreted.unwrap_or_else(|failure| {
             // The system may have caused a timeout.
-            let is_mute = self.silences.is_some_and(|count| count >= SILENCES_MAX);
-            let why = self.give_up(&trouble, f, !is_silent || is_mute);
-            let outcome = match trouble.is_unsent() {
+            let never_answers = self.timeouts.is_some_and(|count| count >= TIMEOUTS_MAX);
+            let why = self.kill_and_report(&failure, f, !timed_out || never_answers);
+            let outcome = match failure.is_unsent() {
                 true => Outcome::Fail,
                 false => Outcome::Info,
             };
@@ -183,7 +183,7 @@ impl Program {
             let answer = running.ask(line, self.options.open_timeout_ms).await?;
             if answer.kind != Kind::Ok {
                 let why = answer.error.unwrap_or_default();
-                return Err(RequestError::Odd(format!("it did not open: {why:?}")));
+                return Err(RequestError::Invalid(format!("it did not open: {why:?}")));
             }
             self.is_open = true;
             self.can = answer.can;
@@ -205,7 +205,7 @@ impl Program {
     }
 
     /// Validates the program's answer and converts it to a completion.
-    fn understand(
+    fn interpret(
         &mut self,
         answer: Answer,
         invocation: &Invocation,
@@ -214,7 +214,7 @@ impl Program {
         let node = answer.node.as_deref().map(|name| {
             let known = self.nodes.iter().find(|node| *node.name == *name);
             let known = known.map(|node| node.name.clone());
-            known.ok_or_else(|| RequestError::Odd(format!("no node is named {name:?}")))
+            known.ok_or_else(|| RequestError::Invalid(format!("no node is named {name:?}")))
         });
         let node = node.transpose()?;
         let outcome = match answer.kind {
@@ -225,40 +225,49 @@ impl Program {
                     if f == "txn" {
                         let data = self.options.workload.parse().unwrap_or_default();
                         let checked = transaction::check_answer(data, &invocation.value, &value);
-                        checked
-                            .map_err(|why| RequestError::Odd(format!("an ok txn with {why}")))?;
+                        checked.map_err(|why| {
+                            RequestError::Invalid(format!("an ok txn with {why}"))
+                        })?;
                     }
                     Outcome::Ok(value)
                 }
                 // Only reads require a value. Defaulting to nil would report a false violation.
                 None if matches!(f, "read" | "get" | "txn") => {
-                    return Err(RequestError::Odd(format!("an ok {f} without a value")));
+                    return Err(RequestError::Invalid(format!("an ok {f} without a value")));
                 }
                 None => Outcome::Ok(histories::Value::Nil),
             },
         };
         if matches!(outcome, Outcome::Ok(_)) {
             let is_read = matches!(f, "read" | "get");
-            let stale = is_read && self.kept.as_ref().is_some_and(|(_, stale)| *stale);
-            self.position = standing(answer.position, answer.as_of, stale || answer.stale);
+            let stale = is_read && self.pinned.as_ref().is_some_and(|(_, stale)| *stale);
+            self.position = log_position(answer.position, answer.as_of, stale || answer.stale);
         }
         Ok(complete(outcome, node, answer.error))
     }
 
     /// Kills the program and returns the error message. The next operation restarts it.
-    fn give_up(&mut self, trouble: &RequestError, what: &str, is_complaint: bool) -> String {
-        let last_words = self.running.take().and_then(|running| running.last_words());
-        let mut why = format!("the client program {}: {trouble} (at {what})", self.name());
+    fn kill_and_report(
+        &mut self,
+        failure: &RequestError,
+        what: &str,
+        is_complaint: bool,
+    ) -> String {
+        let last_stderr_line = self
+            .running
+            .take()
+            .and_then(|running| running.last_stderr_line());
+        let mut why = format!("the client program {}: {failure} (at {what})", self.name());
         if !is_complaint {
             return why;
         }
-        if let Some(count) = self.silences.filter(|count| *count >= SILENCES_MAX) {
+        if let Some(count) = self.timeouts.filter(|count| *count >= TIMEOUTS_MAX) {
             why = format!(
                 "{why}, {count} operations in a row and none before them (hint: within its `timeout_ms` \
                  it must answer, `info` if the system does not)"
             );
         }
-        if let Some(words) = last_words {
+        if let Some(words) = last_stderr_line {
             why = format!("{why}; its last output on standard error: {words:?}");
         }
         self.options.complaints.add(why.clone());
@@ -284,8 +293,8 @@ impl Client for Program {
 
     fn get_ready<'a>(&'a mut self) -> Pin<Box<dyn Future<Output = ()> + Send + 'a>> {
         Box::pin(async move {
-            if let Err(trouble) = self.ready().await {
-                self.give_up(&trouble, "open", true);
+            if let Err(failure) = self.ready().await {
+                self.kill_and_report(&failure, "open", true);
             }
         })
     }
@@ -311,7 +320,7 @@ impl Client for Program {
 
     fn keep_to(&mut self, node: Option<&str>, stale: bool) -> bool {
         let Some(name) = node else {
-            self.kept = None;
+            self.pinned = None;
             return true;
         };
         let known = self.nodes.iter().find(|node| *node.name == *name);
@@ -320,7 +329,7 @@ impl Client for Program {
         let Some(node) = known.filter(|_| can) else {
             return false;
         };
-        self.kept = Some((node.name.clone(), stale));
+        self.pinned = Some((node.name.clone(), stale));
         true
     }
 }

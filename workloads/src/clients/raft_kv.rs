@@ -124,7 +124,7 @@ impl RaftKv {
         let attempts = if may_repeat { self.options.attempts } else { 1 };
         let deadline = after(self.options.timeout_ms);
         // The errors since the first attempt that may have taken effect.
-        let mut doubts: Vec<String> = Vec::new();
+        let mut errors: Vec<String> = Vec::new();
         for attempt in 1..=attempts.max(1) {
             if attempt > 1 {
                 sleep_until(deadline.min(after(self.options.retry_pause_ms))).await;
@@ -154,14 +154,14 @@ impl RaftKv {
                     self.position = answer::position(|name| self.line.header(name), stale);
                     return trail.complete(Outcome::Ok(value), None);
                 }
-                Class::NotDone(why) if doubts.is_empty() => {
+                Class::NotDone(why) if errors.is_empty() => {
                     return self.refuse(trail, why).await;
                 }
-                Class::NotDone(why) | Class::Unknown(why) => doubts.push(why),
+                Class::NotDone(why) | Class::Unknown(why) => errors.push(why),
             }
         }
-        doubts.dedup();
-        trail.complete(Outcome::Info, Some(doubts.join("; ")))
+        errors.dedup();
+        trail.complete(Outcome::Info, Some(errors.join("; ")))
     }
 
     /// Fails an operation that no node performed, after the failure delay.
@@ -190,7 +190,7 @@ impl RaftKv {
                 Verdict::Redirect(address) => {
                     let mut nodes = self.route.nodes().iter();
                     match nodes.position(|node| node.address == address) {
-                        Some(_) if self.route.is_kept() => {
+                        Some(_) if self.route.is_pinned() => {
                             Class::NotDone(format!("not the leader, which is at {address}"))
                         }
                         Some(next) => {
@@ -204,10 +204,11 @@ impl RaftKv {
                 }
                 Verdict::Final(class) => class,
             };
-            self.route.learn(place, matches!(class, Class::Done(_)));
-            return class.about(&node.name);
+            self.route
+                .record_result(place, matches!(class, Class::Done(_)));
+            return class.at_node(&node.name);
         }
-        self.route.learn(place, false);
+        self.route.record_result(place, false);
         Class::NotDone(format!("redirected more than {REDIRECTS_MAX} times"))
     }
 

@@ -97,17 +97,17 @@ const SENTINEL_TIMEOUT_MS: u64 = 300;
 
 /// The command or transaction for an operation.
 #[derive(Debug)]
-enum Asked<'a> {
+enum Operation<'a> {
     Command(Request),
     Transaction(Transaction<'a>),
 }
 
-impl Asked<'_> {
+impl Operation<'_> {
     /// Whether it changes nothing.
     fn is_read(&self) -> bool {
         match self {
-            Asked::Command(request) => request.is_read(),
-            Asked::Transaction(transaction) => transaction.is_read(),
+            Operation::Command(request) => request.is_read(),
+            Operation::Transaction(transaction) => transaction.is_read(),
         }
     }
 }
@@ -144,14 +144,14 @@ impl Redis {
     async fn operate(&mut self, invocation: &Invocation) -> Completion {
         (self.position, self.lost_conflict) = (Position::default(), false);
         let (data, ttl_ms) = (self.options.data, self.options.lock_ttl_ms);
-        let asked = match (data, &*invocation.f) {
+        let operation = match (data, &*invocation.f) {
             (Data::Lists | Data::Registers, "txn") => {
-                Transaction::new(data, &invocation.value).map(Asked::Transaction)
+                Transaction::new(data, &invocation.value).map(Operation::Transaction)
             }
-            _ => Request::new(data, invocation, &self.mark, ttl_ms).map(Asked::Command),
+            _ => Request::new(data, invocation, &self.mark, ttl_ms).map(Operation::Command),
         };
-        let asked = match asked {
-            Ok(asked) => asked,
+        let operation = match operation {
+            Ok(operation) => operation,
             Err(why) => return self.route.refuse(why).await,
         };
         // Sentinel closes the connections of a master that it demotes.
@@ -163,13 +163,13 @@ impl Redis {
             Ok(place) => place,
             Err(why) => return self.route.refuse(why).await,
         };
-        let mut class = self.request(place, &asked, until).await;
-        if asked.is_read() {
-            class = class.of_a_read();
+        let mut class = self.request(place, &operation, until).await;
+        if operation.is_read() {
+            class = class.for_read();
         }
         match class {
-            Class::Done(_) => self.position.stale = self.route.is_stale() && asked.is_read(),
-            _ if self.lost_conflict => return self.route.complete_at_once(place, class),
+            Class::Done(_) => self.position.stale = self.route.is_stale() && operation.is_read(),
+            _ if self.lost_conflict => return self.route.complete_without_pause(place, class),
             _ => self.master = None,
         }
         self.route.complete(place, class).await
@@ -186,7 +186,7 @@ impl Redis {
             return Ok(first);
         };
         let master = self.find_master(first, port, until).await?;
-        if self.route.is_kept() && master != first {
+        if self.route.is_pinned() && master != first {
             let nodes = self.route.nodes();
             let (node, master) = (&nodes[first].name, &nodes[master].name);
             return Err(format!("{node} is not the master, which is {master}"));
@@ -241,7 +241,7 @@ impl Redis {
 
     /// Sends the operation to the node at index `place`. The connection is reused only after a
     /// complete response, and only if no transaction is left unfinished.
-    async fn request(&mut self, place: usize, asked: &Asked<'_>, until: Instant) -> Class {
+    async fn request(&mut self, place: usize, operation: &Operation<'_>, until: Instant) -> Class {
         let address = self.route.nodes()[place].address;
         let kept = self.wire.take();
         let kept = kept.filter(|wire| wire.address == address && wire.is_idle());
@@ -252,16 +252,16 @@ impl Redis {
                 Err(why) => return Class::NotDone(why),
             },
         };
-        let mut class = match asked {
-            Asked::Command(request) => {
+        let mut class = match operation {
+            Operation::Command(request) => {
                 let parts: Vec<&str> = request.parts.iter().map(String::as_str).collect();
                 match exchange(&mut wire, &parts, until).await {
-                    Ok(answer) => request.understand(&answer),
+                    Ok(answer) => request.classify(&answer),
                     Err(why) => return Class::Unknown(why),
                 }
             }
-            Asked::Transaction(asked) => {
-                match transaction::perform(&mut wire, asked, until).await {
+            Operation::Transaction(txn) => {
+                match transaction::perform(&mut wire, txn, until).await {
                     Ok(Some(result)) => Class::Done(result),
                     Ok(None) => {
                         self.lost_conflict = true;
@@ -272,7 +272,7 @@ impl Redis {
             }
         };
         let wanted = self.options.wait_replicas;
-        if wanted > 0 && !asked.is_read() && matches!(class, Class::Done(_)) {
+        if wanted > 0 && !operation.is_read() && matches!(class, Class::Done(_)) {
             let rest_ms = until.saturating_duration_since(Instant::now()).as_millis();
             // A timeout of 0 would wait forever.
             let (wanted_text, rest) = (wanted.to_string(), rest_ms.max(1).to_string());

@@ -28,7 +28,7 @@ pub(crate) struct Route {
     /// The node that answered last, or the next after one that did not.
     preferred: usize,
     /// The pinned node, and whether it may serve reads from its local state.
-    kept: Option<(usize, bool)>,
+    pinned: Option<(usize, bool)>,
     stream: Stream,
     fail_pause_ms: u64,
 }
@@ -41,7 +41,7 @@ impl Route {
             nodes,
             home,
             preferred: home,
-            kept: None,
+            pinned: None,
             stream: Stream::new(seed, Purpose::Client, ROUTES_STREAM | client),
             fail_pause_ms,
         }
@@ -64,29 +64,29 @@ impl Route {
         if place == Some(None) {
             return false;
         }
-        self.kept = place.flatten().map(|place| (place, stale));
+        self.pinned = place.flatten().map(|place| (place, stale));
         true
     }
 
     /// Returns whether the route is pinned to a node.
-    pub fn is_kept(&self) -> bool {
-        self.kept.is_some()
+    pub fn is_pinned(&self) -> bool {
+        self.pinned.is_some()
     }
 
     /// Returns whether the pinned node may serve stale reads.
     pub fn is_stale(&self) -> bool {
-        self.kept.is_some_and(|(_, stale)| stale)
+        self.pinned.is_some_and(|(_, stale)| stale)
     }
 
     /// Returns the index of the pinned node, or else of the preferred one.
     pub fn preferred(&self) -> usize {
-        self.kept.map_or(self.preferred, |(place, _)| place)
+        self.pinned.map_or(self.preferred, |(place, _)| place)
     }
 
     /// Returns the node for the next operation and its index, or `None` if there are no nodes.
     pub fn next(&mut self) -> Option<(usize, Node)> {
         let goes_home = self.stream.chance(1, HOME_ONE_IN);
-        let place = match goes_home && !self.is_kept() {
+        let place = match goes_home && !self.is_pinned() {
             true => self.home,
             false => self.preferred(),
         };
@@ -94,7 +94,7 @@ impl Route {
     }
 
     /// Records whether the node at index `place` answered.
-    pub fn learn(&mut self, place: usize, answered: bool) {
+    pub fn record_result(&mut self, place: usize, answered: bool) {
         self.preferred = match answered {
             true => place,
             false => (place + 1).checked_rem(self.nodes.len()).unwrap_or(0),
@@ -103,15 +103,15 @@ impl Route {
 
     /// Completes an operation on the node at index `place`, after a delay if it failed.
     pub async fn complete(&mut self, place: usize, class: Class) -> Completion {
-        let completion = self.complete_at_once(place, class);
+        let completion = self.complete_without_pause(place, class);
         pause_if_failed(completion, self.fail_pause_ms).await
     }
 
     /// Like `complete`, without the delay. Use it when a healthy node rejected one operation.
-    pub fn complete_at_once(&mut self, place: usize, class: Class) -> Completion {
-        self.learn(place, matches!(class, Class::Done(_)));
+    pub fn complete_without_pause(&mut self, place: usize, class: Class) -> Completion {
+        self.record_result(place, matches!(class, Class::Done(_)));
         let node = self.nodes.get(place).map(|node| node.name.clone());
-        let class = class.about(node.as_deref().unwrap_or_default());
+        let class = class.at_node(node.as_deref().unwrap_or_default());
         class.complete(node)
     }
 

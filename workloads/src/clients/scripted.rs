@@ -90,7 +90,7 @@ impl Scripted {
     pub fn requests(&self) -> Vec<String> {
         self.seen
             .lock()
-            .expect("no test panics while it holds it")
+            .expect("the lock is not poisoned")
             .requests
             .clone()
     }
@@ -99,7 +99,7 @@ impl Scripted {
     pub fn connections(&self) -> usize {
         self.seen
             .lock()
-            .expect("no test panics while it holds it")
+            .expect("the lock is not poisoned")
             .connections
     }
 }
@@ -122,7 +122,7 @@ impl Actor {
         let mut hanging = Vec::new();
         while let Ok((mut stream, _)) = listener.accept().await {
             self.lock().connections += 1;
-            if self.talk(&mut stream).await {
+            if self.serve_connection(&mut stream).await {
                 hanging.push(stream);
             } else {
                 drop(stream);
@@ -132,14 +132,14 @@ impl Actor {
     }
 
     /// Serves one connection. Returns whether to leave it hanging.
-    async fn talk(&mut self, stream: &mut TcpStream) -> bool {
+    async fn serve_connection(&mut self, stream: &mut TcpStream) -> bool {
         if matches!(self.acts.front(), Some(Act::CloseUnread)) {
             self.next_act();
             return false;
         }
         while let Some(request) = read_request(stream).await {
             self.lock().requests.push(request);
-            let (text, goes_on) = match self.next_act() {
+            let (text, keep_open) = match self.next_act() {
                 Act::Write(text) => (text, true),
                 Act::WriteAndClose(text) => (text, false),
                 Act::WriteAndHang(text) => {
@@ -150,7 +150,7 @@ impl Actor {
                 Act::Hang => return true,
                 Act::Close | Act::CloseUnread => return false,
             };
-            if stream.write_all(text.as_bytes()).await.is_err() || !goes_on {
+            if stream.write_all(text.as_bytes()).await.is_err() || !keep_open {
                 return false;
             }
         }
@@ -166,7 +166,7 @@ impl Actor {
     }
 
     fn lock(&self) -> std::sync::MutexGuard<'_, Seen> {
-        self.seen.lock().expect("no test panics while it holds it")
+        self.seen.lock().expect("the lock is not poisoned")
     }
 }
 

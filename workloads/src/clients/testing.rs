@@ -59,7 +59,7 @@ pub async fn append_together(mut clients: Vec<Box<dyn Client>>) {
             match client.invoke(&transaction(&steps)).await.outcome {
                 Outcome::Ok(_) => acknowledged.push(Value::from(element as i64)),
                 Outcome::Fail => {}
-                Outcome::Info => panic!("nothing goes wrong here"),
+                Outcome::Info => panic!("an unknown outcome without faults"),
             }
         }
         acknowledged
@@ -73,7 +73,7 @@ pub async fn append_together(mut clients: Vec<Box<dyn Client>>) {
     assert!(expected.len() > EACH / 2, "{expected:?}");
     let read = transaction(r#"[["r","k",null],["r","l",null]]"#);
     let Outcome::Ok(found) = clients[0].invoke(&read).await.outcome else {
-        panic!("it can be read");
+        panic!("the final read failed");
     };
     let list = |at: usize| {
         found.as_list()?.get(at)?.as_list()?[2]

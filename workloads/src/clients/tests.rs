@@ -9,7 +9,7 @@ use serde_json::json;
 
 use super::testing::wire::{Server, Step, reply};
 use super::testing::{NEVER_MS, invocation, nodes, refusing, short};
-use super::{Class, ClientOptions, Complaints, Setting, over_kv, standing};
+use super::{Class, ClientOptions, Complaints, Setting, log_position, over_kv};
 use crate::{Client, Completion, Invocation, Outcome};
 
 /// Long enough for a request to reach a server on a busy machine, short enough to wait for.
@@ -42,9 +42,9 @@ fn clients() -> Vec<(ClientOptions, bool)> {
         ("postgres", quick(), true),
         ("mysql", quick(), true),
     ];
-    let options = |(name, options, greets): (&str, serde_json::Value, bool)| {
+    let options = |(name, options, has_handshake): (&str, serde_json::Value, bool)| {
         let options = serde_json::from_value(json!({ name: options }));
-        (options.expect("options of a client"), greets)
+        (options.expect("options of a client"), has_handshake)
     };
     rows.into_iter().map(options).collect()
 }
@@ -78,14 +78,18 @@ fn client_of(
 }
 
 #[tokio::test]
-async fn silence_is_unknown_and_its_connection_is_not_used_again() {
-    for (options, greets) in clients() {
+async fn a_timeout_is_unknown_and_its_connection_is_not_reused() {
+    for (options, has_handshake) in clients() {
         let server = Server::start([Step::Hang]).await;
         let mut client = client(&options, server.address, SOON_MS);
         for process in 1..=2 {
             let completion = client.invoke(&invocation("write", 7)).await;
             let found = format!("{}: {}", options.name(), short(&completion));
-            let expected = if greets { Outcome::Fail } else { Outcome::Info };
+            let expected = if has_handshake {
+                Outcome::Fail
+            } else {
+                Outcome::Info
+            };
             assert_eq!(completion.outcome, expected, "{found}");
             assert_eq!(server.connections(), process, "{found}");
             assert_eq!(
@@ -100,15 +104,19 @@ async fn silence_is_unknown_and_its_connection_is_not_used_again() {
 }
 
 #[tokio::test]
-async fn an_end_and_what_makes_no_sense_are_never_taken_for_success() {
+async fn a_disconnect_or_garbage_is_never_a_success() {
     let nonsense = || Step::ReplyAndClose(b"what is this?\r\n\r\n".to_vec());
-    for (options, greets) in clients() {
+    for (options, has_handshake) in clients() {
         for step in [Step::Close, nonsense(), reply("what is this?\r\n\r\n")] {
             let server = Server::start([step.clone()]).await;
             let mut client = client(&options, server.address, SOON_MS);
             let completion = client.invoke(&invocation("write", 7)).await;
             let found = format!("{} at {step:?}: {}", options.name(), short(&completion));
-            let expected = if greets { Outcome::Fail } else { Outcome::Info };
+            let expected = if has_handshake {
+                Outcome::Fail
+            } else {
+                Outcome::Info
+            };
             assert_eq!(completion.outcome, expected, "{found}");
             assert_eq!(
                 server.requests().len(),
@@ -121,7 +129,7 @@ async fn an_end_and_what_makes_no_sense_are_never_taken_for_success() {
 }
 
 #[tokio::test]
-async fn what_could_not_be_sent_was_not_done() {
+async fn an_unsent_operation_fails() {
     for (options, _) in clients() {
         let completion = client(&options, refusing().await, NEVER_MS)
             .invoke(&invocation("write", 7))
@@ -133,7 +141,7 @@ async fn what_could_not_be_sent_was_not_done() {
 }
 
 #[tokio::test]
-async fn a_node_that_is_kept_to_is_asked_alone_until_that_is_lifted() {
+async fn a_pinned_client_contacts_only_its_node_until_unpinned() {
     for (options, _) in clients() {
         let name = options.name();
         let first = Server::start([Step::Close]).await;
@@ -141,7 +149,7 @@ async fn a_node_that_is_kept_to_is_asked_alone_until_that_is_lifted() {
         let addresses = [first.address, second.address];
         let mut client = client_of(&options, &addresses, SOON_MS);
         assert!(client.keep_to(Some("n2"), false), "{name}");
-        assert!(!client.keep_to(Some("n3"), false), "{name}: there is none");
+        assert!(!client.keep_to(Some("n3"), false), "{name}: no such node");
         for process in 0..10 {
             client.open(process);
             let completion = client.invoke(&invocation("write", 7)).await;
@@ -182,7 +190,7 @@ impl Client for Numbered {
     }
 
     fn position(&self) -> Position {
-        standing(Some(self.calls), Some(self.calls), self.is_stale)
+        log_position(Some(self.calls), Some(self.calls), self.is_stale)
     }
 
     fn keep_to(&mut self, _node: Option<&str>, stale: bool) -> bool {
@@ -192,16 +200,16 @@ impl Client for Numbered {
 }
 
 #[tokio::test]
-async fn what_is_made_of_keys_and_values_stands_where_it_was_decided() {
+async fn over_kv_reports_the_position_of_its_last_request() {
     let stores = |_| -> Box<dyn Client> { Box::new(Numbered::default()) };
-    let counters = over_kv::factory("counter", Box::new(stores)).expect("there is one");
+    let counters = over_kv::factory("counter", Box::new(stores)).expect("a known workload");
     let mut counter = counters.client(0);
     // Four calls: get, failed cas, get, cas.
     counter.invoke(&invocation("add", 1)).await;
-    assert_eq!(counter.position(), standing(Some(4), Some(4), false));
+    assert_eq!(counter.position(), log_position(Some(4), Some(4), false));
     assert!(counter.keep_to(Some("n1"), true));
     counter.invoke(&invocation("read", Value::Nil)).await;
-    assert_eq!(counter.position(), standing(Some(5), None, true));
+    assert_eq!(counter.position(), log_position(Some(5), None, true));
     counter.invoke(&invocation("multiply", 2)).await;
     assert_eq!(
         counter.position(),

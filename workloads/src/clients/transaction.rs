@@ -188,11 +188,11 @@ mod tests {
     #[track_caller]
     fn check(data: Data, asked: &str, held: &str, needed: &[&str], found: &str, writes: &[&str]) {
         let asked = steps(asked);
-        let transaction = Transaction::new(data, &asked).expect("it is one");
+        let transaction = Transaction::new(data, &asked).expect("a valid transaction");
         assert_eq!(transaction.depends_on(), needed);
         assert_eq!(transaction.is_read(), writes.is_empty());
         let effect = transaction.on([("a", held.to_owned())].into());
-        let effect = effect.expect("it can be worked out");
+        let effect = effect.expect("it evaluates");
         assert_eq!(effect.result, steps(found));
         let written = effect.writes.iter();
         let written: Vec<String> = written.map(|(key, text)| format!("{key}={text}")).collect();
@@ -200,7 +200,7 @@ mod tests {
     }
 
     #[test]
-    fn a_transaction_sees_what_was_there_and_what_it_wrote_itself() {
+    fn a_transaction_sees_its_snapshot_and_its_own_writes() {
         check(
             Data::Lists,
             r#"[["r","a",null],["append","a",3],["r","a",null],["append","b",4],["append","a",5],["r","c",null]]"#,
@@ -262,7 +262,7 @@ mod tests {
         }
         let asked = steps(r#"[["r","a",null]]"#);
         for (data, held) in [(Data::Lists, "01\n"), (Data::Registers, "1\n")] {
-            let transaction = Transaction::new(data, &asked).expect("it is one");
+            let transaction = Transaction::new(data, &asked).expect("a valid transaction");
             let found = transaction.on([("a", held.to_owned())].into());
             assert!(matches!(found, Err(Class::NotDone(_))), "{found:?}");
         }

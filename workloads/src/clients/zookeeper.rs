@@ -38,7 +38,7 @@ use tokio::time::Instant;
 
 use crate::clients::data::{element_text, elements_in, number_in, text_of};
 use crate::clients::route::{FAIL_PAUSE_MS, Route};
-use crate::clients::{Class, Data, Node, standing};
+use crate::clients::{Class, Data, Node, log_position};
 use crate::{Client, Completion, Invocation};
 use jute::{Reader, Writer};
 use session::{BAD_VERSION, Kind, NO_NODE, NODE_EXISTS, Reply, RequestError, Session};
@@ -75,7 +75,7 @@ impl Default for ZookeeperOptions {
 
 /// The maximum number of attempts at a read-modify-write. If all of them conflict, the operation
 /// fails without effect.
-const CHANGES_MAX: u32 = 5;
+const ATTEMPTS_MAX: u32 = 5;
 /// All ACL permission bits.
 const PERMISSIONS_ALL: i32 = 31;
 /// The flags for `create`.
@@ -124,7 +124,7 @@ impl Zookeeper {
         };
         let options = ZookeeperOptions {
             // A read from a pinned server must sync first, unless it is marked as stale.
-            sync: (self.options.sync || self.route.is_kept()) && !self.route.is_stale(),
+            sync: (self.options.sync || self.route.is_pinned()) && !self.route.is_stale(),
             ..self.options.clone()
         };
         let done = perform(&mut call, &options, &mut self.held, invocation).await;
@@ -156,7 +156,7 @@ impl Client for Zookeeper {
                     .session
                     .ask(node.address, Kind::Ping, |writer| writer, until)
                     .await;
-                self.route.learn(place, answer.is_ok());
+                self.route.record_result(place, answer.is_ok());
             }
         })
     }
@@ -207,7 +207,7 @@ impl Call<'_> {
     async fn sync(&mut self, path: &str) -> Step<()> {
         let synced = self.ask(Kind::Sync, |writer| writer.text(path)).await;
         // A sync has no side effects.
-        synced.map(drop).map_err(|why| Class::from(why).of_a_read())
+        synced.map(drop).map_err(|why| Class::from(why).for_read())
     }
 
     /// Waits until the server has all earlier commits. A `sync` does not guarantee this while two
@@ -215,7 +215,7 @@ impl Call<'_> {
     async fn catch_up(&mut self, path: &str) -> Step<()> {
         match self.set(path, "", i32::MAX).await {
             Ok(()) | Err(RequestError::Error(NO_NODE | BAD_VERSION)) => Ok(()),
-            Err(trouble) => Err(Class::from(trouble).of_a_read()),
+            Err(failure) => Err(Class::from(failure).for_read()),
         }
     }
 
@@ -228,17 +228,17 @@ impl Call<'_> {
         let reply = match self.ask(Kind::GetData, fields).await {
             Ok(reply) => reply,
             Err(RequestError::Error(NO_NODE)) => {
-                self.position = standing(None, None, !sync);
+                self.position = log_position(None, None, !sync);
                 return Ok(None);
             }
-            Err(trouble) => return Err(Class::from(trouble).of_a_read()),
+            Err(failure) => return Err(Class::from(failure).for_read()),
         };
         let mut reader = Reader(&reply.body);
         let value = reader.text().map(str::to_owned);
         // These are `czxid`, `mzxid`, `ctime` and `mtime`.
         let [_, written, _, _] = [(); 4].map(|()| reader.long());
         let version = reader.int();
-        self.position = standing(written.and_then(natural), natural(reply.zxid), !sync);
+        self.position = log_position(written.and_then(natural), natural(reply.zxid), !sync);
         let found = value.zip(version);
         found.map(Some).ok_or_else(|| {
             Class::NotDone("an unexpected answer: no text and its version".to_owned())
@@ -253,13 +253,13 @@ impl Call<'_> {
         let reply = match self.ask(Kind::GetChildren, fields).await {
             Ok(reply) => reply,
             Err(RequestError::Error(NO_NODE)) => {
-                self.position = standing(None, None, !sync);
+                self.position = log_position(None, None, !sync);
                 return Ok(Vec::new());
             }
-            Err(trouble) => return Err(Class::from(trouble).of_a_read()),
+            Err(failure) => return Err(Class::from(failure).for_read()),
         };
         // The children result from many writes, so no single `zxid` wrote them.
-        self.position = standing(None, natural(reply.zxid), !sync);
+        self.position = log_position(None, natural(reply.zxid), !sync);
         let mut reader = Reader(&reply.body);
         let count = reader.int().unwrap_or(-1);
         let names = (0..count).map(|_| reader.text().map(str::to_owned));
@@ -285,7 +285,7 @@ impl Call<'_> {
         fields: impl FnOnce(Writer) -> Writer,
     ) -> Result<i64, RequestError> {
         let zxid = self.ask(kind, fields).await?.zxid;
-        self.position = standing(natural(zxid), natural(zxid), false);
+        self.position = log_position(natural(zxid), natural(zxid), false);
         Ok(zxid)
     }
 
@@ -299,13 +299,13 @@ impl Call<'_> {
         match self.alter(Kind::Delete, fields).await {
             Ok(_) => Ok(true),
             Err(RequestError::Error(NO_NODE)) => Ok(false),
-            Err(trouble) => Err(trouble.into()),
+            Err(failure) => Err(failure.into()),
         }
     }
 
     /// Writes a value unconditionally.
     async fn put(&mut self, path: &str, value: &str) -> Step<()> {
-        for _ in 0..CHANGES_MAX {
+        for _ in 0..ATTEMPTS_MAX {
             match self.set(path, value, ANY_VERSION).await {
                 Err(RequestError::Error(NO_NODE)) => {}
                 done => return done.map_err(Class::from),
@@ -324,7 +324,7 @@ impl Call<'_> {
         path: &str,
         change: impl Fn(Option<&str>) -> Option<String>,
     ) -> Step<bool> {
-        for _ in 0..CHANGES_MAX {
+        for _ in 0..ATTEMPTS_MAX {
             self.catch_up(path).await?;
             let found = self.get(path, false).await?;
             self.position.stale = false;
@@ -358,7 +358,7 @@ fn natural(zxid: i64) -> Option<u64> {
 
 fn conflict_error() -> Class {
     Class::NotDone(format!(
-        "it was changed concurrently in all {CHANGES_MAX} attempts"
+        "it was changed concurrently in all {ATTEMPTS_MAX} attempts"
     ))
 }
 
@@ -462,7 +462,7 @@ async fn acquire(
     let zxid = match call.create(path, "held", EPHEMERAL).await {
         Ok(zxid) => zxid,
         Err(RequestError::Error(NODE_EXISTS)) => return Ok(None),
-        Err(trouble) => return Err(trouble.into()),
+        Err(failure) => return Err(failure.into()),
     };
     held.retain(|(other, _)| other != path);
     held.push((path.to_owned(), call.session.id()));
@@ -495,12 +495,12 @@ async fn add(call: &mut Call<'_>, path: &str, child: &str) -> Step<()> {
                 return Ok(());
             }
             Err(RequestError::Error(NO_NODE)) => {}
-            Err(trouble) => return Err(trouble.into()),
+            Err(failure) => return Err(failure.into()),
         }
         match call.create(path, "", PERSISTENT).await {
             Ok(_) | Err(RequestError::Error(NODE_EXISTS)) => {}
             // The set has the same elements whether or not the parent was created.
-            Err(trouble) => return Err(Class::from(trouble).of_a_read()),
+            Err(failure) => return Err(Class::from(failure).for_read()),
         }
     }
     Err(Class::NotDone("the set is missing and there".to_owned()))

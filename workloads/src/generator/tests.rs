@@ -178,7 +178,7 @@ proptest! {
     }
 
     #[test]
-    fn clients_meet_on_every_key_that_has_lived(seed: u64, clients in 2..12_u32) {
+    fn every_retired_key_was_used_by_several_clients(seed: u64, clients in 2..12_u32) {
         for workload in ALL {
             let options = workload.defaults();
             let (done, _) = run(workload, &options, (seed, clients, 2_000 / clients));
@@ -252,8 +252,8 @@ fn every_operation_has_its_share_and_many_compare_and_sets_succeed() {
 }
 
 #[test]
-fn appended_words_can_be_taken_apart_again() {
-    let workload = crate::by_name("kv").expect("there is one");
+fn appended_values_split_into_the_written_words() {
+    let workload = crate::by_name("kv").expect("a known workload");
     let (done, _) = run(workload, &workload.defaults(), (7, 10, 500));
     let known: BTreeSet<Value> = done.iter().filter_map(|(_, i, _)| written(i)).collect();
     let mut longest = 0;
@@ -268,7 +268,7 @@ fn appended_words_can_be_taken_apart_again() {
 }
 
 #[test]
-fn what_a_client_draws_does_not_depend_on_what_it_saw() {
+fn random_draws_do_not_depend_on_outcomes() {
     for workload in ALL {
         let options = workload.defaults();
         let draw = |outcome: &Outcome| -> Vec<Invocation> {

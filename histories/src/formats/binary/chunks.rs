@@ -22,7 +22,7 @@ const WAITING_CHUNKS_MAX: usize = 4;
 
 /// An undecoded chunk and its place in the history.
 #[derive(Debug, Default)]
-pub(super) struct Raw {
+pub(super) struct RawChunk {
     /// Its number, from 0.
     pub number: usize,
     /// The position of its first event.
@@ -32,14 +32,14 @@ pub(super) struct Raw {
     /// Whether it has log position columns.
     pub has_positions: bool,
     /// The estimated number of events in the file. Set only on the first chunk.
-    pub room: Option<usize>,
+    pub estimated_events: Option<usize>,
     pub payload: Vec<u8>,
 }
 
-impl Raw {
+impl RawChunk {
     /// Builds a decoding error located `rest_bytes` before the end of the payload.
-    pub fn bad(&self, rest_bytes: usize, expected: &'static str) -> Bad {
-        Bad {
+    pub fn decode_error(&self, rest_bytes: usize, expected: &'static str) -> DecodeError {
+        DecodeError {
             chunk: self.number,
             offset: self.payload.len() - rest_bytes,
             first: self.first as usize,
@@ -51,7 +51,7 @@ impl Raw {
 
 /// A decoding error. Errors are ordered by their position in the file.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) struct Bad {
+pub(super) struct DecodeError {
     chunk: usize,
     offset: usize,
     first: usize,
@@ -59,7 +59,7 @@ pub(super) struct Bad {
     expected: &'static str,
 }
 
-impl Bad {
+impl DecodeError {
     /// Converts to a read error, adding `before` to the event positions.
     pub fn error(self, before: usize) -> ReadError {
         let first = before + self.first;
@@ -96,9 +96,9 @@ impl<R: Read> Chunks<R> {
     /// Reads and decodes all chunks. Returns true if the last one is torn.
     pub fn read(&mut self, events: &mut Events) -> Result<bool, ReadError> {
         let (mut stamps, mut contents) = events.halves();
-        let mut raw = Raw::default();
+        let mut raw = RawChunk::default();
         while self.next_into(&mut raw)? {
-            decode::both(&mut stamps, &mut contents, &raw).map_err(|bad| bad.error(0))?;
+            decode::both(&mut stamps, &mut contents, &raw).map_err(|failure| failure.error(0))?;
         }
         Ok(self.torn)
     }
@@ -107,25 +107,25 @@ impl<R: Read> Chunks<R> {
     pub fn read_on_two_threads(&mut self, events: &mut Events) -> Result<bool, ReadError> {
         let (mut stamps, mut contents) = events.halves();
         let (mine, others) = thread::scope(|scope| {
-            let (to_other, raws) = sync_channel::<Arc<Raw>>(WAITING_CHUNKS_MAX);
+            let (to_other, raws) = sync_channel::<Arc<RawChunk>>(WAITING_CHUNKS_MAX);
             let other = scope.spawn(move || {
                 raws.iter()
                     .try_for_each(|raw| decode::contents(&mut contents, &raw))
             });
-            let mut spare: Vec<Arc<Raw>> = Vec::new();
+            let mut spare: Vec<Arc<RawChunk>> = Vec::new();
             let mine = loop {
                 let mut raw = take_unused(&mut spare);
                 match Arc::get_mut(&mut raw).map(|raw| self.next_into(raw)) {
                     Some(Ok(true)) => {}
-                    Some(Err(error)) => break Err(Wrong::Unread(error)),
+                    Some(Err(error)) => break Err(ReaderError::Read(error)),
                     Some(Ok(false)) | None => break Ok(()),
                 }
                 // The other thread drops its receiver after a decoding error.
                 if to_other.send(raw.clone()).is_err() {
                     break Ok(());
                 }
-                if let Err(bad) = decode::stamps(&mut stamps, &raw) {
-                    break Err(Wrong::Undecoded(bad));
+                if let Err(failure) = decode::stamps(&mut stamps, &raw) {
+                    break Err(ReaderError::Decode(failure));
                 }
                 spare.push(raw);
             };
@@ -138,16 +138,16 @@ impl<R: Read> Chunks<R> {
         });
         match (mine, others) {
             (Ok(()), Ok(())) => Ok(self.torn),
-            (Err(Wrong::Undecoded(mine)), Err(others)) => Err(mine.min(others).error(0)),
-            (Err(Wrong::Undecoded(bad)), Ok(())) => Err(bad.error(0)),
+            (Err(ReaderError::Decode(mine)), Err(others)) => Err(mine.min(others).error(0)),
+            (Err(ReaderError::Decode(failure)), Ok(())) => Err(failure.error(0)),
             // A decoding error is earlier in the file than any read error.
-            (_, Err(bad)) => Err(bad.error(0)),
-            (Err(Wrong::Unread(error)), Ok(())) => Err(error),
+            (_, Err(failure)) => Err(failure.error(0)),
+            (Err(ReaderError::Read(error)), Ok(())) => Err(error),
         }
     }
 
     /// Overwrites `raw` with the next chunk. Returns false if no complete chunk is left.
-    fn next_into(&mut self, raw: &mut Raw) -> Result<bool, ReadError> {
+    fn next_into(&mut self, raw: &mut RawChunk) -> Result<bool, ReadError> {
         let (number, first) = (self.number, self.events);
         if self.source.limit() == 0 || first > EVENTS_MAX - CHUNK_EVENTS_MAX {
             return Err(ReadErrorKind::TooLong.nowhere());
@@ -168,7 +168,7 @@ impl<R: Read> Chunks<R> {
         raw.first = first as u32;
         raw.events = frame.events;
         raw.has_positions = frame.has_positions();
-        raw.room = (number == 0).then(|| room(&frame, self.length));
+        raw.estimated_events = (number == 0).then(|| estimated_events(&frame, self.length));
         self.number += 1;
         self.events += frame.events;
         Ok(true)
@@ -176,21 +176,21 @@ impl<R: Read> Chunks<R> {
 }
 
 /// An error on the reading thread.
-enum Wrong {
+enum ReaderError {
     /// The next chunk cannot be read.
-    Unread(ReadError),
+    Read(ReadError),
     /// It cannot be decoded.
-    Undecoded(Bad),
+    Decode(DecodeError),
 }
 
 /// Reuses a buffer that the other thread has released, or allocates one.
-fn take_unused(spare: &mut Vec<Arc<Raw>>) -> Arc<Raw> {
+fn take_unused(spare: &mut Vec<Arc<RawChunk>>) -> Arc<RawChunk> {
     let unused = spare.iter_mut().position(|raw| Arc::get_mut(raw).is_some());
     unused.map_or_else(Arc::default, |at| spare.swap_remove(at))
 }
 
 /// Estimates the number of events in the file by extrapolating from one chunk.
-fn room(frame: &Frame, length: u64) -> usize {
+fn estimated_events(frame: &Frame, length: u64) -> usize {
     let bytes = u64::from(frame.length) + FRAME_BYTES as u64;
     let chunks = length.min(HISTORY_BYTES_MAX) / bytes + 1;
     // Do not trust the count: each event takes at least one byte.

@@ -4,7 +4,7 @@
 //! Stamps and contents are decoded separately, in sequence or on two threads. Each decoder skips
 //! the other's columns.
 
-use super::chunks::{Bad, Raw};
+use super::chunks::{DecodeError, RawChunk};
 use super::encode::{JSON, TEXT, unzigzag};
 use crate::events::{Contents, NEMESIS, Packed, Stamps, Symbol};
 use crate::{EventType, Position, Value, json};
@@ -16,36 +16,42 @@ type Expected = &'static str;
 pub(super) fn both(
     to_stamps: &mut Stamps<'_>,
     to_contents: &mut Contents<'_>,
-    raw: &Raw,
-) -> Result<(), Bad> {
+    raw: &RawChunk,
+) -> Result<(), DecodeError> {
     match (stamps(to_stamps, raw), contents(to_contents, raw)) {
         (Ok(()), Ok(())) => Ok(()),
-        (Err(bad), Ok(())) | (Ok(()), Err(bad)) => Err(bad),
+        (Err(failure), Ok(())) | (Ok(()), Err(failure)) => Err(failure),
         (Err(one), Err(other)) => Err(one.min(other)),
     }
 }
 
 /// Appends a chunk's stamps. On error, the columns may be partly filled.
-pub(super) fn stamps(stamps: &mut Stamps<'_>, raw: &Raw) -> Result<(), Bad> {
-    if let Some(events) = raw.room {
+pub(super) fn stamps(stamps: &mut Stamps<'_>, raw: &RawChunk) -> Result<(), DecodeError> {
+    if let Some(events) = raw.estimated_events {
         stamps.reserve(events);
     }
     let mut bytes = Bytes(&raw.payload);
-    try_stamps(stamps, raw, &mut bytes).map_err(|expected| raw.bad(bytes.0.len(), expected))
+    try_stamps(stamps, raw, &mut bytes)
+        .map_err(|expected| raw.decode_error(bytes.0.len(), expected))
 }
 
 /// Appends a chunk's contents. On error, the columns may be partly filled.
-pub(super) fn contents(contents: &mut Contents<'_>, raw: &Raw) -> Result<(), Bad> {
-    if let Some(events) = raw.room {
+pub(super) fn contents(contents: &mut Contents<'_>, raw: &RawChunk) -> Result<(), DecodeError> {
+    if let Some(events) = raw.estimated_events {
         contents.reserve(events);
     }
     let mut bytes = Bytes(&raw.payload);
-    try_contents(contents, raw, &mut bytes).map_err(|expected| raw.bad(bytes.0.len(), expected))
+    try_contents(contents, raw, &mut bytes)
+        .map_err(|expected| raw.decode_error(bytes.0.len(), expected))
 }
 
-fn try_stamps(stamps: &mut Stamps<'_>, raw: &Raw, bytes: &mut Bytes<'_>) -> Result<(), Expected> {
-    bytes.pass_names()?;
-    bytes.pass_table()?;
+fn try_stamps(
+    stamps: &mut Stamps<'_>,
+    raw: &RawChunk,
+    bytes: &mut Bytes<'_>,
+) -> Result<(), Expected> {
+    bytes.skip_names()?;
+    bytes.skip_table()?;
     let mut slots = Vec::new();
     for _ in 0..bytes.varint()? {
         slots.push(stamps.processes.client_slot(bytes.varint()?));
@@ -62,7 +68,7 @@ fn try_stamps(stamps: &mut Stamps<'_>, raw: &Raw, bytes: &mut Bytes<'_>) -> Resu
         time_ns = time_ns.wrapping_add(difference);
         time_ns
     });
-    let mut good = true;
+    let mut valid = true;
     let mut position = raw.first;
     let nemesis = &mut *stamps.nemesis;
     bytes.column(count)?.extend(stamps.slots, |number| {
@@ -71,24 +77,24 @@ fn try_stamps(stamps: &mut Stamps<'_>, raw: &Raw, bytes: &mut Bytes<'_>) -> Resu
                 nemesis.push(position);
                 NEMESIS
             }
-            Some(at) => find(&slots, at, &mut good),
+            Some(at) => find(&slots, at, &mut valid),
         };
         position += 1;
         slot
     });
     stamps.lines.repeat(0, count);
-    good.then_some(()).ok_or(NUMBER)
+    valid.then_some(()).ok_or(NUMBER)
 }
 
 fn try_contents(
     contents: &mut Contents<'_>,
-    raw: &Raw,
+    raw: &RawChunk,
     bytes: &mut Bytes<'_>,
 ) -> Result<(), Expected> {
     let names = names(contents, bytes)?;
     let table = table(contents, bytes)?;
     let count = raw.events;
-    bytes.pass_clients()?;
+    bytes.skip_clients()?;
     if count == 0 {
         return Err("a chunk of one event at least");
     }
@@ -99,31 +105,31 @@ fn try_contents(
     }
     bytes.column(count)?;
 
-    let mut good = true;
+    let mut valid = true;
     let nameless = contents.symbols.find("");
     let mut named = true;
     bytes.column(count)?.extend(contents.fs, |number| {
-        let name = find(&names, number, &mut good);
+        let name = find(&names, number, &mut valid);
         named &= Some(name) != nameless;
         name
     });
-    if good && !named {
+    if valid && !named {
         return Err("an operation's name");
     }
     let column = bytes.column(count)?;
     if !column.is_nil() {
         contents.keys.resize(raw.first as usize, Packed::NIL);
-        column.extend(contents.keys, |bits| packed(&table, bits, &mut good));
+        column.extend(contents.keys, |bits| packed(&table, bits, &mut valid));
     }
     bytes
         .column(count)?
-        .extend(contents.values, |bits| packed(&table, bits, &mut good));
+        .extend(contents.values, |bits| packed(&table, bits, &mut valid));
     nodes(contents, bytes, raw, &names)?;
-    rare(contents, bytes, raw, &names)?;
+    sparse_columns(contents, bytes, raw, &names)?;
     if raw.has_positions {
         log_positions(contents, bytes, raw)?;
     }
-    match (good, bytes.0) {
+    match (valid, bytes.0) {
         (false, _) => Err(NUMBER),
         (true, []) => Ok(()),
         (true, _) => Err("the end of the chunk"),
@@ -133,29 +139,29 @@ fn try_contents(
 /// The error for a reference outside the chunk's tables.
 const NUMBER: Expected = "a number of what the chunk holds";
 
-/// Returns `things[number]`. If that is out of bounds, clears `good` and returns the default.
+/// Returns `items[number]`. If that is out of bounds, clears `valid` and returns the default.
 #[inline]
-fn find<T: Copy + Default>(things: &[T], number: u64, good: &mut bool) -> T {
-    match things.get(number as usize) {
-        Some(thing) => *thing,
+fn find<T: Copy + Default>(items: &[T], number: u64, valid: &mut bool) -> T {
+    match items.get(number as usize) {
+        Some(item) => *item,
         None => {
-            *good = false;
+            *valid = false;
             T::default()
         }
     }
 }
 
-/// Decodes a packed value. Clears `good` if the bits are invalid.
+/// Decodes a packed value. Clears `valid` if the bits are invalid.
 #[inline]
-fn packed(table: &[Packed], bits: u64, good: &mut bool) -> Packed {
+fn packed(table: &[Packed], bits: u64, valid: &mut bool) -> Packed {
     let bits = unzigzag(bits);
     if let Some(packed) = Packed::from_inline_bits(bits) {
         return packed;
     }
     match Packed::table_number_of_bits(bits) {
-        Some(number) => find(table, number, good),
+        Some(number) => find(table, number, valid),
         None => {
-            *good = false;
+            *valid = false;
             Packed::NIL
         }
     }
@@ -214,28 +220,28 @@ fn indexes(stamps: &mut Stamps<'_>, bytes: &mut Bytes<'_>, count: usize) -> Resu
 fn nodes(
     contents: &mut Contents<'_>,
     bytes: &mut Bytes<'_>,
-    raw: &Raw,
+    raw: &RawChunk,
     names: &[Symbol],
 ) -> Result<(), Expected> {
     let column = bytes.column(raw.events)?;
     if column.width == 0 {
         return Ok(());
     }
-    let mut good = true;
+    let mut valid = true;
     let nodes = &mut *contents.nodes;
     nodes.resize(raw.first as usize, 0);
     column.extend(nodes, |number| match number.checked_sub(1) {
         None => 0,
-        Some(at) => find(names, at, &mut good).0 + 1,
+        Some(at) => find(names, at, &mut valid).0 + 1,
     });
-    good.then_some(()).ok_or("the number of a node")
+    valid.then_some(()).ok_or("the number of a node")
 }
 
 /// Decodes the sparse columns: errors and paths.
-fn rare(
+fn sparse_columns(
     contents: &mut Contents<'_>,
     bytes: &mut Bytes<'_>,
-    raw: &Raw,
+    raw: &RawChunk,
     names: &[Symbol],
 ) -> Result<(), Expected> {
     let name = |bytes: &mut Bytes<'_>| {
@@ -267,7 +273,7 @@ fn rare(
 fn log_positions(
     contents: &mut Contents<'_>,
     bytes: &mut Bytes<'_>,
-    raw: &Raw,
+    raw: &RawChunk,
 ) -> Result<(), Expected> {
     let count = usize::try_from(bytes.varint()?).unwrap_or(usize::MAX);
     if count == 0 || count > raw.events {
@@ -352,7 +358,7 @@ impl<'a> Bytes<'a> {
     }
 
     /// Skips the chunk's names.
-    fn pass_names(&mut self) -> Result<(), Expected> {
+    fn skip_names(&mut self) -> Result<(), Expected> {
         for _ in 0..self.varint()? {
             self.text_bytes()?;
         }
@@ -360,7 +366,7 @@ impl<'a> Bytes<'a> {
     }
 
     /// Skips the chunk's value table.
-    fn pass_table(&mut self) -> Result<(), Expected> {
+    fn skip_table(&mut self) -> Result<(), Expected> {
         for _ in 0..self.varint()? {
             self.take(1)?;
             self.text_bytes()?;
@@ -369,7 +375,7 @@ impl<'a> Bytes<'a> {
     }
 
     /// Skips the chunk's client processes.
-    fn pass_clients(&mut self) -> Result<(), Expected> {
+    fn skip_clients(&mut self) -> Result<(), Expected> {
         for _ in 0..self.varint()? {
             self.varint()?;
         }

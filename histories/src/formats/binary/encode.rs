@@ -102,7 +102,7 @@ fn encode(events: &Events, out: &mut Vec<u8>) {
     put_varint(clients.len() as u64, out);
     clients.iter().for_each(|client| put_varint(*client, out));
     put_columns(events, &table, out);
-    put_rare(events, out);
+    put_sparse_columns(events, out);
     if events.positions.len() > 0 {
         put_positions(events, out);
     }
@@ -168,7 +168,7 @@ fn put_columns(events: &Events, table: &Table, out: &mut Vec<u8>) {
     put_column((0..len).map(node), out);
 }
 
-fn put_rare(events: &Events, out: &mut Vec<u8>) {
+fn put_sparse_columns(events: &Events, out: &mut Vec<u8>) {
     put_varint(events.errors.len() as u64, out);
     for (position, error) in &events.errors {
         put_varint(u64::from(*position), out);

@@ -4,9 +4,9 @@ use super::*;
 use crate::{Event, EventType, Position, Process, Value};
 
 /// A splitmix64 random number generator.
-struct Chance(u64);
+struct SplitMix64(u64);
 
-impl Chance {
+impl SplitMix64 {
     fn below(&mut self, bound: u64) -> u64 {
         self.0 = self.0.wrapping_add(0x9e37_79b9_7f4a_7c15);
         let mut mixed = self.0;
@@ -37,33 +37,33 @@ impl Chance {
 }
 
 /// Generates `events` random events. Operations invoked from position `keyed` on have keys.
-fn history(events: usize, keyed: usize, chance: &mut Chance) -> History {
+fn history(events: usize, keyed: usize, rng: &mut SplitMix64) -> History {
     let mut open: Vec<Option<(String, Option<Value>)>> = vec![None; 5];
-    let (mut index, mut time_ns) = (chance.below(3), 0);
-    let positioned = chance.below(3);
+    let (mut index, mut time_ns) = (rng.below(3), 0);
+    let positioned = rng.below(3);
     let mut made = Events::new();
     while made.len() < events {
-        index += 1 + chance.below(20) / 19;
-        let bits = 4 * chance.below(10);
-        time_ns += chance.below(1 << bits);
-        let client = chance.below(5);
-        let nemesis = chance.below(12) == 0;
+        index += 1 + rng.below(20) / 19;
+        let bits = 4 * rng.below(10);
+        time_ns += rng.below(1 << bits);
+        let client = rng.below(5);
+        let nemesis = rng.below(12) == 0;
         let (kind, (f, key)) = match (nemesis, &mut open[client as usize]) {
             (true, _) => (EventType::Info, ("kill".to_owned(), None)),
             (false, open @ None) => {
-                let key = (made.len() >= keyed).then(|| Value::Int(chance.below(3) as i64));
-                let f = format!("f{}", chance.below(3));
+                let key = (made.len() >= keyed).then(|| Value::Int(rng.below(3) as i64));
+                let f = format!("f{}", rng.below(3));
                 *open = Some((f.clone(), key.clone()));
                 (EventType::Invoke, (f, key))
             }
             (false, open) => {
                 let kind = [EventType::Ok, EventType::Fail, EventType::Info];
-                (kind[chance.below(3) as usize], open.take().unwrap())
+                (kind[rng.below(3) as usize], open.take().unwrap())
             }
         };
-        let position = match positioned == 0 || chance.below(8) < positioned {
+        let position = match positioned == 0 || rng.below(8) < positioned {
             true => Position::default(),
-            false => chance.position(),
+            false => rng.position(),
         };
         let event = Event {
             index,
@@ -75,10 +75,10 @@ fn history(events: usize, keyed: usize, chance: &mut Chance) -> History {
             kind,
             f: f.into(),
             key,
-            value: chance.value(),
-            node: (chance.below(3) == 0).then(|| format!("n{}", chance.below(3)).into()),
-            error: (chance.below(9) == 0).then(|| "slow".into()),
-            path: vec!["n1".into(); (chance.below(8) / 6) as usize],
+            value: rng.value(),
+            node: (rng.below(3) == 0).then(|| format!("n{}", rng.below(3)).into()),
+            error: (rng.below(9) == 0).then(|| "slow".into()),
+            path: vec!["n1".into(); (rng.below(8) / 6) as usize],
         };
         made.push_at(event, position);
     }
@@ -91,7 +91,7 @@ fn history(events: usize, keyed: usize, chance: &mut Chance) -> History {
 /// Encodes the history with a chunk boundary at each position in `ends`.
 fn in_chunks(history: &History, ends: &[usize]) -> Vec<u8> {
     let mut bytes = Vec::new();
-    write_beginning(&history.header, history.failed_cas, &mut bytes).unwrap();
+    write_preamble(&history.header, history.failed_cas, &mut bytes).unwrap();
     let mut chunk = Chunk::default();
     for (position, event) in history.events.iter().enumerate() {
         if ends.contains(&position) {
@@ -118,12 +118,12 @@ fn read_both_ways(bytes: &[u8]) -> Result<History, String> {
 #[test]
 fn chunks_may_end_anywhere() {
     for seed in 0..60 {
-        let mut chance = Chance(seed);
-        let (events, keyed) = (chance.below(40) as usize, chance.below(60) as usize);
-        let history = history(events, keyed, &mut chance);
-        let ends: Vec<usize> = (0..events).filter(|_| chance.below(4) == 0).collect();
+        let mut rng = SplitMix64(seed);
+        let (events, keyed) = (rng.below(40) as usize, rng.below(60) as usize);
+        let history = history(events, keyed, &mut rng);
+        let ends: Vec<usize> = (0..events).filter(|_| rng.below(4) == 0).collect();
         for ends in [vec![], ends, (0..events).collect()] {
-            let read = read_both_ways(&in_chunks(&history, &ends)).expect("our own");
+            let read = read_both_ways(&in_chunks(&history, &ends)).expect("a valid native history");
             assert_eq!(read.events, history.events, "{ends:?}");
             assert!(!read.torn);
         }
@@ -133,7 +133,7 @@ fn chunks_may_end_anywhere() {
 /// A file truncated at any byte yields the events of its complete chunks, without an error.
 #[test]
 fn torn_at_every_byte() {
-    let history = history(30, 9, &mut Chance(7));
+    let history = history(30, 9, &mut SplitMix64(7));
     let ends = [3, 4, 11, 20];
     let bytes = in_chunks(&history, &ends);
     let mut whole = Vec::new();
@@ -144,7 +144,7 @@ fn torn_at_every_byte() {
     }
     assert_eq!(whole.len(), 1 + ends.len() + 1, "a header and the chunks");
     for cut in 1..=bytes.len() {
-        let read = read_both_ways(&bytes[..cut]).expect("a torn tail is no error");
+        let read = read_both_ways(&bytes[..cut]).expect("a torn tail is not an error");
         let chunks = whole.iter().filter(|end| **end <= cut).count();
         let events = match chunks {
             0 | 1 => 0,
@@ -160,7 +160,7 @@ fn torn_at_every_byte() {
 /// recomputed, they must still agree.
 #[test]
 fn damaged_at_every_byte() {
-    let history = history(24, 5, &mut Chance(3));
+    let history = history(24, 5, &mut SplitMix64(3));
     let bytes = in_chunks(&history, &[2, 9, 10, 17]);
     let (mut refused, mut read) = (0, 0);
     for at in MAGIC.len() + 4..bytes.len() {
@@ -181,7 +181,7 @@ fn damaged_at_every_byte() {
 /// The first of two bad chunks is reported, whichever thread finds it. One chunk has an invalid
 /// event type and the other an invalid name. Both orders are tested.
 #[test]
-fn the_first_wrong_chunk_is_named() {
+fn the_first_invalid_chunk_is_reported() {
     let payload = |kind: u8, name: u8| {
         let mut payload = vec![1, 1, b'r', 0, 1, 0, kind];
         payload.extend_from_slice(&[0; 8]);
@@ -192,7 +192,7 @@ fn the_first_wrong_chunk_is_named() {
         payload
     };
     let mut beginning = Vec::new();
-    write_beginning(&Header::default(), FailedCas::default(), &mut beginning).unwrap();
+    write_preamble(&Header::default(), FailedCas::default(), &mut beginning).unwrap();
     let words = |payloads: &[Vec<u8>]| {
         let mut bytes = beginning.clone();
         for payload in payloads {

@@ -1,7 +1,7 @@
 //! Checks that the line reader and the general reader give the same history or error.
 
 use super::*;
-use crate::chance::Chance;
+use crate::chance::SplitMix64;
 
 /// Ordinary and unusual values for each field.
 const MEMBERS: [(&str, &[&str]); 8] = [
@@ -61,39 +61,39 @@ const MEMBERS: [(&str, &[&str]); 8] = [
     ("error", &[":timeout", "[:timeout 5]", "\"x\"", "nil"]),
 ];
 
-fn line(chance: &mut Chance) -> String {
-    let odd = chance.one_in(4);
+fn line(rng: &mut SplitMix64) -> String {
+    let odd = rng.one_in(4);
     let begins = ["{", "#jepsen.history.Op{", "#_1 {", "[{", " {"];
-    let mut line = begins[if odd { chance.below(5) } else { 0 }].to_owned();
+    let mut line = begins[if odd { rng.below(5) } else { 0 }].to_owned();
     for (name, values) in MEMBERS {
-        if odd && chance.one_in(8) {
+        if odd && rng.one_in(8) {
             continue;
         }
         // The first values of each field are ordinary and compatible with each other.
-        let count = if odd && chance.one_in(3) {
+        let count = if odd && rng.one_in(3) {
             values.len()
         } else {
             2
         };
-        let space = chance.pick(&[", ", " ", ",  "]);
-        line += &format!(":{name} {}{space}", chance.pick(&values[..count]));
+        let space = rng.pick(&[", ", " ", ",  "]);
+        line += &format!(":{name} {}{space}", rng.pick(&values[..count]));
     }
-    line + chance.pick(&["}\n", "}\n", "}\r\n", "} ; so\n"])
+    line + rng.pick(&["}\n", "}\n", "}\r\n", "} ; so\n"])
 }
 
 #[test]
-fn both_ways_read_the_same() {
-    let mut chance = Chance(1);
+fn both_readers_agree() {
+    let mut rng = SplitMix64(1);
     for _ in 0..20_000 {
-        let count = 1 + chance.below(3);
-        let text: String = (0..count).map(|_| line(&mut chance)).collect();
-        assert!(ways_agree(text.as_bytes()), "{text}");
+        let count = 1 + rng.below(3);
+        let text: String = (0..count).map(|_| line(&mut rng)).collect();
+        assert!(readers_agree(text.as_bytes()), "{text}");
     }
 }
 
 /// The line reader accepts Jepsen's output, even when it spans several blocks.
 #[test]
-fn lines_are_read_as_such() {
+fn the_line_reader_accepts_jepsen_output() {
     let mut text = String::new();
     for index in 0..40_000 {
         let (kind, process) = ([":invoke", ":ok"][index % 2], index / 2 % 5);
@@ -111,5 +111,5 @@ fn lines_are_read_as_such() {
     assert!(text.len() > 2 << 20, "several blocks");
     let lines = threads::read::<Operations>(text.as_bytes(), text.len() as u64);
     assert!(lines.is_ok_and(|lines| lines.is_some()));
-    assert!(ways_agree(text.as_bytes()));
+    assert!(readers_agree(text.as_bytes()));
 }

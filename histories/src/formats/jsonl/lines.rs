@@ -25,7 +25,7 @@ pub(super) fn read(source: impl Read) -> Result<Lines, ReadError> {
 
 /// The line reader's state.
 pub(crate) struct Lines {
-    pub assembly: HistoryBuilder,
+    pub builder: HistoryBuilder,
     pub header: Option<(Header, FailedCas)>,
     /// Whether the last line was torn.
     pub torn: bool,
@@ -38,7 +38,7 @@ pub(crate) struct Lines {
 impl Lines {
     pub fn new(is_beginning: bool) -> Self {
         Lines {
-            assembly: HistoryBuilder::new(Style::Json),
+            builder: HistoryBuilder::new(Style::Json),
             header: None,
             torn: false,
             count: 0,
@@ -46,18 +46,18 @@ impl Lines {
         }
     }
 
-    /// Reads a block of lines. `plainly` enables the fast path.
+    /// Reads a block of lines. `use_fast_path` enables the fast path.
     ///
     /// # Errors
     ///
     /// Fails at the first malformed line. Line numbers continue from `count`.
-    pub fn read(&mut self, block: &[u8], plainly: bool) -> Result<(), ReadError> {
+    pub fn read(&mut self, block: &[u8], use_fast_path: bool) -> Result<(), ReadError> {
         let mut rest = block;
         while !rest.is_empty() && !self.torn {
             self.count += 1;
             let line = u32::try_from(self.count).unwrap_or(u32::MAX);
-            let plain = if plainly {
-                self.assembly.push_plain(rest, line)
+            let plain = if use_fast_path {
+                self.builder.push_plain(rest, line)
             } else {
                 None
             };
@@ -76,10 +76,10 @@ impl Lines {
     }
 
     /// Validates and returns the history.
-    pub fn prove(self) -> Result<History, ReadError> {
+    pub fn into_validated(self) -> Result<History, ReadError> {
         if self.header.is_none() {
             let torn = self.torn;
-            let history = self.assembly.finish()?;
+            let history = self.builder.finish()?;
             return Ok(History { torn, ..history });
         }
         let history = self.finish();
@@ -90,7 +90,7 @@ impl Lines {
     /// Returns the history without validating it.
     pub fn finish(self) -> History {
         let (header, failed_cas) = self.header.unwrap_or_default();
-        let (events, passed_over) = self.assembly.into_events();
+        let (events, passed_over) = self.builder.into_events();
         History {
             header,
             failed_cas,
@@ -118,9 +118,9 @@ impl Lines {
         match read_text(text, number, self.is_beginning) {
             Ok(Line::Header(header, failed_cas)) => self.header = Some((header, failed_cas)),
             Ok(Line::Event(fields)) => self.push(*fields)?,
-            Err(Complaint::Syntax(error)) if !whole && error.cut_off() => self.torn = true,
-            Err(Complaint::Syntax(error)) => return Err(malformed(text, number, &error)),
-            Err(Complaint::Other(kind)) => return Err(kind.at_line(number)),
+            Err(LineError::Syntax(error)) if !whole && error.cut_off() => self.torn = true,
+            Err(LineError::Syntax(error)) => return Err(malformed(text, number, &error)),
+            Err(LineError::Other(kind)) => return Err(kind.at_line(number)),
         }
         Ok(())
     }
@@ -129,7 +129,7 @@ impl Lines {
     /// like a fault must parse as one, so that no fault goes unnoticed.
     pub fn push(&mut self, fields: Fields) -> Result<(), ReadError> {
         let line = fields.line as usize;
-        let event = self.assembly.push(fields)?;
+        let event = self.builder.push(fields)?;
         let looks_like_fault = event.process == Process::Nemesis
             && event.value.get("id").is_some()
             && event.value.get("phase").is_some();
@@ -137,7 +137,7 @@ impl Lines {
             Fault::try_from(&event)
                 .map_err(|error| ReadErrorKind::Malformed(error.to_string()).at_line(line))?;
         }
-        if self.header.is_some() && !self.assembly.is_stamped() {
+        if self.header.is_some() && !self.builder.is_stamped() {
             let what = "expected \"index\" and \"time\", found only one of them or none".to_owned();
             return Err(ReadErrorKind::Malformed(what).at_line(line));
         }
@@ -158,16 +158,16 @@ impl threads::Lines for Lines {
         let base = u32::try_from(self.count).unwrap_or(u32::MAX);
         self.count += next.count;
         self.torn = next.torn;
-        self.assembly.append(next.assembly, base)
-            && (self.header.is_none() || self.assembly.is_stamped())
+        self.builder.append(next.builder, base)
+            && (self.header.is_none() || self.builder.is_stamped())
     }
 
     fn is_torn(&self) -> bool {
         self.torn
     }
 
-    fn assembly(&mut self) -> &mut HistoryBuilder {
-        &mut self.assembly
+    fn builder(&mut self) -> &mut HistoryBuilder {
+        &mut self.builder
     }
 }
 
@@ -178,18 +178,18 @@ enum Line {
 }
 
 /// An error from parsing a line.
-enum Complaint {
+enum LineError {
     /// The line is not a JSON object. It may be torn.
     Syntax(SyntaxError),
     /// The object has invalid contents.
     Other(ReadErrorKind),
 }
 
-fn read_text(text: &str, number: usize, is_beginning: bool) -> Result<Line, Complaint> {
+fn read_text(text: &str, number: usize, is_beginning: bool) -> Result<Line, LineError> {
     if number == 1 && is_beginning {
-        let value = json::parse(text).map_err(Complaint::Syntax)?;
+        let value = json::parse(text).map_err(LineError::Syntax)?;
         if value.get("format").is_some() {
-            let (header, failed_cas) = read_header(&value).map_err(Complaint::Other)?;
+            let (header, failed_cas) = read_header(&value).map_err(LineError::Other)?;
             return Ok(Line::Header(header, failed_cas));
         }
     }
@@ -199,8 +199,8 @@ fn read_text(text: &str, number: usize, is_beginning: bool) -> Result<Line, Comp
         ..Fields::default()
     });
     json::parse_object(text, |name, value| fields.set(Style::Json, name, value))
-        .map_err(Complaint::Syntax)?
-        .map_err(|what| Complaint::Other(ReadErrorKind::Malformed(what)))?;
+        .map_err(LineError::Syntax)?
+        .map_err(|what| LineError::Other(ReadErrorKind::Malformed(what)))?;
     Ok(Line::Event(fields))
 }
 

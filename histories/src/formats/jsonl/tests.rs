@@ -3,13 +3,13 @@
 use std::io::Cursor;
 
 use super::*;
-use crate::chance::Chance;
+use crate::chance::SplitMix64;
 
 /// Asserts that both readers agree on `text`, including line numbers and errors.
 #[track_caller]
 fn same(text: &[u8]) {
     let both = read(Cursor::new(text), text.len() as u64);
-    let exact = lines::read(text).and_then(Lines::prove);
+    let exact = lines::read(text).and_then(Lines::into_validated);
     let shown = String::from_utf8_lossy(text);
     match (both, exact) {
         (Ok(both), Ok(exact)) => {
@@ -24,7 +24,7 @@ fn same(text: &[u8]) {
         }
         // Input that is invalid as JSON lines may be valid JSON in another layout.
         (Ok(both), Err(_)) => {
-            let spread = elle_json::read(Window::new(text)).expect("read so");
+            let spread = elle_json::read(Window::new(text)).expect("valid JSON in another layout");
             assert_eq!(both, spread, "{shown}");
         }
         (Err(both), Err(exact)) if both.line > exact.line || exact.column.is_some() => {}
@@ -228,16 +228,16 @@ const MEMBERS: [(&str, &[&str]); 13] = [
 ];
 
 /// Generates a line. About one member in `oddity` is unusual, missing, moved or padded with spaces.
-fn line(chance: &mut Chance, position: usize, oddity: usize) -> String {
+fn line(rng: &mut SplitMix64, position: usize, oddity: usize) -> String {
     let mut members = Vec::new();
     for (name, values) in MEMBERS {
-        let odd = chance.one_in(oddity);
+        let odd = rng.one_in(oddity);
         let optional = !["index", "time", "process", "type", "f"].contains(&name);
-        if (optional && chance.below(3) > 0) || (odd && chance.one_in(4)) {
+        if (optional && rng.below(3) > 0) || (odd && rng.one_in(4)) {
             continue;
         }
         let value = match name {
-            _ if odd => values[chance.below(values.len())].to_owned(),
+            _ if odd => values[rng.below(values.len())].to_owned(),
             "index" => position.to_string(),
             "time" => (position * 1_000_003).to_string(),
             "process" => (position / 2 % 3).to_string(),
@@ -245,32 +245,29 @@ fn line(chance: &mut Chance, position: usize, oddity: usize) -> String {
             "f" => "\"read\"".to_owned(),
             "key" => "\"k\"".to_owned(),
             "path" => "[\"n1\",\"n2\"]".to_owned(),
-            _ => values[chance.below(2)].to_owned(),
+            _ => values[rng.below(2)].to_owned(),
         };
-        let (before, after) = match chance.one_in(oddity * 4) {
-            true => (
-                ["", " "][chance.below(2)],
-                ["", " ", "\t", "  "][chance.below(4)],
-            ),
+        let (before, after) = match rng.one_in(oddity * 4) {
+            true => (["", " "][rng.below(2)], ["", " ", "\t", "  "][rng.below(4)]),
             false => ("", ""),
         };
         members.push(format!("\"{name}\"{before}:{after}{value}{before}"));
     }
-    if chance.one_in(oddity) && !members.is_empty() {
-        let (one, other) = (chance.below(members.len()), chance.below(members.len()));
+    if rng.one_in(oddity) && !members.is_empty() {
+        let (one, other) = (rng.below(members.len()), rng.below(members.len()));
         members.swap(one, other);
     }
-    if chance.one_in(oddity * 3) && !members.is_empty() {
-        members.push(members[chance.below(members.len())].clone());
+    if rng.one_in(oddity * 3) && !members.is_empty() {
+        members.push(members[rng.below(members.len())].clone());
     }
-    if chance.one_in(oddity * 2) {
+    if rng.one_in(oddity * 2) {
         members.push("\"other\":[1]".to_owned());
     }
     let ends = [
         "\n", "\n", "\r\n", " \n", "\n\n", "\n \n", "}\n", ",\n", "\u{c}\n",
     ];
-    let end = if chance.one_in(oddity * 2) {
-        ends[chance.below(ends.len())]
+    let end = if rng.one_in(oddity * 2) {
+        ends[rng.below(ends.len())]
     } else {
         "\n"
     };
@@ -280,27 +277,27 @@ fn line(chance: &mut Chance, position: usize, oddity: usize) -> String {
 /// The readers agree on random lines, from ordinary to very unusual, with and without a header, and
 /// truncated, joined or corrupted.
 #[test]
-fn both_ways_read_the_same() {
-    let mut chance = Chance(11);
+fn both_readers_agree() {
+    let mut rng = SplitMix64(11);
     for round in 0..2_500 {
         let oddity = [4, 12, 60, 1_000_000][round % 4];
-        let mut text = if chance.one_in(2) {
+        let mut text = if rng.one_in(2) {
             HEADER.to_owned()
         } else {
             String::new()
         };
-        for position in 0..chance.below(12) {
-            text += &line(&mut chance, position, oddity);
+        for position in 0..rng.below(12) {
+            text += &line(&mut rng, position, oddity);
         }
         let mut bytes = text.into_bytes();
-        match chance.below(8) {
-            0 => bytes.truncate(chance.below(bytes.len() + 1)),
+        match rng.below(8) {
+            0 => bytes.truncate(rng.below(bytes.len() + 1)),
             1 if !bytes.is_empty() => {
-                let at = chance.below(bytes.len());
-                bytes[at] = chance.below(256) as u8;
+                let at = rng.below(bytes.len());
+                bytes[at] = rng.below(256) as u8;
             }
             2 if !bytes.is_empty() => {
-                let at = chance.below(bytes.len());
+                let at = rng.below(bytes.len());
                 bytes.remove(at);
             }
             _ => {}
@@ -311,17 +308,17 @@ fn both_ways_read_the_same() {
 
 /// The readers agree when some or all lines lack an index, a time or both.
 #[test]
-fn both_ways_stamp_the_same() {
-    let mut chance = Chance(5);
+fn both_readers_agree_on_missing_indexes_and_times() {
+    let mut rng = SplitMix64(5);
     for round in 0..400 {
-        let mut text = if chance.one_in(4) {
+        let mut text = if rng.one_in(4) {
             HEADER.to_owned()
         } else {
             String::new()
         };
-        let stamp = [true, false].map(|_| chance.one_in(2));
+        let stamp = [true, false].map(|_| rng.one_in(2));
         for position in 0..8 {
-            let odd = round % 2 == 1 && chance.one_in(8);
+            let odd = round % 2 == 1 && rng.one_in(8);
             let names = ["index", "time"].iter().zip(stamp);
             let stamps = names.filter(|(_, wanted)| *wanted != odd);
             let stamps: String = stamps
@@ -338,7 +335,7 @@ fn both_ways_stamp_the_same() {
 /// last line may be torn.
 #[test]
 #[ignore = "slow"]
-fn both_ways_read_the_same_over_blocks() {
+fn both_readers_agree_across_blocks() {
     let mut text = HEADER.to_owned();
     for position in 0..30_000_usize {
         let process = position / 2 % 7 + position / 9_000 * 70_000;

@@ -61,7 +61,7 @@ impl Sections {
         if is_overlong {
             return malformed("the line is longer than 64 MiB", lines.count);
         }
-        if !lines.assembly.is_stamped() {
+        if !lines.builder.is_stamped() {
             return malformed(
                 "expected \"index\" and \"time\" in every event",
                 start.records + 1,

@@ -2,7 +2,8 @@
 
 use super::line::{Line, Text, low, word_of};
 use super::{
-    ERROR, F, INDEX, KEY, Known, LIST_DEPTH_MAX, NEEDED, PROCESS, PlainEvent, TIME, TYPE, VALUE,
+    ERROR, F, INDEX, InternCache, KEY, LIST_DEPTH_MAX, PROCESS, PlainEvent, REQUIRED, TIME, TYPE,
+    VALUE,
 };
 use crate::EventType;
 use crate::events::{Events, Packed};
@@ -15,7 +16,7 @@ const SHORT_MAX: usize = 7;
 pub(super) fn event(
     line: &mut Line<'_>,
     events: &mut Events,
-    known: &mut Known,
+    cache: &mut InternCache,
 ) -> Option<PlainEvent> {
     let mut event = PlainEvent::new();
     let mut seen = 0;
@@ -37,16 +38,16 @@ pub(super) fn event(
             TIME => event.time_ns = Some(line.natural()?),
             PROCESS => event.process = line.natural()?,
             TYPE => event.kind = kind(line)?,
-            F => event.f = known.symbol(keyword(line)?, events)?,
-            ERROR => event.error = Some(known.symbol(keyword(line)?, events)?),
+            F => event.f = cache.symbol(keyword(line)?, events)?,
+            ERROR => event.error = Some(cache.symbol(keyword(line)?, events)?),
             // A keyword in place of the value may be the operation's error, such as `:timed-out`.
             _ if line.peek()? == b':' => return None,
-            KEY => event.key = value(line, events, known, 0)?,
-            _ => event.value = value(line, events, known, 0)?,
+            KEY => event.key = value(line, events, cache, 0)?,
+            _ => event.value = value(line, events, cache, 0)?,
         }
         ends_here(line)?;
     }
-    (seen & NEEDED == NEEDED).then_some(())?;
+    (seen & REQUIRED == REQUIRED).then_some(())?;
     line.end()?;
     Some(event)
 }
@@ -67,7 +68,7 @@ fn tag(line: &mut Line<'_>) -> Option<()> {
 #[inline(always)]
 fn name(line: &mut Line<'_>) -> Option<u16> {
     let word = line.word()?;
-    let (is_it, length, field) = match (word >> 8) as u8 {
+    let (is_match, length, field) = match (word >> 8) as u8 {
         b'i' => (low(word, 6) == const { word_of(":index") }, 6, INDEX),
         b'v' => (low(word, 6) == const { word_of(":value") }, 6, VALUE),
         b'e' => (low(word, 6) == const { word_of(":error") }, 6, ERROR),
@@ -79,7 +80,7 @@ fn name(line: &mut Line<'_>) -> Option<u16> {
         _ => return None,
     };
     line.at += length;
-    (is_it && is_blank(line.peek()?)).then_some(field)
+    (is_match && is_blank(line.peek()?)).then_some(field)
 }
 
 #[inline(always)]
@@ -121,13 +122,13 @@ fn keyword<'a>(line: &mut Line<'a>) -> Option<Text<'a>> {
 fn value(
     line: &mut Line<'_>,
     events: &mut Events,
-    known: &mut Known,
+    cache: &mut InternCache,
     depth: usize,
 ) -> Option<Packed> {
     let value = match line.peek()? {
-        b'[' => list(line, events, known, depth)?,
-        b':' => known.value(keyword(line)?, events)?,
-        b'"' => known.value(line.text()?, events)?,
+        b'[' => list(line, events, cache, depth)?,
+        b':' => cache.value(keyword(line)?, events)?,
+        b'"' => cache.value(line.text()?, events)?,
         b'-' | b'0'..=b'9' => Packed::from_int(line.whole()?)?,
         b'n' => line.constant(b"nil").map(|()| Packed::NIL)?,
         b't' => line.constant(b"true").map(|()| Packed::TRUE)?,
@@ -142,7 +143,7 @@ fn value(
 fn list(
     line: &mut Line<'_>,
     events: &mut Events,
-    known: &mut Known,
+    cache: &mut InternCache,
     depth: usize,
 ) -> Option<Packed> {
     line.expect(b'[')?;
@@ -155,7 +156,7 @@ fn list(
         if line.take(b']') {
             return Some(events.table.end_list(begin));
         }
-        let element = value(line, events, known, depth + 1)?;
+        let element = value(line, events, cache, depth + 1)?;
         events.table.add(element);
     }
 }

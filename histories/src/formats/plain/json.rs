@@ -2,8 +2,8 @@
 
 use super::line::{Line, low, word_of};
 use super::{
-    AS_OF, ERROR, F, INDEX, KEY, Known, LIST_DEPTH_MAX, NEEDED, NODE, PATH, POSITION, PROCESS,
-    PlainEvent, STALE, TIME, TYPE, VALUE,
+    AS_OF, ERROR, F, INDEX, InternCache, KEY, LIST_DEPTH_MAX, NODE, PATH, POSITION, PROCESS,
+    PlainEvent, REQUIRED, STALE, TIME, TYPE, VALUE,
 };
 use crate::events::{Events, Packed};
 use crate::{EventType, json};
@@ -13,7 +13,7 @@ use crate::{EventType, json};
 pub(super) fn event(
     line: &mut Line<'_>,
     events: &mut Events,
-    known: &mut Known,
+    cache: &mut InternCache,
 ) -> Option<PlainEvent> {
     let mut event = PlainEvent::new();
     let mut seen = 0;
@@ -30,15 +30,15 @@ pub(super) fn event(
             TIME => event.time_ns = Some(line.natural()?),
             PROCESS => event.process = line.natural()?,
             TYPE => event.kind = kind(line)?,
-            F => event.f = known.symbol(line.text()?.not_empty()?, events)?,
-            KEY => event.key = value(line, events, known)?,
-            VALUE => event.value = value(line, events, known)?,
-            NODE => event.node = Some(known.symbol(line.text()?, events)?),
-            ERROR => event.error = Some(known.symbol(line.text()?, events)?),
+            F => event.f = cache.symbol(line.text()?.not_empty()?, events)?,
+            KEY => event.key = value(line, events, cache)?,
+            VALUE => event.value = value(line, events, cache)?,
+            NODE => event.node = Some(cache.symbol(line.text()?, events)?),
+            ERROR => event.error = Some(cache.symbol(line.text()?, events)?),
             POSITION => event.position.change = Some(line.natural()?),
             AS_OF => event.position.as_of = Some(line.natural()?),
             STALE => event.position.stale = truth(line)?,
-            _ => event.has_path = path(line, events, known)?,
+            _ => event.has_path = path(line, events, cache)?,
         }
         line.spaces();
         match line.next()? {
@@ -47,7 +47,7 @@ pub(super) fn event(
             _ => return None,
         }
     }
-    (seen & NEEDED == NEEDED).then_some(())?;
+    (seen & REQUIRED == REQUIRED).then_some(())?;
     line.end()?;
     Some(event)
 }
@@ -56,7 +56,7 @@ pub(super) fn event(
 #[inline(always)]
 fn name(line: &mut Line<'_>) -> Option<u16> {
     let word = line.word()?;
-    let (is_it, length, field) = match (word >> 8) as u8 {
+    let (is_match, length, field) = match (word >> 8) as u8 {
         b'i' => (word == const { word_of("\"index\":") }, 8, INDEX),
         b'v' => (word == const { word_of("\"value\":") }, 8, VALUE),
         b'e' => (word == const { word_of("\"error\":") }, 8, ERROR),
@@ -80,7 +80,7 @@ fn name(line: &mut Line<'_>) -> Option<u16> {
         _ => return None,
     };
     line.at += length;
-    is_it.then_some(field)
+    is_match.then_some(field)
 }
 
 #[inline(always)]
@@ -101,14 +101,14 @@ fn kind(line: &mut Line<'_>) -> Option<EventType> {
     Some(kind)
 }
 
-fn path(line: &mut Line<'_>, events: &mut Events, known: &mut Known) -> Option<bool> {
+fn path(line: &mut Line<'_>, events: &mut Events, cache: &mut InternCache) -> Option<bool> {
     line.expect(b'[')?;
     line.spaces();
     if line.take(b']') {
         return Some(false);
     }
     loop {
-        let node = known.symbol(line.text()?, events)?;
+        let node = cache.symbol(line.text()?, events)?;
         events.path_nodes.push(node);
         line.spaces();
         match line.next()? {
@@ -120,17 +120,17 @@ fn path(line: &mut Line<'_>, events: &mut Events, known: &mut Known) -> Option<b
 }
 
 #[inline]
-fn value(line: &mut Line<'_>, events: &mut Events, known: &mut Known) -> Option<Packed> {
+fn value(line: &mut Line<'_>, events: &mut Events, cache: &mut InternCache) -> Option<Packed> {
     match line.peek()? {
-        b'"' => known.value(line.text()?, events),
+        b'"' => cache.value(line.text()?, events),
         b'-' | b'0'..=b'9' => Packed::from_int(line.whole()?),
         b'n' => line.constant(b"null").map(|()| Packed::NIL),
         b't' | b'f' => truth(line).map(Packed::from_bool),
         b'[' | b'{' => {
             let (begin, list_start) = (line.at, events.table.begin());
-            list(line, events, known, 0).or_else(|| {
+            list(line, events, cache, 0).or_else(|| {
                 line.at = begin;
-                events.table.give_up(list_start);
+                events.table.discard_list(list_start);
                 nested(line, events)
             })
         }
@@ -148,7 +148,7 @@ fn truth(line: &mut Line<'_>) -> Option<bool> {
 fn list(
     line: &mut Line<'_>,
     events: &mut Events,
-    known: &mut Known,
+    cache: &mut InternCache,
     depth: usize,
 ) -> Option<Packed> {
     line.expect(b'[')?;
@@ -156,9 +156,9 @@ fn list(
     line.spaces();
     while !line.take(b']') {
         let element = match line.peek()? {
-            b'[' if depth < LIST_DEPTH_MAX => list(line, events, known, depth + 1)?,
+            b'[' if depth < LIST_DEPTH_MAX => list(line, events, cache, depth + 1)?,
             b'[' | b'{' => return None,
-            _ => value(line, events, known)?,
+            _ => value(line, events, cache)?,
         };
         events.table.add(element);
         line.spaces();

@@ -54,7 +54,7 @@ const SHAPES: [(Format, [&str; 3]); 7] = [
 ];
 
 #[test]
-fn however_it_is_cut_a_text_says_the_same() {
+fn the_result_does_not_depend_on_the_block_size() {
     for (format, around) in SHAPES {
         for operations in [0, 1, 2, 7] {
             let text = history(format, operations, around);
@@ -63,16 +63,16 @@ fn however_it_is_cut_a_text_says_the_same() {
             assert_eq!(read.events.len(), operations, "{text}");
             for end in 0..=text.len() {
                 let bytes = &text.as_bytes()[..end];
-                assert!(ways_agree(format, bytes), "{text} cut at {end}");
+                assert!(readers_agree(format, bytes), "{text} cut at {end}");
                 let wrong = [bytes, b" }\xff ", bytes].concat();
-                assert!(ways_agree(format, &wrong), "{text} wrong at {end}");
+                assert!(readers_agree(format, &wrong), "{text} wrong at {end}");
             }
         }
     }
 }
 
 #[test]
-fn errors_say_where_they_are_however_far_into_a_text() {
+fn errors_late_in_a_long_text_have_the_right_location() {
     for (format, around) in SHAPES {
         let good = history(format, 30_000, around);
         let (rest, end) = good.split_at(good.len() - around[2].len());
@@ -90,7 +90,7 @@ fn errors_say_where_they_are_however_far_into_a_text() {
 }
 
 #[test]
-fn what_is_wrong_is_said_before_all_is_read() {
+fn an_early_error_stops_reading() {
     for (format, around) in SHAPES {
         let text = history(format, 30_000, around);
         let wrong = text.replacen("write", "\" \"", 1);
@@ -105,7 +105,7 @@ fn what_is_wrong_is_said_before_all_is_read() {
 }
 
 #[test]
-fn no_more_than_a_block_is_kept_of_a_text_without_lines() {
+fn the_buffer_stays_bounded_without_newlines() {
     let text = history(Format::ElleJson, 60_000, ["[", ",", "]"]);
     let mut window = Window::new(text.as_bytes());
     let mut taken = 0;

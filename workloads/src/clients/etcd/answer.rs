@@ -6,7 +6,7 @@ use serde_json::Value as Json;
 
 use super::request::decode;
 use crate::clients::http::Reply;
-use crate::clients::{Class, standing};
+use crate::clients::{Class, log_position};
 
 /// The errors which guarantee that a request did not take effect and never will.
 ///
@@ -15,7 +15,7 @@ use crate::clients::{Class, standing};
 ///
 /// `database space exceeded` is not definite: the put that fills the quota is applied and still
 /// gets this error. `leader changed` is returned for reads and for requests that waited for one.
-const CERTAIN: [&str; 14] = [
+const DEFINITE_ERRORS: [&str; 14] = [
     "etcdserver: key is not provided",
     "etcdserver: duplicate key given in txn request",
     "etcdserver: too many operations in txn request",
@@ -33,10 +33,10 @@ const CERTAIN: [&str; 14] = [
 ];
 
 /// The gRPC codes that are definite failures with any message: invalid argument and unimplemented.
-const CERTAIN_CODES: [u64; 2] = [3, 12];
+const DEFINITE_CODES: [u64; 2] = [3, 12];
 
 /// Returns the body of a successful response, or else the request's outcome.
-pub(super) fn understand(reply: Reply) -> Result<Json, Class> {
+pub(super) fn classify(reply: Reply) -> Result<Json, Class> {
     let (status, body) = match reply {
         Reply::NotSent(why) => return Err(Class::NotDone(why)),
         Reply::Lost(why) => return Err(Class::Unknown(why)),
@@ -57,9 +57,9 @@ pub(super) fn understand(reply: Reply) -> Result<Json, Class> {
         None => Err(unexpected(&json)),
         Some(message) => {
             let code = json["code"].as_u64();
-            let is_certain = CERTAIN.contains(&message)
-                || code.is_some_and(|code| CERTAIN_CODES.contains(&code));
-            Err(match is_certain {
+            let is_definite = DEFINITE_ERRORS.contains(&message)
+                || code.is_some_and(|code| DEFINITE_CODES.contains(&code));
+            Err(match is_definite {
                 true => Class::NotDone(message.to_owned()),
                 false => Class::Unknown(message.to_owned()),
             })
@@ -162,14 +162,14 @@ pub(super) fn revision(answer: &Json) -> Result<i64, Class> {
 pub(super) fn position(answer: &Json, change: Option<i64>, stale: bool) -> Position {
     let natural = |revision: i64| u64::try_from(revision).ok();
     let as_of = revision(answer).ok().and_then(natural);
-    standing(change.and_then(natural), as_of, stale)
+    log_position(change.and_then(natural), as_of, stale)
 }
 
 /// The lease that was granted.
 pub(super) fn lease(answer: &Json) -> Result<i64, Class> {
     number(answer.get("ID"))
         .ok_or_else(|| unexpected(answer))
-        .map_err(Class::of_a_read)
+        .map_err(Class::for_read)
 }
 
 /// Parses one line of a watch stream into revisions and values. A deletion has the value nil.
@@ -179,7 +179,7 @@ pub(super) fn events(line: &[u8]) -> Result<Vec<(i64, Value)>, Class> {
         location: None,
         body: Bytes::copy_from_slice(line),
     };
-    let line = understand(reply)?;
+    let line = classify(reply)?;
     let Some(result) = line.get("result") else {
         // A stream reports an error on a line of its own.
         let error = line.get("error").unwrap_or(&line);

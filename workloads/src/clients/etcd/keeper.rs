@@ -30,7 +30,7 @@ impl LeaseRenewer {
                     let reply = line
                         .exchange(addresses[0], &request, Instant::now() + pause / 2)
                         .await;
-                    if answer::understand(reply).is_ok_and(|json| json.get("result").is_some()) {
+                    if answer::classify(reply).is_ok_and(|json| json.get("result").is_some()) {
                         break;
                     }
                     addresses.rotate_left(1);

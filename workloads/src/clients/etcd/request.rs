@@ -141,7 +141,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn bodies_are_what_the_gateway_expects() {
+    fn bodies_match_the_gateway_format() {
         let rows = [
             (range("k", true), r#"{"key":"aw==","serializable":true}"#),
             (put("k", "7", 0), r#"{"key":"aw==","value":"Nw=="}"#),

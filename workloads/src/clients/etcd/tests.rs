@@ -15,7 +15,7 @@ use crate::clients::testing::{NEVER_MS, invocation, nodes, pair, refusing, short
 
 const HEADER: &str = r#""header":{"revision":"5"}"#;
 
-fn patient(data: Data) -> EtcdOptions {
+fn test_options(data: Data) -> EtcdOptions {
     EtcdOptions {
         data,
         timeout_ms: NEVER_MS,
@@ -42,14 +42,14 @@ async fn run(
     operation: &Invocation,
 ) -> (String, Vec<String>) {
     let server = Scripted::start(script).await;
-    let completion = client(&[server.address], patient(data))
+    let completion = client(&[server.address], test_options(data))
         .invoke(operation)
         .await;
     (short(&completion), server.requests())
 }
 
 #[tokio::test]
-async fn operations_are_the_requests_they_should_be() {
+async fn operations_send_the_expected_requests() {
     use Data::{Counter, Kv, List, Register, Set};
     let kv =
         |value: &str| format!(r#""kvs":[{{"key":"aw==","mod_revision":"4","value":"{value}"}}]"#);
@@ -205,7 +205,7 @@ async fn reads_are_serializable_only_when_asked_for() {
         let server = Scripted::start([ok("")]).await;
         let options = EtcdOptions {
             serializable,
-            ..patient(Data::Register)
+            ..test_options(Data::Register)
         };
         client(&[server.address], options)
             .invoke(&invocation("read", Value::Nil))
@@ -217,7 +217,7 @@ async fn reads_are_serializable_only_when_asked_for() {
 }
 
 #[tokio::test]
-async fn outcomes_tell_no_more_than_is_known() {
+async fn outcomes_are_classified_conservatively() {
     let whole = http(200, "", "{}");
     let acts = [
         Act::Close,
@@ -244,14 +244,14 @@ async fn outcomes_tell_no_more_than_is_known() {
         assert!(found.starts_with("fail n1: "), "{act:?}: {found}");
         assert_eq!(requests.len(), 1, "{act:?} made it try again");
     }
-    let completion = client(&[refusing().await], patient(Data::Register))
+    let completion = client(&[refusing().await], test_options(Data::Register))
         .invoke(&invocation("write", 7))
         .await;
     assert!(short(&completion).starts_with("fail n1: cannot connect"));
     let server = Scripted::start([Act::Hang]).await;
     let options = EtcdOptions {
         timeout_ms: 300,
-        ..patient(Data::Register)
+        ..test_options(Data::Register)
     };
     let mut client = client(&[server.address], options);
     let completion = client.invoke(&invocation("write", 7)).await;
@@ -263,7 +263,7 @@ async fn outcomes_tell_no_more_than_is_known() {
 }
 
 #[test]
-fn errors_are_certain_only_where_etcd_says_so_before_it_proposes() {
+fn only_errors_without_effect_are_definite() {
     let rows = [
         ("etcdserver: no leader", 14, true),
         ("etcdserver: not capable", 14, true),
@@ -296,7 +296,7 @@ fn errors_are_certain_only_where_etcd_says_so_before_it_proposes() {
         ("all SubConns are in TransientFailure", 14, false),
         ("etcdserver: not leader", 9, false),
     ];
-    for (message, code, is_certain) in rows {
+    for (message, code, is_definite) in rows {
         // The error formats of version 3.4 and of later versions.
         for body in [
             format!(r#"{{"error":"{message}","message":"{message}","code":{code}}}"#),
@@ -307,8 +307,8 @@ fn errors_are_certain_only_where_etcd_says_so_before_it_proposes() {
                 location: None,
                 body: body.into(),
             };
-            let class = answer::understand(reply).expect_err("an error");
-            let expected = match is_certain {
+            let class = answer::classify(reply).expect_err("an error");
+            let expected = match is_definite {
                 true => Class::NotDone(message.to_owned()),
                 false => Class::Unknown(message.to_owned()),
             };
@@ -318,7 +318,7 @@ fn errors_are_certain_only_where_etcd_says_so_before_it_proposes() {
 }
 
 #[tokio::test]
-async fn a_change_that_others_forestalled_is_tried_again_and_then_certainly_not_done() {
+async fn a_conflicting_update_is_retried_and_then_fails() {
     let lost = [ok(""), ok(""), ok("")];
     let won = [
         ok(r#""kvs":[{"key":"aw==","mod_revision":"9","value":"Nw=="}]"#),
@@ -344,13 +344,13 @@ async fn a_change_that_others_forestalled_is_tried_again_and_then_certainly_not_
 }
 
 #[tokio::test]
-async fn a_lock_is_taken_under_a_lease_and_given_back_only_while_it_is_the_same() {
+async fn a_lock_is_leased_and_released_only_by_its_holder() {
     let granted = ok(r#""ID":"77","TTL":"10""#);
     let taken = ok(r#""succeeded":true"#);
     let server = Scripted::start([granted.clone(), taken.clone(), taken, ok("")]).await;
     let options = EtcdOptions {
         keep_leases: false,
-        ..patient(Data::FencedLock)
+        ..test_options(Data::FencedLock)
     };
     let mut holder = client(&[server.address], options.clone());
     let (acquire, release) = (
@@ -362,7 +362,7 @@ async fn a_lock_is_taken_under_a_lease_and_given_back_only_while_it_is_the_same(
     assert_eq!(short(&holder.invoke(&release).await), "ok true");
     assert_eq!(short(&holder.invoke(&release).await), "ok false");
     let requests = server.requests();
-    assert_eq!(requests.len(), 3, "what is not held is not given back");
+    assert_eq!(requests.len(), 3, "a lock that is not held is not released");
     assert!(requests[1].contains(r#""lease":"77""#), "{requests:?}");
     assert!(
         requests[2].contains(r#""create_revision":"5""#),
@@ -391,7 +391,7 @@ async fn a_lock_is_taken_under_a_lease_and_given_back_only_while_it_is_the_same(
 }
 
 #[tokio::test]
-async fn a_lease_is_kept_alive_through_another_node_when_its_own_is_gone() {
+async fn lease_renewal_fails_over_to_another_node() {
     let other = Scripted::start([Act::Close]).await;
     let nodes = nodes(&[refusing().await, other.address]);
     let _keeper = LeaseRenewer::start(&nodes[0], &nodes, 77, 3);

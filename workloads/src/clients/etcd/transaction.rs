@@ -20,13 +20,13 @@ pub(super) async fn perform(
     let (mut held, mut conditions) = (BTreeMap::new(), Vec::new());
     if !keys.is_empty() {
         let ranges = request::ranges(&keys, options.serializable);
-        let answer = call.look("kv/txn", &ranges).await?;
-        let found = answer::ranges(&answer, keys.len()).map_err(Class::of_a_read)?;
+        let answer = call.send_read("kv/txn", &ranges).await?;
+        let found = answer::ranges(&answer, keys.len()).map_err(Class::for_read)?;
         for (key, found) in keys.into_iter().zip(found) {
             let revision = found.as_ref().map_or(0, |found| found.revision);
             conditions.push(Condition::Revision(key, revision));
             if let Some(found) = found {
-                held.insert(key, found.text().map_err(Class::of_a_read)?.to_owned());
+                held.insert(key, found.text().map_err(Class::for_read)?.to_owned());
             }
         }
         call.position = answer::position(&answer, None, options.serializable);

@@ -105,9 +105,9 @@ impl Watch {
                 next: from,
                 stream,
             }),
-            Err(reply) => Err(match answer::understand(reply) {
+            Err(reply) => Err(match answer::classify(reply) {
                 Ok(answer) => Class::NotDone(format!("no stream: {answer}")),
-                Err(class) => class.of_a_read(),
+                Err(class) => class.for_read(),
             }),
         }
     }
@@ -127,7 +127,7 @@ impl Watch {
         while newest.is_none_or(|newest| self.next <= newest) {
             match self.stream.next(until).await {
                 Next::Line(line) => {
-                    for (revision, value) in answer::events(&line).map_err(Class::of_a_read)? {
+                    for (revision, value) in answer::events(&line).map_err(Class::for_read)? {
                         self.next = self.next.max(revision.saturating_add(1));
                         events.push(Value::List(vec![revision.into(), value]));
                     }

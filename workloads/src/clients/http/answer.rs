@@ -20,9 +20,9 @@ pub(super) enum Class {
     /// It may or may not take effect.
     Unknown(String),
     /// Also unknown: a rule matches, but the result is missing or has the wrong type.
-    Misfit(String),
+    Mismatch(String),
     /// It had no effect on this node, which redirects to the given location, if any.
-    Elsewhere(Option<String>),
+    Redirect(Option<String>),
 }
 
 /// The expected contents of a successful response.
@@ -38,14 +38,14 @@ pub(super) enum Expected<'a> {
 const QUOTED_CHARS_MAX: usize = 200;
 
 /// A response that is not yet classified.
-pub(super) struct Heard {
+pub(super) struct Response {
     status: u16,
     location: Option<String>,
     pub text: String,
     json: Option<Json>,
 }
 
-impl Heard {
+impl Response {
     /// Returns the response, or the request's outcome if none arrived.
     pub fn of(reply: &Reply) -> Result<Self, Class> {
         match reply {
@@ -55,7 +55,7 @@ impl Heard {
                 status,
                 location,
                 body,
-            } => Ok(Heard {
+            } => Ok(Response {
                 status: *status,
                 location: location.clone(),
                 text: String::from_utf8_lossy(body).into_owned(),
@@ -80,11 +80,11 @@ impl Heard {
                 Ok(value) => Class::Done(value),
                 Err(why) => {
                     let why = format!("a rule fits, but not its result{why}");
-                    Class::Misfit(self.unexpected(&why))
+                    Class::Mismatch(self.unexpected(&why))
                 }
             },
-            (None, Some(Meaning::Fail)) => Class::NotDone(self.told()),
-            (None, Some(Meaning::Redirect)) => Class::Elsewhere(match &answer.to {
+            (None, Some(Meaning::Fail)) => Class::NotDone(self.summary()),
+            (None, Some(Meaning::Redirect)) => Class::Redirect(match &answer.to {
                 Some(source) => match self.piece(source) {
                     Value::Nil => None,
                     Value::Text(node) => Some(node.to_string()),
@@ -92,7 +92,7 @@ impl Heard {
                 },
                 None => self.location.clone(),
             }),
-            (None, Some(Meaning::Info) | None) => Class::Unknown(self.told()),
+            (None, Some(Meaning::Info) | None) => Class::Unknown(self.summary()),
         }
     }
 
@@ -118,11 +118,11 @@ impl Heard {
     }
 
     fn fits(&self, answer: &Answer) -> bool {
-        self.misfit(answer).is_none()
+        self.unmet_condition(answer).is_none()
     }
 
     /// Returns the index and text of the rule's first unmet condition.
-    fn misfit(&self, answer: &Answer) -> Option<(usize, String)> {
+    fn unmet_condition(&self, answer: &Answer) -> Option<(usize, String)> {
         let there = |pointer: &str| match &self.json {
             Some(json) => json.pointer(pointer).is_some_and(|found| !found.is_null()),
             None => false,
@@ -145,9 +145,9 @@ impl Heard {
 
     /// Explains why the closest rule does not match.
     fn nearest<'a>(&self, answers: impl Iterator<Item = &'a Answer>) -> String {
-        let misfits = answers.filter_map(|answer| self.misfit(answer));
+        let unmet = answers.filter_map(|answer| self.unmet_condition(answer));
         // The first rule wins a tie.
-        let nearest = misfits.reduce(|best, other| if other.0 > best.0 { other } else { best });
+        let nearest = unmet.reduce(|best, other| if other.0 > best.0 { other } else { best });
         match nearest {
             Some((_, condition)) => format!("no rule fits, and the nearest has {condition}"),
             None => "there is no rule".to_owned(),
@@ -183,13 +183,13 @@ impl Heard {
         }
     }
 
-    fn told(&self) -> String {
+    fn summary(&self) -> String {
         let text: String = self.text.trim().chars().take(QUOTED_CHARS_MAX).collect();
         format!("answer {}: {text:?}", self.status)
     }
 
     fn unexpected(&self, why: &str) -> String {
-        format!("unexpected {} ({why})", self.told())
+        format!("unexpected {} ({why})", self.summary())
     }
 }
 
@@ -230,14 +230,14 @@ mod tests {
     #[track_caller]
     fn check(answers: &Json, kind: ResultKind, reply: &Reply, expected: &str) {
         let answers: Vec<Answer> = serde_json::from_value(answers.clone()).expect("answers");
-        let heard = Heard::of(reply);
-        let classify = |it: Heard| it.classify(answers.iter(), Expected::One(kind));
-        let class = heard.map_or_else(|class| class, classify);
+        let response = Response::of(reply);
+        let classify = |it: Response| it.classify(answers.iter(), Expected::One(kind));
+        let class = response.map_or_else(|class| class, classify);
         let found = match class {
             Class::Done(value) => format!("ok {value}"),
             Class::NotDone(why) => format!("fail {why}"),
-            Class::Unknown(why) | Class::Misfit(why) => format!("info {why}"),
-            Class::Elsewhere(location) => format!("redirect {location:?}"),
+            Class::Unknown(why) | Class::Mismatch(why) => format!("info {why}"),
+            Class::Redirect(location) => format!("redirect {location:?}"),
         };
         assert!(
             found.starts_with(expected),
@@ -254,7 +254,7 @@ mod tests {
     }
 
     #[test]
-    fn only_what_the_definition_says_is_known() {
+    fn only_matching_rules_give_a_known_outcome() {
         let answers = json!([
             { "status": 200, "has": "/kvs", "ok": { "base64": "/kvs/0/value" } },
             { "status": 200, "lacks": "/kvs", "has": "/header", "ok": "nil" },
@@ -303,7 +303,7 @@ mod tests {
     }
 
     #[test]
-    fn results_are_of_their_kind_or_not_understood() {
+    fn a_result_of_the_wrong_type_is_unknown() {
         use ResultKind::{Number, Text, Truth};
         for (ok, kind, body, expected) in [
             (json!("body"), Number, "12\n", "ok 12"),

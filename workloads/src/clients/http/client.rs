@@ -7,7 +7,7 @@ use std::time::Duration;
 use histories::{Position, Value};
 use tokio::time::Instant;
 
-use super::answer::{Class, Expected, Heard};
+use super::answer::{Class, Expected, Response};
 use super::line::{Line, Request};
 use super::options::{HttpOptions, NodeChoice, Operation, ResultKind};
 use super::position::{is_read, position};
@@ -67,24 +67,30 @@ impl Http {
             key: invocation.key.clone(),
             value: Value::Nil,
         };
-        let (looked, heard) = self
+        let (read_completion, response) = self
             .ask(&options.operations[first], &read, &[], until)
             .await;
-        let (Outcome::Ok(found), Some(heard)) = (&looked.outcome, heard) else {
+        let (Outcome::Ok(found), Some(response)) = (&read_completion.outcome, response) else {
             // Only the read was sent, so nothing changed.
             let outcome = Outcome::Fail;
-            return Completion { outcome, ..looked };
+            return Completion {
+                outcome,
+                ..read_completion
+            };
         };
         let old = invocation.value.as_list().and_then(|pair| pair.first());
         if Some(found) != old {
             // This position belongs to the value that was read. A cas without effect has none.
             self.position.change = None;
             let outcome = Outcome::Ok(false.into());
-            return Completion { outcome, ..looked };
+            return Completion {
+                outcome,
+                ..read_completion
+            };
         }
         let kept = operation.keep.iter();
         let kept: Vec<(String, Value)> = kept
-            .map(|(name, source)| (name.clone(), heard.piece(source)))
+            .map(|(name, source)| (name.clone(), response.piece(source)))
             .collect();
         self.ask(operation, invocation, &kept, until).await.0
     }
@@ -96,7 +102,7 @@ impl Http {
         invocation: &Invocation,
         kept: &[(String, Value)],
         until: Instant,
-    ) -> (Completion, Option<Heard>) {
+    ) -> (Completion, Option<Response>) {
         let options = self.options.clone();
         let refused = |why: String| (completion(Outcome::Fail, Some(why), Vec::new()), None);
         let stale = match self.route.is_stale() {
@@ -115,40 +121,41 @@ impl Http {
         let kind = operation.result;
         let expected = match (&*invocation.f, invocation.value.as_list()) {
             ("txn", Some(steps)) => Expected::Steps(steps, self.data),
-            (f, _) => Expected::One(kind.unwrap_or_else(|| usual_kind(f))),
+            (f, _) => Expected::One(kind.unwrap_or_else(|| default_kind(f))),
         };
         let sent = self.send(operation, (&request, expected), (first, until), &mut tried);
-        let (class, heard) = sent.await;
-        if let (Class::Done(result), Some(heard)) = (&class, &heard) {
+        let (class, response) = sent.await;
+        if let (Class::Done(result), Some(response)) = (&class, &response) {
             let header = |name: &str| self.line.header(name);
-            let said = (heard, result);
-            self.position = position(&options, operation, invocation, said, header, is_stale);
+            let answered = (response, result);
+            self.position = position(&options, operation, invocation, answered, header, is_stale);
         }
         if let Expected::Steps(steps, _) = expected {
-            self.complain_of_form(steps, &class);
+            self.report_format_mismatch(steps, &class);
         }
         let nodes = self.route.nodes();
         let path: Vec<Arc<str>> = tried.iter().map(|&at| nodes[at].name.clone()).collect();
         let last = tried.last().copied().unwrap_or(first);
         let node = nodes[last].name.clone();
-        self.route.learn(last, matches!(class, Class::Done(_)));
+        self.route
+            .record_result(last, matches!(class, Class::Done(_)));
         let (outcome, why) = match class {
             Class::Done(value) => (Outcome::Ok(value), None),
             Class::NotDone(why) => (Outcome::Fail, Some(why)),
-            Class::Unknown(why) | Class::Misfit(why) => (Outcome::Info, Some(why)),
-            Class::Elsewhere(_) => (Outcome::Fail, Some("redirected too often".to_owned())),
+            Class::Unknown(why) | Class::Mismatch(why) => (Outcome::Info, Some(why)),
+            Class::Redirect(_) => (Outcome::Fail, Some("redirected too often".to_owned())),
         };
         let why = why.map(|why| format!("{node}: {why}"));
-        (completion(outcome, why, path), heard)
+        (completion(outcome, why, path), response)
     }
 
     /// Reports a response format that has never parsed. The definition is at fault, not the system.
-    fn complain_of_form(&mut self, steps: &[Value], class: &Class) {
+    fn report_format_mismatch(&mut self, steps: &[Value], class: &Class) {
         match class {
             Class::Done(_) => self.has_read |= steps.iter().any(steps::is_read),
-            Class::Misfit(why) if !self.has_read => {
-                let told = format!("the definition does not fit the answers to `txn`: {why}");
-                self.complaints.add(told);
+            Class::Mismatch(why) if !self.has_read => {
+                let complaint = format!("the definition does not fit the answers to `txn`: {why}");
+                self.complaints.add(complaint);
             }
             _ => {}
         }
@@ -162,25 +169,25 @@ impl Http {
         (request, expected): (&Request, Expected<'_>),
         (first, until): (usize, Instant),
         tried: &mut Vec<usize>,
-    ) -> (Class, Option<Heard>) {
+    ) -> (Class, Option<Response>) {
         let options = self.options.clone();
         let mut place = first;
         for _ in 0..=options.redirects_max {
             tried.push(place);
             let address = self.route.nodes()[place].address;
             let reply = self.line.exchange(address, request, until).await;
-            let heard = match Heard::of(&reply) {
-                Ok(heard) => heard,
+            let response = match Response::of(&reply) {
+                Ok(response) => response,
                 Err(class) => return (class, None),
             };
             let answers = operation.answers.iter().chain(&options.answers);
-            let class = heard.classify(answers, expected);
-            let Class::Elsewhere(location) = &class else {
-                return (class, Some(heard));
+            let class = response.classify(answers, expected);
+            let Class::Redirect(location) = &class else {
+                return (class, Some(response));
             };
             let location = location.as_deref().unwrap_or("nowhere");
             let why = match self.place_of(location) {
-                Some(next) if !self.route.is_kept() => {
+                Some(next) if !self.route.is_pinned() => {
                     place = next;
                     continue;
                 }
@@ -189,7 +196,7 @@ impl Http {
             };
             return (Class::NotDone(why), None);
         }
-        (Class::Elsewhere(None), None)
+        (Class::Redirect(None), None)
     }
 
     /// Returns the index of the node that `location` gives by address, name or one-based number.
@@ -212,7 +219,7 @@ impl Http {
 
     fn first_node(&mut self, choice: NodeChoice) -> usize {
         match choice {
-            _ if self.route.is_kept() => self.route.preferred(),
+            _ if self.route.is_pinned() => self.route.preferred(),
             NodeChoice::First => 0,
             NodeChoice::Own => self.route.home(),
             NodeChoice::Any => self.route.next().map_or(0, |(place, _)| place),
@@ -258,7 +265,7 @@ fn operation_of<'a>(options: &'a HttpOptions, invocation: &Invocation) -> Option
     options.operations.get(&*invocation.f)
 }
 
-fn usual_kind(f: &str) -> ResultKind {
+fn default_kind(f: &str) -> ResultKind {
     match f {
         "get" => ResultKind::Text,
         "cas" | "delete" => ResultKind::Truth,

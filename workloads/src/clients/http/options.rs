@@ -248,7 +248,8 @@ impl HttpOptions {
                     "no answer is a success (hint: `answers = [{ status = 200, ok = \"nil\" }]`)";
                 return Err((field("answers"), why.to_owned()));
             }
-            super::request::try_out(name, operation).map_err(|(part, why)| (field(part), why))?;
+            super::request::validate_templates(name, operation)
+                .map_err(|(part, why)| (field(part), why))?;
             self.check_first(name, operation)
                 .map_err(|why| (field("after"), why))?;
             if let Some(stale) = operation.in_stale_form() {
@@ -258,7 +259,8 @@ impl HttpOptions {
                     return Err((format!("operations.{name}.stale"), why.to_owned()));
                 }
                 stale.check().map_err(|(part, why)| (field(part), why))?;
-                super::request::try_out(name, &stale).map_err(|(part, why)| (field(part), why))?;
+                super::request::validate_templates(name, &stale)
+                    .map_err(|(part, why)| (field(part), why))?;
             }
         }
         Ok(())
@@ -267,9 +269,9 @@ impl HttpOptions {
 
 impl HttpOptions {
     /// Returns whether the `txn` template can encode this workload's transactions.
-    pub(crate) fn says_transactions_of(&self, workload: &str) -> bool {
+    pub(crate) fn encodes_transactions_of(&self, workload: &str) -> bool {
         let template = self.operations.get("txn").and_then(|txn| txn.json.as_ref());
-        template.is_some_and(|template| super::steps::can_say(template, workload))
+        template.is_some_and(|template| super::steps::can_encode(template, workload))
     }
 
     /// Validates an operation's `after` and `keep` fields.

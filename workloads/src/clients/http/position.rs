@@ -3,10 +3,10 @@
 use histories::{Position, Value};
 use serde::{Deserialize, Serialize};
 
-use super::answer::Heard;
+use super::answer::Response;
 use super::options::{HttpOptions, Operation};
 use super::steps;
-use crate::clients::standing;
+use crate::clients::log_position;
 use crate::{Invocation, Pattern};
 
 /// Where a response gives a log position, which is an integer.
@@ -35,10 +35,14 @@ impl PositionSource {
         }
     }
 
-    fn find<'a>(&self, heard: &'a Heard, header: impl Fn(&str) -> Option<&'a str>) -> Option<u64> {
+    fn find<'a>(
+        &self,
+        response: &'a Response,
+        header: impl Fn(&str) -> Option<&'a str>,
+    ) -> Option<u64> {
         match self {
-            PositionSource::Pointer(pointer) => heard.natural_at(pointer),
-            PositionSource::Pattern(pattern) => pattern.find(&heard.text)?.parse().ok(),
+            PositionSource::Pointer(pointer) => response.natural_at(pointer),
+            PositionSource::Pattern(pattern) => pattern.find(&response.text)?.parse().ok(),
             PositionSource::Header(name) => header(name)?.trim().parse().ok(),
         }
     }
@@ -49,7 +53,7 @@ pub(super) fn position<'a>(
     options: &HttpOptions,
     operation: &Operation,
     invocation: &Invocation,
-    (heard, result): (&'a Heard, &Value),
+    (response, result): (&'a Response, &Value),
     header: impl Fn(&str) -> Option<&'a str>,
     stale: bool,
 ) -> Position {
@@ -67,9 +71,9 @@ pub(super) fn position<'a>(
         Value::List(done) => &*invocation.f == "txn" && done.iter().all(steps::is_read),
         _ => false,
     };
-    let find = |source: &PositionSource| source.find(heard, &header);
+    let find = |source: &PositionSource| source.find(response, &header);
     let change = change.filter(|_| !is_idle).and_then(find);
-    standing(change, as_of.and_then(find), stale)
+    log_position(change, as_of.and_then(find), stale)
 }
 
 /// Returns whether `f` is a read, which a node can serve from its local state.
@@ -103,7 +107,7 @@ mod tests {
             location: None,
             body: body.to_owned().into(),
         };
-        let heard = Heard::of(&reply).expect("an answer");
+        let response = Response::of(&reply).expect("an answer");
         let invocation = Invocation {
             f: f.into(),
             key: None,
@@ -112,8 +116,8 @@ mod tests {
         let operation = &options.operations[f];
         let header = |name: &str| (name == "x-index").then_some("12");
         for stale in [false, true] {
-            let heard = (&heard, &result);
-            let found = position(&options, operation, &invocation, heard, header, stale);
+            let response = (&response, &result);
+            let found = position(&options, operation, &invocation, response, header, stale);
             let [change, as_of] = expected;
             let as_of = as_of.filter(|_| !stale);
             let expected = Position {
@@ -126,7 +130,7 @@ mod tests {
     }
 
     #[test]
-    fn an_answer_stands_where_the_definition_finds_it() {
+    fn positions_come_from_the_configured_sources() {
         let common = json!({
             "position": { "pointer": "/at" },
             "as_of": { "header": "x-index" },
@@ -187,12 +191,12 @@ mod tests {
     }
 
     #[test]
-    fn what_can_be_in_no_answer_is_refused() {
+    fn invalid_position_sources_are_rejected() {
         for (source, why) in [
             (PositionSource::Pointer("at".to_owned()), "JSON pointer"),
             (PositionSource::Header("x index".to_owned()), "header"),
         ] {
-            let found = source.check().expect_err("it is odd");
+            let found = source.check().expect_err("it is invalid");
             assert!(found.contains(why), "{found}");
         }
     }

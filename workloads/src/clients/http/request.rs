@@ -13,7 +13,7 @@ use crate::Invocation;
 use crate::template::fill;
 
 /// The placeholder values of an invocation.
-struct Known<'a>(Vec<(&'a str, &'a Value)>);
+struct Placeholders<'a>(Vec<(&'a str, &'a Value)>);
 
 /// Builds the request for an invocation, or explains why it cannot be encoded. The operation's
 /// headers follow `headers`. `kept` holds extra placeholder values.
@@ -23,17 +23,20 @@ pub(super) fn request(
     invocation: &Invocation,
     kept: &[(String, Value)],
 ) -> Result<Request, String> {
-    let mut known = Known::of(invocation)?;
-    known
+    let mut placeholders = Placeholders::of(invocation)?;
+    placeholders
         .0
         .extend(kept.iter().map(|(name, value)| (name.as_str(), value)));
-    let request = of(operation, &known).map_err(|(_, why)| why)?;
+    let request = of(operation, &placeholders).map_err(|(_, why)| why)?;
     let headers = headers.iter().cloned().chain(request.headers).collect();
     Ok(Request { headers, ..request })
 }
 
 /// Checks that all of an operation's templates can be filled in. An error has the field and reason.
-pub(super) fn try_out(name: &str, operation: &Operation) -> Result<(), (&'static str, String)> {
+pub(super) fn validate_templates(
+    name: &str,
+    operation: &Operation,
+) -> Result<(), (&'static str, String)> {
     let (key, value) = (Value::from("key"), Value::from(1));
     if name == "txn" {
         let template = operation.json.as_ref();
@@ -41,35 +44,38 @@ pub(super) fn try_out(name: &str, operation: &Operation) -> Result<(), (&'static
         let samples = steps::samples(template).map_err(|why| ("json", why))?;
         return of(
             operation,
-            &Known(vec![("steps", &samples), ("value", &samples)]),
+            &Placeholders(vec![("steps", &samples), ("value", &samples)]),
         )
         .map(drop);
     }
-    let mut known = Known(vec![("key", &key), ("value", &value)]);
+    let mut placeholders = Placeholders(vec![("key", &key), ("value", &value)]);
     if name.starts_with("cas") {
-        known.0.extend([("old", &value), ("new", &value)]);
+        placeholders.0.extend([("old", &value), ("new", &value)]);
     }
-    known
+    placeholders
         .0
         .extend(operation.keep.keys().map(|name| (name.as_str(), &value)));
-    of(operation, &known).map(drop)
+    of(operation, &placeholders).map(drop)
 }
 
-fn of(operation: &Operation, known: &Known<'_>) -> Result<Request, (&'static str, String)> {
+fn of(
+    operation: &Operation,
+    placeholders: &Placeholders<'_>,
+) -> Result<Request, (&'static str, String)> {
     let path = fill(&operation.path, |name| {
-        known.text(name).map(|text| percent_encoded(&text))
+        placeholders.text(name).map(|text| percent_encoded(&text))
     });
-    let path = path.map_err(|error| ("path", known.problem(&error)))?;
+    let path = path.map_err(|error| ("path", placeholders.problem(&error)))?;
     let mut headers: Vec<(String, String)> = operation.headers.clone().into_iter().collect();
     let body: Bytes = match (&operation.json, &operation.body) {
         (Some(json), _) => {
-            let json = known.json(json).map_err(|why| ("json", why))?;
+            let json = placeholders.json(json).map_err(|why| ("json", why))?;
             headers.push(("content-type".to_owned(), "application/json".to_owned()));
             json.to_string().into()
         }
         (None, Some(body)) => {
-            let body = fill(body, |name| known.text(name));
-            body.map_err(|error| ("body", known.problem(&error)))?
+            let body = fill(body, |name| placeholders.text(name));
+            body.map_err(|error| ("body", placeholders.problem(&error)))?
                 .into()
         }
         (None, None) => Bytes::new(),
@@ -83,25 +89,25 @@ fn of(operation: &Operation, known: &Known<'_>) -> Result<Request, (&'static str
     })
 }
 
-impl<'a> Known<'a> {
+impl<'a> Placeholders<'a> {
     fn of(invocation: &'a Invocation) -> Result<Self, String> {
-        let mut known = Vec::new();
-        known.extend(invocation.key.as_ref().map(|key| ("key", key)));
-        known.push(("value", &invocation.value));
+        let mut placeholders = Vec::new();
+        placeholders.extend(invocation.key.as_ref().map(|key| ("key", key)));
+        placeholders.push(("value", &invocation.value));
         if &*invocation.f == "cas" {
             let Some([old, new]) = invocation.value.as_list() else {
                 return Err(format!("a cas of the value {}", invocation.value));
             };
-            known.extend([("old", old), ("new", new)]);
+            placeholders.extend([("old", old), ("new", new)]);
         }
         if &*invocation.f == "txn" {
-            known.push(("steps", &invocation.value));
+            placeholders.push(("steps", &invocation.value));
         }
-        Ok(Known(known))
+        Ok(Placeholders(placeholders))
     }
 
     fn value(&self, name: &str) -> Option<&'a Value> {
-        let found = self.0.iter().find(|(known, _)| *known == name);
+        let found = self.0.iter().find(|(key, _)| *key == name);
         found.map(|(_, value)| *value)
     }
 
@@ -150,15 +156,15 @@ impl<'a> Known<'a> {
 
     /// Encodes each step of a transaction with the template for its name.
     fn steps(&self, forms: &Map<String, Json>, steps: &Value) -> Result<Json, String> {
-        let said = |step: &Value| {
+        let encode_step = |step: &Value| {
             let parts = steps::parts(step);
             let (name, key, value) =
                 parts.ok_or_else(|| format!("{step} is not a step of a transaction"))?;
             let form = forms.get(name);
             let form = form.ok_or_else(|| format!("there is no template for the step {name:?}"))?;
-            Known(vec![("key", key), ("value", value)]).json(form)
+            Placeholders(vec![("key", key), ("value", value)]).json(form)
         };
-        let steps = steps.as_list().unwrap_or_default().iter().map(said);
+        let steps = steps.as_list().unwrap_or_default().iter().map(encode_step);
         Ok(Json::Array(steps.collect::<Result<_, _>>()?))
     }
 

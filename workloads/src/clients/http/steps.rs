@@ -32,7 +32,7 @@ fn forms_in(template: &Json) -> Option<&Map<String, Json>> {
 }
 
 /// Returns whether a template can encode this workload's transactions.
-pub(super) fn can_say(template: &Json, workload: &str) -> bool {
+pub(super) fn can_encode(template: &Json, workload: &str) -> bool {
     let is_needed = |of: &str| of.is_empty() || of == workload;
     let mut needed = NAMES.iter().filter(|(_, of)| is_needed(of));
     forms_in(template).is_none_or(|forms| needed.all(|(name, _)| forms.contains_key(*name)))
@@ -222,8 +222,9 @@ mod tests {
     }
 
     #[test]
-    fn a_template_says_which_transactions_it_can() {
-        let both = |template: &Json| ["list-append", "rw-register"].map(|w| can_say(template, w));
+    fn a_template_determines_the_supported_workloads() {
+        let both =
+            |template: &Json| ["list-append", "rw-register"].map(|w| can_encode(template, w));
         let lists = json!({ "do": [{ "{steps}": { "r": "{key}", "append": "{value}" } }] });
         assert_eq!(both(&lists), [true, false]);
         assert_eq!(

@@ -85,15 +85,15 @@ fn read() -> Invocation {
 fn short(completion: &Completion) -> String {
     let error = completion.error.as_deref().unwrap_or_default();
     let path = completion.path.join(" ");
-    let said = match &completion.outcome {
+    let outcome_text = match &completion.outcome {
         Outcome::Ok(value) => format!("ok {value}"),
         Outcome::Fail => format!("fail {error}"),
         Outcome::Info => format!("info {error}"),
     };
     if path.is_empty() {
-        said
+        outcome_text
     } else {
-        format!("{said} via {path}")
+        format!("{outcome_text} via {path}")
     }
 }
 
@@ -104,7 +104,7 @@ async fn refusing() -> SocketAddr {
 }
 
 #[tokio::test]
-async fn outcomes_tell_no_more_than_is_known() {
+async fn outcomes_are_classified_conservatively() {
     let whole = http(200, "", r#"{"value":7}"#);
     let torn = Act::WriteAndClose(whole[..whole.len() - 3].to_owned());
     for (act, of_read, of_write) in [
@@ -148,7 +148,7 @@ async fn outcomes_tell_no_more_than_is_known() {
 }
 
 #[tokio::test]
-async fn what_was_sent_and_not_answered_in_time_is_unknown() {
+async fn a_timeout_after_sending_is_unknown() {
     let server = Scripted::start([Act::Hang]).await;
     let mut client = client(&[server.address], SOON_MS);
     let completion = client.invoke(&invocation("write", 3)).await;
@@ -157,7 +157,7 @@ async fn what_was_sent_and_not_answered_in_time_is_unknown() {
 }
 
 #[tokio::test]
-async fn what_could_not_be_sent_failed_and_the_next_node_is_asked_next() {
+async fn an_unsent_request_fails_and_the_client_moves_to_the_next_node() {
     let server = Scripted::start([answer(200, r#"{"value":null}"#)]).await;
     let mut client = client(&[refusing().await, server.address], NEVER_MS);
     let completions = [client.invoke(&read()).await, client.invoke(&read()).await];
@@ -168,7 +168,7 @@ async fn what_could_not_be_sent_failed_and_the_next_node_is_asked_next() {
 }
 
 #[tokio::test]
-async fn redirects_are_followed_to_nodes_only_and_not_for_ever() {
+async fn redirects_are_limited_and_go_only_to_nodes() {
     let second = Scripted::start([answer(200, "{}")]).await;
     let first = Scripted::start([redirect(second.address)]).await;
     let mut both = client(&[first.address, second.address], NEVER_MS);
@@ -186,14 +186,14 @@ async fn redirects_are_followed_to_nodes_only_and_not_for_ever() {
 }
 
 #[tokio::test]
-async fn answers_stand_where_the_definition_says_and_a_node_is_asked_alone_for_its_own_state() {
-    let stands = Act::Write(http(
+async fn positions_are_reported_and_a_pinned_node_serves_stale_reads() {
+    let with_position = Act::Write(http(
         200,
         "change-index: 5\r\napplied-index: 9\r\n",
         r#"{"value":7}"#,
     ));
-    let first = Scripted::start([stands.clone()]).await;
-    let second = Scripted::start([redirect(first.address), stands]).await;
+    let first = Scripted::start([with_position.clone()]).await;
+    let second = Scripted::start([redirect(first.address), with_position]).await;
     let mut client = client(&[first.address, second.address], NEVER_MS);
     let position = |change, as_of, stale| Position {
         change,
@@ -219,7 +219,7 @@ async fn answers_stand_where_the_definition_says_and_a_node_is_asked_alone_for_i
 }
 
 #[tokio::test]
-async fn what_the_definition_does_not_say_is_not_sent() {
+async fn an_undefined_operation_is_not_sent() {
     let server = Scripted::start([answer(200, "{}")]).await;
     let mut client = client(&[server.address], NEVER_MS);
     let found = short(&client.invoke(&invocation("delete", Value::Nil)).await);

@@ -140,12 +140,12 @@ impl sql::Session for Session {
     async fn control(&mut self, statement: &str, until: Instant) -> Step<()> {
         self.delimit(statement, until)
             .await
-            .map_err(Class::of_a_read)
+            .map_err(Class::for_read)
     }
 
     async fn read(&mut self, statement: &str, id: Id<'_>, until: Instant) -> Step<Vec<String>> {
         let sent = self.send(&id.fill(statement, None), until).await;
-        sent.map_err(Class::of_a_read)
+        sent.map_err(Class::for_read)
     }
 
     async fn write(
@@ -156,7 +156,7 @@ impl sql::Session for Session {
         until: Instant,
     ) -> Step<u64> {
         let sent = self.send(&id.fill(statement, Some(number)), until).await;
-        sent.map_err(Class::of_a_read)?;
+        sent.map_err(Class::for_read)?;
         Ok(self.connection.affected_rows())
     }
 

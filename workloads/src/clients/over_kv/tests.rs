@@ -15,14 +15,14 @@ use crate::{Context, KeyRing, Options, Workload, by_name};
 
 /// A bug injected into the store.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-enum Flaw {
+enum Bug {
     None,
     /// Sometimes loses an acknowledged write.
-    Forgets,
+    LostWrites,
     /// Sometimes reads the value from before the last write.
-    IsStale,
+    StaleReads,
     /// Swaps without comparing.
-    SwapsBlindly,
+    UncheckedCas,
 }
 
 type Shared = Arc<Mutex<BTreeMap<Value, [Value; 2]>>>;
@@ -31,7 +31,7 @@ type Shared = Arc<Mutex<BTreeMap<Value, [Value; 2]>>>;
 struct Memory {
     store: Shared,
     stream: Stream,
-    flaw: Flaw,
+    bug: Bug,
     silent: bool,
 }
 
@@ -58,12 +58,14 @@ impl Memory {
 
     fn take_effect(&mut self, invocation: &Invocation) -> Outcome {
         let key = invocation.key.clone().expect("a store has keys");
-        let strikes = self.stream.chance(1, 8);
-        let mut store = self.store.lock().expect("no test panics while it holds it");
+        let triggers = self.stream.chance(1, 8);
+        let mut store = self.store.lock().expect("the lock is not poisoned");
         let entry = store.entry(key).or_default();
         let [old, held] = &entry;
         let new = match (&*invocation.f, &invocation.value) {
-            ("get", _) if strikes && self.flaw == Flaw::IsStale => return Outcome::Ok(old.clone()),
+            ("get", _) if triggers && self.bug == Bug::StaleReads => {
+                return Outcome::Ok(old.clone());
+            }
             ("get", _) => return Outcome::Ok(held.clone()),
             ("append", Value::Text(text)) => {
                 format!("{}{text}", held.as_text().unwrap_or_default()).into()
@@ -72,14 +74,14 @@ impl Memory {
                 let [expected, new] = &pair[..] else {
                     panic!("{invocation:?}")
                 };
-                if held != expected && !(strikes && self.flaw == Flaw::SwapsBlindly) {
+                if held != expected && !(triggers && self.bug == Bug::UncheckedCas) {
                     return Outcome::Ok(false.into());
                 }
                 new.clone()
             }
             _ => panic!("{invocation:?}"),
         };
-        if !(strikes && self.flaw == Flaw::Forgets) {
+        if !(triggers && self.bug == Bug::LostWrites) {
             *entry = [std::mem::take(&mut entry[1]), new];
         }
         Outcome::Ok(if &*invocation.f == "cas" {
@@ -112,7 +114,7 @@ const CLIENTS: u32 = 8;
 const OPERATIONS: usize = 24;
 
 /// Runs the workload and returns its history.
-fn run(workload: &'static dyn Workload, seed: u64, flaw: Flaw, silent: bool) -> History {
+fn run(workload: &'static dyn Workload, seed: u64, bug: Bug, silent: bool) -> History {
     let options = Options {
         keys: 1,
         ..workload.defaults()
@@ -124,7 +126,7 @@ fn run(workload: &'static dyn Workload, seed: u64, flaw: Flaw, silent: bool) -> 
         let memory = Memory {
             store: store.clone(),
             stream: Stream::new(seed, Purpose::Arrivals, number),
-            flaw,
+            bug,
             silent,
         };
         let mut client = adapt(workload.name(), Box::new(memory));
@@ -264,11 +266,11 @@ fn judge(
 }
 
 #[test]
-fn what_clients_of_a_right_store_see_is_valid() {
+fn a_correct_store_gives_valid_histories() {
     for name in WORKLOADS {
-        let workload = by_name(name).expect("there is one");
+        let workload = by_name(name).expect("a known workload");
         for seed in 0..6 {
-            for (what, verdict) in judge(workload, &run(workload, seed, Flaw::None, false)) {
+            for (what, verdict) in judge(workload, &run(workload, seed, Bug::None, false)) {
                 assert_eq!(verdict, Verdict::Valid, "{name}, seed {seed}, {what}");
             }
         }
@@ -276,12 +278,12 @@ fn what_clients_of_a_right_store_see_is_valid() {
 }
 
 #[test]
-fn silence_and_refusals_make_nothing_invalid() {
+fn timeouts_and_failures_cause_no_false_violations() {
     for name in WORKLOADS {
-        let workload = by_name(name).expect("there is one");
+        let workload = by_name(name).expect("a known workload");
         let mut valid = 0;
         for seed in 0..6 {
-            for (what, verdict) in judge(workload, &run(workload, seed, Flaw::None, true)) {
+            for (what, verdict) in judge(workload, &run(workload, seed, Bug::None, true)) {
                 assert_ne!(verdict, Verdict::Invalid, "{name}, seed {seed}, {what}");
                 valid += usize::from(verdict == Verdict::Valid);
             }
@@ -291,30 +293,30 @@ fn silence_and_refusals_make_nothing_invalid() {
 }
 
 #[test]
-fn a_store_that_is_wrong_is_found_out() {
-    for (name, flaw) in [
-        ("set", Flaw::Forgets),
-        ("append", Flaw::Forgets),
-        ("append", Flaw::IsStale),
-        ("broadcast", Flaw::Forgets),
-        ("queue", Flaw::Forgets),
-        ("queue", Flaw::SwapsBlindly),
-        ("lock", Flaw::SwapsBlindly),
-        ("fenced-lock", Flaw::SwapsBlindly),
-        ("counter", Flaw::Forgets),
-        ("counter", Flaw::IsStale),
-        ("unique-ids", Flaw::Forgets),
-        ("unique-ids", Flaw::SwapsBlindly),
-        ("bank", Flaw::IsStale),
-        ("bank", Flaw::SwapsBlindly),
-        ("leader-election", Flaw::SwapsBlindly),
-        ("leader-election", Flaw::Forgets),
+fn store_bugs_are_detected() {
+    for (name, bug) in [
+        ("set", Bug::LostWrites),
+        ("append", Bug::LostWrites),
+        ("append", Bug::StaleReads),
+        ("broadcast", Bug::LostWrites),
+        ("queue", Bug::LostWrites),
+        ("queue", Bug::UncheckedCas),
+        ("lock", Bug::UncheckedCas),
+        ("fenced-lock", Bug::UncheckedCas),
+        ("counter", Bug::LostWrites),
+        ("counter", Bug::StaleReads),
+        ("unique-ids", Bug::LostWrites),
+        ("unique-ids", Bug::UncheckedCas),
+        ("bank", Bug::StaleReads),
+        ("bank", Bug::UncheckedCas),
+        ("leader-election", Bug::UncheckedCas),
+        ("leader-election", Bug::LostWrites),
     ] {
-        let workload = by_name(name).expect("there is one");
+        let workload = by_name(name).expect("a known workload");
         let is_found = |seed| {
-            let history = run(workload, seed, flaw, false);
+            let history = run(workload, seed, bug, false);
             judge(workload, &history).any(|(_, verdict)| verdict == Verdict::Invalid)
         };
-        assert!((0..10).any(is_found), "{name} on a store that {flaw:?}");
+        assert!((0..10).any(is_found), "{name} on a store with {bug:?}");
     }
 }

@@ -11,7 +11,7 @@ pub(super) enum Plan {
     /// One `append` of this string.
     Append(String),
     /// One `get`, decoded by this function. It returns `None` for a malformed string.
-    Look(fn(Option<&str>) -> Option<Value>),
+    Read(fn(Option<&str>) -> Option<Value>),
     /// A loop of `get` and `cas`.
     Change(Change),
 }
@@ -40,7 +40,7 @@ pub(super) fn plan(workload: &str, invocation: &Invocation, process: u64) -> Res
         | ("append", "append")
         | ("broadcast", "broadcast")
         | ("queue", "enqueue") => Plan::Append(format!("{} ", word(value).ok_or_else(no_value)?)),
-        ("set" | "append" | "broadcast", "read") => Plan::Look(|text| Some(elements(text))),
+        ("set" | "append" | "broadcast", "read") => Plan::Read(|text| Some(elements(text))),
         ("queue", "dequeue") => Plan::Change(Box::new(dequeue)),
         ("lock", "acquire") => Plan::Change(Box::new(move |text| {
             acquire(text, process, |_| true.into())
@@ -55,7 +55,7 @@ pub(super) fn plan(workload: &str, invocation: &Invocation, process: u64) -> Res
             let amount = value.as_int().ok_or_else(no_value)?;
             Plan::Change(Box::new(move |text| add(text, amount)))
         }
-        ("counter", "read") => Plan::Look(|text| number(text).map(Value::Int)),
+        ("counter", "read") => Plan::Read(|text| number(text).map(Value::Int)),
         ("unique-ids", "generate") => Plan::Change(Box::new(move |text| next_id(text, process))),
         ("bank", "transfer") => {
             let entry = |name| value.get(name).and_then(Value::as_u64);
@@ -64,7 +64,7 @@ pub(super) fn plan(workload: &str, invocation: &Invocation, process: u64) -> Res
             let amount = amount.ok_or_else(no_value)?;
             Plan::Change(Box::new(move |text| transfer(text, from, to, amount)))
         }
-        ("bank", "read") => Plan::Look(|text| {
+        ("bank", "read") => Plan::Read(|text| {
             let entry =
                 |(account, balance): (u64, i64)| (account.to_string().into(), balance.into());
             Some(Value::Map((0..).zip(balances(text)?).map(entry).collect()))
@@ -74,9 +74,9 @@ pub(super) fn plan(workload: &str, invocation: &Invocation, process: u64) -> Res
             let named = value.clone();
             Plan::Change(Box::new(move |text| campaign(text, &candidate, &named)))
         }
-        ("leader-election", "leader") => Plan::Look(|text| match text {
+        ("leader-election", "leader") => Plan::Read(|text| match text {
             None => Some(Value::Nil),
-            Some(_) => led(text).map(|(term, leader)| leadership(leader.into(), term)),
+            Some(_) => term_and_leader(text).map(|(term, leader)| leadership(leader.into(), term)),
         }),
         (_, f) => return Err(format!("the workload {workload} has no operation {f}")),
     })
@@ -211,7 +211,7 @@ fn transfer(text: Option<&str>, from: u64, to: u64, amount: i64) -> Option<Step>
 }
 
 /// Decodes the term and its leader.
-fn led(text: Option<&str>) -> Option<(i64, &str)> {
+fn term_and_leader(text: Option<&str>) -> Option<(i64, &str)> {
     let (term, leader) = text?.split_once(' ')?;
     Some((term.parse().ok()?, leader))
 }
@@ -219,7 +219,7 @@ fn led(text: Option<&str>) -> Option<(i64, &str)> {
 fn campaign(text: Option<&str>, candidate: &str, named: &Value) -> Option<Step> {
     let last = match text {
         None => 0,
-        Some(_) => led(text)?.0,
+        Some(_) => term_and_leader(text)?.0,
     };
     let term = last.checked_add(1)?;
     Some(Step::Swap {

@@ -99,7 +99,7 @@ impl sql::Session for Session {
         let read_only: String = row.and_then(|row| row.try_get(0)).map_err(refused)?;
         session.is_replica = read_only == "on";
         if !session.is_replica {
-            session.make(script).await?;
+            session.create_tables(script).await?;
         }
         Ok(session)
     }
@@ -124,7 +124,7 @@ impl sql::Session for Session {
 
     async fn control(&mut self, statement: &str, until: Instant) -> Step<()> {
         let done = timeout_at(until, self.client.batch_execute(statement)).await;
-        let done = self.answered(done).map_err(RequestError::of_no_commit);
+        let done = self.answered(done).map_err(RequestError::before_commit);
         self.is_busy = done.is_err();
         done
     }
@@ -152,7 +152,7 @@ impl sql::Session for Session {
     async fn commit(&mut self, until: Instant) -> Step<()> {
         self.is_busy = true;
         let done = timeout_at(until, self.client.batch_execute("COMMIT")).await;
-        self.answered(done).map_err(RequestError::of_a_commit)
+        self.answered(done).map_err(RequestError::at_commit)
     }
 }
 
@@ -169,13 +169,13 @@ impl Session {
         if !self.prepared.contains_key(text) {
             self.is_busy = true;
             let done = timeout_at(until, self.client.prepare_typed(text, types)).await;
-            let statement = self.answered(done).map_err(RequestError::of_no_commit)?;
+            let statement = self.answered(done).map_err(RequestError::before_commit)?;
             self.prepared.insert(text.to_owned(), statement);
         }
         Ok(())
     }
 
-    async fn make(&self, script: &Script) -> Result<(), String> {
+    async fn create_tables(&self, script: &Script) -> Result<(), String> {
         let own = script.tables.iter().map(|table| &*table.create);
         let creation: String = iter::once(TABLES).chain(own).collect();
         loop {
@@ -198,7 +198,7 @@ impl Session {
     ) -> Step<u64> {
         self.is_busy = true;
         let done = timeout_at(until, self.do_prepared(statement, parameters)).await;
-        self.answered(done).map_err(|error| error.of_a_commit())
+        self.answered(done).map_err(|error| error.at_commit())
     }
 
     /// Runs a read-only statement and returns its rows.
@@ -214,7 +214,7 @@ impl Session {
             self.client.query(&statement, parameters).await
         };
         let done = timeout_at(until, asked).await;
-        self.answered(done).map_err(|error| error.of_no_commit())
+        self.answered(done).map_err(|error| error.before_commit())
     }
 
     /// Runs a statement inside a transaction.
@@ -226,7 +226,7 @@ impl Session {
     ) -> Step<u64> {
         self.is_busy = true;
         let done = timeout_at(until, self.do_prepared(statement, parameters)).await;
-        self.answered(done).map_err(|error| error.of_no_commit())
+        self.answered(done).map_err(|error| error.before_commit())
     }
 
     async fn do_prepared(
@@ -307,14 +307,14 @@ impl Refusal {
         }
     }
 
-    fn told(&self) -> String {
+    fn summary(&self) -> String {
         format!("{} ({})", self.message, self.state)
     }
 }
 
 impl RequestError {
     /// Classifies an error from a statement that commits.
-    pub fn of_a_commit(self) -> Class {
+    pub fn at_commit(self) -> Class {
         match self {
             RequestError::Lost(why) => Class::Unknown(why),
             RequestError::Refused(refusal) => {
@@ -323,18 +323,18 @@ impl RequestError {
                     .any(|class| refusal.state.starts_with(class));
                 match is_unknown || refusal.is_fatal {
                     // A session terminated while it waits for a replica has already committed.
-                    true => Class::Unknown(refusal.told()),
-                    false => Class::NotDone(refusal.told()),
+                    true => Class::Unknown(refusal.summary()),
+                    false => Class::NotDone(refusal.summary()),
                 }
             }
         }
     }
 
     /// Classifies an error before the commit. Without `COMMIT`, nothing takes effect.
-    pub fn of_no_commit(self) -> Class {
+    pub fn before_commit(self) -> Class {
         match self {
             RequestError::Lost(why) => Class::NotDone(format!("{why} (before the commit)")),
-            RequestError::Refused(refusal) => Class::NotDone(refusal.told()),
+            RequestError::Refused(refusal) => Class::NotDone(refusal.summary()),
         }
     }
 }
@@ -355,7 +355,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn an_error_is_certain_unless_the_server_does_not_know_or_ends_the_session() {
+    fn a_commit_error_is_definite_unless_ambiguous_or_fatal() {
         let refusal = |state: &str, is_fatal| {
             RequestError::Refused(Refusal {
                 state: state.to_owned(),
@@ -367,20 +367,20 @@ mod tests {
             "40001", "40P01", "23505", "25006", "42P01", "22003", "57014", "53100", "55P03",
         ] {
             let expected = Class::NotDone(format!("no ({state})"));
-            assert_eq!(refusal(state, false).of_a_commit(), expected);
+            assert_eq!(refusal(state, false).at_commit(), expected);
             let expected = Class::Unknown(format!("no ({state})"));
-            assert_eq!(refusal(state, true).of_a_commit(), expected);
+            assert_eq!(refusal(state, true).at_commit(), expected);
         }
         for state in [
             "40003", "08007", "08006", "XX000", "58030", "57P01", "57P02",
         ] {
             let expected = Class::Unknown(format!("no ({state})"));
-            assert_eq!(refusal(state, false).of_a_commit(), expected);
+            assert_eq!(refusal(state, false).at_commit(), expected);
             let expected = Class::NotDone(format!("no ({state})"));
-            assert_eq!(refusal(state, true).of_no_commit(), expected);
+            assert_eq!(refusal(state, true).before_commit(), expected);
         }
         let lost = || RequestError::Lost("gone".to_owned());
-        assert_eq!(lost().of_a_commit(), Class::Unknown("gone".to_owned()));
-        assert!(matches!(lost().of_no_commit(), Class::NotDone(_)));
+        assert_eq!(lost().at_commit(), Class::Unknown("gone".to_owned()));
+        assert!(matches!(lost().before_commit(), Class::NotDone(_)));
     }
 }

@@ -18,7 +18,7 @@ use crate::clients::testing::{
 /// A long but finite timeout: a server that is starting may accept a connection and not answer.
 const LONG_MS: u64 = 20_000;
 
-fn patient(data: Data) -> PostgresOptions {
+fn test_options(data: Data) -> PostgresOptions {
     PostgresOptions {
         data,
         timeout_ms: LONG_MS,
@@ -33,7 +33,7 @@ fn client(addresses: &[SocketAddr], options: PostgresOptions) -> Postgres {
     client
 }
 
-async fn say(client: &mut Postgres, f: &str, value: impl Into<Value>) -> String {
+async fn perform_op(client: &mut Postgres, f: &str, value: impl Into<Value>) -> String {
     short(&client.invoke(&invocation(f, value)).await)
 }
 
@@ -81,7 +81,7 @@ fn start() -> Option<(Daemon, SocketAddr)> {
 
 async fn steps(client: &mut Postgres, steps: &[(&str, Value, &str)]) {
     for (f, value, expected) in steps {
-        assert_eq!(say(client, f, value.clone()).await, *expected, "{f}");
+        assert_eq!(perform_op(client, f, value.clone()).await, *expected, "{f}");
     }
 }
 
@@ -94,14 +94,14 @@ fn transfer(from: i64, to: i64, amount: i64) -> Value {
 }
 
 #[tokio::test]
-async fn postgresql_does_what_it_is_asked() {
+async fn operations_work_on_postgresql() {
     let Some((daemon, address)) = start() else {
         return;
     };
-    let client = |data| client(&[address], patient(data));
+    let client = |data| client(&[address], test_options(data));
     let mut register = client(Data::Register);
     daemon
-        .until(async || say(&mut register, "read", Value::Nil).await == "ok nil")
+        .until(async || perform_op(&mut register, "read", Value::Nil).await == "ok nil")
         .await;
     let rows = [
         ("cas", pair(Value::Nil, 7), "ok true"),
@@ -206,7 +206,7 @@ fn shaped(address: SocketAddr, schema: &str, shape: Shape, data: Data) -> Postgr
     let options = PostgresOptions {
         shape,
         dialect,
-        ..patient(data)
+        ..test_options(data)
     };
     client(&[address], options)
 }
@@ -270,7 +270,7 @@ async fn lists_and_registers_are_the_same_in_every_shape() {
         let empty = list(vec![read("k1-2")]);
         daemon
             .until(async || {
-                say(&mut lists, "txn", empty.clone()).await == r#"ok [["r" "k1-2" nil]]"#
+                perform_op(&mut lists, "txn", empty.clone()).await == r#"ok [["r" "k1-2" nil]]"#
             })
             .await;
         let append = |element: i64| step("append", "k1-2", element.into());
@@ -321,7 +321,7 @@ async fn lists_and_registers_are_the_same_in_every_shape() {
         let lock = format!("BEGIN; SELECT FROM {table} FOR UPDATE");
         own.batch_execute(&lock).await.expect("it is locked");
         lists.options.timeout_ms = 300;
-        let found = say(&mut lists, "txn", list(vec![read("k1-2")])).await;
+        let found = perform_op(&mut lists, "txn", list(vec![read("k1-2")])).await;
         assert_eq!(
             found.contains("no answer in time"),
             shape.for_update,
@@ -333,13 +333,13 @@ async fn lists_and_registers_are_the_same_in_every_shape() {
 
 /// Checks that a multi-primary database needs only configuration. The first of two nodes is down.
 #[tokio::test]
-async fn where_every_node_takes_changes_none_is_waited_for() {
+async fn a_multi_primary_client_writes_to_any_node() {
     let Some((daemon, address)) = start() else {
         return;
     };
-    let mut direct = client(&[address], patient(Data::Register));
+    let mut direct = client(&[address], test_options(Data::Register));
     daemon
-        .until(async || say(&mut direct, "read", Value::Nil).await == "ok nil")
+        .until(async || perform_op(&mut direct, "read", Value::Nil).await == "ok nil")
         .await;
     for (any_node_writes, expected) in [(true, "ok nil"), (false, "fail n1: cannot connect")] {
         let options = PostgresOptions {
@@ -347,24 +347,24 @@ async fn where_every_node_takes_changes_none_is_waited_for() {
                 any_node_writes,
                 ..Dialect::default()
             },
-            ..patient(Data::Register)
+            ..test_options(Data::Register)
         };
         // The second client's home is the second node.
         let mut second = Postgres::new(1, 1, nodes(&[refusing().await, address]), options);
-        let found = say(&mut second, "write", 7).await;
+        let found = perform_op(&mut second, "write", 7).await;
         assert!(found.starts_with(expected), "{found}");
     }
 }
 
 #[tokio::test]
-async fn what_is_lost_at_the_commit_is_unknown_and_what_is_lost_before_is_not_done() {
+async fn a_disconnect_is_unknown_at_commit_and_a_failure_before() {
     let Some((daemon, address)) = start() else {
         return;
     };
-    let mut direct = client(&[address], patient(Data::Bank));
+    let mut direct = client(&[address], test_options(Data::Bank));
     daemon
         .until(async || {
-            say(&mut direct, "read", Value::Nil)
+            perform_op(&mut direct, "read", Value::Nil)
                 .await
                 .starts_with("ok ")
         })
@@ -378,14 +378,14 @@ async fn what_is_lost_at_the_commit_is_unknown_and_what_is_lost_before_is_not_do
     ];
     for (at, reaches, expected, moved) in rows {
         let proxy = Proxy::start(address, at, reaches).await;
-        let mut cut = client(&[proxy.address], patient(Data::Bank));
-        let found = say(&mut cut, "transfer", transfer(0, 1, 1)).await;
+        let mut cut = client(&[proxy.address], test_options(Data::Bank));
+        let found = perform_op(&mut cut, "transfer", transfer(0, 1, 1)).await;
         assert!(found.starts_with(expected), "{at}: {found}");
         // A commit that reached the server takes effect soon. Any other transfer never does.
         let balances = format!("ok {{0 {}, 1 {}, ", 10 - moved, 10 + moved);
         daemon
             .until(async || {
-                say(&mut direct, "read", Value::Nil)
+                perform_op(&mut direct, "read", Value::Nil)
                     .await
                     .starts_with(&balances)
             })
@@ -393,24 +393,24 @@ async fn what_is_lost_at_the_commit_is_unknown_and_what_is_lost_before_is_not_do
     }
     // An autocommit statement.
     let proxy = Proxy::start(address, "INSERT INTO ww_number", true).await;
-    let mut cut = client(&[proxy.address], patient(Data::Register));
-    let found = say(&mut cut, "write", 7).await;
+    let mut cut = client(&[proxy.address], test_options(Data::Register));
+    let found = perform_op(&mut cut, "write", 7).await;
     assert!(found.starts_with("info n1: "), "{found}");
     let proxy = Proxy::start(address, "SELECT value", true).await;
-    let mut cut = client(&[proxy.address], patient(Data::Register));
-    let found = say(&mut cut, "read", Value::Nil).await;
+    let mut cut = client(&[proxy.address], test_options(Data::Register));
+    let found = perform_op(&mut cut, "read", Value::Nil).await;
     assert!(found.starts_with("fail n1: "), "{found}");
 }
 
 #[tokio::test]
-async fn without_a_session_nothing_is_asked() {
+async fn an_operation_fails_without_a_session() {
     let closing = Server::start([Act::Close]).await;
     for (address, expected) in [
         (refusing().await, "fail n1: cannot connect: "),
         (closing.address, "fail n1: no session: "),
     ] {
-        let mut client = client(&[address], patient(Data::Register));
-        let found = say(&mut client, "write", 7).await;
+        let mut client = client(&[address], test_options(Data::Register));
+        let found = perform_op(&mut client, "write", 7).await;
         assert!(found.starts_with(expected), "{found}");
     }
     // Garbage may look like the beginning of a long message.
@@ -418,11 +418,11 @@ async fn without_a_session_nothing_is_asked() {
         let server = Server::start([act]).await;
         let options = PostgresOptions {
             timeout_ms: 300,
-            ..patient(Data::Register)
+            ..test_options(Data::Register)
         };
-        let found = say(&mut client(&[server.address], options), "write", 7).await;
+        let found = perform_op(&mut client(&[server.address], options), "write", 7).await;
         assert_eq!(found, "fail n1: no session in time");
     }
-    let mut none = client(&[], patient(Data::Register));
-    assert_eq!(say(&mut none, "write", 7).await, "fail no nodes");
+    let mut none = client(&[], test_options(Data::Register));
+    assert_eq!(perform_op(&mut none, "write", 7).await, "fail no nodes");
 }

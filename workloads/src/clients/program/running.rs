@@ -19,13 +19,13 @@ pub(super) const LINE_BYTES_MAX: u64 = 1 << 20;
 /// How much of an unrecognized line an error message quotes.
 const QUOTED_CHARS_MAX: usize = 200;
 /// How much of the end of standard error is searched for the last line.
-const LAST_WORDS_BYTES_MAX: u64 = 400;
+const STDERR_TAIL_BYTES_MAX: u64 = 400;
 /// How long to wait for the exit status after a program closes its output.
 const END_TIMEOUT_MS: u64 = 1_000;
 /// How long a program may take to exit after `close`.
 const CLOSE_TIMEOUT_MS: u64 = 500;
 /// The polling interval for that exit.
-const CLOSE_LOOK_MS: u64 = 5;
+const CLOSE_POLL_MS: u64 = 5;
 
 /// Why there is no answer.
 #[derive(Debug)]
@@ -37,9 +37,9 @@ pub(super) enum RequestError {
     /// It exited or closed its output during the request.
     Ended(String),
     /// It did not answer within this many milliseconds.
-    Silent(u64),
+    Timeout(u64),
     /// Its answer was invalid, or belonged to another request.
-    Odd(String),
+    Invalid(String),
 }
 
 impl RequestError {
@@ -55,8 +55,8 @@ impl fmt::Display for RequestError {
             RequestError::NotStarted(why) => write!(f, "cannot be started: {why}"),
             RequestError::Gone(how) => write!(f, "exited unexpectedly: {how}"),
             RequestError::Ended(how) => write!(f, "ended instead of answering: {how}"),
-            RequestError::Silent(limit_ms) => write!(f, "no answer within {limit_ms} ms"),
-            RequestError::Odd(what) => write!(f, "unexpected answer: {what}"),
+            RequestError::Timeout(limit_ms) => write!(f, "no answer within {limit_ms} ms"),
+            RequestError::Invalid(what) => write!(f, "unexpected answer: {what}"),
         }
     }
 }
@@ -129,7 +129,7 @@ impl Running {
         }
         if !self.stdout.buffer().is_empty() {
             let text = quoted(self.stdout.buffer());
-            return Err(RequestError::Odd(format!(
+            return Err(RequestError::Invalid(format!(
                 "{text}, which was not requested"
             )));
         }
@@ -147,7 +147,7 @@ impl Running {
             self.answer().await
         };
         let answer = timeout(Duration::from_millis(limit_ms), exchange).await;
-        answer.unwrap_or(Err(RequestError::Silent(limit_ms)))
+        answer.unwrap_or(Err(RequestError::Timeout(limit_ms)))
     }
 
     async fn answer(&mut self) -> Result<Answer, RequestError> {
@@ -167,14 +167,14 @@ impl Running {
                 "a line of more than {LINE_BYTES_MAX} bytes: {}",
                 quoted(&line)
             );
-            return Err(RequestError::Odd(why));
+            return Err(RequestError::Invalid(why));
         }
         let answer: Answer = serde_json::from_slice(&line)
-            .map_err(|error| RequestError::Odd(format!("{} ({error})", quoted(&line))))?;
+            .map_err(|error| RequestError::Invalid(format!("{} ({error})", quoted(&line))))?;
         if answer.id != self.asked {
             let asked = self.asked;
             let why = format!("{} (line {asked} was to be answered)", quoted(&line));
-            return Err(RequestError::Odd(why));
+            return Err(RequestError::Invalid(why));
         }
         Ok(answer)
     }
@@ -203,15 +203,15 @@ impl Running {
         while let Ok(None) = self.child.try_wait()
             && std::time::Instant::now() < end
         {
-            std::thread::sleep(Duration::from_millis(CLOSE_LOOK_MS));
+            std::thread::sleep(Duration::from_millis(CLOSE_POLL_MS));
         }
     }
 
     /// Returns the last non-empty line of its standard error.
-    pub fn last_words(&self) -> Option<String> {
+    pub fn last_stderr_line(&self) -> Option<String> {
         let mut log = File::open(self.log.as_ref()?).ok()?;
         let length = log.metadata().ok()?.len();
-        let from = length.saturating_sub(LAST_WORDS_BYTES_MAX);
+        let from = length.saturating_sub(STDERR_TAIL_BYTES_MAX);
         log.seek(SeekFrom::Start(from)).ok()?;
         let mut words = Vec::new();
         log.read_to_end(&mut words).ok()?;

@@ -39,7 +39,7 @@ async fn run(script: &str) -> (String, Option<String>) {
 }
 
 #[tokio::test]
-async fn answers_are_what_they_say() {
+async fn valid_answers_become_outcomes() {
     let rows = [
         (r#"{"type":"ok","id":2,"value":[1,null]}"#, "ok [1 nil]"),
         (r#"{"type":"ok","id":2}"#, "ok nil"),
@@ -61,7 +61,7 @@ async fn answers_are_what_they_say() {
 }
 
 #[tokio::test]
-async fn what_is_no_answer_is_unknown_and_a_complaint() {
+async fn a_protocol_violation_raises_a_complaint() {
     let name = "the client program sh: ";
     let long = format!(
         "head -c {} /dev/zero | tr '\\0' x",
@@ -137,7 +137,7 @@ async fn what_is_no_answer_is_unknown_and_a_complaint() {
 }
 
 #[tokio::test]
-async fn a_program_may_say_where_its_answers_stand_and_asks_one_node_if_it_can() {
+async fn a_program_may_report_positions_and_support_pinning() {
     // The script echoes the request.
     let echo = r#"printf '{"type":"ok","id":%s,"position":5,"as_of":9,"value":"%s"}\n' "$id" "$(echo "$line" | tr '"' .)""#;
     let opening =
@@ -146,21 +146,21 @@ async fn a_program_may_say_where_its_answers_stand_and_asks_one_node_if_it_can()
     let (mut client, _folder) = shell(&opening(""));
     let asked = "ok \"{.f.:.read.,.id.:2,.key.:.k.,.type.:.invoke.,.value.:null}\"";
     assert_eq!(short(&client.invoke(&read).await), asked);
-    assert_eq!(client.position(), standing(Some(5), Some(9), false));
+    assert_eq!(client.position(), log_position(Some(5), Some(9), false));
     assert!(
         !client.keep_to(Some("n1"), false),
-        "it did not say that it can"
+        "the program did not declare support"
     );
 
     let (mut client, _folder) = shell(&opening(r#","can":["node","stale"]"#));
     assert!(!client.keep_to(Some("n1"), false), "it has not opened yet");
     assert_eq!(short(&client.invoke(&read).await), asked);
-    assert!(!client.keep_to(Some("n9"), false), "there is none");
+    assert!(!client.keep_to(Some("n9"), false), "no such node");
     assert!(client.keep_to(Some("n1"), true));
     let found = short(&client.invoke(&read).await);
     let more = ".key.:.k.,.node.:.n1.,.stale.:true,";
     assert!(found.contains(more), "{found}");
-    assert_eq!(client.position(), standing(Some(5), None, true));
+    assert_eq!(client.position(), log_position(Some(5), None, true));
     assert!(client.keep_to(None, false));
     assert_eq!(
         short(&client.invoke(&read).await),
@@ -169,7 +169,7 @@ async fn a_program_may_say_where_its_answers_stand_and_asks_one_node_if_it_can()
 }
 
 #[tokio::test]
-async fn a_read_must_say_what_it_found() {
+async fn a_read_must_return_a_value() {
     let (mut client, _folder) = shell(&opening(r#"echo '{"type":"ok","id":'$id'}'"#));
     let completion = client.invoke(&invocation("read", Value::Nil)).await;
     let found = short(&completion);
@@ -192,7 +192,7 @@ async fn a_read_must_say_what_it_found() {
 }
 
 #[tokio::test]
-async fn the_last_words_are_told() {
+async fn the_last_stderr_line_is_reported() {
     let (found, _) = run(&opening("echo 'Boom: no such thing' >&2; exit 1")).await;
     assert!(
         found.contains("standard error: \"Boom: no such thing\""),
@@ -201,14 +201,14 @@ async fn the_last_words_are_told() {
 }
 
 #[tokio::test]
-async fn what_it_says_when_it_does_not_open_is_told() {
+async fn stderr_is_reported_when_open_fails() {
     let (found, complaint) = run("read -r line; echo 'no licence' >&2; exit 4").await;
     assert!(found.ends_with("standard error: \"no licence\""), "{found}");
     assert!(complaint.is_some());
 }
 
 #[tokio::test]
-async fn a_program_that_does_not_open_is_to_blame() {
+async fn a_timeout_on_open_raises_a_complaint() {
     let (mut client, _folder) = shell("read -r line; sleep 1000");
     client.options.open_timeout_ms = 0;
     let found = short(&client.invoke(&invocation("write", 7)).await);
@@ -221,13 +221,13 @@ async fn a_program_that_does_not_open_is_to_blame() {
 
 /// If a program never answers, its timeouts are no evidence about the system.
 #[tokio::test]
-async fn a_program_that_never_answers_is_to_blame() {
+async fn a_program_that_never_answers_raises_a_complaint() {
     let once = r#"if [ ! -e answered ]; then >answered; echo '{"type":"ok","id":'$id'}'; else sleep 1000; fi"#;
     for (script, answers) in [("sleep 1000", 0), (once, 1)] {
         let (mut client, folder) = shell(&opening(script));
         client.options.folder = Some(text(folder.path().to_owned()));
         let mut found = String::new();
-        for process in 0..answers + u64::from(SILENCES_MAX) {
+        for process in 0..answers + u64::from(TIMEOUTS_MAX) {
             client.options.timeout_ms = if process < answers { NEVER_MS } else { 0 };
             client.open(process);
             found = short(&client.invoke(&invocation("write", 7)).await);
@@ -244,7 +244,7 @@ async fn a_program_that_never_answers_is_to_blame() {
 }
 
 #[tokio::test]
-async fn a_program_that_cannot_be_started_has_done_nothing() {
+async fn an_operation_fails_if_the_program_cannot_start() {
     let (mut client, _folder) = shell("");
     for command in [vec![], vec!["/nowhere/at-all".to_owned()]] {
         client.options.command = command;
@@ -256,7 +256,7 @@ async fn a_program_that_cannot_be_started_has_done_nothing() {
 }
 
 #[tokio::test]
-async fn silence_is_unknown_and_the_program_is_started_anew() {
+async fn a_timeout_is_unknown_and_restarts_the_program() {
     // Each instance records its PID in the folder. The first never answers an operation.
     let script = "echo $$ >>pids; [ $(wc -l <pids) = 1 ] && hang=1; ";
     let script = script.to_owned()
@@ -276,7 +276,7 @@ async fn silence_is_unknown_and_the_program_is_started_anew() {
         short(&client.invoke(&invocation("write", 8)).await),
         "ok nil"
     );
-    let pids = fs::read_to_string(folder.path().join("pids")).expect("they were told");
+    let pids = fs::read_to_string(folder.path().join("pids")).expect("the PID file exists");
     let pids: Vec<&str> = pids.lines().collect();
     assert_eq!(pids.len(), 2);
     // The second instance exits on `close`, before the client's drop returns.
@@ -300,7 +300,7 @@ async fn a_new_process_is_opened_in_the_same_program() {
     client.open(10);
     client.invoke(&invocation("write", 8)).await;
     drop(client);
-    let lines = fs::read_to_string(folder.path().join("lines")).expect("it was told");
+    let lines = fs::read_to_string(folder.path().join("lines")).expect("the input was recorded");
     let open = |id: u32, process: u32| {
         json!({"type": "open", "id": id, "client": 0, "process": process,
                "workload": "register", "timeout_ms": NEVER_MS,
@@ -356,7 +356,7 @@ async fn example(command: Vec<String>) {
 mod key_value_server;
 
 fn text(path: PathBuf) -> String {
-    path.to_str().expect("a path of text").to_owned()
+    path.to_str().expect("a UTF-8 path").to_owned()
 }
 
 fn examples(folder: &str) -> PathBuf {

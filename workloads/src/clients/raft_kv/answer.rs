@@ -11,7 +11,7 @@ use serde_json::{Value as Json, json};
 use super::transactions;
 use crate::Invocation;
 use crate::clients::http::{self, Reply};
-use crate::clients::{Class, standing};
+use crate::clients::{Class, log_position};
 
 /// The HTTP request for an operation.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -52,10 +52,10 @@ impl Request {
         );
         let text = |value| as_json(value).filter(|json| !json.is_null());
         let no_value = || format!("a {f} of the value {value}");
-        let look = if stale { "?stale=true" } else { "" };
+        let query = if stale { "?stale=true" } else { "" };
         let (method, suffix, body, expected) = match &**f {
-            "read" => (Method::GET, look, None, Expected::Number),
-            "get" => (Method::GET, look, None, Expected::Text),
+            "read" => (Method::GET, query, None, Expected::Number),
+            "get" => (Method::GET, query, None, Expected::Text),
             "write" | "put" | "append" => {
                 let body = Some(json!({ "value": text(value).ok_or_else(no_value)? }));
                 match &**f {
@@ -221,7 +221,7 @@ pub(super) fn classify(request: &Request, reply: &Reply) -> Verdict {
 /// Reads the log position from the headers of a successful response.
 pub(super) fn position<'a>(header: impl Fn(&str) -> Option<&'a str>, stale: bool) -> Position {
     let index = |name| header(name)?.parse().ok();
-    standing(index("change-index"), index("applied-index"), stale)
+    log_position(index("change-index"), index("applied-index"), stale)
 }
 
 /// Returns the result of a successful response, or `None` if it is malformed.

@@ -112,7 +112,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_leader_is_where_the_location_says() {
+    fn the_leader_address_is_parsed_from_the_location() {
         let leader = Some(SocketAddr::from(([10, 0, 0, 2], 8080)));
         assert_eq!(address_in("http://10.0.0.2:8080/members"), leader);
         assert_eq!(address_in("10.0.0.2:8080/members"), None);

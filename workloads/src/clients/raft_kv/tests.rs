@@ -13,7 +13,7 @@ const SOON_MS: u64 = 500;
 const OK: &str = r#"{"value":"7"}"#;
 
 /// Options under which nothing times out and failures return at once.
-fn patient() -> RaftKvOptions {
+fn test_options() -> RaftKvOptions {
     RaftKvOptions {
         timeout_ms: NEVER_MS,
         attempt_timeout_ms: NEVER_MS,
@@ -42,7 +42,7 @@ fn write(number: i64) -> Invocation {
 /// Runs one operation against a node that performs `act`. The outcome must be one of `expected`.
 async fn check(act: Act, invocation: Invocation, expected: &[&str]) {
     let server = Scripted::start([act.clone()]).await;
-    let completion = client(&[server.address], patient())
+    let completion = client(&[server.address], test_options())
         .invoke(&invocation)
         .await;
     let found = short(&completion);
@@ -58,7 +58,7 @@ async fn check(act: Act, invocation: Invocation, expected: &[&str]) {
 }
 
 #[tokio::test]
-async fn outcomes_tell_no_more_than_is_known() {
+async fn outcomes_are_classified_conservatively() {
     for invocation in [read(), write(7)] {
         check(Act::Close, invocation.clone(), &["info n1: "]).await;
         // Sending races with the close, so either outcome is correct.
@@ -100,7 +100,7 @@ async fn outcomes_tell_no_more_than_is_known() {
 #[tokio::test]
 async fn a_refused_connection_is_a_failure_and_the_next_operation_goes_elsewhere() {
     let server = Scripted::start([answer(200, OK)]).await;
-    let mut client = client(&[refusing().await, server.address], patient());
+    let mut client = client(&[refusing().await, server.address], test_options());
     let completion = client.invoke(&read()).await;
     assert!(
         short(&completion).starts_with("fail n1: cannot connect: "),
@@ -125,7 +125,7 @@ async fn no_answer_in_time_is_unknown() {
     let server = Scripted::start([Act::Hang]).await;
     let options = RaftKvOptions {
         timeout_ms: 50,
-        ..patient()
+        ..test_options()
     };
     for invocation in [read(), write(7)] {
         let completion = client(&[server.address], options.clone())
@@ -149,7 +149,7 @@ async fn no_answer_in_time_is_unknown() {
 async fn a_redirect_is_followed_and_remembered() {
     let leader = Scripted::start([answer(200, "{}")]).await;
     let follower = Scripted::start([redirect(leader.address)]).await;
-    let mut client = client(&[follower.address, leader.address], patient());
+    let mut client = client(&[follower.address, leader.address], test_options());
     let completion = client.invoke(&write(1)).await;
     assert_eq!(short(&completion), "ok nil via n1 n2");
     assert_eq!(completion.node.as_deref(), Some("n2"));
@@ -176,11 +176,17 @@ async fn a_redirect_is_followed_and_remembered() {
 }
 
 #[tokio::test]
-async fn an_answer_stands_where_its_headers_say() {
-    let stands = Act::Write(http(200, "change-index: 5\r\napplied-index: 9\r\n", OK));
+async fn positions_come_from_the_headers() {
+    let with_position = Act::Write(http(200, "change-index: 5\r\napplied-index: 9\r\n", OK));
     let refused = answer(503, r#"{"error":"no leader","definite":true}"#);
-    let server = Scripted::start([stands.clone(), refused, answer(200, OK), stands]).await;
-    let mut client = client(&[server.address], patient());
+    let server = Scripted::start([
+        with_position.clone(),
+        refused,
+        answer(200, OK),
+        with_position,
+    ])
+    .await;
+    let mut client = client(&[server.address], test_options());
     let position = |change, as_of, stale| Position {
         change,
         as_of,
@@ -192,7 +198,11 @@ async fn an_answer_stands_where_its_headers_say() {
     client.invoke(&read()).await;
     assert_eq!(client.position(), nowhere, "it failed");
     client.invoke(&read()).await;
-    assert_eq!(client.position(), nowhere, "an older server says nothing");
+    assert_eq!(
+        client.position(),
+        nowhere,
+        "an older server sends no position"
+    );
     assert!(client.keep_to(Some("n1"), true));
     client.invoke(&read()).await;
     assert_eq!(client.position(), position(Some(5), None, true));
@@ -203,12 +213,12 @@ async fn an_answer_stands_where_its_headers_say() {
 }
 
 #[tokio::test]
-async fn a_node_that_is_kept_to_is_asked_alone() {
+async fn a_pinned_client_contacts_only_its_node() {
     let leader = Scripted::start([answer(200, OK)]).await;
     let follower = Scripted::start([redirect(leader.address)]).await;
-    let mut client = client(&[leader.address, follower.address], patient());
+    let mut client = client(&[leader.address, follower.address], test_options());
     assert!(client.keep_to(Some("n2"), false));
-    assert!(!client.keep_to(Some("n3"), false), "there is none");
+    assert!(!client.keep_to(Some("n3"), false), "no such node");
     for number in 1..20 {
         let found = short(&client.invoke(&read()).await);
         let expected = format!("fail n2: not the leader, which is at {}", leader.address);
@@ -223,13 +233,15 @@ async fn a_node_that_is_kept_to_is_asked_alone() {
 }
 
 #[tokio::test]
-async fn redirects_have_an_end() {
+async fn redirects_are_limited() {
     let listener = tokio::net::TcpListener::bind("127.0.0.1:0")
         .await
         .expect("a free loopback port");
     let own = listener.local_addr().expect("it is bound");
     let server = Scripted::serve(listener, [redirect(own)]);
-    let completion = client(&[server.address], patient()).invoke(&write(7)).await;
+    let completion = client(&[server.address], test_options())
+        .invoke(&write(7))
+        .await;
     assert_eq!(
         short(&completion),
         "fail redirected more than 3 times via n1 n1 n1 n1"
@@ -238,13 +250,15 @@ async fn redirects_have_an_end() {
 
     let stranger = refusing().await;
     let server = Scripted::start([redirect(stranger)]).await;
-    let completion = client(&[server.address], patient()).invoke(&write(7)).await;
+    let completion = client(&[server.address], test_options())
+        .invoke(&write(7))
+        .await;
     let expected = format!("fail n1: redirected to {stranger}, which is not a node");
     assert_eq!(short(&completion), expected);
 }
 
 #[tokio::test]
-async fn an_attempt_without_answer_is_repeated_under_the_same_number_elsewhere() {
+async fn an_unanswered_attempt_is_retried_on_another_node_with_the_same_number() {
     for silence in [
         Act::Hang,
         Act::Close,
@@ -257,7 +271,7 @@ async fn an_attempt_without_answer_is_repeated_under_the_same_number_elsewhere()
         let options = RaftKvOptions {
             attempts: 2,
             attempt_timeout_ms,
-            ..patient()
+            ..test_options()
         };
         let nodes = [silent.address, serving.address];
         let completion = client(&nodes, options.clone()).invoke(&write(7)).await;
@@ -283,14 +297,14 @@ async fn an_attempt_without_answer_is_repeated_under_the_same_number_elsewhere()
 }
 
 #[tokio::test]
-async fn attempts_go_on_from_node_to_node_until_one_answers_or_none_is_left() {
+async fn retries_rotate_through_the_nodes_up_to_the_limit() {
     let no_leader = || answer(503, r#"{"error":"no leader","definite":true}"#);
     let first = Scripted::start([Act::Close, answer(200, "{}")]).await;
     let second = Scripted::start([no_leader()]).await;
     let nodes = [first.address, second.address];
     let options = RaftKvOptions {
         attempts: 3,
-        ..patient()
+        ..test_options()
     };
     let completion = client(&nodes, options.clone()).invoke(&write(7)).await;
     assert_eq!(short(&completion), "ok nil via n1 n2 n1");
@@ -310,13 +324,13 @@ async fn attempts_go_on_from_node_to_node_until_one_answers_or_none_is_left() {
 }
 
 #[tokio::test]
-async fn a_doubt_is_not_taken_away_by_a_later_failure() {
+async fn an_unknown_outcome_stays_unknown_after_a_later_failure() {
     let silent = Scripted::start([Act::Close]).await;
     let refused = answer(503, r#"{"error":"no leader","definite":true}"#);
     let refusing = Scripted::start([refused]).await;
     let options = RaftKvOptions {
         attempts: 2,
-        ..patient()
+        ..test_options()
     };
     let mut client = client(&[silent.address, refusing.address], options);
     let found = short(&client.invoke(&write(7)).await);
@@ -333,7 +347,7 @@ async fn a_doubt_is_not_taken_away_by_a_later_failure() {
 #[tokio::test]
 async fn a_new_process_has_a_new_session() {
     let server = Scripted::start([answer(200, "{}")]).await;
-    let mut client = client(&[server.address], patient());
+    let mut client = client(&[server.address], test_options());
     client.invoke(&write(1)).await;
     client.invoke(&write(2)).await;
     assert_eq!(server.connections(), 1, "a connection is kept");
@@ -349,10 +363,10 @@ async fn a_new_process_has_a_new_session() {
 }
 
 #[tokio::test]
-async fn a_connection_closed_while_idle_is_opened_again_without_a_repetition() {
+async fn a_closed_idle_connection_is_reopened_without_resending() {
     let script = [Act::WriteAndClose(http(200, "", OK)), answer(200, OK)];
     let server = Scripted::start(script).await;
-    let mut client = client(&[server.address], patient());
+    let mut client = client(&[server.address], test_options());
     assert_eq!(short(&client.invoke(&read()).await), "ok 7");
     server.closed.notified().await;
     assert_eq!(short(&client.invoke(&read()).await), "ok 7");
@@ -360,20 +374,20 @@ async fn a_connection_closed_while_idle_is_opened_again_without_a_repetition() {
 }
 
 #[tokio::test]
-async fn an_operation_that_cannot_be_asked_fails_before_anything_is_sent() {
+async fn an_unsupported_operation_fails_before_anything_is_sent() {
     let server = Scripted::start([answer(200, "{}")]).await;
     let odd = Invocation {
         f: "increment".into(),
         ..read()
     };
-    let completion = client(&[server.address], patient()).invoke(&odd).await;
+    let completion = client(&[server.address], test_options()).invoke(&odd).await;
     assert_eq!(
         short(&completion),
         "fail raft-kv has no operation increment"
     );
     assert_eq!((completion.node, server.connections()), (None, 0));
     assert_eq!(
-        short(&client(&[], patient()).invoke(&read()).await),
+        short(&client(&[], test_options()).invoke(&read()).await),
         "fail no nodes"
     );
 }
@@ -390,7 +404,7 @@ fn step(f: &str, key: &str, value: impl Into<Value>) -> Value {
 }
 
 #[tokio::test]
-async fn a_transaction_comes_back_with_what_it_read_or_failed() {
+async fn a_transaction_returns_its_reads_or_aborts() {
     let mixed = || {
         let read = |key| step("r", key, Value::Nil);
         txn(vec![
@@ -403,7 +417,9 @@ async fn a_transaction_comes_back_with_what_it_read_or_failed() {
     };
     let reads = r#"{"committed":true,"reads":["3 4 ","-7",null]}"#;
     let server = Scripted::start([answer(200, reads)]).await;
-    let completion = client(&[server.address], patient()).invoke(&mixed()).await;
+    let completion = client(&[server.address], test_options())
+        .invoke(&mixed())
+        .await;
     let expected =
         r#"ok [["r" "a" [3 4]] ["append" "a" 5] ["w" "b" -7] ["r" "b" -7] ["r" "c" nil]]"#;
     assert_eq!(short(&completion), expected);
@@ -424,7 +440,7 @@ async fn a_transaction_comes_back_with_what_it_read_or_failed() {
         check(answered, mixed(), &["info n1: unexpected answer 200"]).await;
     }
     let odd = txn(vec![step("cas", "a", 5)]);
-    let refused = client(&[server.address], patient()).invoke(&odd).await;
+    let refused = client(&[server.address], test_options()).invoke(&odd).await;
     assert_eq!(
         short(&refused),
         r#"fail a txn of the value [["cas" "a" 5]]"#
@@ -432,12 +448,12 @@ async fn a_transaction_comes_back_with_what_it_read_or_failed() {
 }
 
 #[tokio::test]
-async fn an_abort_decides_for_the_attempts_before_it_too() {
+async fn an_abort_also_settles_earlier_attempts() {
     let silent = Scripted::start([Act::Close]).await;
     let deciding = Scripted::start([answer(200, r#"{"committed":false}"#)]).await;
     let options = RaftKvOptions {
         attempts: 3,
-        ..patient()
+        ..test_options()
     };
     let mut client = client(&[silent.address, deciding.address], options);
     let completion = client.invoke(&txn(vec![step("w", "a", 5)])).await;

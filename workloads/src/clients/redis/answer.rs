@@ -8,7 +8,7 @@ use crate::clients::data::{element_in, element_text, number_in, text_of};
 use crate::clients::{Class, Data};
 
 /// The errors that Redis returns before a command has any effect.
-const CERTAIN: [&str; 19] = [
+const DEFINITE_ERRORS: [&str; 19] = [
     "READONLY",
     "NOREPLICAS",
     "MASTERDOWN",
@@ -148,7 +148,7 @@ impl Request {
     }
 
     /// Classifies a response.
-    pub fn understand(&self, answer: &Resp) -> Class {
+    pub fn classify(&self, answer: &Resp) -> Class {
         if let Resp::Error(error) = answer {
             return refused(error);
         }
@@ -184,7 +184,7 @@ impl Request {
 /// Classifies an error response.
 pub(super) fn refused(error: &str) -> Class {
     let code = error.split(' ').next().unwrap_or_default();
-    match CERTAIN.contains(&code) {
+    match DEFINITE_ERRORS.contains(&code) {
         true => Class::NotDone(error.to_owned()),
         false => Class::Unknown(error.to_owned()),
     }

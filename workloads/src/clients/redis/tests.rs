@@ -11,7 +11,7 @@ use super::*;
 use crate::clients::testing::wire::{Server, Step, reply};
 use crate::clients::testing::{NEVER_MS, invocation, nodes, pair, refusing, short};
 
-fn patient(data: Data) -> RedisOptions {
+fn test_options(data: Data) -> RedisOptions {
     RedisOptions {
         data,
         timeout_ms: NEVER_MS,
@@ -35,7 +35,7 @@ async fn run(options: RedisOptions, script: Vec<Step>, operation: &Invocation) -
 }
 
 #[tokio::test]
-async fn operations_are_commands_and_answers_results() {
+async fn operations_return_the_decoded_responses() {
     use Data::{Counter, Kv, List, Lock, Queue, Register, Set};
     let cases: Vec<(Data, Invocation, &str, &str)> = vec![
         (
@@ -140,11 +140,16 @@ async fn operations_are_commands_and_answers_results() {
         ),
     ];
     for (data, operation, answer, expected) in cases {
-        let (found, requests) = run(patient(data), vec![reply(answer)], &operation).await;
+        let (found, requests) = run(test_options(data), vec![reply(answer)], &operation).await;
         assert!(found.starts_with(expected), "{operation:?} {found}");
         assert_eq!(requests, 1);
     }
-    let (found, requests) = run(patient(Set), vec![Step::Close], &invocation("write", 1)).await;
+    let (found, requests) = run(
+        test_options(Set),
+        vec![Step::Close],
+        &invocation("write", 1),
+    )
+    .await;
     assert_eq!(
         (found.as_str(), requests),
         (
@@ -155,7 +160,7 @@ async fn operations_are_commands_and_answers_results() {
 }
 
 #[tokio::test]
-async fn outcomes_tell_no_more_than_is_known() {
+async fn outcomes_are_classified_conservatively() {
     let rows = [
         (
             "-READONLY You can't write against a read only replica.",
@@ -184,7 +189,7 @@ async fn outcomes_tell_no_more_than_is_known() {
     for (error, expected) in rows {
         let answer = format!("{error}\r\n");
         let (found, _) = run(
-            patient(Data::Register),
+            test_options(Data::Register),
             vec![reply(&answer)],
             &invocation("write", 7),
         )
@@ -198,12 +203,12 @@ async fn outcomes_tell_no_more_than_is_known() {
             (invocation("read", Value::Nil), "fail n1: "),
         ] {
             let (found, requests) =
-                run(patient(Data::Register), vec![step.clone()], &operation).await;
+                run(test_options(Data::Register), vec![step.clone()], &operation).await;
             assert!(found.starts_with(expected), "{step:?} {found}");
             assert_eq!(requests, 1);
         }
     }
-    let completion = client(&[refusing().await], patient(Data::Register))
+    let completion = client(&[refusing().await], test_options(Data::Register))
         .invoke(&invocation("write", 7))
         .await;
     assert!(short(&completion).starts_with("fail n1: cannot connect: "));
@@ -214,7 +219,7 @@ async fn a_late_answer_is_discarded() {
     let server = Server::start([Step::Hang, reply("+OK\r\n")]).await;
     let options = RedisOptions {
         timeout_ms: 300,
-        ..patient(Data::Register)
+        ..test_options(Data::Register)
     };
     let mut client = client(&[server.address], options);
     let found = short(&client.invoke(&invocation("write", 7)).await);
@@ -228,7 +233,7 @@ async fn a_late_answer_is_discarded() {
     assert_eq!(server.connections(), 2);
     // A duplicate response must not be matched to the next request.
     let server = Server::start([reply("+OK\r\n+OK\r\n"), reply(":1\r\n")]).await;
-    let mut client = super::tests::client(&[server.address], patient(Data::Kv));
+    let mut client = super::tests::client(&[server.address], test_options(Data::Kv));
     assert_eq!(
         short(&client.invoke(&invocation("put", "x")).await),
         "ok nil"
@@ -244,7 +249,7 @@ async fn a_late_answer_is_discarded() {
 async fn a_change_counts_only_when_enough_replicas_have_it() {
     let options = RedisOptions {
         wait_replicas: 1,
-        ..patient(Data::Set)
+        ..test_options(Data::Set)
     };
     let rows = [
         (reply(":2\r\n"), "ok nil"),
@@ -273,7 +278,7 @@ async fn a_change_counts_only_when_enough_replicas_have_it() {
 
 #[tokio::test]
 async fn a_sentinel_says_which_node_is_the_master() {
-    let told = |address: SocketAddr| {
+    let master_address = |address: SocketAddr| {
         let (ip, port) = (address.ip().to_string(), address.port().to_string());
         let part = |text: &str| format!("${}\r\n{text}\r\n", text.len());
         reply(&format!("*2\r\n{}{}", part(&ip), part(&port)))
@@ -282,11 +287,15 @@ async fn a_sentinel_says_which_node_is_the_master() {
     let master = || reply("*3\r\n$6\r\nmaster\r\n:1\r\n*1\r\n*1\r\n$1\r\nx\r\n");
     let first = Server::start([master(), reply("+OK\r\n"), reply(readonly)]).await;
     let second = Server::start([master(), reply("+OK\r\n")]).await;
-    let sentinel = Server::start([told(first.address), told(second.address)]).await;
+    let sentinel = Server::start([
+        master_address(first.address),
+        master_address(second.address),
+    ])
+    .await;
     let addresses = [first.address, second.address];
     let options = |port| RedisOptions {
         sentinel_port: Some(port),
-        ..patient(Data::Register)
+        ..test_options(Data::Register)
     };
     let mut client = client(&addresses, options(sentinel.address.port()));
     let mut results = Vec::new();
@@ -312,12 +321,12 @@ async fn a_sentinel_says_which_node_is_the_master() {
 
     // Without connection reuse, each operation queries the Sentinel.
     let server = Server::start([master(), reply("+OK\r\n"), master(), Step::Close]).await;
-    let sentinel = Server::start([told(server.address)]).await;
-    let hasty = RedisOptions {
+    let sentinel = Server::start([master_address(server.address)]).await;
+    let no_reuse = RedisOptions {
         keep_connections: false,
         ..options(sentinel.address.port())
     };
-    let mut client = super::tests::client(&[server.address], hasty);
+    let mut client = super::tests::client(&[server.address], no_reuse);
     let found = short(&client.invoke(&invocation("write", 7)).await);
     assert_eq!(found, "ok nil");
     let found = short(&client.invoke(&invocation("write", 7)).await);
@@ -327,7 +336,7 @@ async fn a_sentinel_says_which_node_is_the_master() {
     // A demoted master closes its connections, and the Sentinel still names it.
     let closes = Step::ReplyAndClose(b"+OK\r\n".to_vec());
     let server = Server::start([master(), closes, reply("*1\r\n$5\r\nslave\r\n")]).await;
-    let sentinel = Server::start([told(server.address)]).await;
+    let sentinel = Server::start([master_address(server.address)]).await;
     let mut client = super::tests::client(&[server.address], options(sentinel.address.port()));
     assert_eq!(
         short(&client.invoke(&invocation("write", 7)).await),
@@ -345,7 +354,7 @@ async fn a_sentinel_says_which_node_is_the_master() {
 
     // The Sentinel is down, knows no master, or names an address outside the cluster.
     let unknown = Server::start([reply("*-1\r\n")]).await;
-    let strange = Server::start([told(refusing().await)]).await;
+    let strange = Server::start([master_address(refusing().await)]).await;
     for (port, expected) in [
         (
             refusing().await.port(),

@@ -18,8 +18,8 @@ pub(super) async fn perform(
     until: Instant,
 ) -> Result<Option<Value>, Class> {
     // No write has been sent yet, so any error here is a definite failure.
-    let effect = look(wire, transaction, until).await;
-    let effect = effect.map_err(Class::of_a_read)?;
+    let effect = read_snapshot(wire, transaction, until).await;
+    let effect = effect.map_err(Class::for_read)?;
     match effect.writes.is_empty() {
         true => Ok(Some(effect.result)),
         false => write(wire, effect, until).await,
@@ -27,7 +27,7 @@ pub(super) async fn perform(
 }
 
 /// Reads the transaction's read set atomically. If the transaction writes, watches the keys first.
-async fn look<'a>(
+async fn read_snapshot<'a>(
     wire: &mut Wire,
     transaction: &Transaction<'a>,
     until: Instant,

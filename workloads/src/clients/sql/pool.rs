@@ -79,7 +79,7 @@ impl<S: Session> Pool<S> {
             Routing::AnyNode => true,
         };
         let place = match self.routing {
-            _ if self.route.is_kept() => self.route.preferred(),
+            _ if self.route.is_pinned() => self.route.preferred(),
             Routing::AnyNode => self.route.next().map_or(0, |(place, _)| place),
             _ if any_node => self.route.home(),
             _ => self.primary,
@@ -103,14 +103,14 @@ impl<S: Session> Pool<S> {
             Ok(mut session) => {
                 let class = self.perform(&mut session, invocation, until).await;
                 self.sessions[place] = Some(session).filter(S::is_idle);
-                if is_read { class.of_a_read() } else { class }
+                if is_read { class.for_read() } else { class }
             }
         };
         if self.sessions[place].is_some() {
             // The node is healthy, even if this transaction lost a conflict.
-            return self.route.complete_at_once(place, class);
+            return self.route.complete_without_pause(place, class);
         }
-        if !any_node && !self.route.is_kept() && !matches!(class, Class::Done(_)) {
+        if !any_node && !self.route.is_pinned() && !matches!(class, Class::Done(_)) {
             self.primary = (place + 1) % self.sessions.len();
         }
         self.route.complete(place, class).await

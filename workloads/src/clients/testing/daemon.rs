@@ -10,7 +10,7 @@ use tempfile::TempDir;
 use tokio::time::{Instant, sleep};
 
 /// How long to wait for a server. This is much longer than it needs, even on a busy machine.
-const PATIENCE_S: u64 = 60;
+const READY_TIMEOUT_S: u64 = 60;
 
 /// Where Debian puts programs that an ordinary user's path may lack.
 const FOLDERS: [&str; 4] = ["/usr/bin", "/usr/sbin", "/usr/local/bin", "/sbin"];
@@ -61,7 +61,7 @@ impl Daemon {
 
     /// Waits until `ready` returns true. Panics with the server's log on timeout.
     pub async fn until(&self, mut ready: impl AsyncFnMut() -> bool) {
-        let end = Instant::now() + Duration::from_secs(PATIENCE_S);
+        let end = Instant::now() + Duration::from_secs(READY_TIMEOUT_S);
         while !ready().await {
             if Instant::now() > end {
                 let log = std::fs::read_to_string(self.folder.path().join("log"));

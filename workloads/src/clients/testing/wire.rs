@@ -54,7 +54,7 @@ impl Server {
             let mut hanging = Vec::new();
             while let Ok((mut stream, _)) = listener.accept().await {
                 locked(&recorder).connections += 1;
-                if talk(&mut stream, &mut steps, &recorder).await {
+                if serve_connection(&mut stream, &mut steps, &recorder).await {
                     hanging.push(stream);
                 }
             }
@@ -84,7 +84,11 @@ impl Drop for Server {
 }
 
 /// Serves one connection. Returns whether to leave it hanging.
-async fn talk(stream: &mut TcpStream, steps: &mut VecDeque<Step>, seen: &Mutex<Seen>) -> bool {
+async fn serve_connection(
+    stream: &mut TcpStream,
+    steps: &mut VecDeque<Step>,
+    seen: &Mutex<Seen>,
+) -> bool {
     let mut buffer = vec![0; 1 << 16];
     while let Ok(length @ 1..) = stream.read(&mut buffer).await {
         locked(seen).requests.push(buffer[..length].to_vec());
@@ -92,13 +96,13 @@ async fn talk(stream: &mut TcpStream, steps: &mut VecDeque<Step>, seen: &Mutex<S
             1 => steps.front().cloned(),
             _ => steps.pop_front(),
         };
-        let (bytes, goes_on) = match step {
+        let (bytes, keep_open) = match step {
             Some(Step::Reply(bytes)) => (bytes, true),
             Some(Step::ReplyAndClose(bytes)) => (bytes, false),
             Some(Step::Close) | None => return false,
             Some(Step::Hang) => return true,
         };
-        if stream.write_all(&bytes).await.is_err() || !goes_on {
+        if stream.write_all(&bytes).await.is_err() || !keep_open {
             return false;
         }
     }

@@ -95,7 +95,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn messages_are_read_as_they_were_written() {
+    fn messages_round_trip() {
         let message = Writer::default()
             .bool(true)
             .int(-2)
@@ -109,7 +109,9 @@ mod tests {
             assert_eq!(frame(&bytes[..torn]), Ok(None));
         }
         let more = [bytes.as_slice(), &[0, 0]].concat();
-        let (message, length) = frame(&more).expect("it is one").expect("it is whole");
+        let (message, length) = frame(&more)
+            .expect("a valid length")
+            .expect("a complete frame");
         assert_eq!(length, bytes.len());
         let mut reader = Reader(&message[1..]);
         assert_eq!(reader.int(), Some(-2));

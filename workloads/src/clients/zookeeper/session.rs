@@ -58,8 +58,8 @@ pub(super) enum RequestError {
 }
 
 impl From<RequestError> for Class {
-    fn from(trouble: RequestError) -> Class {
-        match trouble {
+    fn from(failure: RequestError) -> Class {
+        match failure {
             RequestError::NotSent(why) => Class::NotDone(why),
             RequestError::Lost(why) => Class::Unknown(why),
             RequestError::Error(code) => match ERRORS.iter().find(|(known, ..)| *known == code) {
@@ -227,7 +227,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn errors_are_certain_only_where_nothing_was_proposed_or_all_refused_alike() {
+    fn only_errors_without_effect_are_definite() {
         let class = |code| Class::from(RequestError::Error(code));
         for code in [-4, -5, -7, -1, -9, -999, -13] {
             assert!(matches!(class(code), Class::Unknown(_)), "{code}");

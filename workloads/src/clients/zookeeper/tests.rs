@@ -6,7 +6,7 @@ use super::*;
 use crate::clients::testing::wire::{Server, Step};
 use crate::clients::testing::{NEVER_MS, invocation, nodes, pair, refusing, short};
 
-fn patient(data: Data) -> ZookeeperOptions {
+fn test_options(data: Data) -> ZookeeperOptions {
     ZookeeperOptions {
         data,
         timeout_ms: NEVER_MS,
@@ -73,7 +73,7 @@ fn kinds(requests: &[Vec<u8>]) -> Vec<i32> {
 }
 
 #[tokio::test]
-async fn operations_are_the_requests_they_should_be() {
+async fn operations_send_the_expected_requests() {
     use Data::{FencedLock, Kv, Lock, Register, Set};
     let (create, get, set, children, sync) = (1, 4, 5, 8, 9);
     let names = |xid: i32| {
@@ -236,13 +236,13 @@ async fn operations_are_the_requests_they_should_be() {
     ];
     for (data, operation, answers, expected, requests) in cases {
         let script = [vec![welcome(5)], answers].concat();
-        let (found, seen) = run(patient(data), script, &operation).await;
+        let (found, seen) = run(test_options(data), script, &operation).await;
         assert!(found.starts_with(expected), "{operation:?} {found}");
         assert_eq!(kinds(&seen), requests, "{operation:?}");
     }
     let synced = ZookeeperOptions {
         sync: true,
-        ..patient(Register)
+        ..test_options(Register)
     };
     let script = vec![welcome(5), answer(1, 0), holds(2, "7", 0)];
     let (found, seen) = run(synced, script, &read()).await;
@@ -250,7 +250,7 @@ async fn operations_are_the_requests_they_should_be() {
 }
 
 #[tokio::test]
-async fn outcomes_tell_no_more_than_is_known() {
+async fn outcomes_are_classified_conservatively() {
     let write = invocation("write", 7);
     let whole = message(1, 0, |writer| writer);
     let torn = |bytes: &[u8]| Step::ReplyAndClose(bytes.to_vec());
@@ -264,10 +264,10 @@ async fn outcomes_tell_no_more_than_is_known() {
         answer(1, -999),
     ] {
         let script = vec![welcome(5), step.clone()];
-        let (found, _) = run(patient(Data::Register), script.clone(), &write).await;
+        let (found, _) = run(test_options(Data::Register), script.clone(), &write).await;
         assert!(found.starts_with("info n1: "), "{step:?} {found}");
         let (found, _) = run(
-            patient(Data::Register),
+            test_options(Data::Register),
             script,
             &invocation("read", Value::Nil),
         )
@@ -276,17 +276,17 @@ async fn outcomes_tell_no_more_than_is_known() {
     }
     // Without a session, the operation was never sent.
     for step in [Step::Close, torn(b"12"), torn(&whole[..9]), welcome(0)] {
-        let (found, seen) = run(patient(Data::Register), vec![step.clone()], &write).await;
+        let (found, seen) = run(test_options(Data::Register), vec![step.clone()], &write).await;
         assert!(found.starts_with("fail n1: "), "{step:?} {found}");
         assert_eq!(seen.len(), 1);
     }
-    let completion = client(&[refusing().await], patient(Data::Register))
+    let completion = client(&[refusing().await], test_options(Data::Register))
         .invoke(&write)
         .await;
     assert!(short(&completion).starts_with("fail n1: cannot connect: "));
     // The read before a write has no side effects.
     let (found, _) = run(
-        patient(Data::Kv),
+        test_options(Data::Kv),
         vec![welcome(5), Step::Close],
         &invocation("append", "x"),
     )
@@ -299,7 +299,7 @@ async fn a_late_answer_is_discarded() {
     let server = Server::start([welcome(5), Step::Hang, welcome(6), answer(1, 0)]).await;
     let options = ZookeeperOptions {
         timeout_ms: 300,
-        ..patient(Data::Register)
+        ..test_options(Data::Register)
     };
     let mut client = client(&[server.address], options);
     let found = short(&client.invoke(&invocation("write", 7)).await);
@@ -314,7 +314,7 @@ async fn a_late_answer_is_discarded() {
 }
 
 #[tokio::test]
-async fn a_session_goes_on_over_another_connection_until_it_has_expired() {
+async fn a_session_survives_reconnects_until_it_expires() {
     let close = Step::ReplyAndClose(message(1, 0, |writer| writer));
     let script = [
         welcome(5),
@@ -327,7 +327,7 @@ async fn a_session_goes_on_over_another_connection_until_it_has_expired() {
         answer(2, 0),
     ];
     let server = Server::start(script).await;
-    let mut client = client(&[server.address], patient(Data::Lock));
+    let mut client = client(&[server.address], test_options(Data::Lock));
     let acquire = invocation("acquire", Value::Nil);
     assert_eq!(short(&client.invoke(&acquire).await), "ok true");
     // Wait until the client notices the closed connection, to avoid a race.
@@ -355,7 +355,7 @@ async fn a_session_goes_on_over_another_connection_until_it_has_expired() {
 }
 
 #[test]
-fn names_in_paths_are_read_as_they_were_written() {
+fn path_escaping_round_trips() {
     for text in ["", "a/b", "%", "é\"", "k0-1", ".", "a%2"] {
         let name = escaped(text);
         assert!(!name.contains('/') && name != ".", "{name}");
@@ -373,7 +373,7 @@ async fn an_idle_session_is_pinged_by_the_timeout_that_the_server_granted() {
         .buffer(&[7; 16])
         .bool(false);
     let server = Server::start([Step::Reply(granted.frame()), answer(1, 0), answer(-2, 0)]).await;
-    let mut client = client(&[server.address], patient(Data::Lock));
+    let mut client = client(&[server.address], test_options(Data::Lock));
     client.idle().await;
     assert_eq!(server.connections(), 0, "there is no session yet");
     assert_eq!(

@@ -28,63 +28,75 @@ pub(super) fn start() -> Option<(Daemon, SocketAddr)> {
     Some((daemon, SocketAddr::from(([127, 0, 0, 1], client))))
 }
 
-async fn say(client: &mut Etcd, f: &str, value: impl Into<Value>) -> String {
+async fn perform_op(client: &mut Etcd, f: &str, value: impl Into<Value>) -> String {
     short(&client.invoke(&invocation(f, value)).await)
 }
 
 #[tokio::test]
-async fn etcd_does_what_it_is_asked() {
+async fn operations_work_on_etcd() {
     let Some((daemon, address)) = start() else {
         return;
     };
-    let mut register = client(&[address], patient(Data::Register));
+    let mut register = client(&[address], test_options(Data::Register));
     daemon
-        .until(async || say(&mut register, "read", Value::Nil).await == "ok nil")
+        .until(async || perform_op(&mut register, "read", Value::Nil).await == "ok nil")
         .await;
-    assert_eq!(say(&mut register, "write", 7).await, "ok nil");
-    assert_eq!(say(&mut register, "cas", pair(8, 9)).await, "ok false");
-    assert_eq!(say(&mut register, "cas", pair(7, 9)).await, "ok true");
-    assert_eq!(say(&mut register, "read", Value::Nil).await, "ok 9");
+    assert_eq!(perform_op(&mut register, "write", 7).await, "ok nil");
     assert_eq!(
-        say(&mut register, "cas", pair(Value::Nil, 1)).await,
+        perform_op(&mut register, "cas", pair(8, 9)).await,
+        "ok false"
+    );
+    assert_eq!(
+        perform_op(&mut register, "cas", pair(7, 9)).await,
+        "ok true"
+    );
+    assert_eq!(perform_op(&mut register, "read", Value::Nil).await, "ok 9");
+    assert_eq!(
+        perform_op(&mut register, "cas", pair(Value::Nil, 1)).await,
         "ok false"
     );
 
-    let mut kv = client(&[address], patient(Data::Kv));
-    assert_eq!(say(&mut kv, "delete", Value::Nil).await, "ok true");
-    assert_eq!(say(&mut kv, "delete", Value::Nil).await, "ok false");
-    assert_eq!(say(&mut kv, "cas", pair(Value::Nil, "a ")).await, "ok true");
-    assert_eq!(say(&mut kv, "append", "b ").await, "ok nil");
-    assert_eq!(say(&mut kv, "get", Value::Nil).await, "ok \"a b \"");
-    assert_eq!(say(&mut kv, "delete", Value::Nil).await, "ok true");
+    let mut kv = client(&[address], test_options(Data::Kv));
+    assert_eq!(perform_op(&mut kv, "delete", Value::Nil).await, "ok true");
+    assert_eq!(perform_op(&mut kv, "delete", Value::Nil).await, "ok false");
+    assert_eq!(
+        perform_op(&mut kv, "cas", pair(Value::Nil, "a ")).await,
+        "ok true"
+    );
+    assert_eq!(perform_op(&mut kv, "append", "b ").await, "ok nil");
+    assert_eq!(perform_op(&mut kv, "get", Value::Nil).await, "ok \"a b \"");
+    assert_eq!(perform_op(&mut kv, "delete", Value::Nil).await, "ok true");
 
-    let mut list = client(&[address], patient(Data::List));
-    assert_eq!(say(&mut list, "read", Value::Nil).await, "ok []");
-    assert_eq!(say(&mut list, "append", 1).await, "ok nil");
-    assert_eq!(say(&mut list, "append", "a").await, "ok nil");
-    assert_eq!(say(&mut list, "read", Value::Nil).await, "ok [1 \"a\"]");
+    let mut list = client(&[address], test_options(Data::List));
+    assert_eq!(perform_op(&mut list, "read", Value::Nil).await, "ok []");
+    assert_eq!(perform_op(&mut list, "append", 1).await, "ok nil");
+    assert_eq!(perform_op(&mut list, "append", "a").await, "ok nil");
+    assert_eq!(
+        perform_op(&mut list, "read", Value::Nil).await,
+        "ok [1 \"a\"]"
+    );
 
-    let mut set = client(&[address], patient(Data::Set));
-    assert_eq!(say(&mut set, "read", Value::Nil).await, "ok []");
+    let mut set = client(&[address], test_options(Data::Set));
+    assert_eq!(perform_op(&mut set, "read", Value::Nil).await, "ok []");
     for element in [3, 20, 3] {
-        assert_eq!(say(&mut set, "add", element).await, "ok nil");
+        assert_eq!(perform_op(&mut set, "add", element).await, "ok nil");
     }
-    assert_eq!(say(&mut set, "read", Value::Nil).await, "ok [20 3]");
+    assert_eq!(perform_op(&mut set, "read", Value::Nil).await, "ok [20 3]");
 }
 
 #[tokio::test]
-async fn an_answer_of_etcd_stands_at_the_revision_of_its_change() {
+async fn positions_are_etcd_revisions() {
     let Some((daemon, address)) = start() else {
         return;
     };
-    let mut kv = client(&[address], patient(Data::Kv));
+    let mut kv = client(&[address], test_options(Data::Kv));
     daemon
-        .until(async || say(&mut kv, "get", Value::Nil).await == "ok nil")
+        .until(async || perform_op(&mut kv, "get", Value::Nil).await == "ok nil")
         .await;
     let missing = kv.position();
     let start = missing.as_of.expect("a revision");
     assert_eq!(missing.change, None);
-    let mut other = client(&[address], patient(Data::Watch));
+    let mut other = client(&[address], test_options(Data::Watch));
     // The expected `change` and `as_of` are relative to the starting revision.
     let rows = [
         ("put", Value::from("a"), Some(1), Some(1)),
@@ -102,7 +114,7 @@ async fn an_answer_of_etcd_stands_at_the_revision_of_its_change() {
         );
     };
     for (f, value, change, as_of) in rows {
-        say(&mut kv, f, value).await;
+        perform_op(&mut kv, f, value).await;
         check(&kv, f, change, as_of);
     }
     // Another key changes in between.
@@ -112,17 +124,17 @@ async fn an_answer_of_etcd_stands_at_the_revision_of_its_change() {
     };
     other.invoke(&elsewhere).await;
     check(&other, "put elsewhere", Some(4), Some(4));
-    say(&mut kv, "get", Value::Nil).await;
+    perform_op(&mut kv, "get", Value::Nil).await;
     check(&kv, "get", Some(3), Some(4));
     assert!(!kv.position().stale && kv.keep_to(Some("n1"), true));
-    say(&mut kv, "get", Value::Nil).await;
+    perform_op(&mut kv, "get", Value::Nil).await;
     check(&kv, "stale get", Some(3), None);
     assert!(kv.position().stale && kv.keep_to(None, true));
-    say(&mut kv, "delete", Value::Nil).await;
+    perform_op(&mut kv, "delete", Value::Nil).await;
     check(&kv, "delete", Some(5), Some(5));
-    say(&mut kv, "delete", Value::Nil).await;
+    perform_op(&mut kv, "delete", Value::Nil).await;
     check(&kv, "delete of nothing", None, Some(5));
-    say(&mut other, "watch", Value::Nil).await;
+    perform_op(&mut other, "watch", Value::Nil).await;
     assert_eq!(other.position(), Position::default());
 }
 
@@ -134,35 +146,44 @@ async fn etcd_locks_exclude_until_the_lease_ends() {
     let options = |keep_leases| EtcdOptions {
         lease_ttl_s: 1,
         keep_leases,
-        ..patient(Data::Lock)
+        ..test_options(Data::Lock)
     };
-    let mut careless = client(&[address], options(false));
-    let mut careful = client(&[address], options(true));
+    let mut non_renewing = client(&[address], options(false));
+    let mut renewing = client(&[address], options(true));
     let mut third = client(&[address], options(true));
     let has = |found: &str| found == "ok true";
     daemon
-        .until(async || has(&say(&mut careless, "acquire", Value::Nil).await))
+        .until(async || has(&perform_op(&mut non_renewing, "acquire", Value::Nil).await))
         .await;
     // The first lease is not renewed, so the lock eventually becomes free.
     daemon
-        .until(async || has(&say(&mut careful, "acquire", Value::Nil).await))
+        .until(async || has(&perform_op(&mut renewing, "acquire", Value::Nil).await))
         .await;
-    assert_eq!(say(&mut careless, "release", Value::Nil).await, "ok false");
-    assert_eq!(say(&mut third, "acquire", Value::Nil).await, "ok false");
-    assert_eq!(say(&mut careful, "release", Value::Nil).await, "ok true");
-    let found = say(&mut third, "acquire", Value::Nil).await;
+    assert_eq!(
+        perform_op(&mut non_renewing, "release", Value::Nil).await,
+        "ok false"
+    );
+    assert_eq!(
+        perform_op(&mut third, "acquire", Value::Nil).await,
+        "ok false"
+    );
+    assert_eq!(
+        perform_op(&mut renewing, "release", Value::Nil).await,
+        "ok true"
+    );
+    let found = perform_op(&mut third, "acquire", Value::Nil).await;
     assert!(has(&found), "{found}");
 }
 
 #[tokio::test]
-async fn etcd_is_watched_from_any_revision_on() {
+async fn a_watch_can_start_at_any_revision() {
     let Some((daemon, address)) = start() else {
         return;
     };
-    let mut writer = client(&[address], patient(Data::Watch));
-    let mut follower = client(&[address], patient(Data::Watch));
+    let mut writer = client(&[address], test_options(Data::Watch));
+    let mut follower = client(&[address], test_options(Data::Watch));
     daemon
-        .until(async || say(&mut writer, "put", "a").await.starts_with("ok "))
+        .until(async || perform_op(&mut writer, "put", "a").await.starts_with("ok "))
         .await;
     let watched = follower.invoke(&invocation("watch", 1)).await;
     let Outcome::Ok(Value::List(events)) = &watched.outcome else {
@@ -173,21 +194,28 @@ async fn etcd_is_watched_from_any_revision_on() {
     };
     assert_eq!((events.len(), value), (1, &"a".into()), "{watched:?}");
     let next = first.as_int().unwrap() + 1;
-    assert_eq!(say(&mut follower, "watch", next).await, "ok []");
-    assert_eq!(say(&mut writer, "put", "b").await, format!("ok {next}"));
+    assert_eq!(perform_op(&mut follower, "watch", next).await, "ok []");
+    assert_eq!(
+        perform_op(&mut writer, "put", "b").await,
+        format!("ok {next}")
+    );
     let expected = format!("ok [[{next} \"b\"]]");
-    assert_eq!(say(&mut follower, "watch", next).await, expected);
+    assert_eq!(perform_op(&mut follower, "watch", next).await, expected);
     // Both a new client and an existing watcher can start from the first revision.
     let all = format!("ok [[{first} \"a\"] [{next} \"b\"]]");
-    for mut late in [client(&[address], patient(Data::Watch)), follower] {
-        assert_eq!(say(&mut late, "watch", 1).await, all);
-        assert_eq!(say(&mut late, "watch", Value::Nil).await, "ok []");
+    for mut late in [client(&[address], test_options(Data::Watch)), follower] {
+        assert_eq!(perform_op(&mut late, "watch", 1).await, all);
+        assert_eq!(perform_op(&mut late, "watch", Value::Nil).await, "ok []");
     }
-    assert!(say(&mut writer, "watch", "x").await.starts_with("fail"));
+    assert!(
+        perform_op(&mut writer, "watch", "x")
+            .await
+            .starts_with("fail")
+    );
 }
 
 #[tokio::test]
-async fn a_token_that_is_old_is_refused_where_it_is_checked() {
+async fn a_stale_token_is_rejected_if_tokens_are_checked() {
     let Some((daemon, address)) = start() else {
         return;
     };
@@ -195,13 +223,13 @@ async fn a_token_that_is_old_is_refused_where_it_is_checked() {
         lease_ttl_s: 1,
         keep_leases,
         check_tokens,
-        ..patient(Data::FencedLock)
+        ..test_options(Data::FencedLock)
     };
     let mut old = client(&[address], options(true, false));
     let mut new = client(&[address], options(true, true));
-    let mut heedless = client(&[address], options(false, true));
+    let mut unchecked = client(&[address], options(false, true));
     let token = async |holder: &mut Etcd| {
-        let found = say(holder, "acquire", Value::Nil).await;
+        let found = perform_op(holder, "acquire", Value::Nil).await;
         found
             .strip_prefix("ok ")
             .and_then(|token| token.parse().ok())
@@ -214,7 +242,7 @@ async fn a_token_that_is_old_is_refused_where_it_is_checked() {
         })
         .await;
     let first = first.unwrap();
-    assert_eq!(say(&mut old, "write", first).await, "ok true");
+    assert_eq!(perform_op(&mut old, "write", first).await, "ok true");
     let mut second: Option<i64> = None;
     daemon
         .until(async || {
@@ -227,8 +255,12 @@ async fn a_token_that_is_old_is_refused_where_it_is_checked() {
     for (writer, token, expected) in [
         (&mut new, second, "ok true"),
         (&mut old, first, "ok false"),
-        (&mut heedless, first, "ok true"),
+        (&mut unchecked, first, "ok true"),
     ] {
-        assert_eq!(say(writer, "write", token).await, expected, "{token}");
+        assert_eq!(
+            perform_op(writer, "write", token).await,
+            expected,
+            "{token}"
+        );
     }
 }

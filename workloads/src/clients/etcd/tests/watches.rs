@@ -38,7 +38,7 @@ async fn watch(
     let server = Scripted::start(script).await;
     let options = EtcdOptions {
         timeout_ms,
-        ..patient(Data::Watch)
+        ..test_options(Data::Watch)
     };
     let mut client = client(&[server.address], options);
     let mut found = Vec::new();
@@ -69,7 +69,7 @@ async fn a_watch_continues_when_the_next_revision_is_requested() {
 }
 
 #[tokio::test]
-async fn a_watch_from_elsewhere_is_another_stream() {
+async fn a_watch_from_another_revision_opens_a_new_stream() {
     let script = [
         Act::WriteAndHang(stream(&[CREATED, FIFTH])),
         closing(0),
@@ -82,7 +82,7 @@ async fn a_watch_from_elsewhere_is_another_stream() {
 }
 
 #[tokio::test]
-async fn a_stream_that_ends_is_an_answer_only_of_what_it_showed() {
+async fn an_ended_stream_returns_its_events_or_fails() {
     let ended = |lines: &[&str]| Act::WriteAndClose(stream(lines));
     let (found, _) = watch(NEVER_MS, [ended(&[CREATED, FIFTH]), changed_at(9)], &[1]).await;
     assert_eq!(found, ["ok [[4 \"a\"] [5 nil]]"]);
@@ -108,7 +108,7 @@ async fn a_stream_that_ends_is_an_answer_only_of_what_it_showed() {
 }
 
 #[tokio::test]
-async fn a_node_without_a_majority_is_watched_on_and_a_silent_one_is_not() {
+async fn a_watch_survives_quorum_loss_but_not_a_silent_node() {
     const SOON_MS: u64 = 300;
     let open = || Act::WriteAndHang(stream(&[CREATED]));
     // The node answers serializable reads but not linearizable ones.

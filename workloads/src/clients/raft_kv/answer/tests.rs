@@ -99,7 +99,7 @@ fn check_reply(f: &str, reply: &Reply, expected: &str) {
 }
 
 #[test]
-fn answers_of_success_hold_a_result_or_are_not_believed() {
+fn a_success_without_a_valid_result_is_unknown() {
     let ok = |body| (200, None, body);
     check("read", ok(r#"{"value":"7"}"#), "ok 7");
     check("read", ok(r#"{"value":"-7"}"#), "ok -7");

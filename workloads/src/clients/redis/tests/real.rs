@@ -12,22 +12,22 @@ pub(super) fn start(port: u16, settings: &[&str]) -> Option<Daemon> {
     Some(Daemon::start(&redis, |_| arguments.collect()))
 }
 
-async fn say(client: &mut Redis, f: &str, value: impl Into<Value>) -> String {
+async fn perform_op(client: &mut Redis, f: &str, value: impl Into<Value>) -> String {
     short(&client.invoke(&invocation(f, value)).await)
 }
 
 #[tokio::test]
-async fn redis_does_what_it_is_asked() {
+async fn operations_work_on_redis() {
     let [port] = free_ports();
     let Some(daemon) = start(port, &[]) else {
         return;
     };
     let address = SocketAddr::from(([127, 0, 0, 1], port));
-    let client = |data| client(&[address], patient(data));
+    let client = |data| client(&[address], test_options(data));
     // Another key for each sort of data.
     let mut register = client(Data::Register);
     daemon
-        .until(async || say(&mut register, "read", Value::Nil).await == "ok nil")
+        .until(async || perform_op(&mut register, "read", Value::Nil).await == "ok nil")
         .await;
     for (f, value, expected) in [
         ("cas", pair(Value::Nil, 7), "ok true"),
@@ -38,10 +38,10 @@ async fn redis_does_what_it_is_asked() {
         ("write", 5.into(), "ok nil"),
         ("read", Value::Nil, "ok 5"),
     ] {
-        assert_eq!(say(&mut register, f, value).await, expected, "{f}");
+        assert_eq!(perform_op(&mut register, f, value).await, expected, "{f}");
     }
     let mut set = client(Data::Set);
-    let found = say(&mut set, "add", 3).await;
+    let found = perform_op(&mut set, "add", 3).await;
     assert!(found.starts_with("fail n1: WRONGTYPE "), "{found}");
     let mut kv = client(Data::Kv);
     for (f, value, expected) in [
@@ -50,21 +50,36 @@ async fn redis_does_what_it_is_asked() {
         ("delete", Value::Nil, "ok true"),
         ("delete", Value::Nil, "ok false"),
     ] {
-        assert_eq!(say(&mut kv, f, value).await, expected, "{f}");
+        assert_eq!(perform_op(&mut kv, f, value).await, expected, "{f}");
     }
-    assert_eq!(say(&mut set, "read", Value::Nil).await, "ok []");
+    assert_eq!(perform_op(&mut set, "read", Value::Nil).await, "ok []");
     for element in [3, 3] {
-        assert_eq!(say(&mut set, "add", element).await, "ok nil");
+        assert_eq!(perform_op(&mut set, "add", element).await, "ok nil");
     }
-    assert_eq!(say(&mut set, "read", Value::Nil).await, "ok [3]");
-    say(&mut kv, "delete", Value::Nil).await;
+    assert_eq!(perform_op(&mut set, "read", Value::Nil).await, "ok [3]");
+    perform_op(&mut kv, "delete", Value::Nil).await;
     let (mut holder, mut other) = (client(Data::Lock), client(Data::Lock));
     other.open(1);
-    assert_eq!(say(&mut holder, "acquire", Value::Nil).await, "ok true");
-    assert_eq!(say(&mut other, "acquire", Value::Nil).await, "ok false");
-    assert_eq!(say(&mut other, "release", Value::Nil).await, "ok false");
-    assert_eq!(say(&mut holder, "release", Value::Nil).await, "ok true");
-    assert_eq!(say(&mut other, "acquire", Value::Nil).await, "ok true");
+    assert_eq!(
+        perform_op(&mut holder, "acquire", Value::Nil).await,
+        "ok true"
+    );
+    assert_eq!(
+        perform_op(&mut other, "acquire", Value::Nil).await,
+        "ok false"
+    );
+    assert_eq!(
+        perform_op(&mut other, "release", Value::Nil).await,
+        "ok false"
+    );
+    assert_eq!(
+        perform_op(&mut holder, "release", Value::Nil).await,
+        "ok true"
+    );
+    assert_eq!(
+        perform_op(&mut other, "acquire", Value::Nil).await,
+        "ok true"
+    );
 }
 
 #[tokio::test]
@@ -81,23 +96,26 @@ async fn a_replica_refuses_changes_and_acknowledges_them() {
         RedisOptions {
             wait_replicas: 1,
             timeout_ms: 1_000,
-            ..patient(Data::Set)
+            ..test_options(Data::Set)
         },
     );
     master
-        .until(async || say(&mut alone, "add", 1).await == "ok nil")
+        .until(async || perform_op(&mut alone, "add", 1).await == "ok nil")
         .await;
     alone.options.wait_replicas = 2;
-    let found = say(&mut alone, "add", 2).await;
+    let found = perform_op(&mut alone, "add", 2).await;
     assert!(found.starts_with("info n1: done by the master"), "{found}");
-    let mut reader = client(&[at(replica_port)], patient(Data::Set));
+    let mut reader = client(&[at(replica_port)], test_options(Data::Set));
     master
-        .until(async || say(&mut reader, "read", Value::Nil).await == "ok [1 2]")
+        .until(async || perform_op(&mut reader, "read", Value::Nil).await == "ok [1 2]")
         .await;
-    let found = say(&mut reader, "add", 3).await;
+    let found = perform_op(&mut reader, "add", 3).await;
     assert!(found.starts_with("fail n1: READONLY "), "{found}");
     assert!(!reader.position().stale);
     assert!(reader.keep_to(Some("n1"), true));
-    assert_eq!(say(&mut reader, "read", Value::Nil).await, "ok [1 2]");
+    assert_eq!(
+        perform_op(&mut reader, "read", Value::Nil).await,
+        "ok [1 2]"
+    );
     assert!(reader.position().stale);
 }

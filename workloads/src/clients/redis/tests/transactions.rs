@@ -9,7 +9,7 @@ const OK: &str = "+OK\r\n";
 const HELD: &str = "*2\r\n$-1\r\n$2\r\n1\n\r\n";
 
 #[tokio::test]
-async fn a_transaction_is_unknown_only_once_it_was_to_write() {
+async fn a_transaction_is_unknown_only_after_its_writes_are_sent() {
     let done = "+OK\r\n+QUEUED\r\n*1\r\n+OK\r\n";
     let readonly = "+OK\r\n-READONLY no\r\n-EXECABORT Transaction discarded\r\n";
     let partly = "+OK\r\n+QUEUED\r\n*1\r\n-OOM no\r\n";
@@ -48,13 +48,13 @@ async fn a_transaction_is_unknown_only_once_it_was_to_write() {
         (vec![Step::Close], "fail n1: "),
     ] {
         let asked = script.len();
-        let (found, requests) = run(patient(Data::Lists), script, &transaction(APPEND)).await;
+        let (found, requests) = run(test_options(Data::Lists), script, &transaction(APPEND)).await;
         assert!(found.starts_with(expected), "{found}, not {expected}");
         assert_eq!(requests, asked, "nothing is sent twice");
     }
     // A read-only transaction sends no `WATCH`.
     let read = transaction(r#"[["r","a",null],["r","b",null]]"#);
-    let (found, requests) = run(patient(Data::Lists), vec![reply(HELD)], &read).await;
+    let (found, requests) = run(test_options(Data::Lists), vec![reply(HELD)], &read).await;
     assert_eq!(
         (found.as_str(), requests),
         (r#"ok [["r" "a" nil] ["r" "b" [1]]]"#, 1)
@@ -62,13 +62,13 @@ async fn a_transaction_is_unknown_only_once_it_was_to_write() {
 }
 
 #[tokio::test]
-async fn redis_does_transactions_one_after_another() {
+async fn transactions_on_redis_are_serializable() {
     let [port] = free_ports();
     let Some(daemon) = start(port, &[]) else {
         return;
     };
     let address = SocketAddr::from(([127, 0, 0, 1], port));
-    let mut registers = client(&[address], patient(Data::Registers));
+    let mut registers = client(&[address], test_options(Data::Registers));
     let swap = transaction(r#"[["r","x",null],["w","x",1],["w","y",2],["r","y",null]]"#);
     let expected = r#"ok [["r" "x" nil] ["w" "x" 1] ["w" "y" 2] ["r" "y" 2]]"#;
     daemon
@@ -76,6 +76,6 @@ async fn redis_does_transactions_one_after_another() {
         .await;
     let again = short(&registers.invoke(&swap).await);
     assert_eq!(again, expected.replace("nil", "1"));
-    let lists = |_| -> Box<dyn Client> { Box::new(client(&[address], patient(Data::Lists))) };
+    let lists = |_| -> Box<dyn Client> { Box::new(client(&[address], test_options(Data::Lists))) };
     append_together((0..3).map(lists).collect()).await;
 }

@@ -32,38 +32,38 @@ fn start() -> Option<(Daemon, SocketAddr)> {
     Some((daemon, SocketAddr::from(([127, 0, 0, 1], port))))
 }
 
-async fn say(client: &mut Zookeeper, f: &str, value: impl Into<Value>) -> String {
+async fn perform_op(client: &mut Zookeeper, f: &str, value: impl Into<Value>) -> String {
     short(&client.invoke(&invocation(f, value)).await)
 }
 
 async fn steps(client: &mut Zookeeper, steps: &[(&str, Value, &str)]) {
     for (f, value, expected) in steps {
-        assert_eq!(say(client, f, value.clone()).await, *expected, "{f}");
+        assert_eq!(perform_op(client, f, value.clone()).await, *expected, "{f}");
     }
 }
 
 #[tokio::test]
-async fn an_answer_of_zookeeper_stands_at_the_transaction_of_its_change() {
+async fn positions_are_zookeeper_zxids() {
     let Some((daemon, address)) = start() else {
         return;
     };
     let options = |sync| ZookeeperOptions {
         sync,
         timeout_ms: 5_000,
-        ..patient(Data::Kv)
+        ..test_options(Data::Kv)
     };
     let mut kv = client(&[address], options(true));
     daemon
-        .until(async || say(&mut kv, "get", Value::Nil).await == "ok nil")
+        .until(async || perform_op(&mut kv, "get", Value::Nil).await == "ok nil")
         .await;
     assert_eq!(kv.position(), Position::default());
-    say(&mut kv, "put", "a").await;
+    perform_op(&mut kv, "put", "a").await;
     let first = kv.position();
     assert!(first.change.is_some() && first.as_of == first.change);
     let mut other = client(&[address], options(false));
-    say(&mut other, "get", Value::Nil).await;
-    assert_eq!(other.position(), standing(first.change, None, true));
-    say(&mut kv, "cas", pair("x", "y")).await;
+    perform_op(&mut other, "get", Value::Nil).await;
+    assert_eq!(other.position(), log_position(first.change, None, true));
+    perform_op(&mut kv, "cas", pair("x", "y")).await;
     assert_eq!((kv.position().change, kv.position().stale), (None, false));
     // After concurrent writes, each read reports the position of the write that it saw.
     let mut clients = [(); 4].map(|()| client(&[address], options(true)));
@@ -92,7 +92,7 @@ async fn an_answer_of_zookeeper_stands_at_the_transaction_of_its_change() {
 }
 
 #[tokio::test]
-async fn zookeeper_does_what_it_is_asked() {
+async fn operations_work_on_zookeeper() {
     let Some((daemon, address)) = start() else {
         return;
     };
@@ -102,13 +102,13 @@ async fn zookeeper_does_what_it_is_asked() {
             session_timeout_ms: 1_000,
             // A server that is starting may take a connection and never answer on it.
             timeout_ms: 5_000,
-            ..patient(data)
+            ..test_options(data)
         };
         client(&[address], options)
     };
     let mut register = client(Data::Register);
     daemon
-        .until(async || say(&mut register, "read", Value::Nil).await == "ok nil")
+        .until(async || perform_op(&mut register, "read", Value::Nil).await == "ok nil")
         .await;
     let rows = [
         ("cas", pair(Value::Nil, 7), "ok true"),
