@@ -27,7 +27,7 @@ use crate::node::{
     ExitCallback, Node, NodeCommand, NodeSpec, Process, Readiness, evidence, tail_text,
 };
 pub(crate) use disks::no_disks;
-use disks::{await_crashes, disks_here, open_disk};
+use disks::{check_disks, open_disk, watch_crashes};
 
 /// The interval between readiness checks.
 const READINESS_POLL: Duration = Duration::from_millis(5);
@@ -102,7 +102,7 @@ impl Cluster {
         spec: ClusterSpec,
         teardown: Teardown,
     ) -> Result<Self, ClusterError> {
-        let disks = disks_here(spec.disk_faults, spec.addresses.mode());
+        let disks = check_disks(spec.disk_faults, spec.addresses.mode());
         Self::start_on(spec, teardown, disks)
     }
 
@@ -163,7 +163,7 @@ impl Cluster {
             teardown: Mutex::new(teardown),
             _janitor: janitor,
         };
-        await_crashes(&cluster.nodes, crashes)?;
+        watch_crashes(&cluster.nodes, crashes)?;
         let limit = Duration::from_millis(spec.ready_limit_ms);
         for node in cluster.nodes.iter() {
             node.prepare()?;
@@ -254,7 +254,7 @@ impl Cluster {
         distortions: &[(u64, Distortion)],
     ) -> Result<Value, ClusterError> {
         let evidence = self.node(node)?.set_distortions(clock, distortions)?;
-        let kept = self.clock_keeper.look_after(&self.nodes);
+        let kept = self.clock_keeper.watch(&self.nodes);
         kept.map_err(|error| ClusterError::Node {
             action: "look after the clocks of",
             node: node.into(),

@@ -117,18 +117,18 @@ impl SystemCall {
 }
 
 /// Adds the purpose of a system call to its error.
-pub(crate) trait For<T> {
+pub(crate) trait CallContext<T> {
     /// Labels an error with `action`.
     fn call(self, action: impl fmt::Display) -> Result<T, SystemCall>;
 }
 
-impl<T> For<T> for nix::Result<T> {
+impl<T> CallContext<T> for nix::Result<T> {
     fn call(self, action: impl fmt::Display) -> Result<T, SystemCall> {
         self.map_err(|error| SystemCall::new(action, error))
     }
 }
 
-impl<T> For<T> for io::Result<T> {
+impl<T> CallContext<T> for io::Result<T> {
     fn call(self, action: impl fmt::Display) -> Result<T, SystemCall> {
         self.map_err(|error| SystemCall::from_io(action, &error))
     }

@@ -70,9 +70,9 @@ pub(crate) struct StageError {
 
 impl StageError {
     /// Reports a missing argument. This happens only when the hidden subcommand is typed by hand.
-    pub fn usage(lacks: &str) -> Self {
+    pub fn usage(missing: &str) -> Self {
         Self {
-            message: format!("{SUBCOMMAND} is for internal use: it needs {lacks}"),
+            message: format!("{SUBCOMMAND} is for internal use: it needs {missing}"),
             code: 2,
         }
     }

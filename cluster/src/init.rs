@@ -62,19 +62,19 @@ pub(crate) fn run(
         }
         running.push(pid);
     }
-    let (mut first_code, mut is_end_asked) = (None, false);
+    let (mut first_code, mut is_terminating) = (None, false);
     loop {
         if let Some(code) = reap(&mut running)? {
             first_code.get_or_insert(code);
         }
         if let Some(code) = first_code
-            && (running.is_empty() || !is_end_asked)
+            && (running.is_empty() || !is_terminating)
         {
             return Ok(code);
         }
         match signals.wait()? {
             Signal::SIGTERM => {
-                is_end_asked = true;
+                is_terminating = true;
                 on_request(Request::Terminate, &running);
             }
             Signal::SIGHUP => on_request(Request::HangUp, &running),

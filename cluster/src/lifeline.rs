@@ -19,7 +19,7 @@ use nix::sys::prctl;
 use nix::sys::signal::Signal;
 use nix::unistd::pipe2;
 
-use crate::error::{For, SystemCall};
+use crate::error::{CallContext, SystemCall};
 
 /// The parent's end of the pipe. When it is closed, the child considers the parent dead.
 #[derive(Debug)]

@@ -3,7 +3,7 @@
 use std::path::{Path, PathBuf};
 
 /// Folders that an ordinary user's PATH often lacks.
-const ADMINISTRATORS: [&str; 3] = ["/usr/local/sbin", "/usr/sbin", "/sbin"];
+const SBIN_FOLDERS: [&str; 3] = ["/usr/local/sbin", "/usr/sbin", "/sbin"];
 
 /// Finds an executable by name, in PATH and the sbin folders, or by path. A `*` component in a path
 /// matches any name, and the last match in sort order wins.
@@ -16,7 +16,7 @@ pub fn find(candidate: &str) -> Option<PathBuf> {
 
 fn in_path(name: &str) -> Option<PathBuf> {
     let path = std::env::var_os("PATH").unwrap_or_default();
-    let folders = std::env::split_paths(&path).chain(ADMINISTRATORS.map(PathBuf::from));
+    let folders = std::env::split_paths(&path).chain(SBIN_FOLDERS.map(PathBuf::from));
     folders
         .map(|folder| folder.join(name))
         .find(|path| is_program(path))
@@ -50,7 +50,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_star_stands_for_any_name_and_the_last_is_taken() {
+    fn a_star_matches_any_name_and_the_last_match_wins() {
         let folder = tempfile::tempdir().unwrap();
         for version in ["14", "15"] {
             let bin = folder.path().join(version).join("bin");

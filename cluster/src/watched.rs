@@ -119,8 +119,8 @@ impl End {
     }
 
     fn await_end(&self, pid: Pid, child: &mut Child) -> ExitStatus {
-        let leave_it = WaitPidFlag::WEXITED | WaitPidFlag::WNOWAIT;
-        while waitid(Id::Pid(pid), leave_it) == Err(Errno::EINTR) {}
+        let without_reaping = WaitPidFlag::WEXITED | WaitPidFlag::WNOWAIT;
+        while waitid(Id::Pid(pid), without_reaping) == Err(Errno::EINTR) {}
         let mut status = self.lock();
         // Cannot fail: the child exists, is ours, and is reaped nowhere else.
         let how = child.wait().unwrap_or_default();

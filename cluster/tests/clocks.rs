@@ -69,7 +69,7 @@ fn next_reports(started: &Started, node: &str, count: usize) -> Vec<Report> {
     // The report being written now may hold an earlier reading.
     let seen = reports(started, node).len() + 2;
     let mut new = Vec::new();
-    eventually("the program says what time it is", || {
+    eventually("the program reports its clocks", || {
         new = reports(started, node).into_iter().skip(seen).collect();
         new.len() >= count
     });

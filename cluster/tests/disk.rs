@@ -27,21 +27,21 @@ macro_rules! tests {
 }
 
 tests![
-    files_are_as_on_any_disk,
+    file_operations_behave_as_on_a_real_disk,
     a_kill_loses_nothing,
-    power_loss_takes_what_was_not_synced,
-    names_are_durable_by_their_folder,
-    a_crash_comes_at_the_operation_it_was_told,
-    a_torn_write_leaves_a_first_part,
-    operations_fail_as_told_and_heal,
-    a_failed_fsync_is_not_made_good_by_the_next,
-    a_full_disk_refuses_what_grows,
-    an_fsync_takes_its_time_or_hangs,
+    a_power_loss_drops_unsynced_data,
+    names_are_durable_after_a_directory_fsync,
+    a_crash_hits_the_chosen_operation,
+    a_torn_write_keeps_a_prefix,
+    matching_operations_fail_until_healed,
+    a_later_fsync_does_not_repair_a_failed_one,
+    a_full_disk_rejects_growth,
+    an_fsync_can_be_slow_or_hang,
     an_fsync_can_lie,
-    bits_flip_in_what_the_kernel_remembers_too,
-    mapped_memory_reaches_the_disk_when_told,
-    the_real_folder_is_left_as_it_was_seen,
-    an_armed_power_loss_waits_for_something_to_lose,
+    bit_flips_reach_the_page_cache,
+    mapped_writes_are_durable_after_msync,
+    the_real_folder_matches_the_nodes_view,
+    an_armed_power_loss_waits_for_unsynced_data,
 ];
 
 fn in_sandbox(name: &str) {
@@ -54,7 +54,7 @@ fn number(evidence: &Value, name: &str) -> i64 {
     evidence.get(name).unwrap().as_int().unwrap()
 }
 
-fn files_are_as_on_any_disk() {
+fn file_operations_behave_as_on_a_real_disk() {
     let node = Node::new();
     let shell = &node.shell;
     shell.all(&[
@@ -133,7 +133,7 @@ fn a_kill_loses_nothing() {
     assert_eq!(node.shell.ask("list ."), "");
 }
 
-fn power_loss_takes_what_was_not_synced() {
+fn a_power_loss_drops_unsynced_data() {
     let node = Node::new();
     let shell = &node.shell;
     shell.all(&["append log one", "append b b", "sync log", "sync ."]);
@@ -170,7 +170,7 @@ fn power_loss_takes_what_was_not_synced() {
     assert_eq!(shell.ask("read log"), "onetwo");
 }
 
-fn names_are_durable_by_their_folder() {
+fn names_are_durable_after_a_directory_fsync() {
     let node = Node::new();
     let shell = &node.shell;
     shell.all(&[
@@ -225,7 +225,7 @@ fn crash(operation: DiskOperation, path: &str, nth: u64, after: bool, crash: Cra
     }
 }
 
-fn a_crash_comes_at_the_operation_it_was_told() {
+fn a_crash_hits_the_chosen_operation() {
     let node = Node::new();
     let shell = &node.shell;
     shell.all(&["append log old", "sync log", "sync ."]);
@@ -235,7 +235,7 @@ fn a_crash_comes_at_the_operation_it_was_told() {
         crash(DiskOperation::Rename, "log", 1, true, Crash::PowerLoss),
     );
     shell.all(&["append log.new new", "sync log.new", "rename log.new other"]);
-    node.dies_of("rename other log");
+    node.crash_on("rename other log");
     let evidence = node.lift(1);
     node.restart();
     assert_eq!(number(&evidence, "hits"), 1);
@@ -244,13 +244,13 @@ fn a_crash_comes_at_the_operation_it_was_told() {
 
     node.impose(2, crash(DiskOperation::Write, "l?g", 2, false, Crash::Kill));
     shell.all(&["append log 1"]);
-    node.dies_of("append log 2");
+    node.crash_on("append log 2");
     node.restart();
     assert_eq!(number(&node.lift(2), "hits"), 1);
     assert_eq!(shell.ask("read log"), "old1");
 
     node.impose(3, crash(DiskOperation::Write, "log", 1, true, Crash::Kill));
-    node.dies_of("append log 2");
+    node.crash_on("append log 2");
     node.restart();
     assert_eq!(shell.ask("read log"), "old12");
     node.lift(3);
@@ -263,7 +263,7 @@ fn a_crash_comes_at_the_operation_it_was_told() {
         if fault == 5 {
             shell.all(&["append log 12"]);
         }
-        node.dies_of("sync log");
+        node.crash_on("sync log");
         node.lift(fault);
         node.restart();
         assert_eq!(shell.ask("read log"), expected);
@@ -275,7 +275,7 @@ fn a_crash_comes_at_the_operation_it_was_told() {
     assert_eq!(number(&node.lift(6), "hits"), 0);
 }
 
-fn a_torn_write_leaves_a_first_part() {
+fn a_torn_write_keeps_a_prefix() {
     let node = Node::new();
     let shell = &node.shell;
     for (fault, keep_permille, boundary_bytes, kept) in [
@@ -290,7 +290,7 @@ fn a_torn_write_leaves_a_first_part() {
             boundary_bytes,
         };
         node.impose(fault, crash(DiskOperation::Write, "log", 1, true, torn));
-        node.dies_of("fill log 3000");
+        node.crash_on("fill log 3000");
         node.restart();
         assert_eq!(shell.ask("read log").len(), kept);
         assert_eq!(number(&node.lift(fault), "hits"), 1);
@@ -307,7 +307,7 @@ fn fail(operation: DiskOperation, path: &str, once: bool) -> DiskRule {
     }
 }
 
-fn operations_fail_as_told_and_heal() {
+fn matching_operations_fail_until_healed() {
     let node = Node::new();
     let shell = &node.shell;
     shell.all(&["append log one", "append b b"]);
@@ -335,7 +335,7 @@ fn operations_fail_as_told_and_heal() {
     shell.all(&["sync log"]);
 }
 
-fn a_failed_fsync_is_not_made_good_by_the_next() {
+fn a_later_fsync_does_not_repair_a_failed_one() {
     let node = Node::new();
     let shell = &node.shell;
     shell.all(&["append log one", "sync log", "sync ."]);
@@ -347,7 +347,7 @@ fn a_failed_fsync_is_not_made_good_by_the_next() {
     assert_eq!(shell.ask("read log"), "one\0\0\0three");
 }
 
-fn a_full_disk_refuses_what_grows() {
+fn a_full_disk_rejects_growth() {
     let node = Node::new();
     let shell = &node.shell;
     shell.all(&["append log one"]);
@@ -371,7 +371,7 @@ fn a_full_disk_refuses_what_grows() {
     assert_eq!(shell.ask("read l"), "Onx");
 }
 
-fn an_fsync_takes_its_time_or_hangs() {
+fn an_fsync_can_be_slow_or_hang() {
     let node = Node::new();
     let shell = &node.shell;
     let slow = |delay_ms| DiskRule::SlowFsync {
@@ -388,7 +388,7 @@ fn an_fsync_takes_its_time_or_hangs() {
     node.impose(2, slow(3_600_000));
     shell.all(&["append log two"]);
     let hangs = shell.begin("sync log");
-    node.awaits_fsync();
+    node.await_fsync();
     assert_eq!(shell.answer(hangs), None);
     assert_eq!(number(&node.lift(2), "hits"), 1);
     eventually("the fsync is done", || shell.answer(hangs).is_some());
@@ -397,7 +397,7 @@ fn an_fsync_takes_its_time_or_hangs() {
         node.impose(fault, slow(3_600_000));
         shell.all(&["append log x"]);
         let hangs = shell.begin("sync log");
-        node.awaits_fsync();
+        node.await_fsync();
         match fault {
             4 => drop(node.cluster().kill("n1").unwrap()),
             _ => drop(node.disks().lose_power("n1", 0).unwrap()),
@@ -422,7 +422,7 @@ fn an_fsync_can_lie() {
     assert_eq!(shell.ask("list ."), "");
 }
 
-fn bits_flip_in_what_the_kernel_remembers_too() {
+fn bit_flips_reach_the_page_cache() {
     let node = Node::new();
     let shell = &node.shell;
     shell.all(&["append a aaaa", "append b bbbb", "append c cccc"]);
@@ -471,7 +471,7 @@ fn bits_flip_in_what_the_kernel_remembers_too() {
     }
 }
 
-fn mapped_memory_reaches_the_disk_when_told() {
+fn mapped_writes_are_durable_after_msync() {
     let node = Node::new();
     let shell = &node.shell;
     shell.all(&["append log ....", "sync log", "sync ."]);
@@ -488,7 +488,7 @@ fn mapped_memory_reaches_the_disk_when_told() {
     assert_eq!(shell.ask("read log"), "two.");
 }
 
-fn the_real_folder_is_left_as_it_was_seen() {
+fn the_real_folder_matches_the_nodes_view() {
     let node = Node::new();
     node.shell.all(&[
         "mkdir d",
@@ -511,7 +511,7 @@ fn the_real_folder_is_left_as_it_was_seen() {
     assert_eq!(left, ["data", "stderr.log", "stdout.log"]);
 }
 
-fn an_armed_power_loss_waits_for_something_to_lose() {
+fn an_armed_power_loss_waits_for_unsynced_data() {
     let node = Node::new();
     let shell = &node.shell;
     shell.all(&["make log", "sync ."]);

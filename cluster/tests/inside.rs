@@ -19,8 +19,8 @@ use crate::limits;
 use crate::packets::*;
 use crate::programs::read_uptimes_ms;
 use crate::support::{
-    LIMIT, OWN, PORT, Seen, Started, Test, args, eventually, gone, interfaces, length, states,
-    succeed,
+    LIMIT, OWN, PORT, ProcessStat, Started, Test, args, eventually, gone, interfaces, length,
+    states, succeed,
 };
 
 macro_rules! tests {
@@ -38,7 +38,7 @@ macro_rules! tests {
 }
 
 tests![
-    the_sandbox_is_furnished,
+    the_sandbox_has_its_own_namespaces,
     orphans_are_reaped,
     a_node_sees_only_itself,
     nodes_and_clients_talk_through_the_switch,
@@ -50,7 +50,7 @@ tests![
     many_nodes_fit,
     a_node_sees_the_uptime_of_its_own_machine,
     programs_of_every_kind_see_another_time,
-    each_distortion_is_what_it_says,
+    each_distortion_has_its_documented_effect,
     clocks_are_read_while_they_change,
     calls_and_signals_are_not_disturbed,
     children_have_the_clocks_of_their_parents,
@@ -60,10 +60,10 @@ tests![
     a_traced_process_is_refused,
     a_cut_is_one_way_and_reaches_established_connections,
     only_links_that_exist_can_be_cut,
-    every_shape_of_a_partition_cuts_what_it_says,
-    a_cut_can_be_of_a_port,
+    each_partition_shape_cuts_exactly_its_links,
+    a_cut_can_be_limited_to_a_port,
     a_cut_can_flap,
-    losses_are_those_of_the_seed,
+    losses_are_determined_by_the_seed,
     delays_hold_only_their_own_packets,
     jitter_reorders_unless_order_is_kept,
     duplicates_arrive_twice,
@@ -71,7 +71,7 @@ tests![
     the_receiver_drops_corrupted_packets,
     the_application_gets_corrupted_packets_with_good_checksums,
     a_speed_limit_lets_packets_wait_and_overflow,
-    bulk_transfers_are_real_packets_once_packets_are_treated,
+    a_packet_fault_turns_on_segmentation,
     new_connections_are_refused,
     live_connections_are_reset,
     a_capture_has_every_frame,
@@ -91,7 +91,7 @@ fn in_sandbox(name: &str) {
     assert!(status.success(), "{name} ended with {status}");
 }
 
-fn the_sandbox_is_furnished() {
+fn the_sandbox_has_its_own_namespaces() {
     assert_eq!(getppid().as_raw(), 1);
     assert!(nix::unistd::geteuid().is_root());
     assert_eq!(
@@ -126,13 +126,15 @@ fn orphans_are_reaped() {
         .unwrap();
     let pid = nix::unistd::Pid::from_raw(leaf.pid);
     nix::sys::signal::kill(pid, nix::sys::signal::Signal::SIGKILL).unwrap();
-    eventually("the orphan is reaped", || Seen::of(leaf.pid).is_none());
+    eventually("the orphan is reaped", || {
+        ProcessStat::of(leaf.pid).is_none()
+    });
 }
 
 fn a_node_sees_only_itself() {
     let started = Started::new(Mode::Sandbox, &["n1", "n2"], &["look"], &Readiness::Started);
     let _cluster = started.cluster();
-    eventually("the node has looked", || {
+    eventually("the node has printed its environment", || {
         started.output("n2").contains("end\n")
     });
     let data = started.folder.path().join("n2/data");
@@ -181,7 +183,7 @@ pub fn check_kill_of_a_tree(mode: Mode) {
     // The program and its orphaned grandchild; the one between them is gone.
     let is_grown = |node| started.output(node).contains("grown");
     eventually("the trees are grown", || is_grown("n1") && is_grown("n2"));
-    let seen: Vec<Seen> = pids("n1").into_iter().filter_map(Seen::of).collect();
+    let seen: Vec<ProcessStat> = pids("n1").into_iter().filter_map(ProcessStat::of).collect();
     assert_eq!(seen.len(), 2);
 
     let killed = gone(&cluster.kill("n1").unwrap());
@@ -191,7 +193,7 @@ pub fn check_kill_of_a_tree(mode: Mode) {
             .map(|seen| i64::from(seen.pid))
             .collect::<Vec<_>>()
     );
-    assert!(seen.iter().all(|seen| !seen.is_there()));
+    assert!(seen.iter().all(|seen| !seen.is_alive()));
     assert_eq!(pids("n1"), [0; 0]);
     assert_eq!(pids("n2").len(), 2);
     assert_eq!(gone(&cluster.kill("n1").unwrap()), [0; 0], "killed twice");
@@ -212,7 +214,7 @@ pub fn check_kill_of_a_tree(mode: Mode) {
     );
     assert!(
         started.exits.try_recv().is_err(),
-        "a kill is no unexpected exit"
+        "a kill is not an unexpected exit"
     );
 }
 
@@ -413,7 +415,7 @@ fn a_node_sees_the_uptime_of_its_own_machine() {
     let ours_ms = read_uptimes_ms()[0];
     let seen = |start: usize| -> Vec<u64> {
         let lines = || started.output("n1");
-        eventually("the node has said its uptime", || {
+        eventually("the node has printed its uptime", || {
             lines().matches('\n').count() >= start
         });
         let line = lines().lines().nth(start - 1).unwrap().to_owned();

@@ -7,12 +7,14 @@ use cluster::{Cluster, Mode, Readiness};
 use faults::{LimitShown, Resource, Target};
 use histories::Value;
 
-use crate::support::{LIMIT, Seen, Started, cgroups, eventually, gone, states};
+use crate::support::{LIMIT, ProcessStat, Started, cgroups, eventually, gone, states};
 
-fn node(mode: Mode, program: &str, says: &str) -> Started {
+fn node(mode: Mode, program: &str, ready_text: &str) -> Started {
     let started = Started::new(mode, &["n1"], &[program], &Readiness::Started);
     let _ = started.cluster();
-    eventually("the node has begun", || started.output("n1").contains(says));
+    eventually("the node has begun", || {
+        started.output("n1").contains(ready_text)
+    });
     started
 }
 
@@ -48,7 +50,7 @@ pub fn check_graceful_end(mode: Mode) {
     );
     assert_eq!(text(&ended, "by"), "SIGTERM");
     assert!(started.output("n1").ends_with("asked to end\n"));
-    assert!(pids.iter().all(|pid| Seen::of(*pid).is_none()));
+    assert!(pids.iter().all(|pid| ProcessStat::of(*pid).is_none()));
 
     let again = cluster.terminate("n1", 1).unwrap();
     assert_eq!(gone(&again), [0; 0]);
@@ -65,7 +67,7 @@ pub fn check_graceful_end(mode: Mode) {
     }
     assert!(
         started.exits.try_recv().is_err(),
-        "ends that were asked for"
+        "a requested exit is not unexpected"
     );
 }
 
@@ -79,9 +81,9 @@ pub fn check_refused_end(mode: Mode) {
     assert_eq!(gone(&ended).len(), pids.len());
     assert!(
         started.output("n1").contains("asked to end"),
-        "it was asked"
+        "it got SIGTERM"
     );
-    assert!(pids.iter().all(|pid| Seen::of(*pid).is_none()));
+    assert!(pids.iter().all(|pid| ProcessStat::of(*pid).is_none()));
     assert!(started.exits.try_recv().is_err());
 }
 
@@ -99,7 +101,7 @@ fn cpu_time(cluster: &Cluster) -> Duration {
 }
 
 /// Measures the fraction of one CPU that the node uses over `wall`.
-fn part_used(cluster: &Cluster, wall: Duration) -> f64 {
+fn cpu_share(cluster: &Cluster, wall: Duration) -> f64 {
     let (begin, before) = (Instant::now(), cpu_time(cluster));
     std::thread::sleep(wall);
     (cpu_time(cluster) - before).as_secs_f64() / begin.elapsed().as_secs_f64()
@@ -112,12 +114,12 @@ pub fn check_cpu(mode: Mode) {
     assert!(!announced.was_reached && !announced.is_reached);
     println!("  limited by {}", text(&announced.evidence, "by"));
     // On a busy machine it may get less, but never more.
-    let part = part_used(cluster, Duration::from_secs(2));
+    let part = cpu_share(cluster, Duration::from_secs(2));
     assert!(part < 0.3, "{part}");
     let lower = limit(cluster, Resource::CpuPercent, Some(5));
     assert!(lower.was_reached);
     assert_eq!(number(&lower.evidence, "percent"), 20);
-    let part = part_used(cluster, Duration::from_secs(2));
+    let part = cpu_share(cluster, Duration::from_secs(2));
     assert!(part < 0.1, "{part}");
 
     let lifted = limit(cluster, Resource::CpuPercent, None);
@@ -133,7 +135,7 @@ pub fn check_cpu(mode: Mode) {
     );
     // It must now use far more than five percent.
     let before = cpu_time(cluster);
-    eventually("it has all it wants", || {
+    eventually("it is no longer throttled", || {
         let (begin, before) = (Instant::now(), cpu_time(cluster));
         std::thread::sleep(Duration::from_millis(200));
         cpu_time(cluster) - before > begin.elapsed() / 5
@@ -153,19 +155,19 @@ pub fn check_pause_under_quota(mode: Mode) {
         std::thread::sleep(Duration::from_millis(200));
         assert_eq!(cpu_time(cluster), used, "nothing resumes it");
         for pid in cluster.node_pids("n1").unwrap() {
-            assert_eq!(Seen::of(pid).unwrap().state, "T");
+            assert_eq!(ProcessStat::of(pid).unwrap().state, "T");
         }
         cluster.resume("n1").unwrap();
-        eventually("it goes on", || cpu_time(cluster) > used);
+        eventually("it runs again", || cpu_time(cluster) > used);
     }
     // Lifting the limit must not resume a paused node.
     cluster.pause("n1").unwrap();
     limit(cluster, Resource::CpuPercent, None);
     let pid = cluster.node_pids("n1").unwrap()[0];
-    assert_eq!(Seen::of(pid).unwrap().state, "T");
+    assert_eq!(ProcessStat::of(pid).unwrap().state, "T");
     cluster.resume("n1").unwrap();
     let used = cpu_time(cluster);
-    eventually("it goes on", || cpu_time(cluster) > used);
+    eventually("it runs again", || cpu_time(cluster) > used);
 }
 
 /// A limit set on a dead node applies from its start, and again after a restart.
@@ -183,7 +185,7 @@ pub fn check_slow_start(mode: Mode) {
         assert_eq!(gone(&cluster.kill("n1").unwrap()).len(), 1);
     }
     cluster.start("n1").unwrap();
-    eventually("it has used some", || {
+    eventually("it has used CPU time", || {
         cpu_time(cluster) > Duration::from_millis(50)
     });
     let lifted = limit(cluster, Resource::CpuPercent, None);

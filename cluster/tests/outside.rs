@@ -13,8 +13,8 @@ use nix::sys::signal::{SigSet, Signal, kill, killpg};
 use nix::unistd::Pid;
 
 use crate::support::{
-    Seen, Started, Test, args, cgroups, eventually, interfaces, is_janitor, own_command, park,
-    tree_of,
+    ProcessStat, Started, Test, args, cgroups, eventually, interfaces, is_janitor, own_command,
+    park, tree_of,
 };
 
 pub const TESTS: &[Test] = &[
@@ -99,7 +99,7 @@ fn kill_by_handle() {
     child.kill().unwrap();
     assert!(!child.wait().success());
     child.kill().unwrap();
-    eventually("all is gone", || !tree.iter().any(Seen::is_there));
+    eventually("all is gone", || !tree.iter().any(ProcessStat::is_alive));
 }
 
 /// Runs a controller with a cluster until killed.
@@ -137,13 +137,13 @@ fn parent(inside: &str) -> ExitCode {
 fn check_nothing_is_left(victim: Stage) {
     let (mounts, devices) = (mounts(), interfaces());
     let mut child = start_helper("parent");
-    let (janitors, tree): (Vec<Seen>, Vec<Seen>) =
+    let (janitors, tree): (Vec<ProcessStat>, Vec<ProcessStat>) =
         tree_of(child.id() as i32).into_iter().partition(is_janitor);
     assert_eq!(janitors.is_empty(), cgroups(child.id()).is_empty());
     // Parent, two stages, controller; for each of three nodes an init and two processes.
     assert_eq!(tree.len(), 4 + 3 * 3, "{tree:?}");
     let namespaces: BTreeSet<String> = tree.iter().flat_map(namespaces_of).collect();
-    let own: BTreeSet<String> = namespaces_of(&Seen::of(std::process::id() as i32).unwrap())
+    let own: BTreeSet<String> = namespaces_of(&ProcessStat::of(std::process::id() as i32).unwrap())
         .into_iter()
         .collect();
     let made: BTreeSet<&String> = namespaces.difference(&own).collect();
@@ -152,10 +152,12 @@ fn check_nothing_is_left(victim: Stage) {
     let victim = &tree[victim as usize];
     kill(Pid::from_raw(victim.pid), Signal::SIGKILL).unwrap();
     assert!(!child.wait().unwrap().success());
-    eventually("every process is gone", || !tree.iter().any(Seen::is_there));
+    eventually("every process is gone", || {
+        !tree.iter().any(ProcessStat::is_alive)
+    });
     eventually("every cgroup is gone", || cgroups(child.id()).is_empty());
     eventually("the janitor is gone", || {
-        !janitors.iter().any(Seen::is_there)
+        !janitors.iter().any(ProcessStat::is_alive)
     });
     let is_held = || {
         // A zombie that the machine's init has not reaped yet holds only its pid.
@@ -174,16 +176,18 @@ fn check_nothing_is_left(victim: Stage) {
 fn amid_clocks() {
     for moment in 0..20 {
         let mut child = start_helper("parent-of-clocks");
-        let (janitors, tree): (Vec<Seen>, Vec<Seen>) =
+        let (janitors, tree): (Vec<ProcessStat>, Vec<ProcessStat>) =
             tree_of(child.id() as i32).into_iter().partition(is_janitor);
         assert_eq!(tree.len(), 4 + 2 * 2, "{tree:?}");
         std::thread::sleep(Duration::from_micros(400 * moment));
         let victim = &tree[Stage::Controller as usize];
         kill(Pid::from_raw(victim.pid), Signal::SIGKILL).unwrap();
         assert!(!child.wait().unwrap().success());
-        eventually("every process is gone", || !tree.iter().any(Seen::is_there));
+        eventually("every process is gone", || {
+            !tree.iter().any(ProcessStat::is_alive)
+        });
         eventually("the janitor is gone", || {
-            !janitors.iter().any(Seen::is_there)
+            !janitors.iter().any(ProcessStat::is_alive)
         });
     }
 }
@@ -202,12 +206,12 @@ fn any_moment() {
         std::thread::sleep(Duration::from_millis(2 * moment));
         child.kill().unwrap();
         child.wait().unwrap();
-        eventually("every process is gone", || !is_anyone_marked(&mark));
+        eventually("every process is gone", || !is_any_process_marked(&mark));
     }
 }
 
 /// Returns whether any process has this mark in its inherited environment.
-fn is_anyone_marked(mark: &str) -> bool {
+fn is_any_process_marked(mark: &str) -> bool {
     crate::support::all_processes().iter().any(|seen| {
         let environment = fs::read(format!("/proc/{}/environ", seen.pid)).unwrap_or_default();
         environment
@@ -224,7 +228,9 @@ fn plain_controller() {
     assert_eq!(janitors > 0, !cgroups(child.id()).is_empty());
     child.kill().unwrap();
     child.wait().unwrap();
-    eventually("every process is gone", || !tree.iter().any(Seen::is_there));
+    eventually("every process is gone", || {
+        !tree.iter().any(ProcessStat::is_alive)
+    });
     eventually("every cgroup is gone", || cgroups(child.id()).is_empty());
 }
 
@@ -340,7 +346,7 @@ fn mounts() -> String {
 }
 
 /// Returns those namespaces of a process that we are allowed to read.
-fn namespaces_of(process: &Seen) -> Vec<String> {
+fn namespaces_of(process: &ProcessStat) -> Vec<String> {
     let link = |kind| fs::read_link(format!("/proc/{}/ns/{kind}", process.pid));
     let links = ["net", "mnt", "pid"].map(link);
     links

@@ -94,7 +94,7 @@ pub fn serve() -> ExitCode {
             }
         };
         let words: Vec<&str> = command.split(' ').collect();
-        let answer = obey(&words, &mut open).unwrap_or_else(|error| {
+        let answer = execute(&words, &mut open).unwrap_or_else(|error| {
             let code = error.raw_os_error().map(Errno::from_raw);
             code.map_or(error.to_string(), |code| format!("{code:?}"))
         });
@@ -103,7 +103,7 @@ pub fn serve() -> ExitCode {
     }
 }
 
-fn obey(words: &[&str], open: &mut Vec<(String, File)>) -> io::Result<String> {
+fn execute(words: &[&str], open: &mut Vec<(String, File)>) -> io::Result<String> {
     match words {
         ["make", path] => drop(File::create_new(path)?),
         ["append", path, text] => {
@@ -168,9 +168,9 @@ fn obey(words: &[&str], open: &mut Vec<(String, File)>) -> io::Result<String> {
             std::os::unix::fs::chown(path, user, user)?;
         }
         ["stat", path] => {
-            let facts = fs::symlink_metadata(path)?;
-            let (mode, links) = (facts.mode(), facts.nlink());
-            let (user, size) = (facts.uid(), facts.len());
+            let metadata = fs::symlink_metadata(path)?;
+            let (mode, links) = (metadata.mode(), metadata.nlink());
+            let (user, size) = (metadata.uid(), metadata.len());
             return Ok(format!("{mode:o} links {links} user {user} size {size}"));
         }
         ["list", path] => return list(path),

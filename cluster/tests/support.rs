@@ -38,7 +38,7 @@ pub fn park() -> ! {
 pub fn eventually(what: &str, mut is_true: impl FnMut() -> bool) {
     let deadline = Instant::now() + LIMIT;
     while !is_true() {
-        assert!(Instant::now() < deadline, "in vain: {what}");
+        assert!(Instant::now() < deadline, "timed out waiting until: {what}");
         thread::sleep(Duration::from_millis(2));
     }
 }
@@ -197,14 +197,14 @@ pub fn interfaces() -> Vec<String> {
 
 /// A process, identified by pid and start time because pids are reused.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
-pub struct Seen {
+pub struct ProcessStat {
     pub pid: i32,
     pub parent: i32,
     pub state: String,
     pub start_time: String,
 }
 
-impl Seen {
+impl ProcessStat {
     pub fn of(pid: i32) -> Option<Self> {
         let stat = fs::read_to_string(format!("/proc/{pid}/stat")).ok()?;
         let fields: Vec<&str> = stat.rsplit_once(')')?.1.split_ascii_whitespace().collect();
@@ -216,23 +216,23 @@ impl Seen {
         })
     }
 
-    /// Whether this very process is still there.
-    pub fn is_there(&self) -> bool {
+    /// Whether this process is still alive, and its pid not reused.
+    pub fn is_alive(&self) -> bool {
         Self::of(self.pid).is_some_and(|now| now.start_time == self.start_time && now.state != "Z")
     }
 }
 
 /// Every process that this one can see.
-pub fn all_processes() -> Vec<Seen> {
+pub fn all_processes() -> Vec<ProcessStat> {
     let names = fs::read_dir("/proc").unwrap();
     let pids = names.filter_map(|name| name.ok()?.file_name().to_str()?.parse().ok());
-    pids.filter_map(Seen::of).collect()
+    pids.filter_map(ProcessStat::of).collect()
 }
 
 /// A process and everything below it.
-pub fn tree_of(root: i32) -> Vec<Seen> {
+pub fn tree_of(root: i32) -> Vec<ProcessStat> {
     let all = all_processes();
-    let mut tree: Vec<Seen> = all
+    let mut tree: Vec<ProcessStat> = all
         .iter()
         .filter(|seen| seen.pid == root)
         .cloned()
@@ -311,7 +311,7 @@ pub fn cgroups(maker: u32) -> Vec<PathBuf> {
 }
 
 /// Whether this is the process that removes cgroups when all others are gone.
-pub fn is_janitor(seen: &Seen) -> bool {
+pub fn is_janitor(seen: &ProcessStat) -> bool {
     let line = fs::read(format!("/proc/{}/cmdline", seen.pid)).unwrap_or_default();
     line.split(|byte| *byte == 0).any(|arg| arg == b"janitor")
 }

@@ -28,11 +28,13 @@ pub fn check_chosen_version(mode: Mode) {
     let cluster = started.cluster.as_mut().unwrap();
     assert!(cluster.versions().is_err(), "there is one version so far");
     let all = [version("old", "park"), version("new", "end-when-asked")];
-    let tell = move |node: &faults::Name, version: &str| {
-        let told = format!("{node} {version}");
-        sender.lock().unwrap().send(told).unwrap();
+    let on_start = move |node: &faults::Name, version: &str| {
+        let line = format!("{node} {version}");
+        sender.lock().unwrap().send(line).unwrap();
     };
-    cluster.set_versions(&all, &(Arc::new(tell) as _)).unwrap();
+    cluster
+        .set_versions(&all, &(Arc::new(on_start) as _))
+        .unwrap();
 
     let versions = cluster.versions().unwrap();
     assert_eq!(versions.names(), ["old", "new"]);

@@ -15,10 +15,10 @@ pub(crate) struct Alias<'a> {
 
 impl<'a> Alias<'a> {
     pub fn parse(name: &'a str) -> Option<Self> {
-        let (part, label) = name.split_once('@')?;
-        let place = match part {
+        let (role, label) = name.split_once('@')?;
+        let place = match role {
             "leader" => 0,
-            _ => part
+            _ => role
                 .strip_prefix("follower")?
                 .parse()
                 .ok()
@@ -37,11 +37,11 @@ impl<'a> Alias<'a> {
 
 /// The nodes of each label, the leader first.
 #[derive(Debug, Default)]
-pub(crate) struct Casts(BTreeMap<String, Vec<Name>>);
+pub(crate) struct AliasBindings(BTreeMap<String, Vec<Name>>);
 
-impl Casts {
+impl AliasBindings {
     /// Binds the aliases of each new label in `order`. Followers are numbered in that order.
-    pub fn give_out(&mut self, order: &[Name], leader: Option<&Name>) {
+    pub fn bind(&mut self, order: &[Name], leader: Option<&Name>) {
         for alias in order.iter().filter_map(|name| Alias::parse(name)) {
             self.0.entry(alias.label.to_owned()).or_insert_with(|| {
                 let mut nodes = order.to_vec();
@@ -81,18 +81,18 @@ mod tests {
     }
 
     #[test]
-    fn a_part_stays_with_its_node_when_the_leader_changes() {
-        let mut casts = Casts::default();
-        casts.give_out(&names("leader@old n3 n1 n2"), Some(&"n2".into()));
+    fn an_alias_stays_bound_when_the_leader_changes() {
+        let mut aliases = AliasBindings::default();
+        aliases.bind(&names("leader@old n3 n1 n2"), Some(&"n2".into()));
         let later = names("follower2@old leader@old leader@new n1 n2 n3");
-        casts.give_out(&later, Some(&"n3".into()));
-        assert_eq!(casts.resolve(&later), names("n1 n2 n3"));
-        assert_eq!(casts.node(&"leader@new".into()), Some(&"n3".into()));
-        assert_eq!(casts.node(&"leader@never".into()), None);
+        aliases.bind(&later, Some(&"n3".into()));
+        assert_eq!(aliases.resolve(&later), names("n1 n2 n3"));
+        assert_eq!(aliases.node(&"leader@new".into()), Some(&"n3".into()));
+        assert_eq!(aliases.node(&"leader@never".into()), None);
     }
 
     #[test]
-    fn only_leaders_and_numbered_followers_are_parts() {
+    fn only_leaders_and_numbered_followers_are_aliases() {
         for name in ["leader@a", "follower12@7"] {
             assert_eq!(Alias::parse(name).map(Alias::name), Some(name.into()));
         }

@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use crate::clocks::OfClock;
+use crate::clocks::ClockFault;
 use crate::draws::Draws;
 use crate::{Clock, Distortion, Role};
 
@@ -39,7 +39,7 @@ impl Default for ClockDrift {
     }
 }
 
-impl OfClock for ClockDrift {
+impl ClockFault for ClockDrift {
     fn target(&self) -> Role {
         self.target
     }
@@ -52,7 +52,7 @@ impl OfClock for ClockDrift {
         Distortion::Drift { ppm: self.rate_ppm }
     }
 
-    fn shows_at_once(&self) -> bool {
+    fn is_visible_at_once(&self) -> bool {
         false
     }
 

@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use crate::clocks::OfClock;
+use crate::clocks::ClockFault;
 use crate::draws::Draws;
 use crate::{Clock, Distortion, Role};
 
@@ -16,7 +16,7 @@ pub struct ClockFreeze {
     pub clock: Clock,
 }
 
-impl OfClock for ClockFreeze {
+impl ClockFault for ClockFreeze {
     fn target(&self) -> Role {
         self.target
     }
@@ -29,7 +29,7 @@ impl OfClock for ClockFreeze {
         Distortion::Freeze
     }
 
-    fn shows_at_once(&self) -> bool {
+    fn is_visible_at_once(&self) -> bool {
         false
     }
 

@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use crate::clocks::{self, OfClock};
+use crate::clocks::{self, ClockFault};
 use crate::draws::Draws;
 use crate::{Clock, Distortion, Role};
 
@@ -33,7 +33,7 @@ impl Default for ClockJump {
     }
 }
 
-impl OfClock for ClockJump {
+impl ClockFault for ClockJump {
     fn target(&self) -> Role {
         self.target
     }
@@ -46,7 +46,7 @@ impl OfClock for ClockJump {
         Distortion::Offset { ms: self.offset_ms }
     }
 
-    fn shows_at_once(&self) -> bool {
+    fn is_visible_at_once(&self) -> bool {
         true
     }
 
@@ -62,7 +62,7 @@ impl OfClock for ClockJump {
         if self.offset_ms == 0 {
             return Some(("offset_ms", "0 is no jump".to_owned()));
         }
-        clocks::too_far("offset_ms", self.offset_ms)
-            .or_else(|| clocks::only_realtime(self.clock, "jump"))
+        clocks::offset_problem("offset_ms", self.offset_ms)
+            .or_else(|| clocks::monotonic_problem(self.clock, "jump"))
     }
 }

@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use crate::clocks::{self, OfClock};
+use crate::clocks::{self, ClockFault};
 use crate::draws::Draws;
 use crate::{Clock, Distortion, Role};
 
@@ -42,7 +42,7 @@ impl Default for ClockStrobe {
     }
 }
 
-impl OfClock for ClockStrobe {
+impl ClockFault for ClockStrobe {
     fn target(&self) -> Role {
         self.target
     }
@@ -58,7 +58,7 @@ impl OfClock for ClockStrobe {
         }
     }
 
-    fn shows_at_once(&self) -> bool {
+    fn is_visible_at_once(&self) -> bool {
         // A period starts with the offset applied, and the clock is sampled immediately.
         true
     }
@@ -80,7 +80,7 @@ impl OfClock for ClockStrobe {
             let why = format!("{} is not from 1 to {PERIOD_MS_MAX}", self.period_ms);
             return Some(("period_ms", why));
         }
-        clocks::too_far("offset_ms", self.offset_ms)
-            .or_else(|| clocks::only_realtime(self.clock, "strobe"))
+        clocks::offset_problem("offset_ms", self.offset_ms)
+            .or_else(|| clocks::monotonic_problem(self.clock, "strobe"))
     }
 }

@@ -15,8 +15,8 @@ use crate::{
 /// A hundred years. The limit keeps clock values representable in nanoseconds.
 const OFFSET_MS_MAX: i64 = 100 * 365 * 24 * 3_600_000;
 
-/// A clock fault. `faults_of_clocks!` implements `FaultKind` on top of this trait.
-pub(crate) trait OfClock {
+/// A clock fault. `clock_faults!` implements `FaultKind` on top of this trait.
+pub(crate) trait ClockFault {
     /// The target nodes.
     fn target(&self) -> Role;
 
@@ -27,7 +27,7 @@ pub(crate) trait OfClock {
     fn distortion(&self) -> Distortion;
 
     /// Returns whether the distortion is measurable immediately after injection.
-    fn shows_at_once(&self) -> bool;
+    fn is_visible_at_once(&self) -> bool;
 
     /// As [`FaultKind::draw`].
     fn draw(draws: &mut Draws<'_>) -> Option<Self>
@@ -41,7 +41,7 @@ pub(crate) trait OfClock {
 }
 
 /// Implements `FaultKind` for clock faults. A blanket impl would conflict with other families.
-macro_rules! faults_of_clocks {
+macro_rules! clock_faults {
     ($($fault:ident),+) => {
         $(
         impl FaultKind for $fault {
@@ -50,11 +50,11 @@ macro_rules! faults_of_clocks {
             }
 
             fn draw(draws: &mut Draws<'_>) -> Option<Self> {
-                <$fault as OfClock>::draw(draws)
+                <$fault as ClockFault>::draw(draws)
             }
 
             fn problem(&self) -> Option<(&'static str, String)> {
-                OfClock::problem(self)
+                ClockFault::problem(self)
             }
 
             fn aim(&self) -> Aim<'_> {
@@ -86,7 +86,7 @@ macro_rules! faults_of_clocks {
                     clocks.push((id, self.distortion()));
                     set(target, node, self.clock(), clocks)
                 });
-                effect.effective = match (self.shows_at_once(), effect.any(has_processes)) {
+                effect.effective = match (self.is_visible_at_once(), effect.any(has_processes)) {
                     (true, _) => Some(effect.any(is_changed)),
                     (false, true) => None,
                     (false, false) => Some(false),
@@ -110,7 +110,7 @@ macro_rules! faults_of_clocks {
                     set(target, node, self.clock(), clocks)
                 });
                 // Half the time, a strobe is healed while its clock shows the true time.
-                effect.effective = match (effect.any(is_changed), self.shows_at_once()) {
+                effect.effective = match (effect.any(is_changed), self.is_visible_at_once()) {
                     (true, _) => Some(true),
                     (false, false) if effect.any(has_processes) => Some(false),
                     (false, _) => None,
@@ -122,10 +122,13 @@ macro_rules! faults_of_clocks {
     };
 }
 
-faults_of_clocks!(ClockDrift, ClockFreeze, ClockJump, ClockStrobe);
+clock_faults!(ClockDrift, ClockFreeze, ClockJump, ClockStrobe);
 
 /// Rejects an offset that is too large.
-pub(crate) fn too_far(field: &'static str, offset_ms: i64) -> Option<(&'static str, String)> {
+pub(crate) fn offset_problem(
+    field: &'static str,
+    offset_ms: i64,
+) -> Option<(&'static str, String)> {
     (offset_ms.unsigned_abs() > OFFSET_MS_MAX.unsigned_abs()).then(|| {
         (
             field,
@@ -135,7 +138,7 @@ pub(crate) fn too_far(field: &'static str, offset_ms: i64) -> Option<(&'static s
 }
 
 /// Rejects the monotonic clock.
-pub(crate) fn only_realtime(clock: Clock, fault: &str) -> Option<(&'static str, String)> {
+pub(crate) fn monotonic_problem(clock: Clock, fault: &str) -> Option<(&'static str, String)> {
     (clock == Clock::Monotonic).then(|| {
         let why = format!(
             "a {fault} of the monotonic clock is refused, for it never jumps on a real machine, and \
@@ -194,7 +197,7 @@ mod tests {
     }
 
     #[test]
-    fn faults_of_one_clock_add_up_and_are_healed_apart() {
+    fn faults_of_one_clock_add_up_and_heal_independently() {
         let (fake, mut standing) = (Fake::new(2), Standing::default());
         let (jump, drift) = (ClockJump::default(), ClockDrift::default());
         let freeze = ClockFreeze {
@@ -224,7 +227,7 @@ mod tests {
             drift.heal(2, &hit, &fake, &mut standing).effective,
             Some(false)
         );
-        assert!(fake.is_whole());
+        assert!(fake.is_healthy());
         let expected = [
             "clock realtime n1 [1]",
             "clock realtime n1 [1, 2]",
@@ -256,7 +259,7 @@ mod tests {
     }
 
     #[test]
-    fn what_no_clock_can_do_is_refused_by_its_field() {
+    fn invalid_parameters_are_rejected_by_field() {
         let (jump, drift) = (ClockJump::default(), ClockDrift::default());
         let strobe = ClockStrobe::default();
         let clock = Clock::Monotonic;

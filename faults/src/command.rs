@@ -67,10 +67,10 @@ impl FaultKind for Command {
                 Some(next) if self.name.is_empty() => next,
                 _ => &self.name,
             };
-            let said = commands.run(node, name)?;
+            let output = commands.run(node, name)?;
             Ok(Value::Map(vec![
                 ("command".into(), name.as_str().into()),
-                ("said".into(), said),
+                ("said".into(), output),
             ]))
         });
         // A failed command is an error, so any result counts as an effect.

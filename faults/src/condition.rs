@@ -7,7 +7,7 @@ use std::str::FromStr;
 use serde::{Deserialize, Serialize};
 
 use crate::Name;
-use crate::cast::Casts;
+use crate::cast::AliasBindings;
 
 /// An event or state to wait for.
 ///
@@ -166,26 +166,26 @@ pub struct Observed {
 
 /// Agenda state that conditions need in addition to [`Observed`].
 #[derive(Debug, Default)]
-pub(crate) struct Course {
+pub(crate) struct Progress {
     pub now_ms: u64,
     pub began: BTreeSet<u64>,
     pub ended: BTreeSet<u64>,
-    pub casts: Casts,
+    pub aliases: AliasBindings,
     pub all_follow: bool,
 }
 
 /// The counts that a condition starts from.
 #[derive(Debug, Clone, Copy)]
-struct Mark {
+struct Baseline {
     at_ms: u64,
     leaders: u64,
     ok_writes: u64,
     ok_reads: u64,
 }
 
-impl Mark {
+impl Baseline {
     fn new(at_ms: u64, seen: &Observed) -> Self {
-        Mark {
+        Baseline {
             at_ms,
             leaders: seen.leaders,
             ok_writes: seen.ok_writes,
@@ -193,14 +193,14 @@ impl Mark {
         }
     }
 
-    fn has_met(&self, condition: &Condition, now: &Observed, course: &Course) -> bool {
+    fn has_met(&self, condition: &Condition, now: &Observed, progress: &Progress) -> bool {
         let reads = now.ok_reads.saturating_sub(self.ok_reads);
         let writes = now.ok_writes.saturating_sub(self.ok_writes);
-        let passed_ms = course.now_ms.saturating_sub(self.at_ms);
+        let passed_ms = progress.now_ms.saturating_sub(self.at_ms);
         match condition {
             Condition::Leaders(count) => now.leaders.saturating_sub(self.leaders) >= *count,
             Condition::Leads(node) => {
-                now.leader.is_some() && now.leader.as_ref() == course.casts.node(node)
+                now.leader.is_some() && now.leader.as_ref() == progress.aliases.node(node)
             }
             Condition::Leading(count) => now.leading >= *count,
             Condition::Writes(count) => writes >= *count,
@@ -208,12 +208,12 @@ impl Mark {
             Condition::Operations(count) => reads.saturating_add(writes) >= *count,
             Condition::Injected(id) => now.injected.contains(id),
             Condition::Healed(id) => now.healed.contains(id),
-            Condition::Began(id) => course.began.contains(id),
-            Condition::Ended(id) => course.ended.contains(id),
-            Condition::AllFollow => course.all_follow,
+            Condition::Began(id) => progress.began.contains(id),
+            Condition::Ended(id) => progress.ended.contains(id),
+            Condition::AllFollow => progress.all_follow,
             Condition::Time(time_ms) => passed_ms >= *time_ms,
             Condition::Within(first, limit_ms) => {
-                passed_ms >= *limit_ms || self.has_met(first, now, course)
+                passed_ms >= *limit_ms || self.has_met(first, now, progress)
             }
         }
     }
@@ -224,7 +224,7 @@ impl Mark {
 #[derive(Debug, Clone)]
 pub struct Waiting<'a> {
     left: &'a [Condition],
-    since: Mark,
+    since: Baseline,
 }
 
 impl<'a> Waiting<'a> {
@@ -241,23 +241,23 @@ impl<'a> Waiting<'a> {
     pub(crate) fn from(conditions: &'a [Condition], at_ms: u64, seen: &Observed) -> Self {
         Waiting {
             left: conditions,
-            since: Mark::new(at_ms, seen),
+            since: Baseline::new(at_ms, seen),
         }
     }
 
     /// Advances with the latest observations and returns whether all conditions are met. Only an
     /// [`Agenda`](crate::Agenda) can evaluate conditions that need more state, such as the time.
     pub fn look(&mut self, now: &Observed) -> bool {
-        self.follow(now, &Course::default())
+        self.advance(now, &Progress::default())
     }
 
-    pub(crate) fn follow(&mut self, now: &Observed, course: &Course) -> bool {
+    pub(crate) fn advance(&mut self, now: &Observed, progress: &Progress) -> bool {
         while let Some((next, rest)) = self.left.split_first() {
-            if !self.since.has_met(next, now, course) {
+            if !self.since.has_met(next, now, progress) {
                 return false;
             }
             self.left = rest;
-            self.since = Mark::new(course.now_ms, now);
+            self.since = Baseline::new(progress.now_ms, now);
         }
         true
     }
@@ -278,7 +278,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn conditions_are_read_as_they_are_written() {
+    fn conditions_round_trip_and_invalid_ones_are_rejected() {
         for text in [
             "leader elected",
             "2 leaders elected",

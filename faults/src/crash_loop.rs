@@ -5,7 +5,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::aim::Aim;
 use crate::draws::Draws;
-use crate::kill::{kill, shows_gone, start};
+use crate::kill::{kill, lists_killed_process, start};
 use crate::kind::{Effect, FaultKind, Prepared};
 use crate::standing::Standing;
 use crate::{Name, Role, Target, Unavailable, Undo};
@@ -152,7 +152,7 @@ fn crash(id: u64, nodes: &[Name], target: &dyn Target, standing: &mut Standing) 
     if let Value::Map(found) = &effect.evidence {
         let crashes = standing.crashes.entry(id).or_default();
         for (node, gone) in found {
-            if let (Value::Text(node), true) = (node, shows_gone(gone)) {
+            if let (Value::Text(node), true) = (node, lists_killed_process(gone)) {
                 crashes.entry(node.clone()).or_default().push(gone.clone());
             }
         }

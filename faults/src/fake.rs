@@ -189,7 +189,7 @@ impl Fake {
     }
 
     /// Makes the node reach its limit. Running out of memory or descriptors also makes it exit.
-    pub fn use_up(&self, node: &str, resource: Resource) {
+    pub fn exhaust(&self, node: &str, resource: Resource) {
         let mut state = self.lock();
         if let Some((_, was_reached)) = state.limits.get_mut(&(resource, node.into())) {
             *was_reached = true;
@@ -206,7 +206,7 @@ impl Fake {
     }
 
     /// Returns whether all nodes are running and no rules, distortions or limits remain.
-    pub fn is_whole(&self) -> bool {
+    pub fn is_healthy(&self) -> bool {
         let state = self.lock();
         state.rules.is_empty()
             && state.clocks.values().all(Vec::is_empty)
@@ -437,8 +437,8 @@ impl Clocks for Fake {
             ("after_us".into(), offset_us(distortions).into()),
             ("within_us".into(), 1.into()),
         ]);
-        let is_there = process != NodeState::Dead;
-        let processes = if is_there { vec![read] } else { vec![] };
+        let is_alive = process != NodeState::Dead;
+        let processes = if is_alive { vec![read] } else { vec![] };
         Ok(Value::Map(vec![(
             "processes".into(),
             Value::List(processes),

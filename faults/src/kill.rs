@@ -5,7 +5,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::aim::Aim;
 use crate::draws::Draws;
-use crate::kind::{Effect, FaultKind, Prepared, facts};
+use crate::kind::{Effect, FaultKind, Prepared, leaf_values};
 use crate::standing::Standing;
 use crate::{Name, Role, Target, TargetError, Unavailable, Undo};
 
@@ -68,9 +68,9 @@ pub(crate) fn brief_length_ms(draws: &mut Draws<'_>) -> Option<u64> {
 }
 
 /// Returns whether the evidence lists a killed process.
-pub(crate) fn shows_gone(gone: &Value) -> bool {
+pub(crate) fn lists_killed_process(gone: &Value) -> bool {
     gone.get("gone")
-        .is_some_and(|gone| facts(gone).iter().any(|pid| pid.as_int().is_some()))
+        .is_some_and(|gone| leaf_values(gone).iter().any(|pid| pid.as_int().is_some()))
 }
 
 /// Kills these nodes, and holds them down for this fault.
@@ -89,7 +89,7 @@ pub(crate) fn kill(
         Ok(pids)
     });
     // A node that was down already has no pids to show.
-    effect.effective = Some(effect.any(shows_gone));
+    effect.effective = Some(effect.any(lists_killed_process));
     effect
 }
 

@@ -4,7 +4,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::aim::Aim;
 use crate::draws::Draws;
-use crate::kill::{kill, shows_gone, start};
+use crate::kill::{kill, lists_killed_process, start};
 use crate::kind::{Effect, FaultKind, Prepared};
 use crate::standing::Standing;
 use crate::{Role, Target, Unavailable, Undo};
@@ -124,7 +124,7 @@ impl FaultKind for KillAtStart {
             evidence: again.unwrap_or_default(),
             ..Effect::default()
         };
-        effect.effective = Some(effect.any(shows_gone));
+        effect.effective = Some(effect.any(lists_killed_process));
         effect
     }
 }

@@ -344,12 +344,15 @@ impl Effect {
 }
 
 /// Returns the non-nil leaf values of the evidence, without map keys.
-pub(crate) fn facts(evidence: &Value) -> Vec<&Value> {
+pub(crate) fn leaf_values(evidence: &Value) -> Vec<&Value> {
     match evidence {
-        Value::List(values) => values.iter().flat_map(facts).collect(),
-        Value::Map(entries) => entries.iter().flat_map(|(_, value)| facts(value)).collect(),
+        Value::List(values) => values.iter().flat_map(leaf_values).collect(),
+        Value::Map(entries) => entries
+            .iter()
+            .flat_map(|(_, value)| leaf_values(value))
+            .collect(),
         Value::Nil => Vec::new(),
-        fact => vec![fact],
+        leaf => vec![leaf],
     }
 }
 
@@ -391,7 +394,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn facts_are_found_at_any_depth_and_names_are_none() {
+    fn leaf_values_are_found_at_any_depth_without_keys() {
         let pids = Value::List(vec![4.into(), 5.into()]);
         let process = Value::Map(vec![("pid".into(), 4.into()), ("state".into(), "T".into())]);
         let rows = [
@@ -408,7 +411,7 @@ mod tests {
         ];
         for (evidence, expected) in rows {
             assert_eq!(
-                facts(&evidence),
+                leaf_values(&evidence),
                 expected.iter().collect::<Vec<&Value>>(),
                 "{evidence}"
             );

@@ -188,7 +188,7 @@ mod tests {
     }
 
     #[test]
-    fn a_node_comes_back_when_no_change_holds_it_any_more() {
+    fn a_node_is_readmitted_after_the_last_change_heals() {
         let fake = Fake::new(3);
         let mut standing = Standing::default();
         let learner = MemberChange {

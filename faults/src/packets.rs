@@ -186,8 +186,8 @@ impl Scope<'_> {
 
     /// Returns the nodes and links of the explicit list. Both are empty if any link is invalid.
     fn given(&self, order: &[Name]) -> (Vec<Name>, Vec<Link>) {
-        let is_there = |name: &Name| order.contains(name) || &**name == CLIENTS;
-        let is_link = |(from, to): &(Name, Name)| from != to && is_there(from) && is_there(to);
+        let is_known = |name: &Name| order.contains(name) || &**name == CLIENTS;
+        let is_link = |(from, to): &(Name, Name)| from != to && is_known(from) && is_known(to);
         if !self.links.iter().all(is_link) {
             return (Vec::new(), Vec::new());
         }
@@ -267,7 +267,7 @@ pub(crate) trait PacketFault {
     fn treatment(&self) -> Treatment;
 
     /// Runs any extra action after the rule is installed, and returns its evidence.
-    fn once_in_force(&self, _: &Prepared, _: &dyn Target) -> Vec<(Value, Value)> {
+    fn after_install(&self, _: &Prepared, _: &dyn Target) -> Vec<(Value, Value)> {
         Vec::new()
     }
 
@@ -317,7 +317,7 @@ impl<T: PacketFault + Default> FaultKind for T {
         };
         let mut effect = impose(rule, target, standing);
         if let (Value::Map(evidence), true) = (&mut effect.evidence, effect.errors.is_empty()) {
-            evidence.extend(self.once_in_force(prepared, target));
+            evidence.extend(self.after_install(prepared, target));
         }
         effect
     }
@@ -355,12 +355,12 @@ pub(crate) fn lift(
     fault: u64,
     target: &dyn Target,
     standing: &mut Standing,
-    tell: impl FnOnce(&RuleCounts) -> (Vec<(&'static str, u64)>, bool),
+    report: impl FnOnce(&RuleCounts) -> (Vec<(&'static str, u64)>, bool),
 ) -> Effect {
     standing.rules.remove(&fault);
     match set_rules(target, standing) {
         Ok(network) => {
-            let (evidence, was_effective) = tell(&network.counts(fault));
+            let (evidence, was_effective) = report(&network.counts(fault));
             Effect {
                 evidence: numbers(&evidence),
                 effective: Some(was_effective),
@@ -432,7 +432,7 @@ mod tests {
     }
 
     #[test]
-    fn a_scope_means_these_links() {
+    fn a_scope_resolves_to_the_expected_links() {
         use Direction::{Both, In, Out};
         let rows = [
             (Role::Leader, Peers::Nodes, Both, "1: 12 13 21 31"),
@@ -484,7 +484,7 @@ mod tests {
     }
 
     #[test]
-    fn parameters_that_make_no_sense_are_refused_by_name() {
+    fn invalid_parameters_are_rejected_by_field() {
         let rows = [
             ("fault = 'loss'", None),
             ("fault = 'loss'\npermille = 0", Some("permille")),

@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::aim::Aim;
 use crate::draws::Draws;
-use crate::kind::{Effect, FaultKind, Prepared, facts};
+use crate::kind::{Effect, FaultKind, Prepared, leaf_values};
 use crate::standing::Standing;
 use crate::{Role, Target, Unavailable, Undo};
 
@@ -75,7 +75,7 @@ impl FaultKind for Pause {
 
 /// Returns whether there is at least one process and the kernel reports all as stopped.
 fn all_stopped(states: &Value) -> bool {
-    let states: Vec<&str> = facts(states)
+    let states: Vec<&str> = leaf_values(states)
         .into_iter()
         .filter_map(Value::as_text)
         .collect();
@@ -87,7 +87,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn stopped_means_that_every_process_is() {
+    fn all_stopped_requires_every_process_to_be_stopped() {
         let states = |states: &[&str]| {
             let process = |&state: &&str| {
                 Value::Map(vec![

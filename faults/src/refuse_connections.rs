@@ -45,7 +45,7 @@ impl PacketFault for RefuseConnections {
         }
     }
 
-    fn once_in_force(&self, prepared: &Prepared, target: &dyn Target) -> Vec<(Value, Value)> {
+    fn after_install(&self, prepared: &Prepared, target: &dyn Target) -> Vec<(Value, Value)> {
         let Some(network) = target.network().ok().filter(|_| self.reset) else {
             return Vec::new();
         };

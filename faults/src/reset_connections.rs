@@ -5,7 +5,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::aim::Aim;
 use crate::draws::Draws;
-use crate::kind::{Effect, FaultKind, Prepared, facts};
+use crate::kind::{Effect, FaultKind, Prepared, leaf_values};
 use crate::packets::ports_problem;
 use crate::standing::Standing;
 use crate::{CLIENTS, Name, NetworkAbility, Peers, Role, Target, TargetError, Unavailable, Undo};
@@ -98,9 +98,9 @@ impl FaultKind for ResetConnections {
             network.reset_connections(node, &others, &self.ports)
         });
         let is_any = |found: &histories::Value| {
-            facts(found)
+            leaf_values(found)
                 .iter()
-                .any(|fact| fact.as_int().is_some_and(|count| count > 0))
+                .any(|leaf| leaf.as_int().is_some_and(|count| count > 0))
         };
         effect.effective = Some(effect.any(is_any));
         effect

@@ -4,7 +4,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::aim::Aim;
 use crate::draws::Draws;
-use crate::kill::{brief_length_ms, shows_gone, start};
+use crate::kill::{brief_length_ms, lists_killed_process, start};
 use crate::kind::{Effect, FaultKind, Prepared};
 use crate::standing::Standing;
 use crate::{Role, Target, Unavailable, Undo};
@@ -75,7 +75,7 @@ impl FaultKind for Restart {
             standing.stopped.release_all(node);
             Ok(ended)
         });
-        effect.effective = Some(effect.any(shows_gone));
+        effect.effective = Some(effect.any(lists_killed_process));
         effect
     }
 

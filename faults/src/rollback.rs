@@ -8,7 +8,7 @@ use crate::draws::Draws;
 use crate::kind::{Effect, FaultKind, Prepared};
 use crate::restart::grace_problem;
 use crate::standing::Standing;
-use crate::versions::{Change, WAIT_MS, bring, shows_change};
+use crate::versions::{Change, WAIT_MS, shows_change, switch_version};
 use crate::{Name, Role, Target, Unavailable, Undo};
 
 /// Takes nodes back to the version that they had before they were upgraded.
@@ -22,7 +22,7 @@ pub struct Rollback {
 }
 
 /// The evidence for a node that is on the oldest version.
-const NOTHING_BEFORE: &str = "not upgraded: there is no version to go back to";
+const NO_OLDER_VERSION: &str = "not upgraded: there is no version to go back to";
 
 /// Target roles, repeated by weight: one node or all.
 const TARGETS: [Role; 4] = [Role::One, Role::One, Role::Leader, Role::All];
@@ -65,7 +65,7 @@ impl FaultKind for Rollback {
     fn preferred(&self, order: &[Name], standing: &Standing) -> Vec<Name> {
         let mut order = standing.running_first(order);
         let versions = &standing.versions;
-        order.sort_by_key(|node| versions.reached(node) == 0 || versions.back.is_held(node));
+        order.sort_by_key(|node| versions.reached(node) == 0 || versions.rolled_back.is_held(node));
         order
     }
 
@@ -82,14 +82,14 @@ impl FaultKind for Rollback {
     ) -> Effect {
         let mut effect = Effect::on_each(&prepared.targets, |node| {
             if standing.versions.reached(node) == 0 {
-                return Ok(Value::from(NOTHING_BEFORE));
+                return Ok(Value::from(NO_OLDER_VERSION));
             }
-            let was_back = standing.versions.back.is_held(node);
+            let was_rolled_back = standing.versions.rolled_back.is_held(node);
             // Held even if the restart fails: the node may already have the older version.
-            standing.versions.back.hold(node, id);
-            match was_back {
+            standing.versions.rolled_back.hold(node, id);
+            match was_rolled_back {
                 true => Ok(Value::from("rolled back by another fault")),
-                false => bring(node, self.change(0), target, standing),
+                false => switch_version(node, self.change(0), target, standing),
             }
         });
         effect.effective = Some(shows_change(&effect));
@@ -105,18 +105,18 @@ impl FaultKind for Rollback {
     ) -> Effect {
         let mut effect = Effect::on_each(&prepared.targets, |node| {
             let versions = &mut standing.versions;
-            if !versions.back.is_held(node) {
-                return Ok(Value::from(NOTHING_BEFORE));
+            if !versions.rolled_back.is_held(node) {
+                return Ok(Value::from(NO_OLDER_VERSION));
             }
-            if !versions.back.release(node, id) {
+            if !versions.rolled_back.release(node, id) {
                 return Ok(Value::from("kept back by another fault"));
             }
-            let brought = bring(node, self.change(WAIT_MS), target, standing);
-            if brought.is_err() {
+            let switched = switch_version(node, self.change(WAIT_MS), target, standing);
+            if switched.is_err() {
                 // Keep the hold so that healing can be retried.
-                standing.versions.back.hold(node, id);
+                standing.versions.rolled_back.hold(node, id);
             }
-            brought
+            switched
         });
         // A node that was down at injection may since have restarted on the older version.
         let ran = |seen: &Value| seen.get("before")?.get("version").cloned();

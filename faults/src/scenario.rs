@@ -37,11 +37,11 @@ pub struct Timing {
     pub snapshot_writes: Option<u64>,
 }
 
-/// What a scenario needs, and how it goes.
+/// A scenario's requirements and the function that writes its script.
 struct Pattern {
-    /// It is played with one of these kinds; empty for any kind.
+    /// It needs one of these kinds. Empty means any kind.
     with_one_of: &'static [Kind],
-    /// And with all of these.
+    /// It also needs all of these kinds.
     needs: &'static [Kind],
     nodes: RangeInclusive<usize>,
     weight: u64,
@@ -146,7 +146,7 @@ scenarios! {
 }
 
 impl Scenario {
-    /// Whether it can be played with these kinds of faults on so many nodes.
+    /// Returns whether it can run with these fault kinds and this number of nodes.
     pub fn fits(self, kinds: &BTreeMap<Kind, u32>, nodes: usize) -> bool {
         let pattern = self.pattern();
         pattern.nodes.contains(&nodes)
@@ -154,7 +154,7 @@ impl Scenario {
             && kinds.keys().any(|kind| self.is_played_with(*kind))
     }
 
-    /// What it needs, in words.
+    /// Describes its requirements.
     pub fn needs(self) -> String {
         let pattern = self.pattern();
         let names = |kinds: &[Kind]| kinds.iter().map(|kind| kind.name()).collect::<Vec<_>>();

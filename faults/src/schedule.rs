@@ -133,8 +133,8 @@ impl Schedule {
                     }
                 }
                 let named = conditions.iter().filter_map(Condition::node);
-                for stranger in named.filter(|node| !nodes.contains(node) && !is_alias(node)) {
-                    problem(field, no_node(stranger, nodes));
+                for unknown in named.filter(|node| !nodes.contains(node) && !is_alias(node)) {
+                    problem(field, no_node(unknown, nodes));
                 }
             }
             let fault = planned.action.fault();
@@ -143,7 +143,7 @@ impl Schedule {
             }
             let mut order = planned.order.clone();
             order.retain(|name| !is_alias(name));
-            if let Some(why) = why_no_permutation(&order, nodes) {
+            if let Some(why) = order_problem(&order, nodes) {
                 problem("order", why);
             } else if planned.hits_nothing(&order) {
                 let (field, choice) = fault.aim().choice();
@@ -186,14 +186,14 @@ impl Planned {
     }
 }
 
-fn no_node(stranger: &Name, nodes: &[Name]) -> String {
-    format!("no node {stranger:?} (known: {})", nodes.join(", "))
+fn no_node(unknown: &Name, nodes: &[Name]) -> String {
+    format!("no node {unknown:?} (known: {})", nodes.join(", "))
 }
 
 /// Returns an error message unless `order` names each node exactly once.
-fn why_no_permutation(order: &[Name], nodes: &[Name]) -> Option<String> {
-    if let Some(stranger) = order.iter().find(|name| !nodes.contains(name)) {
-        return Some(no_node(stranger, nodes));
+fn order_problem(order: &[Name], nodes: &[Name]) -> Option<String> {
+    if let Some(unknown) = order.iter().find(|name| !nodes.contains(name)) {
+        return Some(no_node(unknown, nodes));
     }
     if let Some(missing) = nodes.iter().find(|node| !order.contains(node)) {
         return Some(format!("must name every node, and leaves out {missing:?}"));

@@ -91,13 +91,13 @@ impl Shape {
     /// Returns the isolated nodes: a single node, the smaller side, or all nodes.
     pub fn targets(self, order: &[Name], leader: Option<&str>) -> Vec<Name> {
         let nodes = self.arrange(order, leader);
-        let apart = self.apart(nodes.len());
-        nodes.into_iter().take(apart).cloned().collect()
+        let isolated_count = self.isolated_count(nodes.len());
+        nodes.into_iter().take(isolated_count).cloned().collect()
     }
 
     /// Returns whether the cut links depend on the leader.
     pub fn is_about_leader(self) -> bool {
-        self.sets_leader_apart() || matches!(self, Shape::Bridge | Shape::MajoritiesRing)
+        self.isolates_leader() || matches!(self, Shape::Bridge | Shape::MajoritiesRing)
     }
 
     /// Returns whether the shape isolates one side. Rings and stars do not.
@@ -105,7 +105,7 @@ impl Shape {
         !matches!(self, Shape::MajoritiesRing | Shape::Star)
     }
 
-    fn sets_leader_apart(self) -> bool {
+    fn isolates_leader(self) -> bool {
         matches!(self, Shape::LeaderAlone | Shape::MajorityMinority)
     }
 
@@ -115,7 +115,7 @@ impl Shape {
     fn arrange<'a>(self, order: &'a [Name], leader: Option<&str>) -> Vec<&'a Name> {
         let mut nodes: Vec<&Name> = order.iter().collect();
         let leader = leader_or_first(order, leader);
-        if self.sets_leader_apart() {
+        if self.isolates_leader() {
             // Stable, so that the others keep their order.
             nodes.sort_by_key(|node| Some(*node) != leader);
         } else if self.is_about_leader() {
@@ -128,7 +128,7 @@ impl Shape {
     }
 
     /// Returns the number of isolated nodes, which come first in the arrangement.
-    fn apart(self, nodes: usize) -> usize {
+    fn isolated_count(self, nodes: usize) -> usize {
         match self {
             Shape::One | Shape::LeaderAlone | Shape::Star => 1,
             Shape::Halves | Shape::Bridge => nodes / 2,
@@ -140,11 +140,11 @@ impl Shape {
 
     /// Whether the nodes at two positions are cut off from each other.
     fn separates(self, a: usize, b: usize, nodes: usize) -> bool {
-        let apart = self.apart(nodes);
-        let are_on_two_sides = (a < apart) != (b < apart);
+        let isolated_count = self.isolated_count(nodes);
+        let are_on_two_sides = (a < isolated_count) != (b < isolated_count);
         match self {
             // The node in the middle sees both sides.
-            Shape::Bridge => a != apart && b != apart && are_on_two_sides,
+            Shape::Bridge => a != isolated_count && b != isolated_count && are_on_two_sides,
             Shape::MajoritiesRing => !ring_neighbours(a, b, nodes),
             Shape::Star => !are_on_two_sides,
             _ => are_on_two_sides,
@@ -156,7 +156,7 @@ impl Shape {
     /// outgoing and some incoming packets.
     fn is_outward(self, from: usize, to: usize, nodes: usize) -> bool {
         if self.has_sides() {
-            return from < self.apart(nodes);
+            return from < self.isolated_count(nodes);
         }
         let forwards = (to + nodes - from) % nodes;
         let backwards = nodes - forwards;
@@ -174,8 +174,9 @@ impl Shape {
 /// they stay connected.
 fn ring_neighbours(a: usize, b: usize, nodes: usize) -> bool {
     let degree = nodes / 2;
-    let apart = a.abs_diff(b);
-    apart.min(nodes - apart) <= degree / 2 || (!degree.is_multiple_of(2) && apart == degree)
+    let distance = a.abs_diff(b);
+    distance.min(nodes - distance) <= degree / 2
+        || (!degree.is_multiple_of(2) && distance == degree)
 }
 
 #[cfg(test)]

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use histories::Value;
 
 use crate::limit::Limited;
-use crate::versions::Levels;
+use crate::versions::VersionState;
 use crate::{Clock, Distortion, Name, Resource, Rule};
 
 /// The combined state of all active faults.
@@ -28,7 +28,7 @@ pub(crate) struct Standing {
     /// The limits that faults request, by resource and node.
     pub limits: BTreeMap<(Resource, Name), Vec<Limited>>,
     /// Which version of its program each node is meant to run.
-    pub versions: Levels,
+    pub versions: VersionState,
 }
 
 impl Standing {
@@ -54,30 +54,30 @@ impl<T> Default for Holds<T> {
 
 impl<T: Ord + Clone> Holds<T> {
     /// Adds this fault's hold on the item.
-    pub fn hold(&mut self, thing: &T, fault: u64) {
-        self.0.entry(thing.clone()).or_default().insert(fault);
+    pub fn hold(&mut self, item: &T, fault: u64) {
+        self.0.entry(item.clone()).or_default().insert(fault);
     }
 
     /// Removes this fault's hold. Returns whether the item is now free.
-    pub fn release(&mut self, thing: &T, fault: u64) -> bool {
-        let Some(holders) = self.0.get_mut(thing) else {
+    pub fn release(&mut self, item: &T, fault: u64) -> bool {
+        let Some(holders) = self.0.get_mut(item) else {
             return true;
         };
         holders.remove(&fault);
         let free = holders.is_empty();
         if free {
-            self.0.remove(thing);
+            self.0.remove(item);
         }
         free
     }
 
     /// Removes all holds on the item.
-    pub fn release_all(&mut self, thing: &T) {
-        self.0.remove(thing);
+    pub fn release_all(&mut self, item: &T) {
+        self.0.remove(item);
     }
 
     /// Returns whether any fault holds the item.
-    pub fn is_held(&self, thing: &T) -> bool {
-        self.0.contains_key(thing)
+    pub fn is_held(&self, item: &T) -> bool {
+        self.0.contains_key(item)
     }
 }

@@ -8,7 +8,7 @@ use crate::draws::Draws;
 use crate::kind::{Effect, FaultKind, Prepared};
 use crate::restart::grace_problem;
 use crate::standing::Standing;
-use crate::versions::{Change, Upgrading, WAIT_MS, bring, shows_change, versions_of};
+use crate::versions::{Change, Upgrading, WAIT_MS, shows_change, switch_version, versions_of};
 use crate::{Name, Role, Target, TargetError, Unavailable, Undo};
 
 /// A rolling upgrade. If it targets only some nodes, the cluster runs mixed versions until healing
@@ -149,9 +149,9 @@ impl FaultKind for Upgrade {
             let running = versions.running(node.as_text()?, 0).ok()?;
             Some(running.get("version")?.as_text()? == versions.names().get(to)?)
         };
-        let came = done.iter().any(|node| runs_new(node) == Some(true));
+        let is_any_upgraded = done.iter().any(|node| runs_new(node) == Some(true));
         Effect {
-            effective: came.then_some(true),
+            effective: is_any_upgraded.then_some(true),
             evidence: Value::Map(done),
             errors,
         }
@@ -197,12 +197,12 @@ impl Upgrade {
         };
         let mut effect = Effect::on_each(std::slice::from_ref(node), |node| {
             standing.versions.reach(node, to);
-            let brought = bring(node, change, target, standing);
-            if brought.is_err() {
+            let switched = switch_version(node, change, target, standing);
+            if switched.is_err() {
                 // Restore the old level so that the upgrade is retried.
                 standing.versions.reach(node, before);
             }
-            brought
+            switched
         });
         if let (Value::Map(seen), Some(upgrading)) =
             (&effect.evidence, standing.versions.upgrades.get_mut(&id))

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 
 use histories::Value;
 
-use crate::kill::shows_gone;
+use crate::kill::lists_killed_process;
 use crate::kind::Effect;
 use crate::standing::{Holds, Standing};
 use crate::{Name, Target, TargetError, Unavailable};
@@ -41,11 +41,11 @@ pub fn no_versions() -> Unavailable {
 
 /// The upgrade and rollback state of the nodes. Versions are indexes into the list of names.
 #[derive(Debug, Default)]
-pub(crate) struct Levels {
+pub(crate) struct VersionState {
     /// The version that each node was upgraded to. A missing entry means the first version.
     reached: BTreeMap<Name, usize>,
     /// The nodes that rollbacks hold one version below `reached`.
-    pub back: Holds<Name>,
+    pub rolled_back: Holds<Name>,
     /// The active upgrades, by fault ID.
     pub upgrades: BTreeMap<u64, Upgrading>,
 }
@@ -59,7 +59,7 @@ pub(crate) struct Upgrading {
     pub done: Vec<(Value, Value)>,
 }
 
-impl Levels {
+impl VersionState {
     /// Returns the version that the node was upgraded to.
     pub fn reached(&self, node: &Name) -> usize {
         self.reached.get(node).copied().unwrap_or(0)
@@ -71,9 +71,9 @@ impl Levels {
     }
 
     /// Returns the version that the node should run now.
-    fn meant(&self, node: &Name) -> usize {
-        let back = usize::from(self.back.is_held(node));
-        self.reached(node).saturating_sub(back)
+    fn wanted(&self, node: &Name) -> usize {
+        let rolled_back = usize::from(self.rolled_back.is_held(node));
+        self.reached(node).saturating_sub(rolled_back)
     }
 }
 
@@ -90,7 +90,7 @@ pub(crate) struct Change {
 /// version at its next start.
 ///
 /// The evidence lists the previous program, the terminated processes and the new program.
-pub(crate) fn bring(
+pub(crate) fn switch_version(
     node: &Name,
     change: Change,
     target: &dyn Target,
@@ -98,13 +98,13 @@ pub(crate) fn bring(
 ) -> Result<Value, TargetError> {
     let versions = versions_of(target)?;
     let names = versions.names();
-    let meant = names.get(standing.versions.meant(node));
-    let meant = meant.ok_or_else(|| TargetError(format!("{node} has no such version")))?;
-    versions.choose(node, meant)?;
+    let wanted = names.get(standing.versions.wanted(node));
+    let wanted = wanted.ok_or_else(|| TargetError(format!("{node} has no such version")))?;
+    versions.choose(node, wanted)?;
     if standing.down.is_held(node) {
         // The other fault may have failed to kill it.
         target.kill(node)?;
-        let later = format!("down by another fault: it comes back as {meant}");
+        let later = format!("down by another fault: it comes back as {wanted}");
         return Ok(Value::from(later));
     }
     let before = versions.running(node, 0)?;
@@ -131,5 +131,5 @@ pub(crate) fn versions_of(target: &dyn Target) -> Result<&dyn Versions, TargetEr
 
 /// Returns whether any node's program was terminated for a version change.
 pub(crate) fn shows_change(effect: &Effect) -> bool {
-    effect.any(shows_gone)
+    effect.any(lists_killed_process)
 }

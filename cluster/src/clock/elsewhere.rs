@@ -10,8 +10,8 @@ use super::standing::ClockSettings;
 const PROBLEM: &str = "that is only done on x86-64";
 
 /// Returns `true` if no distortion is active, and an error otherwise.
-pub(super) fn is_current(pid: Pid, standing: &ClockSettings) -> Result<bool, ClockError> {
-    match standing.is_true() {
+pub(super) fn is_current(pid: Pid, settings: &ClockSettings) -> Result<bool, ClockError> {
+    match settings.is_undistorted() {
         true => Ok(true),
         false => Err(ClockError::vdso(pid, PROBLEM)),
     }

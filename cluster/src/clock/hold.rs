@@ -3,7 +3,7 @@
 
 #![allow(
     clippy::unnecessary_cast,
-    reason = "the C libraries do not agree whether a request is signed"
+    reason = "C libraries differ in the type of a ptrace request"
 )]
 
 use std::io;
@@ -17,10 +17,10 @@ use nix::unistd::Pid;
 /// Makes the command stop right after exec. After spawning it, the caller must call
 /// [`leave_stopped`] on the same thread.
 pub(crate) fn stop_at_exec(command: &mut Command) {
-    let ask = || request(libc::PTRACE_TRACEME as u32, 0, 0).map_err(io::Error::from);
+    let trace_me = || request(libc::PTRACE_TRACEME as u32, 0, 0).map_err(io::Error::from);
     // SAFETY: between fork and exec the closure makes one system call (ptrace), which allocates
     // nothing and takes no lock.
-    unsafe { command.pre_exec(ask) };
+    unsafe { command.pre_exec(trace_me) };
 }
 
 /// Detaches from the program and leaves it stopped, as if by SIGSTOP. SIGCONT starts it.
@@ -38,7 +38,7 @@ pub(crate) fn leave_stopped(program: Pid) -> nix::Result<()> {
 }
 
 fn request(request: u32, pid: libc::pid_t, data: usize) -> nix::Result<()> {
-    let nothing = std::ptr::null_mut::<libc::c_void>();
+    let no_address = std::ptr::null_mut::<libc::c_void>();
     // SAFETY: neither TRACEME nor DETACH takes an address. The data of DETACH is a signal number.
-    Errno::result(unsafe { libc::ptrace(request as _, pid, nothing, data) }).map(drop)
+    Errno::result(unsafe { libc::ptrace(request as _, pid, no_address, data) }).map(drop)
 }

@@ -24,7 +24,7 @@ struct Running {
 
 impl Keeper {
     /// Starts watching these nodes, unless the thread is already running.
-    pub fn look_after(&self, nodes: &Arc<[Node]>) -> std::io::Result<()> {
+    pub fn watch(&self, nodes: &Arc<[Node]>) -> std::io::Result<()> {
         let mut running = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         if running.is_some() {
             return Ok(());
@@ -35,7 +35,7 @@ impl Keeper {
             while stopped.recv_timeout(POLL) == Err(RecvTimeoutError::Timeout) {
                 for node in nodes.iter().filter(|node| node.has_distortions()) {
                     // If listing the processes fails, the next scan retries.
-                    let _ = node.keep_distortions();
+                    let _ = node.patch_new_processes();
                 }
             }
         };

@@ -11,10 +11,7 @@
 
 #![cfg_attr(
     not(target_arch = "x86_64"),
-    allow(
-        dead_code,
-        reason = "what a change needs is not used where none is made"
-    )
+    allow(dead_code, reason = "clocks are changed only on x86-64")
 )]
 
 use std::time::Duration;

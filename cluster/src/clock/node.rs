@@ -23,7 +23,7 @@ const KEPT_MAX: usize = 100;
 /// The clocks of a node's processes.
 #[derive(Debug, Default)]
 pub(crate) struct NodeClocks {
-    standing: ClockSettings,
+    settings: ClockSettings,
     mappings: Mappings,
     /// The processes that are up to date or cannot be patched. The value is used to detect an exec.
     current: BTreeMap<Pid, Program>,
@@ -47,18 +47,18 @@ pub(crate) struct Changed {
 
 impl NodeClocks {
     /// Returns whether no distortion is active.
-    pub fn is_true(&self) -> bool {
-        self.standing.is_true()
+    pub fn is_undistorted(&self) -> bool {
+        self.settings.is_undistorted()
     }
 
     /// Returns the node's uptime clocks, without distortions.
     pub fn uptime(&self) -> Uptime {
-        self.standing.uptime()
+        self.settings.uptime()
     }
 
     /// Sets the uptime for the node's next start.
     pub fn set_uptime(&mut self, uptime: Uptime) {
-        self.standing.set_uptime(uptime);
+        self.settings.set_uptime(uptime);
     }
 
     /// Forgets all processes. Called when the node restarts.
@@ -74,13 +74,13 @@ impl NodeClocks {
         distortions: &[(u64, Distortion)],
         processes: impl Fn() -> io::Result<Vec<Pid>>,
     ) -> io::Result<Changed> {
-        self.standing.set(clock, distortions);
+        self.settings.set(clock, distortions);
         self.current.clear();
         let since = std::mem::take(&mut self.since);
         let missed = std::mem::take(&mut self.missed);
-        let (readings, problems) = self.bring(clock, processes)?;
+        let (readings, problems) = self.patch_outdated(clock, processes)?;
         // The distortions take effect even without a process, so the next process gets them.
-        self.standing.begin();
+        self.settings.begin();
         let list = |readings: &[Reading]| Value::List(readings.iter().map(evidence).collect());
         let mut evidence = vec![("processes".into(), list(&readings))];
         if !since.is_empty() {
@@ -97,8 +97,11 @@ impl NodeClocks {
     }
 
     /// Applies the active distortions to processes that have started or called exec since.
-    pub fn keep(&mut self, processes: impl Fn() -> io::Result<Vec<Pid>>) -> io::Result<()> {
-        let (readings, problems) = self.bring(Clock::Realtime, processes)?;
+    pub fn patch_new_processes(
+        &mut self,
+        processes: impl Fn() -> io::Result<Vec<Pid>>,
+    ) -> io::Result<()> {
+        let (readings, problems) = self.patch_outdated(Clock::Realtime, processes)?;
         self.since.extend(readings);
         self.since.truncate(KEPT_MAX);
         if self.missed.len() < KEPT_MAX {
@@ -113,7 +116,7 @@ impl NodeClocks {
     }
 
     /// Patches outdated processes until none is left, in at most `PASSES_MAX` passes.
-    fn bring(
+    fn patch_outdated(
         &mut self,
         read: Clock,
         processes: impl Fn() -> io::Result<Vec<Pid>>,
@@ -132,7 +135,7 @@ impl NodeClocks {
                 }
                 // A process that fails is also marked current, so that it is not stopped and
                 // retried until the next change.
-                match is_current(pid, &self.standing) {
+                match is_current(pid, &self.settings) {
                     Ok(false) => pending.push((pid, program)),
                     Ok(true) => drop(self.current.insert(pid, program)),
                     Err(ClockError::Ended(_)) => {}
@@ -146,8 +149,8 @@ impl NodeClocks {
                 break;
             }
             let pids: Vec<Pid> = pending.iter().map(|(pid, _)| *pid).collect();
-            for members in sharing_memory(&pids) {
-                match change(&members, &mut self.standing, read, &mut self.mappings) {
+            for members in group_by_address_space(&pids) {
+                match change(&members, &mut self.settings, read, &mut self.mappings) {
                     Ok(reading) => readings.extend(reading),
                     Err(ClockError::Ended(_)) => {}
                     Err(error) => {
@@ -190,7 +193,7 @@ fn program_of(pid: Pid) -> Option<Program> {
 
 /// Groups the processes by address space (vfork(2), clone(2) with CLONE_VM). The members of a group
 /// must be stopped together.
-fn sharing_memory(pids: &[Pid]) -> Vec<Vec<Pid>> {
+fn group_by_address_space(pids: &[Pid]) -> Vec<Vec<Pid>> {
     let mut groups: Vec<Vec<Pid>> = Vec::new();
     for pid in pids {
         match groups.iter_mut().find(|group| share_memory(group[0], *pid)) {
@@ -219,13 +222,13 @@ mod tests {
         let (own, parent) = (nix::unistd::getpid(), nix::unistd::getppid());
         assert!(share_memory(own, own));
         assert_eq!(
-            sharing_memory(&[own, parent, own]),
+            group_by_address_space(&[own, parent, own]),
             [vec![own, own], vec![parent]]
         );
     }
 
     #[test]
-    fn a_program_is_told_by_start_and_stack() {
+    fn a_program_is_identified_by_start_time_and_stack() {
         let own = program_of(nix::unistd::getpid()).unwrap();
         assert_eq!(program_of(nix::unistd::getpid()), Some(own.clone()));
         assert!(own.1.parse::<u64>().unwrap() > 0, "{own:?}");

@@ -47,10 +47,10 @@ pub(super) const FUNCTIONS: [&str; 3] =
 const ENTRY_BYTES: u64 = 16;
 
 /// The index of the entry point that injected calls return to.
-const BACK_ENTRY: u64 = 3;
+const RETURN_ENTRY: u64 = 3;
 
-/// The system call that the code at [`back`] makes to signal the return.
-pub(super) const BACK_CALL: u64 = 39; // getpid, which anyone may do
+/// The system call at [`return_address`] that signals the return.
+pub(super) const RETURN_SYSCALL: u64 = 39; // getpid, which needs no privileges
 
 /// Marks a page as ours.
 pub(super) const MAGIC: [u8; 16] = *b"whitewaterclock1";
@@ -70,11 +70,11 @@ pub(super) struct Page {
     /// How far the clocks with ids 4 to 9 are ahead of `CLOCK_MONOTONIC`.
     pub leads_ns: [i64; 6],
     /// The parameters for the real-time clocks and for the monotonic clocks.
-    pub courses: [ClockParams; 2],
+    pub params: [ClockParams; 2],
 }
 
-/// Where the courses begin in the page.
-const COURSES_AT: usize = offset_of!(Page, courses);
+/// The offset of the clock parameters in the page.
+const PARAMS_AT: usize = offset_of!(Page, params);
 
 impl Page {
     /// Creates a page that records the functions' original bytes.
@@ -85,7 +85,7 @@ impl Page {
             magic: MAGIC,
             originals,
             leads_ns: [0; 6],
-            courses: [ClockParams::TRUE; 2],
+            params: [ClockParams::TRUE; 2],
         }
     }
 
@@ -104,7 +104,7 @@ impl Page {
     }
 }
 
-const _: () = assert!(size_of::<ClockParams>() == 64 && COURSES_AT == 128);
+const _: () = assert!(size_of::<ClockParams>() == 64 && PARAMS_AT == 128);
 const _: () = assert!(size_of::<Page>() == 128 + 2 * 64);
 
 /// The code, to be copied to the first page.
@@ -123,9 +123,9 @@ pub(super) fn entry(mapping: u64, function: usize) -> u64 {
 }
 
 /// Returns the return address for injected calls. The code there makes the system call
-/// [`BACK_CALL`] with the function's result as its argument.
-pub(super) fn back(mapping: u64) -> u64 {
-    mapping + ENTRY_BYTES * BACK_ENTRY
+/// [`RETURN_SYSCALL`] with the function's result as its argument.
+pub(super) fn return_address(mapping: u64) -> u64 {
+    mapping + ENTRY_BYTES * RETURN_ENTRY
 }
 
 /// Encodes `movabs rax, target; jmp rax`, which reaches any address and clobbers only a
@@ -148,7 +148,7 @@ pub(super) fn target_of(patch: &[u8]) -> Option<u64> {
 
 // Register use, besides the psABI's arguments and results (AMD64, section 3.2):
 //   r8 the page    r9 the true time    r10 the page's sequence number    r11 the distorted time
-//   rcx the course of the clock's class    rbx half the strobe's period    rdi the clock's lead
+//   rcx the parameters of the clock's class    rbx half the strobe's period    rdi the clock's lead
 core::arch::global_asm!(
     r#"
     .pushsection .rodata.whitewater_clock, "a", @progbits
@@ -163,9 +163,9 @@ whitewater_clock_payload:
     jmp 70f
     .balign {entry}
 
-    // Where a function returns to that we called.
+    // The return address of injected calls.
     mov rdi, rax
-    mov eax, {back_call}
+    mov eax, {return_syscall}
     syscall
     ud2
     .balign 16
@@ -187,9 +187,9 @@ whitewater_clock_payload:
     jnc 38f
 31: push rbx
     lea r8, [rip + whitewater_clock_payload + {page}]
-    lea rcx, [r8 + rdx + {courses}]
+    lea rcx, [r8 + rdx + {params}]
     lea eax, [rdi - 4]
-    lea rdi, [rcx + 56]             // no lead: the course's reserved zero
+    lea rdi, [rcx + 56]             // no lead: the reserved zero in the parameters
     cmp eax, 5
     ja 35f
     lea rdi, [r8 + rax * 8 + {leads}]
@@ -280,8 +280,8 @@ whitewater_clock_payload:
     page = const PAGE_BYTES,
     code = const CODE_BYTES,
     leads = const offset_of!(Page, leads_ns),
-    courses = const COURSES_AT,
-    back_call = const BACK_CALL,
+    params = const PARAMS_AT,
+    return_syscall = const RETURN_SYSCALL,
     sys_clock_gettime = const libc::SYS_clock_gettime,
     sys_gettimeofday = const libc::SYS_gettimeofday,
     // CLOCK_REALTIME, _COARSE, _ALARM, CLOCK_TAI
@@ -308,7 +308,7 @@ mod tests {
             assert!(matches!(first, 0xeb | 0xe9), "{function}: {first:#x}");
         }
         // mov rdi, rax
-        assert_eq!(code[back(0) as usize..][..3], [0x48, 0x89, 0xc7]);
+        assert_eq!(code[return_address(0) as usize..][..3], [0x48, 0x89, 0xc7]);
     }
 
     #[test]
@@ -325,7 +325,7 @@ mod tests {
     }
 
     #[test]
-    fn pages_of_others_are_refused() {
+    fn a_page_with_the_wrong_magic_is_rejected() {
         let page = Page::new([[7; 16]; 3]);
         let mut bytes = page.to_bytes();
         assert_eq!(Page::from_bytes(bytes), Some(page));

@@ -14,22 +14,22 @@ use super::session::{Session, memory, on_own_thread};
 use super::standing::ClockSettings;
 use super::vdso::Vdso;
 
-/// Returns whether a process's clocks match `standing`.
-pub(crate) fn is_current(pid: Pid, standing: &ClockSettings) -> Result<bool, ClockError> {
-    let look = PatchState::at(pid, &memory(pid)?)?;
-    Ok(match look.payload {
-        None => standing.is_true(),
-        Some((_, page)) => !standing.is_true() && page.generation == standing.generation,
+/// Returns whether a process's clocks match `settings`.
+pub(crate) fn is_current(pid: Pid, settings: &ClockSettings) -> Result<bool, ClockError> {
+    let state = PatchState::at(pid, &memory(pid)?)?;
+    Ok(match state.payload {
+        None => settings.is_undistorted(),
+        Some((_, page)) => !settings.is_undistorted() && page.generation == settings.generation,
     })
 }
 
-/// Applies `standing` to processes that share an address space. The first of them reads the clock
+/// Applies `settings` to processes that share an address space. The first of them reads the clock
 /// `read` before and after, through the same function that its program calls.
 ///
 /// Returns `None` if there was nothing to do.
 pub(crate) fn change(
     members: &[Pid],
-    standing: &mut ClockSettings,
+    settings: &mut ClockSettings,
     read: Clock,
     mappings: &mut Mappings,
 ) -> Result<Option<Reading>, ClockError> {
@@ -37,41 +37,41 @@ pub(crate) fn change(
     on_own_thread(|| {
         let mut session = Session::begin(members)?;
         let pid = session.pid();
-        let look = PatchState::at(pid, session.memory())?;
-        let is_to_be_patched = !standing.is_true();
-        let is_patched = look.payload.is_some();
+        let state = PatchState::at(pid, session.memory())?;
+        let is_to_be_patched = !settings.is_undistorted();
+        let is_patched = state.payload.is_some();
         if !is_patched && !is_to_be_patched {
             return Ok(None);
         }
         if is_patched != is_to_be_patched {
             // A thread that saw the true monotonic time late would then see the clock go back.
-            let is_monotonic = is_to_be_patched && !standing.is_true_of(Clock::Monotonic);
-            session.clear(&|place| match is_monotonic {
-                true => look.vdso.is_inside(place),
-                false => look.vdso.is_overwritten(place),
+            let is_monotonic = is_to_be_patched && !settings.is_clock_undistorted(Clock::Monotonic);
+            session.clear(&|ip| match is_monotonic {
+                true => state.vdso.is_inside(ip),
+                false => state.vdso.is_overwritten(ip),
             })?;
         }
         let worker = session.await_worker()?;
         let known = mappings.get(&pid).copied();
         let work = |remote: &Remote<'_>| {
-            let (mapping, page) = match look.payload {
+            let (mapping, page) = match state.payload {
                 Some(found) => found,
-                None => put_payload(remote, session.memory(), &look, known)?,
+                None => inject_payload(remote, session.memory(), &state, known)?,
             };
             let clocks = Clocks {
                 remote,
                 memory: session.memory(),
-                function: look.vdso.functions[0],
+                function: state.vdso.functions[0],
                 mapping,
             };
-            let before = clocks.offset(read, standing)?;
-            clocks.set(page, standing)?;
+            let before = clocks.offset(read, settings)?;
+            clocks.set(page, settings)?;
             if is_patched != is_to_be_patched {
-                redirect(remote, &look, is_to_be_patched.then_some(mapping))?;
+                redirect(remote, &state, is_to_be_patched.then_some(mapping))?;
             }
-            Ok((mapping, before, clocks.offset(read, standing)?))
+            Ok((mapping, before, clocks.offset(read, settings)?))
         };
-        let (mapping, before, after) = Remote::with(&session, worker, look.vdso.syscall, work)?;
+        let (mapping, before, after) = Remote::with(&session, worker, state.vdso.syscall, work)?;
         mappings.insert(pid, mapping);
         Ok(Some(Reading {
             pid,
@@ -86,7 +86,7 @@ pub(crate) fn change(
 struct PatchState {
     vdso: Vdso,
     /// The current first bytes of each time function.
-    begins: [[u8; 16]; 3],
+    prologues: [[u8; 16]; 3],
     /// The payload's mapping and page, if the functions are redirected to it.
     payload: Option<(u64, Page)>,
 }
@@ -94,14 +94,14 @@ struct PatchState {
 impl PatchState {
     fn at(pid: Pid, memory: &File) -> Result<Self, ClockError> {
         let vdso = Vdso::find(pid, memory)?;
-        let mut begins = [[0; 16]; 3];
-        for (begin, at) in begins.iter_mut().zip(vdso.functions) {
+        let mut prologues = [[0; 16]; 3];
+        for (begin, at) in prologues.iter_mut().zip(vdso.functions) {
             memory
                 .read_exact_at(begin, at)
                 .map_err(|error| ClockError::io(pid, "read the vDSO", &error))?;
         }
         let mut payload = None;
-        for (function, begin) in begins.iter().enumerate() {
+        for (function, begin) in prologues.iter().enumerate() {
             let Some(target) = payload::target_of(begin) else {
                 continue;
             };
@@ -112,7 +112,7 @@ impl PatchState {
         }
         Ok(Self {
             vdso,
-            begins,
+            prologues,
             payload,
         })
     }
@@ -127,14 +127,14 @@ fn page_of(memory: &File, mapping: u64) -> Option<Page> {
 }
 
 /// Injects the payload, or reuses an earlier copy. Does not redirect the functions yet.
-fn put_payload(
+fn inject_payload(
     remote: &Remote<'_>,
     memory: &File,
-    look: &PatchState,
+    state: &PatchState,
     known: Option<u64>,
 ) -> Result<(u64, Page), ClockError> {
     let known = known.and_then(|mapping| Some((mapping, page_of(memory, mapping)?)));
-    if let Some((mapping, page)) = known.filter(|(_, page)| page.originals == look.begins) {
+    if let Some((mapping, page)) = known.filter(|(_, page)| page.originals == state.prologues) {
         return Ok((mapping, page));
     }
     let may_write = (libc::PROT_READ | libc::PROT_WRITE) as u64;
@@ -143,7 +143,7 @@ fn put_payload(
     let no_file = u64::MAX;
     let arguments = [0, MAPPING_BYTES, may_write, private, no_file, 0];
     let mapping = remote.system_call("map memory for the clocks", libc::SYS_mmap, arguments)?;
-    let page = Page::new(look.begins);
+    let page = Page::new(state.prologues);
     remote.write(mapping, payload::code())?;
     remote.write(mapping + PAGE_BYTES, &page.to_bytes())?;
     let arguments = [mapping, PAGE_BYTES, may_run, 0, 0, 0];
@@ -154,17 +154,19 @@ fn put_payload(
 /// Redirects the functions to the payload, or restores them if `mapping` is `None`.
 fn redirect(
     remote: &Remote<'_>,
-    look: &PatchState,
+    state: &PatchState,
     mapping: Option<u64>,
 ) -> Result<(), ClockError> {
-    let originals = look.payload.map_or(look.begins, |(_, page)| page.originals);
+    let originals = state
+        .payload
+        .map_or(state.prologues, |(_, page)| page.originals);
     for (function, original) in originals.into_iter().enumerate() {
         let mut begin = original;
         if let Some(mapping) = mapping {
             let jump = payload::jump_to(payload::entry(mapping, function));
             begin[..PATCH_BYTES].copy_from_slice(&jump);
         }
-        remote.write_code(look.vdso.functions[function], &begin)?;
+        remote.write_code(state.vdso.functions[function], &begin)?;
     }
     Ok(())
 }
@@ -180,30 +182,30 @@ struct Clocks<'a> {
 
 impl Clocks<'_> {
     /// Writes the clock parameters to the page.
-    fn set(&self, mut page: Page, standing: &mut ClockSettings) -> Result<(), ClockError> {
-        standing.begin();
+    fn set(&self, mut page: Page, settings: &mut ClockSettings) -> Result<(), ClockError> {
+        settings.begin();
         // No thread may see the monotonic clock go back. Threads that were not stopped yet may have
         // read it since the distortion began.
-        let floor_ns = if standing.is_true_of(Clock::Monotonic) {
+        let floor_ns = if settings.is_clock_undistorted(Clock::Monotonic) {
             i64::MIN
         } else {
             self.shown_ns(Clock::Monotonic)?
         };
         page.sequence += 1;
-        page.leads_ns = standing.leads_ns();
-        page.generation = standing.generation;
-        page.courses =
+        page.leads_ns = settings.leads_ns();
+        page.generation = settings.generation;
+        page.params =
             [(Clock::Realtime, i64::MIN), (Clock::Monotonic, floor_ns)].map(|(clock, floor_ns)| {
-                standing.course(clock, standing.true_time_ns(clock), floor_ns)
+                settings.params(clock, settings.true_time_ns(clock), floor_ns)
             });
         self.remote
             .write(self.mapping + PAGE_BYTES, &page.to_bytes())
     }
 
-    fn offset(&self, clock: Clock, standing: &ClockSettings) -> Result<Offset, ClockError> {
-        let earliest_ns = standing.true_time_ns(clock);
+    fn offset(&self, clock: Clock, settings: &ClockSettings) -> Result<Offset, ClockError> {
+        let earliest_ns = settings.true_time_ns(clock);
         let shown_ns = self.shown_ns(clock)?;
-        let latest_ns = standing.true_time_ns(clock);
+        let latest_ns = settings.true_time_ns(clock);
         let half_ns = (latest_ns - earliest_ns) / 2;
         Ok(Offset {
             offset_ns: shown_ns - earliest_ns - half_ns,

@@ -5,7 +5,7 @@
 
 #![allow(
     clippy::unnecessary_cast,
-    reason = "the C libraries do not agree whether a request is signed"
+    reason = "C libraries differ in the type of a ptrace request"
 )]
 
 use std::ffi::c_void;
@@ -32,7 +32,7 @@ const PTRACE_GET_RSEQ_CONFIGURATION: u32 = 0x420f;
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum State {
     /// It runs, or is in the kernel.
-    Going,
+    Running,
     /// It stopped as asked, or is stopped by SIGSTOP like its whole process.
     Stopped,
     /// It stopped at the beginning or the end of a system call.
@@ -59,12 +59,12 @@ pub(super) fn interrupt(thread: Pid) -> nix::Result<()> {
 }
 
 /// Resumes the thread and delivers this signal (0 for none).
-pub(super) fn proceed(thread: Pid, signal: i32) -> nix::Result<()> {
+pub(super) fn resume(thread: Pid, signal: i32) -> nix::Result<()> {
     request(libc::PTRACE_CONT as u32, thread, 0, signal as usize)
 }
 
 /// Resumes the thread until the next system call entry or exit.
-pub(super) fn proceed_to_system_call(thread: Pid, signal: i32) -> nix::Result<()> {
+pub(super) fn resume_to_system_call(thread: Pid, signal: i32) -> nix::Result<()> {
     request(libc::PTRACE_SYSCALL as u32, thread, 0, signal as usize)
 }
 
@@ -140,11 +140,11 @@ pub(super) fn state(thread: Pid) -> nix::Result<State> {
     // not know real-time signals and would lose a stop for one.
     let waited = unsafe { libc::waitpid(thread.as_raw(), &raw mut status, flags) };
     match Errno::result(waited) {
-        Ok(0) => Ok(State::Going),
+        Ok(0) => Ok(State::Running),
         Ok(_) => Ok(decode(status)),
         // execve(2) changed its thread id, or it was reaped with its process.
         Err(Errno::ECHILD) => Ok(State::Ended),
-        Err(Errno::EINTR) => Ok(State::Going),
+        Err(Errno::EINTR) => Ok(State::Running),
         Err(error) => Err(error),
     }
 }
@@ -174,7 +174,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn wait_statuses_are_told_apart() {
+    fn wait_statuses_are_decoded() {
         let stopped = |signal: i32, event: i32| (event << 16) | (signal << 8) | 0x7f;
         let rows = [
             (stopped(libc::SIGTRAP, PTRACE_EVENT_STOP), State::Stopped),

@@ -97,7 +97,7 @@ impl<'a> Remote<'a> {
     ) -> Result<i64, ClockError> {
         // As after a call: the return address lies below a multiple of 16 (psABI, section 3.2.2).
         let rsp = stack_top - 8;
-        self.write(rsp, &payload::back(mapping).to_le_bytes())?;
+        self.write(rsp, &payload::return_address(mapping).to_le_bytes())?;
         self.set_registers(&Registers {
             rax: 0,
             rip: function,
@@ -111,7 +111,7 @@ impl<'a> Remote<'a> {
             let registers = self.registers()?;
             self.to_system_call()?;
             let is_payload = registers.rip.wrapping_sub(mapping) < payload::PAGE_BYTES;
-            if is_payload && registers.orig_rax == payload::BACK_CALL {
+            if is_payload && registers.orig_rax == payload::RETURN_SYSCALL {
                 return Ok(registers.rdi.cast_signed());
             }
         }
@@ -149,38 +149,34 @@ impl<'a> Remote<'a> {
         if ptrace::set_registers(self.thread, &self.saved) == Err(Errno::ESRCH) {
             // The thread is still running past the session's deadline, or it has exited.
             ptrace::interrupt(self.thread).map_err(failed)?;
-            self.go_until(State::Stopped, ptrace::proceed, deadline)?;
+            self.run_until(State::Stopped, ptrace::resume, deadline)?;
             ptrace::set_registers(self.thread, &self.saved).map_err(failed)?;
         }
         ptrace::set_signal_mask(self.thread, mask).map_err(failed)?;
         ptrace::interrupt(self.thread).map_err(failed)?;
-        ptrace::proceed(self.thread, 0).map_err(failed)?;
-        self.go_until(State::Stopped, ptrace::proceed, deadline)
+        ptrace::resume(self.thread, 0).map_err(failed)?;
+        self.run_until(State::Stopped, ptrace::resume, deadline)
     }
 
     fn to_system_call(&self) -> Result<(), ClockError> {
         let failed = |error| ClockError::call(self.session.pid(), "let a thread work", error);
-        ptrace::proceed_to_system_call(self.thread, 0).map_err(failed)?;
+        ptrace::resume_to_system_call(self.thread, 0).map_err(failed)?;
         let deadline = self.session.deadline();
-        self.go_until(
-            State::AtSystemCall,
-            ptrace::proceed_to_system_call,
-            deadline,
-        )
+        self.run_until(State::AtSystemCall, ptrace::resume_to_system_call, deadline)
     }
 
     /// Waits for the `wanted` stop, resuming the thread after any other.
-    fn go_until(
+    fn run_until(
         &self,
         wanted: State,
-        proceed: fn(Pid, i32) -> nix::Result<()>,
+        resume: fn(Pid, i32) -> nix::Result<()>,
         deadline: Instant,
     ) -> Result<(), ClockError> {
         let pid = self.session.pid();
         loop {
             let signal = match self.session.await_state(self.thread, deadline)? {
                 state if state == wanted => return Ok(()),
-                State::Ended | State::Going => return Err(ClockError::Ended(pid)),
+                State::Ended | State::Running => return Err(ClockError::Ended(pid)),
                 State::AtSignal(signal) if is_fault(signal) => {
                     let problem = format!("one raised signal {signal} when it was tried");
                     return Err(ClockError::vdso(pid, problem));
@@ -189,7 +185,7 @@ impl<'a> Remote<'a> {
                 State::AtSignal(signal) => signal,
                 State::Stopped | State::AtSystemCall => 0,
             };
-            proceed(self.thread, signal)
+            resume(self.thread, signal)
                 .map_err(|error| ClockError::call(pid, "let a thread work", error))?;
         }
     }

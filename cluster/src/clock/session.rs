@@ -17,10 +17,10 @@ use super::ptrace::{self, State};
 use super::{LIMIT, rseq};
 
 /// How long to wait for a stop before checking whether the thread is blocked in the kernel.
-const LOOK_AFTER: Duration = Duration::from_millis(1);
+const BLOCKED_CHECK_DELAY: Duration = Duration::from_millis(1);
 
 /// The number of busy polls before we start sleeping between polls.
-const ASK_AT_ONCE_MAX: u32 = 50;
+const BUSY_POLLS_MAX: u32 = 50;
 
 /// The sleep between polls.
 const POLL: Duration = Duration::from_micros(50);
@@ -62,7 +62,7 @@ enum Hold {
     Stopped,
     /// It is in uninterruptible sleep (disk I/O, vfork(2)) and will stop on leaving the kernel. The
     /// fields are its user-space instruction and stack pointers.
-    InKernel { place: u64, stack: u64 },
+    InKernel { ip: u64, stack: u64 },
 }
 
 impl Thread {
@@ -131,7 +131,7 @@ impl Session {
     /// Waits for a thread that can run injected calls. There may be none at first, for example
     /// while all threads are blocked in the kernel on disk I/O.
     pub fn await_worker(&mut self) -> Result<Pid, ClockError> {
-        let mut asked = 0;
+        let mut polls = 0;
         loop {
             if let Some(worker) = self.worker() {
                 return Ok(worker);
@@ -150,31 +150,31 @@ impl Session {
                 return Err(ClockError::stuck(self.pid(), what));
             }
             for at in (0..self.threads.len()).rev() {
-                self.look_again(at)?;
+                self.refresh_thread(at)?;
             }
-            pause(&mut asked);
+            back_off(&mut polls);
         }
     }
 
     /// Updates a thread's state. A thread that was blocked in the kernel may have stopped by now. A
     /// thread in a restartable sequence leaves it after one step, because the kernel aborts the
     /// sequence of a stopped thread.
-    fn look_again(&mut self, at: usize) -> Result<(), ClockError> {
+    fn refresh_thread(&mut self, at: usize) -> Result<(), ClockError> {
         let thread = self.threads[at];
         if thread.hold == Hold::Stopped {
             if thread.may_be_stepped() {
-                self.step_out(thread.id, &|place| self.is_in_sequence(thread.id, place))?;
+                self.step_out(thread.id, &|ip| self.is_in_sequence(thread.id, ip))?;
             }
             return Ok(());
         }
         let state = ptrace::state(thread.id)
             .map_err(|error| ClockError::call(self.pid(), "wait for a thread", error))?;
         match state {
-            State::Stopped => self.keep(at, Some(Hold::Stopped)),
-            State::Ended => self.keep(at, None),
-            State::AtSignal(signal) => drop(self.proceed(thread.id, signal)?),
-            State::AtSystemCall => drop(self.proceed(thread.id, 0)?),
-            State::Going => {}
+            State::Stopped => self.set_hold(at, Some(Hold::Stopped)),
+            State::Ended => self.set_hold(at, None),
+            State::AtSignal(signal) => drop(self.resume(thread.id, signal)?),
+            State::AtSystemCall => drop(self.resume(thread.id, 0)?),
+            State::Running => {}
         }
         Ok(())
     }
@@ -220,14 +220,14 @@ impl Session {
                 self.step_out(thread.id, is_inside)?;
                 continue;
             }
-            if thread.hold == Hold::Stopped && self.proceed(thread.id, 0)? {
+            if thread.hold == Hold::Stopped && self.resume(thread.id, 0)? {
                 // The sleep grows until the thread gets scheduled.
                 thread::sleep(release);
                 release = (release * 2).min(RELEASE_MAX);
                 self.interrupt(thread.id)?;
             }
             let hold = self.await_hold(thread)?;
-            self.keep(at, hold);
+            self.set_hold(at, hold);
             // It may have started new threads.
             self.stop_all()?;
         }
@@ -269,17 +269,17 @@ impl Session {
 
     /// Waits until a thread stops or exits, and returns its state.
     pub fn await_state(&self, thread: Pid, deadline: Instant) -> Result<State, ClockError> {
-        let mut asked = 0;
+        let mut polls = 0;
         loop {
             let state = ptrace::state(thread)
                 .map_err(|error| ClockError::call(self.pid(), "wait for a thread", error))?;
-            if state != State::Going {
+            if state != State::Running {
                 return Ok(state);
             }
             if Instant::now() > deadline {
                 return Err(ClockError::stuck(self.pid(), "did not go on"));
             }
-            pause(&mut asked);
+            back_off(&mut polls);
         }
     }
 
@@ -345,8 +345,8 @@ impl Session {
         self.unless_gone("stop a thread", ptrace::interrupt(thread))
     }
 
-    fn proceed(&self, thread: Pid, signal: i32) -> Result<bool, ClockError> {
-        self.unless_gone("let a thread go on", ptrace::proceed(thread, signal))
+    fn resume(&self, thread: Pid, signal: i32) -> Result<bool, ClockError> {
+        self.unless_gone("let a thread go on", ptrace::resume(thread, signal))
     }
 
     fn unless_gone(&self, action: &str, outcome: nix::Result<()>) -> Result<bool, ClockError> {
@@ -360,17 +360,17 @@ impl Session {
     /// Waits until an interrupted thread has stopped or is blocked in the kernel. Returns `None` if
     /// it has exited. Signals that arrive are delivered.
     fn await_hold(&self, thread: Thread) -> Result<Option<Hold>, ClockError> {
-        let (mut asked, began) = (0, Instant::now());
+        let (mut polls, began) = (0, Instant::now());
         loop {
             let state = ptrace::state(thread.id)
                 .map_err(|error| ClockError::call(self.pid(), "wait for a thread", error))?;
             match state {
                 State::Stopped => return Ok(Some(Hold::Stopped)),
                 State::Ended => return Ok(None),
-                State::AtSignal(signal) => drop(self.proceed(thread.id, signal)?),
-                State::AtSystemCall => drop(self.proceed(thread.id, 0)?),
-                State::Going => {
-                    if began.elapsed() > LOOK_AFTER
+                State::AtSignal(signal) => drop(self.resume(thread.id, signal)?),
+                State::AtSystemCall => drop(self.resume(thread.id, 0)?),
+                State::Running => {
+                    if began.elapsed() > BLOCKED_CHECK_DELAY
                         && let Some(hold) = in_kernel(thread)
                     {
                         return Ok(Some(hold));
@@ -378,13 +378,13 @@ impl Session {
                     if Instant::now() > self.deadline {
                         return Err(ClockError::stuck(thread.process, "did not stop"));
                     }
-                    pause(&mut asked);
+                    back_off(&mut polls);
                 }
             }
         }
     }
 
-    fn keep(&mut self, at: usize, hold: Option<Hold>) {
+    fn set_hold(&mut self, at: usize, hold: Option<Hold>) {
         match hold {
             Some(hold) => self.threads[at].hold = hold,
             None => drop(self.threads.swap_remove(at)),
@@ -395,15 +395,15 @@ impl Session {
     /// is stopped there now.
     fn find_in(&self, is_inside: &dyn Fn(u64) -> bool) -> Option<(usize, bool)> {
         self.threads.iter().enumerate().find_map(|(at, thread)| {
-            let (place, stack) = match thread.hold {
-                Hold::InKernel { place, stack } => (place, stack),
+            let (ip, stack) = match thread.hold {
+                Hold::InKernel { ip, stack } => (ip, stack),
                 Hold::Stopped => match ptrace::registers(thread.id) {
                     Ok(registers) => (registers.rip, registers.rsp),
                     // Killed meanwhile.
                     Err(_) => return None,
                 },
             };
-            if is_inside(place) {
+            if is_inside(ip) {
                 return Some((at, thread.hold == Hold::Stopped));
             }
             self.is_on_stack(stack, is_inside).then_some((at, false))
@@ -411,7 +411,7 @@ impl Session {
     }
 
     /// Returns whether the stack holds a matching address, searching upwards from `stack`.
-    fn is_on_stack(&self, stack: u64, is_it: &dyn Fn(u64) -> bool) -> bool {
+    fn is_on_stack(&self, stack: u64, is_match: &dyn Fn(u64) -> bool) -> bool {
         let mut bytes = vec![0; STACK_BYTES_MAX];
         let stack = stack.next_multiple_of(8);
         // The stack may be shorter than the buffer.
@@ -421,15 +421,15 @@ impl Session {
         words
             .iter()
             .copied()
-            .any(|word| is_it(u64::from_le_bytes(word)))
+            .any(|word| is_match(u64::from_le_bytes(word)))
     }
 
-    /// Returns whether `place` is inside the thread's restartable sequence (rseq(2)).
-    fn is_in_sequence(&self, thread: Pid, place: u64) -> bool {
+    /// Returns whether `ip` is inside the thread's restartable sequence (rseq(2)).
+    fn is_in_sequence(&self, thread: Pid, ip: u64) -> bool {
         match ptrace::rseq_area(thread) {
-            Ok(area) => rseq::covers(&self.memory, area, place),
+            Ok(area) => rseq::covers(&self.memory, area, ip),
             Err(_) => ptrace::registers(thread)
-                .is_ok_and(|it| rseq::may_cover(&self.memory, it.fs_base, place)),
+                .is_ok_and(|it| rseq::may_cover(&self.memory, it.fs_base, ip)),
         }
     }
 }
@@ -443,10 +443,10 @@ impl Drop for Session {
     }
 }
 
-fn pause(asked: &mut u32) {
-    *asked += 1;
+fn back_off(polls: &mut u32) {
+    *polls += 1;
     // Do not yield: on a busy machine that would wait for all other runnable threads.
-    if *asked > ASK_AT_ONCE_MAX {
+    if *polls > BUSY_POLLS_MAX {
         thread::sleep(POLL);
     }
 }
@@ -475,9 +475,9 @@ fn in_kernel(thread: Thread) -> Option<Hold> {
     let line = fs::read_to_string(format!("{folder}/syscall")).ok()?;
     let mut numbers = line.split_ascii_whitespace().rev();
     let mut number = || u64::from_str_radix(numbers.next()?.strip_prefix("0x")?, 16).ok();
-    let (place, stack) = (number()?, number()?);
+    let (ip, stack) = (number()?, number()?);
     // It may have returned to user space since the first check.
-    (state_letter(&folder)? == 'D').then_some(Hold::InKernel { place, stack })
+    (state_letter(&folder)? == 'D').then_some(Hold::InKernel { ip, stack })
 }
 
 fn has_ended(process: Pid, thread: Pid) -> bool {

@@ -31,7 +31,7 @@ pub(super) struct ClockParams {
     pub strobe_amplitude_ns: i64,
     /// The lowest time that the clock may show.
     pub floor_ns: i64,
-    /// Zero. Pads the course to 64 bytes, and serves the payload as "no lead".
+    /// Zero. Pads the struct to 64 bytes, and serves the payload as "no lead".
     pub reserved: i64,
 }
 
@@ -106,7 +106,7 @@ impl ClockSettings {
 
     /// Replaces the distortions of a clock. Those already active keep their start time.
     pub fn set(&mut self, clock: Clock, distortions: &[(u64, Distortion)]) {
-        if self.is_true_of(Clock::Monotonic) {
+        if self.is_clock_undistorted(Clock::Monotonic) {
             self.raw_lead_ns = lead_ns(ClockId::CLOCK_MONOTONIC_RAW);
             self.boot_lead_ns = lead_ns(ClockId::CLOCK_BOOTTIME);
         }
@@ -124,12 +124,12 @@ impl ClockSettings {
     }
 
     /// Returns whether both clocks are undistorted.
-    pub fn is_true(&self) -> bool {
+    pub fn is_undistorted(&self) -> bool {
         self.clocks.iter().all(Vec::is_empty)
     }
 
     /// Returns whether this clock is undistorted.
-    pub fn is_true_of(&self, clock: Clock) -> bool {
+    pub fn is_clock_undistorted(&self, clock: Clock) -> bool {
         self.clocks[clock as usize].is_empty()
     }
 
@@ -148,14 +148,14 @@ impl ClockSettings {
     /// The clock shows the true time plus all offsets, each drift's gain since it started, and the
     /// newest strobe's current offset. A frozen clock shows the value it would have had when the
     /// earliest active freeze started.
-    pub(super) fn course(&self, clock: Clock, now_ns: i64, floor_ns: i64) -> ClockParams {
+    pub(super) fn params(&self, clock: Clock, now_ns: i64, floor_ns: i64) -> ClockParams {
         let entries = &self.clocks[clock as usize];
         let is_freeze = |entry: &&Entry| entry.distortion == Distortion::Freeze;
         let since = |entry: &Entry| entry.since_ns.unwrap_or(now_ns);
         let frozen_ns = entries.iter().filter(is_freeze).map(since).min();
         let at_ns = frozen_ns.unwrap_or(now_ns);
         let (mut fake_ns, mut parts) = (i128::from(at_ns), PARTS_PER_MILLION);
-        let mut course = ClockParams::TRUE;
+        let mut params = ClockParams::TRUE;
         for entry in entries {
             let since_ns = since(entry);
             match entry.distortion {
@@ -171,19 +171,19 @@ impl ClockSettings {
                     offset_ms,
                     period_us,
                 } => {
-                    course.strobe_base_ns = since_ns;
-                    course.strobe_half_ns = (saturate(period_us) / 2).max(1) * NS_PER_US;
-                    course.strobe_amplitude_ns = offset_ms.saturating_mul(NS_PER_MS);
+                    params.strobe_base_ns = since_ns;
+                    params.strobe_half_ns = (saturate(period_us) / 2).max(1) * NS_PER_US;
+                    params.strobe_amplitude_ns = offset_ms.saturating_mul(NS_PER_MS);
                 }
             }
         }
         if frozen_ns.is_some() {
-            if course.strobe_half_ns > 0 && at_ns >= course.strobe_base_ns {
-                let half = (at_ns - course.strobe_base_ns) / course.strobe_half_ns;
+            if params.strobe_half_ns > 0 && at_ns >= params.strobe_base_ns {
+                let half = (at_ns - params.strobe_base_ns) / params.strobe_half_ns;
                 let is_on = half % 2 == 0;
-                fake_ns += i128::from(if is_on { course.strobe_amplitude_ns } else { 0 });
+                fake_ns += i128::from(if is_on { params.strobe_amplitude_ns } else { 0 });
             }
-            course.strobe_half_ns = 0;
+            params.strobe_half_ns = 0;
             parts = 0;
         }
         let rate = i128::from(parts.max(0)) * i128::from(RATE_ONE);
@@ -192,7 +192,7 @@ impl ClockSettings {
             fake_base_ns: clamp(fake_ns),
             rate: clamp(rate / i128::from(PARTS_PER_MILLION)),
             floor_ns,
-            ..course
+            ..params
         }
     }
 }
@@ -222,15 +222,15 @@ mod tests {
     const START_NS: i64 = 1_000 * NS_PER_S;
 
     /// Computes the time with the payload's formula.
-    fn shown_ns(course: &ClockParams, now_ns: i64) -> i64 {
-        let elapsed = i128::from(now_ns - course.real_base_ns) * i128::from(course.rate);
-        let mut shown_ns = course.fake_base_ns + (elapsed >> 32) as i64;
-        if course.strobe_half_ns != 0
-            && (now_ns - course.strobe_base_ns) / course.strobe_half_ns % 2 == 0
+    fn shown_ns(params: &ClockParams, now_ns: i64) -> i64 {
+        let elapsed = i128::from(now_ns - params.real_base_ns) * i128::from(params.rate);
+        let mut shown_ns = params.fake_base_ns + (elapsed >> 32) as i64;
+        if params.strobe_half_ns != 0
+            && (now_ns - params.strobe_base_ns) / params.strobe_half_ns % 2 == 0
         {
-            shown_ns += course.strobe_amplitude_ns;
+            shown_ns += params.strobe_amplitude_ns;
         }
-        shown_ns.max(course.floor_ns)
+        shown_ns.max(params.floor_ns)
     }
 
     /// Returns how many milliseconds the clock is ahead, `after_ms` after its last change. The
@@ -241,12 +241,12 @@ mod tests {
             distortion: *distortion,
             since_ns: Some(START_NS),
         });
-        let mut standing = ClockSettings::default();
-        standing.clocks[Clock::Realtime as usize] = entries.collect();
+        let mut settings = ClockSettings::default();
+        settings.clocks[Clock::Realtime as usize] = entries.collect();
         let changed_ns = START_NS + NS_PER_S;
-        let course = standing.course(Clock::Realtime, changed_ns, i64::MIN);
+        let params = settings.params(Clock::Realtime, changed_ns, i64::MIN);
         let now_ns = changed_ns + after_ms * NS_PER_MS;
-        (shown_ns(&course, now_ns) - now_ns + NS_PER_MS / 2).div_euclid(NS_PER_MS)
+        (shown_ns(&params, now_ns) - now_ns + NS_PER_MS / 2).div_euclid(NS_PER_MS)
     }
 
     #[test]
@@ -294,29 +294,29 @@ mod tests {
     }
 
     #[test]
-    fn a_distortion_goes_on_from_when_it_came_into_force() {
-        let mut standing = ClockSettings::default();
-        assert!(standing.is_true() && standing.generation == 0);
-        standing.set(Clock::Monotonic, &[(1, Distortion::Freeze)]);
-        assert!(!standing.is_true() && standing.is_true_of(Clock::Realtime));
-        standing.begin();
+    fn an_active_distortion_keeps_its_start_time() {
+        let mut settings = ClockSettings::default();
+        assert!(settings.is_undistorted() && settings.generation == 0);
+        settings.set(Clock::Monotonic, &[(1, Distortion::Freeze)]);
+        assert!(!settings.is_undistorted() && settings.is_clock_undistorted(Clock::Realtime));
+        settings.begin();
         let since =
-            |standing: &ClockSettings| standing.clocks[Clock::Monotonic as usize][0].since_ns;
-        let first = since(&standing);
+            |settings: &ClockSettings| settings.clocks[Clock::Monotonic as usize][0].since_ns;
+        let first = since(&settings);
         assert!(first.is_some());
         let both = [(1, Distortion::Freeze), (2, Distortion::Drift { ppm: -1 })];
-        standing.set(Clock::Monotonic, &both);
-        standing.begin();
-        assert_eq!(since(&standing), first);
-        standing.set(Clock::Monotonic, &[]);
-        assert!(standing.is_true() && standing.generation == 3);
+        settings.set(Clock::Monotonic, &both);
+        settings.begin();
+        assert_eq!(since(&settings), first);
+        settings.set(Clock::Monotonic, &[]);
+        assert!(settings.is_undistorted() && settings.generation == 3);
     }
 
     #[test]
-    fn nothing_is_shown_below_the_floor() {
-        let standing = ClockSettings::default();
-        let course = standing.course(Clock::Monotonic, START_NS, START_NS + 5);
-        assert_eq!(shown_ns(&course, START_NS), START_NS + 5);
-        assert_eq!(shown_ns(&course, START_NS + 9), START_NS + 9);
+    fn the_clock_never_reads_below_the_floor() {
+        let settings = ClockSettings::default();
+        let params = settings.params(Clock::Monotonic, START_NS, START_NS + 5);
+        assert_eq!(shown_ns(&params, START_NS), START_NS + 5);
+        assert_eq!(shown_ns(&params, START_NS + 9), START_NS + 9);
     }
 }

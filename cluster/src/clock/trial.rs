@@ -13,13 +13,13 @@ const OFFSET_MS: i64 = 3_600_000;
 /// Moves a process's clock an hour ahead, reads it, and restores it. The error describes the failed
 /// step.
 pub(crate) fn attempt(pid: Pid) -> Result<(), String> {
-    let (mut standing, mut mappings) = (ClockSettings::default(), Mappings::new());
+    let (mut settings, mut mappings) = (ClockSettings::default(), Mappings::new());
     let mut set = |distortions: &[(u64, Distortion)]| {
-        standing.set(Clock::Realtime, distortions);
-        let reading = change(&[pid], &mut standing, Clock::Realtime, &mut mappings)
+        settings.set(Clock::Realtime, distortions);
+        let reading = change(&[pid], &mut settings, Clock::Realtime, &mut mappings)
             .map_err(|error| error.to_string())?
             .ok_or("nothing was changed")?;
-        match is_current(pid, &standing) {
+        match is_current(pid, &settings) {
             Ok(true) => Ok(reading.after),
             Ok(false) => Err("its vDSO was not restored".to_owned()),
             Err(error) => Err(error.to_string()),

@@ -58,17 +58,17 @@ impl Vdso {
         })
     }
 
-    /// Returns whether a thread at `place` would resume in the middle of the patched bytes.
-    pub fn is_overwritten(&self, place: u64) -> bool {
-        let within = |begin: &u64| place > *begin && place < begin + PATCH_BYTES as u64;
+    /// Returns whether a thread at `ip` would resume in the middle of the patched bytes.
+    pub fn is_overwritten(&self, ip: u64) -> bool {
+        let within = |begin: &u64| ip > *begin && ip < begin + PATCH_BYTES as u64;
         self.functions.iter().any(within)
     }
 
-    /// Returns whether `place` is inside a time function, past its entry point. A thread there
+    /// Returns whether `ip` is inside a time function, past its entry point. A thread there
     /// bypasses the patch and may still see the true time.
-    pub fn is_inside(&self, place: u64) -> bool {
-        let begins = self.functions.contains(&place);
-        !begins && self.code.iter().any(|part| part.contains(&place))
+    pub fn is_inside(&self, ip: u64) -> bool {
+        let begins = self.functions.contains(&ip);
+        !begins && self.code.iter().any(|part| part.contains(&ip))
     }
 }
 
@@ -151,7 +151,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn ours_has_what_is_needed() {
+    fn our_vdso_has_the_time_functions_and_a_syscall() {
         let memory = File::open("/proc/self/mem").unwrap();
         let vdso = Vdso::find(nix::unistd::getpid(), &memory).unwrap();
         let mut code = [0; 2];
@@ -164,7 +164,7 @@ mod tests {
 
     #[test]
     #[allow(clippy::single_range_in_vec_init, reason = "ranges are meant")]
-    fn inside_are_the_time_functions_and_what_they_call() {
+    fn code_ranges_cover_the_time_functions_and_their_callees() {
         let memory = File::open("/proc/self/mem").unwrap();
         let vdso = Vdso::find(nix::unistd::getpid(), &memory).unwrap();
         for function in vdso.functions {
@@ -187,7 +187,7 @@ mod tests {
     }
 
     #[test]
-    fn other_images_are_refused_in_words() {
+    fn invalid_images_are_rejected_with_a_message() {
         for image in [&b""[..], b"\x7fELF", &[0; 4096]] {
             let problem = Offsets::of(image).unwrap_err();
             assert!(

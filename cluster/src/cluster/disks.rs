@@ -48,7 +48,7 @@ impl faults::Disks for Cluster {
 }
 
 /// Checks that FUSE disks are requested and available.
-pub(super) fn disks_here(are_wanted: bool, mode: Mode) -> Result<(), Unavailable> {
+pub(super) fn check_disks(are_wanted: bool, mode: Mode) -> Result<(), Unavailable> {
     if !are_wanted {
         return Err(no_disks());
     }
@@ -69,8 +69,8 @@ pub(super) fn open_disk(
     node: &NodeSpec,
     crashes: &mut Vec<Receiver<()>>,
 ) -> Result<NodeDisk, ClusterError> {
-    let (crashed, said) = channel();
-    crashes.push(said);
+    let (crashed, requests) = channel();
+    crashes.push(requests);
     let kept = node.data_dir.with_extension("unsynced");
     NodeDisk::open(&node.data_dir, &kept, crashed).map_err(|error| ClusterError::File {
         path: node.data_dir.display().to_string(),
@@ -80,15 +80,15 @@ pub(super) fn open_disk(
 
 /// Starts a thread per node that kills the node when its disk requests a crash. The thread exits
 /// when the node is dropped.
-pub(super) fn await_crashes(
+pub(super) fn watch_crashes(
     nodes: &Arc<[Node]>,
     crashes: Vec<Receiver<()>>,
 ) -> Result<(), ClusterError> {
-    for (at, said) in crashes.into_iter().enumerate() {
+    for (at, requests) in crashes.into_iter().enumerate() {
         let name = &nodes[at].spec.name;
         let all = Arc::downgrade(nodes);
         let watch = move || {
-            for () in said {
+            for () in requests {
                 // A failure leaves the crash incomplete, which healing the fault reports.
                 let _ = all.upgrade().map(|all| all[at].kill());
             }

@@ -18,10 +18,11 @@ use nix::sys::statvfs::statvfs;
 
 use super::files::Files;
 use super::journal::Ino;
-use super::rules::Ruling;
+use super::rules::RuleEffect;
 use super::served::{Shared, State};
 use super::terms::{
-    GENERATION, TTL, answer, attributes, enter_in, failure, file_type, moment, owner,
+    GENERATION, TTL, attributes, file_type, fuse_errno, owner, reply_empty, reply_entry,
+    system_time,
 };
 use super::tree::{FileKind, ROOT};
 
@@ -42,7 +43,7 @@ struct Listed {
     kind: FileKind,
 }
 
-type Entered<'a> = MutexGuard<'a, State>;
+type StateGuard<'a> = MutexGuard<'a, State>;
 
 impl Adapter {
     pub fn new(shared: Arc<Shared>, life: u64) -> Self {
@@ -54,7 +55,7 @@ impl Adapter {
         }
     }
 
-    fn enter(&self) -> Result<Entered<'_>, Errno> {
+    fn enter(&self) -> Result<StateGuard<'_>, Errno> {
         self.shared.enter(self.life)
     }
 
@@ -73,7 +74,7 @@ impl Adapter {
     }
 
     /// Runs an operation that needs space. Fails if the disk is full.
-    fn growing<T>(
+    fn with_free_space<T>(
         &self,
         dir: Ino,
         name: &OsStr,
@@ -81,7 +82,7 @@ impl Adapter {
     ) -> Result<T, Errno> {
         let mut state = self.enter()?;
         if state.rules.is_full() {
-            let path = state.files.seen_name(dir, name);
+            let path = state.files.visible_name(dir, name);
             state.rules.refuse_growth(&path);
             return Err(Errno::ENOSPC);
         }
@@ -100,15 +101,15 @@ impl Adapter {
         if state.rules.is_empty() {
             return act(&mut state);
         }
-        let ruling = rule(&mut state, operation, paths);
-        if let Some((fault, false, crash)) = ruling.crash {
+        let effect = rule(&mut state, operation, paths);
+        if let Some((fault, false, crash)) = effect.crash {
             return Err(self.shared.crash(state, self.life, (fault, crash), ino));
         }
-        if ruling.fails {
+        if effect.fails {
             return Err(Errno::EIO);
         }
         let done = act(&mut state)?;
-        match ruling.crash {
+        match effect.crash {
             Some((fault, _, crash)) => {
                 Err(self.shared.crash(state, self.life, (fault, crash), ino))
             }
@@ -123,10 +124,10 @@ impl Adapter {
         grows: impl FnOnce(&Files) -> Result<bool, Errno>,
         act: impl FnOnce(&mut Files) -> Result<(), Errno>,
     ) -> Result<(), Errno> {
-        let paths = |files: &Files| vec![files.seen_path(ino)];
+        let paths = |files: &Files| vec![files.visible_path(ino)];
         self.with_faults(DiskOperation::Write, ino, paths, |state| {
             if state.rules.is_full() && grows(&state.files)? {
-                let path = state.files.seen_path(ino);
+                let path = state.files.visible_path(ino);
                 state.rules.refuse_growth(&path);
                 return Err(Errno::ENOSPC);
             }
@@ -137,33 +138,33 @@ impl Adapter {
     fn sync(&self, ino: Ino, reply: ReplyEmpty) {
         let mut state = match self.enter() {
             Ok(state) => state,
-            Err(error) => return reply.error(failure(error)),
+            Err(error) => return reply.error(fuse_errno(error)),
         };
-        let ruling = if state.rules.is_empty() {
-            Ruling::default()
+        let effect = if state.rules.is_empty() {
+            RuleEffect::default()
         } else {
             rule(&mut state, DiskOperation::Fsync, |files| {
-                vec![files.seen_path(ino)]
+                vec![files.visible_path(ino)]
             })
         };
-        if let Some((fault, false, crash)) = ruling.crash {
+        if let Some((fault, false, crash)) = effect.crash {
             let error = self.shared.crash(state, self.life, (fault, crash), ino);
-            return reply.error(failure(error));
+            return reply.error(fuse_errno(error));
         }
-        if ruling.fails {
+        if effect.fails {
             state.files.fail_sync(ino);
-            return reply.error(failure(Errno::EIO));
+            return reply.error(fuse_errno(Errno::EIO));
         }
-        if let Some(delay) = ruling.delay.filter(|_| ruling.crash.is_none()) {
-            return self.shared.hold(state, delay, (ino, ruling.lies), reply);
+        if let Some(delay) = effect.delay.filter(|_| effect.crash.is_none()) {
+            return self.shared.hold(state, delay, (ino, effect.lies), reply);
         }
-        let done = state.sync(ino, ruling.lies);
-        if let Some((fault, _, crash)) = ruling.crash {
+        let done = state.sync(ino, effect.lies);
+        if let Some((fault, _, crash)) = effect.crash {
             let error = self.shared.crash(state, self.life, (fault, crash), ino);
-            return reply.error(failure(error));
+            return reply.error(fuse_errno(error));
         }
         drop(state);
-        answer(done, reply);
+        reply_empty(done, reply);
     }
 
     fn set_attributes(
@@ -185,7 +186,7 @@ impl Adapter {
                 files.set_mode(ino, mode)?;
             }
             if times.iter().any(Option::is_some) {
-                files.set_times(ino, times.map(|time| time.map(moment)))?;
+                files.set_times(ino, times.map(|time| time.map(system_time)))?;
             }
             files.attributes(ino).map(attributes)
         })
@@ -215,7 +216,7 @@ impl Adapter {
 
 impl Filesystem for Adapter {
     fn lookup(&self, _: &Request, dir: INodeNo, name: &OsStr, reply: ReplyEntry) {
-        enter_in(
+        reply_entry(
             reply,
             self.without_faults(|files| files.lookup(dir.0, name)),
         );
@@ -232,7 +233,7 @@ impl Filesystem for Adapter {
     fn getattr(&self, _: &Request, ino: INodeNo, _: Option<FileHandle>, reply: ReplyAttr) {
         match self.without_faults(|files| files.attributes(ino.0)) {
             Ok(found) => reply.attr(&TTL, &attributes(found)),
-            Err(error) => reply.error(failure(error)),
+            Err(error) => reply.error(fuse_errno(error)),
         }
     }
 
@@ -256,7 +257,7 @@ impl Filesystem for Adapter {
     ) {
         match self.set_attributes(ino.0, (mode, uid, gid), size, [atime, mtime]) {
             Ok(attributes) => reply.attr(&TTL, &attributes),
-            Err(error) => reply.error(failure(error)),
+            Err(error) => reply.error(fuse_errno(error)),
         }
     }
 
@@ -264,7 +265,7 @@ impl Filesystem for Adapter {
         use std::os::unix::ffi::OsStrExt;
         match self.without_faults(|files| files.target_of(ino.0)) {
             Ok(target) => reply.data(target.as_os_str().as_bytes()),
-            Err(error) => reply.error(failure(error)),
+            Err(error) => reply.error(fuse_errno(error)),
         }
     }
 
@@ -280,7 +281,7 @@ impl Filesystem for Adapter {
     ) {
         let owner = owner(request, mode, umask);
         let make = |files: &mut Files| files.make_node(dir.0, name, owner);
-        enter_in(reply, self.growing(dir.0, name, make));
+        reply_entry(reply, self.with_free_space(dir.0, name, make));
     }
 
     fn mkdir(
@@ -294,11 +295,11 @@ impl Filesystem for Adapter {
     ) {
         let owner = owner(request, mode, umask);
         let make = |files: &mut Files| files.make_folder(dir.0, name, owner);
-        enter_in(reply, self.growing(dir.0, name, make));
+        reply_entry(reply, self.with_free_space(dir.0, name, make));
     }
 
     fn unlink(&self, _: &Request, dir: INodeNo, name: &OsStr, reply: ReplyEmpty) {
-        answer(
+        reply_empty(
             self.without_faults(|files| files.unlink(dir.0, name)),
             reply,
         );
@@ -306,7 +307,7 @@ impl Filesystem for Adapter {
 
     fn rmdir(&self, _: &Request, dir: INodeNo, name: &OsStr, reply: ReplyEmpty) {
         let done = self.without_faults(|files| files.remove_folder(dir.0, name));
-        answer(done, reply);
+        reply_empty(done, reply);
     }
 
     fn symlink(
@@ -319,7 +320,7 @@ impl Filesystem for Adapter {
     ) {
         let owner = owner(request, 0o777, 0);
         let make = |files: &mut Files| files.make_symlink(dir.0, name, target, owner);
-        enter_in(reply, self.growing(dir.0, name, make));
+        reply_entry(reply, self.with_free_space(dir.0, name, make));
     }
 
     fn rename(
@@ -337,23 +338,27 @@ impl Filesystem for Adapter {
         }
         let may_replace = flags.is_empty();
         let (from, to) = ((dir.0, name), (new_dir.0, new_name));
-        let paths =
-            |files: &Files| vec![files.seen_name(from.0, from.1), files.seen_name(to.0, to.1)];
+        let paths = |files: &Files| {
+            vec![
+                files.visible_name(from.0, from.1),
+                files.visible_name(to.0, to.1),
+            ]
+        };
         let done = self.with_faults(DiskOperation::Rename, dir.0, paths, |state| {
             state.files.rename(from, to, may_replace)
         });
-        answer(done, reply);
+        reply_empty(done, reply);
     }
 
     fn link(&self, _: &Request, ino: INodeNo, dir: INodeNo, name: &OsStr, reply: ReplyEntry) {
         let make = |files: &mut Files| files.link(ino.0, dir.0, name);
-        enter_in(reply, self.growing(dir.0, name, make));
+        reply_entry(reply, self.with_free_space(dir.0, name, make));
     }
 
     fn open(&self, _: &Request, ino: INodeNo, _: OpenFlags, reply: ReplyOpen) {
         match self.count_open(self.without_faults(|files| files.open(ino.0))) {
             Ok(()) => reply.opened(FileHandle(0), FopenFlags::empty()),
-            Err(error) => reply.error(failure(error)),
+            Err(error) => reply.error(fuse_errno(error)),
         }
     }
 
@@ -368,7 +373,7 @@ impl Filesystem for Adapter {
         reply: ReplyCreate,
     ) {
         let owner = owner(request, mode, umask);
-        let made = self.growing(dir.0, name, |files| {
+        let made = self.with_free_space(dir.0, name, |files| {
             let made = files.create(dir.0, name, owner)?;
             files.open(made.ino)?;
             Ok(made)
@@ -381,7 +386,7 @@ impl Filesystem for Adapter {
                 FileHandle(0),
                 FopenFlags::empty(),
             ),
-            Err(error) => reply.error(failure(error)),
+            Err(error) => reply.error(fuse_errno(error)),
         }
     }
 
@@ -396,13 +401,13 @@ impl Filesystem for Adapter {
         _: Option<LockOwner>,
         reply: ReplyData,
     ) {
-        let paths = |files: &Files| vec![files.seen_path(ino.0)];
+        let paths = |files: &Files| vec![files.visible_path(ino.0)];
         let bytes = self.with_faults(DiskOperation::Read, ino.0, paths, |state| {
             state.files.read(ino.0, offset, size as usize)
         });
         match bytes {
             Ok(bytes) => reply.data(&bytes),
-            Err(error) => reply.error(failure(error)),
+            Err(error) => reply.error(fuse_errno(error)),
         }
     }
 
@@ -432,7 +437,7 @@ impl Filesystem for Adapter {
         match done {
             // The kernel never sends more than fits.
             Ok(()) => reply.written(data.len() as u32),
-            Err(error) => reply.error(failure(error)),
+            Err(error) => reply.error(fuse_errno(error)),
         }
     }
 
@@ -470,7 +475,7 @@ impl Filesystem for Adapter {
                 self.listings().insert(handle, listing);
                 reply.opened(FileHandle(handle), FopenFlags::empty());
             }
-            Err(error) => reply.error(failure(error)),
+            Err(error) => reply.error(fuse_errno(error)),
         }
     }
 
@@ -486,7 +491,7 @@ impl Filesystem for Adapter {
             // This may be a rewind, which must show entries added since.
             match self.list(dir.0) {
                 Ok(listing) => drop(self.listings().insert(handle.0, listing)),
-                Err(error) => return reply.error(failure(error)),
+                Err(error) => return reply.error(fuse_errno(error)),
             }
         }
         let listings = self.listings();
@@ -514,24 +519,24 @@ impl Filesystem for Adapter {
 
     fn statfs(&self, _: &Request, _: INodeNo, reply: ReplyStatfs) {
         let found = self.enter().and_then(|state| {
-            let facts = statvfs(&state.files.real_path(ROOT)?)?;
-            Ok((facts, state.rules.is_full()))
+            let stats = statvfs(&state.files.real_path(ROOT)?)?;
+            Ok((stats, state.rules.is_full()))
         });
         match found {
-            Ok((facts, is_full)) => {
+            Ok((stats, is_full)) => {
                 let free = |blocks: u64| if is_full { 0 } else { blocks };
                 reply.statfs(
-                    facts.blocks(),
-                    free(facts.blocks_free()),
-                    free(facts.blocks_available()),
-                    facts.files(),
-                    free(facts.files_free()),
-                    facts.block_size() as u32,
-                    facts.name_max() as u32,
-                    facts.fragment_size() as u32,
+                    stats.blocks(),
+                    free(stats.blocks_free()),
+                    free(stats.blocks_available()),
+                    stats.files(),
+                    free(stats.files_free()),
+                    stats.block_size() as u32,
+                    stats.name_max() as u32,
+                    stats.fragment_size() as u32,
                 );
             }
-            Err(error) => reply.error(failure(error)),
+            Err(error) => reply.error(fuse_errno(error)),
         }
     }
 
@@ -550,7 +555,7 @@ impl Filesystem for Adapter {
         let done = self.write_to(ino.0, grows, |files| {
             files.allocate(ino.0, offset, length, mode)
         });
-        answer(done, reply);
+        reply_empty(done, reply);
     }
 }
 
@@ -558,7 +563,7 @@ fn rule(
     state: &mut State,
     operation: DiskOperation,
     paths: impl FnOnce(&Files) -> Vec<String>,
-) -> Ruling {
+) -> RuleEffect {
     let paths = paths(&state.files);
     let paths: Vec<&str> = paths.iter().map(String::as_str).collect();
     state.rules.rule(operation, &paths)

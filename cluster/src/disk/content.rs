@@ -27,7 +27,7 @@ impl Files {
         let (size, old) = self.before(ino, offset, length)?;
         let written = self.with_file(ino, |file| file.write_all_at(bytes, offset));
         // A failed write may still have changed part of the range.
-        self.note(ino, size, |unsynced| {
+        self.record_change(ino, size, |unsynced| {
             unsynced.wrote(size, offset, length, old);
         });
         written
@@ -46,7 +46,7 @@ impl Files {
             false => self.before(ino, new_size, cut)?.1,
         };
         self.with_file(ino, |file| file.set_len(new_size))?;
-        self.note(ino, size, |unsynced| {
+        self.record_change(ino, size, |unsynced| {
             unsynced.truncated(size, new_size, old);
         });
         if is_too_large {
@@ -78,18 +78,18 @@ impl Files {
             _ => self.before(ino, offset, cleared)?.1,
         };
         let signed = |number: u64| i64::try_from(number).map_err(|_| Errno::EFBIG);
-        let (from, how_much) = (signed(offset)?, signed(length)?);
+        let (from, signed_length) = (signed(offset)?, signed(length)?);
         self.with_file(ino, |file| {
-            fallocate(file, flags, from, how_much).map_err(io::Error::from)
+            fallocate(file, flags, from, signed_length).map_err(io::Error::from)
         })?;
         if cleared > 0 {
-            self.note(ino, size, |unsynced| {
+            self.record_change(ino, size, |unsynced| {
                 unsynced.wrote(size, offset, cleared, old);
             });
         }
         let end = offset + length;
         if !keeps_size && end > size {
-            self.note(ino, size, |unsynced| {
+            self.record_change(ino, size, |unsynced| {
                 unsynced.truncated(size, end, Vec::new());
             });
         }
@@ -144,7 +144,7 @@ impl Files {
     }
 
     pub fn size(&self, ino: Ino) -> Result<u64, Errno> {
-        Ok(self.attributes(ino)?.facts.len())
+        Ok(self.attributes(ino)?.metadata.len())
     }
 
     /// Returns the file's size and its current bytes in a range.
@@ -160,12 +160,12 @@ impl Files {
         })
     }
 
-    fn note(&mut self, ino: Ino, size: u64, change: impl FnOnce(&mut Unsynced)) {
+    fn record_change(&mut self, ino: Ino, size: u64, change: impl FnOnce(&mut Unsynced)) {
         let unsynced = self
             .unsynced
             .entry(ino)
             .or_insert_with(|| Unsynced::new(size));
-        self.held_bytes += unsynced.noted(change);
+        self.held_bytes += unsynced.record(change);
         if self.held_bytes > HELD_BYTES_MAX {
             // This fails only for files that are no longer readable, so nothing is lost.
             let _ = self.write_back();

@@ -12,7 +12,7 @@ use super::pattern::matches;
 const ZEROS_MAX: u64 = 1 << 20;
 
 /// Damages matching files. Returns the evidence and the affected inodes.
-pub(super) fn inflict(
+pub(super) fn apply(
     files: &Files,
     pattern: &str,
     spots: &[Spot],

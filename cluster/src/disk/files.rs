@@ -34,7 +34,7 @@ const KEPT_BYTES_MAX: u64 = 1 << 30;
 #[derive(Debug)]
 pub(super) struct Attributes {
     pub ino: Ino,
-    pub facts: Metadata,
+    pub metadata: Metadata,
     pub links: u32,
 }
 
@@ -112,7 +112,7 @@ impl Files {
     }
 
     /// Returns a file's path relative to the data folder (`.`), for patterns and evidence.
-    pub fn seen_path(&self, ino: Ino) -> String {
+    pub fn visible_path(&self, ino: Ino) -> String {
         match self.tree.path(ino) {
             Ok((_, path)) if path.as_os_str().is_empty() => ".".into(),
             Ok((KEPT, _)) | Err(_) => "(removed)".into(),
@@ -120,35 +120,39 @@ impl Files {
         }
     }
 
-    /// Like `seen_path`, for a name that may not exist yet.
-    pub fn seen_name(&self, dir: Ino, name: &OsStr) -> String {
-        match (&*self.seen_path(dir), name.to_string_lossy()) {
+    /// Like `visible_path`, for a name that may not exist yet.
+    pub fn visible_name(&self, dir: Ino, name: &OsStr) -> String {
+        match (&*self.visible_path(dir), name.to_string_lossy()) {
             (".", name) => name.into_owned(),
             (dir, name) => format!("{dir}/{name}"),
         }
     }
 
     pub fn attributes(&self, ino: Ino) -> Result<Attributes, Errno> {
-        let facts = match self.open.get(&ino) {
+        let metadata = match self.open.get(&ino) {
             Some(opened) => opened.file.metadata(),
             None => fs::symlink_metadata(self.real_path(ino)?),
         };
-        let facts = facts.map_err(errno)?;
-        let links = if facts.is_dir() {
-            facts.nlink().try_into().unwrap_or(u32::MAX)
+        let metadata = metadata.map_err(errno)?;
+        let links = if metadata.is_dir() {
+            metadata.nlink().try_into().unwrap_or(u32::MAX)
         } else {
-            self.tree.seen_names(ino).try_into().unwrap_or(u32::MAX)
+            self.tree.link_count(ino).try_into().unwrap_or(u32::MAX)
         };
-        Ok(Attributes { ino, facts, links })
+        Ok(Attributes {
+            ino,
+            metadata,
+            links,
+        })
     }
 
     pub fn lookup(&mut self, dir: Ino, name: &OsStr) -> Result<Attributes, Errno> {
         let ino = self.tree.child(dir, name)?;
-        self.known(ino)
+        self.record_lookup(ino)
     }
 
     /// Returns a file's attributes for the kernel and increments its lookup count.
-    fn known(&mut self, ino: Ino) -> Result<Attributes, Errno> {
+    fn record_lookup(&mut self, ino: Ino) -> Result<Attributes, Errno> {
         let attributes = self.attributes(ino)?;
         self.tree.looked_up(ino);
         Ok(attributes)
@@ -156,7 +160,7 @@ impl Files {
 
     pub fn forget(&mut self, ino: Ino, lookups: u64) {
         self.tree.forgotten(ino, lookups);
-        self.tidy(ino);
+        self.drop_if_unreachable(ino);
     }
 
     /// Makes a regular file.
@@ -216,12 +220,12 @@ impl Files {
         let folder = self.real_path(dir)?;
         let path = folder.join(name);
         make(&path).map_err(errno)?;
-        give_to(&path, &folder, kind, owner).map_err(errno)?;
+        set_owner_and_mode(&path, &folder, kind, owner).map_err(errno)?;
         let ino = self.tree.insert(kind);
         self.tree.add((dir, name.into()), ino);
         let at = (dir, name.into());
         self.changed(Change::Added { at, ino }, false);
-        self.known(ino)
+        self.record_lookup(ino)
     }
 
     /// Creates a hard link.
@@ -231,7 +235,7 @@ impl Files {
         self.tree.add((dir, name.into()), ino);
         let at = (dir, name.into());
         self.changed(Change::Added { at, ino }, false);
-        self.known(ino)
+        self.record_lookup(ino)
     }
 
     /// Removes a name of a non-directory.
@@ -240,7 +244,7 @@ impl Files {
         if self.tree.kind(ino)? == FileKind::Directory {
             return Err(Errno::EISDIR);
         }
-        let has_others = self.tree.seen_names(ino) > 1;
+        let has_others = self.tree.link_count(ino) > 1;
         self.remove(dir, name, ino, has_others)
     }
 
@@ -256,20 +260,14 @@ impl Files {
         self.remove(dir, name, ino, true)
     }
 
-    fn remove(
-        &mut self,
-        dir: Ino,
-        name: &OsStr,
-        ino: Ino,
-        takes_all_before: bool,
-    ) -> Result<(), Errno> {
+    fn remove(&mut self, dir: Ino, name: &OsStr, ino: Ino, is_barrier: bool) -> Result<(), Errno> {
         let kept = self.kept_name();
         let path = self.real_name(dir, name)?;
         fs::rename(path, self.kept.join(&kept)).map_err(errno)?;
         let at = (dir, name.to_owned());
         self.tree.remove(&at);
         self.keep(ino, &kept);
-        self.changed(Change::Removed { at, ino, kept }, takes_all_before);
+        self.changed(Change::Removed { at, ino, kept }, is_barrier);
         Ok(())
     }
 
@@ -299,7 +297,7 @@ impl Files {
             self.real_name(new_dir, new_name)?,
         );
         let replaced = match old {
-            Some(old) => Some((old, self.set_aside(old, &to, is_folder)?)),
+            Some(old) => Some((old, self.save_replaced(old, &to, is_folder)?)),
             None => None,
         };
         fs::rename(from, to).map_err(errno)?;
@@ -310,20 +308,20 @@ impl Files {
         }
         self.tree.remove(&from);
         self.tree.add(to.clone(), ino);
-        let takes_all_before = from.0 != to.0 || is_folder && replaced.is_some();
+        let is_barrier = from.0 != to.0 || is_folder && replaced.is_some();
         let change = Change::Renamed {
             from,
             to,
             ino,
             replaced,
         };
-        self.changed(change, takes_all_before);
+        self.changed(change, is_barrier);
         Ok(())
     }
 
     /// Saves the target that a rename will replace. A file is hard-linked, so that its name
     /// survives if we are killed before the rename.
-    fn set_aside(&mut self, old: Ino, path: &Path, by_folder: bool) -> Result<OsString, Errno> {
+    fn save_replaced(&mut self, old: Ino, path: &Path, by_folder: bool) -> Result<OsString, Errno> {
         let is_folder = self.tree.kind(old)? == FileKind::Directory;
         match (by_folder, is_folder) {
             (true, false) => return Err(Errno::ENOTDIR),
@@ -348,7 +346,7 @@ impl Files {
     }
 
     pub(super) fn kept_size(&self, kept: &OsString) -> u64 {
-        fs::symlink_metadata(self.kept.join(kept)).map_or(0, |facts| facts.len())
+        fs::symlink_metadata(self.kept.join(kept)).map_or(0, |metadata| metadata.len())
     }
 
     fn kept_name(&mut self) -> OsString {
@@ -360,8 +358,8 @@ impl Files {
         self.kept.join(kept)
     }
 
-    fn changed(&mut self, change: Change, takes_all_before: bool) {
-        self.journal.push(change, takes_all_before);
+    fn changed(&mut self, change: Change, is_barrier: bool) {
+        self.journal.push(change, is_barrier);
         if self.journal.len() > CHANGES_MAX || self.kept_bytes > KEPT_BYTES_MAX {
             self.written_back += 1;
             self.sync_names();
@@ -381,17 +379,17 @@ impl Files {
             let path = self.kept.join(kept);
             // If this fails, the file stays until the folder is next loaded.
             let _ = match fs::symlink_metadata(&path) {
-                Ok(facts) if facts.is_dir() => fs::remove_dir(&path),
+                Ok(metadata) if metadata.is_dir() => fs::remove_dir(&path),
                 _ => fs::remove_file(&path),
             };
             if let Some(ino) = self.tree.remove(&(KEPT, kept.clone())) {
-                self.tidy(ino);
+                self.drop_if_unreachable(ino);
             }
         }
     }
 
     /// Forgets a file if it is unreachable.
-    pub(super) fn tidy(&mut self, ino: Ino) {
+    pub(super) fn drop_if_unreachable(&mut self, ino: Ino) {
         if !self.open.contains_key(&ino)
             && self.tree.drop_nameless(ino)
             && let Some(unsynced) = self.unsynced.remove(&ino)
@@ -415,16 +413,16 @@ impl Files {
             opened.count -= 1;
             if opened.count == 0 {
                 self.open.remove(&ino);
-                self.tidy(ino);
+                self.drop_if_unreachable(ino);
             }
         }
     }
 
     /// Closes all open files and resets the kernel's lookup counts.
-    pub fn abandoned(&mut self) {
+    pub fn reset_handles(&mut self) {
         self.open.clear();
         for ino in self.tree.forget_all() {
-            self.tidy(ino);
+            self.drop_if_unreachable(ino);
         }
     }
 
@@ -485,13 +483,13 @@ fn open_real(path: &Path) -> io::Result<File> {
         .open(path)
 }
 
-fn give_to(path: &Path, folder: &Path, kind: FileKind, owner: Owner) -> io::Result<()> {
-    let facts = fs::symlink_metadata(path)?;
+fn set_owner_and_mode(path: &Path, folder: &Path, kind: FileKind, owner: Owner) -> io::Result<()> {
+    let metadata = fs::symlink_metadata(path)?;
     let parent = fs::symlink_metadata(folder)?;
     // A setgid folder passes on its group, and passes the bit to subfolders (inode(7)).
     let inherits = parent.mode() & libc::S_ISGID != 0;
     let gid = if inherits { parent.gid() } else { owner.gid };
-    if (facts.uid(), facts.gid()) != (owner.uid, gid) {
+    if (metadata.uid(), metadata.gid()) != (owner.uid, gid) {
         let change = if kind == FileKind::Symlink {
             lchown
         } else {

@@ -75,15 +75,12 @@ pub(super) struct Journal {
 struct Pending {
     change: Change,
     /// Whether making this change durable also makes all earlier changes durable.
-    takes_all_before: bool,
+    is_barrier: bool,
 }
 
 impl Journal {
-    pub fn push(&mut self, change: Change, takes_all_before: bool) {
-        self.changes.push(Pending {
-            change,
-            takes_all_before,
-        });
+    pub fn push(&mut self, change: Change, is_barrier: bool) {
+        self.changes.push(Pending { change, is_barrier });
     }
 
     pub fn len(&self) -> usize {
@@ -95,7 +92,7 @@ impl Journal {
         let whole = self
             .changes
             .iter()
-            .rposition(|pending| pending.takes_all_before && pending.change.touches(dir))
+            .rposition(|pending| pending.is_barrier && pending.change.touches(dir))
             .map_or(0, |last| last + 1);
         let mut number = 0;
         let durable = self.changes.extract_if(.., |pending| {
@@ -133,7 +130,7 @@ mod tests {
     }
 
     #[test]
-    fn a_directory_takes_its_own_changes_and_what_a_move_depends_on() {
+    fn a_directory_fsync_commits_its_changes_and_all_before_a_barrier() {
         let journal = || {
             let mut journal = Journal::default();
             journal.push(added(1, "a"), false);

@@ -82,7 +82,8 @@ impl Files {
             loss.truncations += reversal.lost_truncations;
             loss.torn_bytes += reversal.kept_bytes;
             if reversal.lost_bytes > 0 {
-                loss.files.push((self.seen_path(ino), reversal.lost_bytes));
+                loss.files
+                    .push((self.visible_path(ino), reversal.lost_bytes));
             }
             // An unlinked file does not survive, so it needs no reverting.
             if self.tree.has_name(ino) {
@@ -92,9 +93,9 @@ impl Files {
         let changes = self.journal.take();
         loss.names = changes.iter().map(|change| self.describe(change)).collect();
         for change in changes.into_iter().rev() {
-            self.take_back(change)?;
+            self.undo(change)?;
         }
-        self.abandoned();
+        self.reset_handles();
         Ok(loss)
     }
 
@@ -115,7 +116,7 @@ impl Files {
         })
     }
 
-    fn take_back(&mut self, change: Change) -> Result<(), Errno> {
+    fn undo(&mut self, change: Change) -> Result<(), Errno> {
         match change {
             Change::Added { at, ino } => {
                 let path = self.real_name(at.0, &at.1)?;
@@ -127,7 +128,7 @@ impl Files {
                     fs::remove_file(path).map_err(errno)?;
                 }
             }
-            Change::Removed { at, ino, kept } => self.bring_back(at, ino, kept)?,
+            Change::Removed { at, ino, kept } => self.restore(at, ino, kept)?,
             Change::Renamed {
                 from,
                 to,
@@ -140,14 +141,14 @@ impl Files {
                 self.tree.remove(&to);
                 self.tree.add(from, ino);
                 if let Some((old, kept)) = replaced {
-                    self.bring_back(to, old, kept)?;
+                    self.restore(to, old, kept)?;
                 }
             }
         }
         Ok(())
     }
 
-    fn bring_back(&mut self, at: Name, ino: Ino, kept: std::ffi::OsString) -> Result<(), Errno> {
+    fn restore(&mut self, at: Name, ino: Ino, kept: std::ffi::OsString) -> Result<(), Errno> {
         let path = self.real_name(at.0, &at.1)?;
         self.kept_bytes = self.kept_bytes.saturating_sub(self.kept_size(&kept));
         fs::rename(self.kept_path(&kept), path).map_err(errno)?;
@@ -157,7 +158,7 @@ impl Files {
     }
 
     fn describe(&self, change: &Change) -> String {
-        let name = |(dir, name): &Name| self.seen_name(*dir, name);
+        let name = |(dir, name): &Name| self.visible_name(*dir, name);
         match change {
             Change::Added { at, .. } => format!("create {}", name(at)),
             Change::Removed { at, .. } => format!("remove {}", name(at)),

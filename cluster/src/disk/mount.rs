@@ -11,7 +11,7 @@ use std::path::Path;
 use nix::errno::Errno;
 use nix::unistd::{getegid, geteuid};
 
-use crate::error::{For, SystemCall};
+use crate::error::{CallContext, SystemCall};
 
 /// The device that delivers FUSE requests.
 pub(crate) const DEVICE: &str = "/dev/fuse";

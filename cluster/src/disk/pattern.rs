@@ -35,7 +35,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_star_takes_any_characters_and_a_question_mark_one() {
+    fn star_matches_any_string_and_question_mark_one_character() {
         let rows = [
             ("*", "", true),
             ("*", "a/b", true),

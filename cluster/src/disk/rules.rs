@@ -28,7 +28,7 @@ struct Imposed {
 
 /// The combined effect of the active faults on one operation.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
-pub(super) struct Ruling {
+pub(super) struct RuleEffect {
     /// It fails with EIO.
     pub fails: bool,
     /// The delay in milliseconds, and the fault that causes it.
@@ -87,8 +87,8 @@ impl Rules {
     }
 
     /// Matches an operation on these paths against the rules and returns their effect.
-    pub fn rule(&mut self, operation: DiskOperation, paths: &[&str]) -> Ruling {
-        let mut ruling = Ruling::default();
+    pub fn rule(&mut self, operation: DiskOperation, paths: &[&str]) -> RuleEffect {
+        let mut effect = RuleEffect::default();
         for imposed in &mut self.0 {
             let Some((of, pattern)) = scope(&imposed.rule) else {
                 continue;
@@ -104,32 +104,32 @@ impl Rules {
                 DiskRule::Crash {
                     nth, after, crash, ..
                 } => {
-                    let now = imposed.seen == *nth && ruling.crash.is_none();
+                    let now = imposed.seen == *nth && effect.crash.is_none();
                     if now {
-                        ruling.crash = Some((imposed.fault, *after, *crash));
+                        effect.crash = Some((imposed.fault, *after, *crash));
                     }
                     now
                 }
                 DiskRule::Fail { once, .. } => {
                     let fails = !once || imposed.hits == 0;
-                    ruling.fails |= fails;
+                    effect.fails |= fails;
                     fails
                 }
                 DiskRule::SlowFsync { delay_ms, .. } => {
-                    if ruling.delay.is_none_or(|(longest, _)| longest < *delay_ms) {
-                        ruling.delay = Some((*delay_ms, imposed.fault));
+                    if effect.delay.is_none_or(|(longest, _)| longest < *delay_ms) {
+                        effect.delay = Some((*delay_ms, imposed.fault));
                     }
                     true
                 }
                 DiskRule::LyingFsync { .. } => {
-                    ruling.lies = true;
+                    effect.lies = true;
                     true
                 }
                 DiskRule::Full => false,
             };
             imposed.hit(hits, path);
         }
-        ruling
+        effect
     }
 
     /// Returns whether the disk is full, and if so counts a hit on `path`.

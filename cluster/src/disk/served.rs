@@ -27,7 +27,7 @@ use super::loss::Loss;
 use super::mount;
 use super::rules::Rules;
 use super::unsynced::Torn;
-use crate::error::{For, SystemCall};
+use crate::error::{CallContext, SystemCall};
 use crate::sandbox::namespaces::make_mounts_private;
 
 /// How long a crash may take to complete.
@@ -110,7 +110,7 @@ pub(crate) fn try_in(
     let disk = NodeDisk::open(&data, &kept, crashed).call("keep files for a disk")?;
     in_child(&disk.mount()?, &data)?;
     disk.cut_power(Duration::ZERO);
-    disk.settle().call("reset the disk")?;
+    disk.finish_crash().call("reset the disk")?;
     if data.join("kept").exists() && !data.join("lost").exists() {
         return Ok(());
     }
@@ -246,7 +246,7 @@ impl NodeDisk {
 
     /// Fails all blocked requests so that the node's processes can exit. Call this only once they
     /// are certain to die, whatever reply they get.
-    pub fn let_die(&self) {
+    pub fn fail_blocked_requests(&self) {
         let mut state = self.shared.lock();
         state.is_dying = true;
         for held in std::mem::take(&mut state.held) {
@@ -256,7 +256,7 @@ impl NodeDisk {
     }
 
     /// Completes a crash after the node has died. Returns the lost changes if its power failed.
-    pub fn settle(&self) -> Result<Option<Loss>, Errno> {
+    pub fn finish_crash(&self) -> Result<Option<Loss>, Errno> {
         let _mount = self.await_writeback();
         let mut state = self.shared.lock();
         state.end_life();
@@ -308,7 +308,7 @@ impl NodeDisk {
         if reads {
             // Cached reads would never reach us, so invalidate the page cache.
             let files = self.shared.lock().files.tree.files();
-            self.forget_content(files.into_iter().map(|(_, ino)| ino));
+            self.invalidate_cache(files.into_iter().map(|(_, ino)| ino));
         }
     }
 
@@ -333,14 +333,14 @@ impl NodeDisk {
 
     /// Damages matching files and returns their paths and the offsets.
     pub fn damage(&self, path: &str, spots: &[Spot]) -> Result<Value, Errno> {
-        let (done, files) = damage::inflict(&self.shared.lock().files, path, spots)?;
-        self.forget_content(files.into_iter());
+        let (done, files) = damage::apply(&self.shared.lock().files, path, spots)?;
+        self.invalidate_cache(files.into_iter());
         Ok(done)
     }
 
     /// Invalidates the page cache for these files. The state must not be locked, because the kernel
     /// may send requests first.
-    fn forget_content(&self, files: impl Iterator<Item = Ino>) {
+    fn invalidate_cache(&self, files: impl Iterator<Item = Ino>) {
         let notifier = self.shared.lock().notifier.clone();
         if let Some(notifier) = notifier {
             for ino in files {
@@ -505,6 +505,6 @@ impl State {
         for held in std::mem::take(&mut self.held) {
             held.reply.error(fuser::Errno::EIO);
         }
-        self.files.abandoned();
+        self.files.reset_handles();
     }
 }

@@ -23,25 +23,25 @@ pub(super) fn owner(request: &Request, mode: u32, umask: u32) -> Owner {
     }
 }
 
-pub(super) fn answer(done: Result<(), Errno>, reply: ReplyEmpty) {
+pub(super) fn reply_empty(done: Result<(), Errno>, reply: ReplyEmpty) {
     match done {
         Ok(()) => reply.ok(),
-        Err(error) => reply.error(failure(error)),
+        Err(error) => reply.error(fuse_errno(error)),
     }
 }
 
-pub(super) fn enter_in(reply: ReplyEntry, found: Result<Attributes, Errno>) {
+pub(super) fn reply_entry(reply: ReplyEntry, found: Result<Attributes, Errno>) {
     match found {
         Ok(found) => reply.entry(&TTL, &attributes(found), GENERATION),
-        Err(error) => reply.error(failure(error)),
+        Err(error) => reply.error(fuse_errno(error)),
     }
 }
 
-pub(super) fn failure(error: Errno) -> fuser::Errno {
+pub(super) fn fuse_errno(error: Errno) -> fuser::Errno {
     fuser::Errno::from_i32(error as i32)
 }
 
-pub(super) fn moment(time: TimeOrNow) -> SystemTime {
+pub(super) fn system_time(time: TimeOrNow) -> SystemTime {
     match time {
         TimeOrNow::SpecificTime(time) => time,
         TimeOrNow::Now => SystemTime::now(),
@@ -49,7 +49,7 @@ pub(super) fn moment(time: TimeOrNow) -> SystemTime {
 }
 
 pub(super) fn attributes(found: Attributes) -> FileAttr {
-    let facts = found.facts;
+    let metadata = found.metadata;
     let time = |seconds: i64, nanos: i64| {
         let nanos = Duration::from_nanos(nanos.unsigned_abs());
         match seconds {
@@ -59,19 +59,19 @@ pub(super) fn attributes(found: Attributes) -> FileAttr {
     };
     FileAttr {
         ino: INodeNo(found.ino),
-        size: facts.size(),
-        blocks: facts.blocks(),
-        atime: time(facts.atime(), facts.atime_nsec()),
-        mtime: time(facts.mtime(), facts.mtime_nsec()),
-        ctime: time(facts.ctime(), facts.ctime_nsec()),
+        size: metadata.size(),
+        blocks: metadata.blocks(),
+        atime: time(metadata.atime(), metadata.atime_nsec()),
+        mtime: time(metadata.mtime(), metadata.mtime_nsec()),
+        ctime: time(metadata.ctime(), metadata.ctime_nsec()),
         crtime: UNIX_EPOCH,
-        kind: file_type(FileKind::of(facts.file_type())),
-        perm: (facts.mode() & 0o7777) as u16,
+        kind: file_type(FileKind::of(metadata.file_type())),
+        perm: (metadata.mode() & 0o7777) as u16,
         nlink: found.links,
-        uid: facts.uid(),
-        gid: facts.gid(),
+        uid: metadata.uid(),
+        gid: metadata.gid(),
         rdev: 0,
-        blksize: facts.blksize().try_into().unwrap_or(4096),
+        blksize: metadata.blksize().try_into().unwrap_or(4096),
         flags: 0,
     }
 }

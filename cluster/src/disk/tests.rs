@@ -97,7 +97,7 @@ impl Model {
     }
 
     /// The last change must not be durable without all before it.
-    fn takes_all_before(&mut self, dirs: &[Ino]) {
+    fn add_barrier(&mut self, dirs: &[Ino]) {
         self.moves.push((dirs.to_vec(), self.live.folders.clone()));
     }
 
@@ -289,7 +289,7 @@ impl Trial {
                 let path = self.plain.join(path).join(name);
                 let child = self.files.tree.child(dir, OsStr::new(name));
                 let is_file = matches!(step, Step::Remove(..));
-                let names = child.map_or(0, |ino| self.files.tree.seen_names(ino));
+                let names = child.map_or(0, |ino| self.files.tree.link_count(ino));
                 let (done, expected) = if is_file {
                     (
                         self.files.unlink(dir, OsStr::new(name)),
@@ -305,7 +305,7 @@ impl Trial {
                         folders.entry(dir).or_default().entries.remove(name);
                     });
                     if !is_file || names > 1 {
-                        self.model.takes_all_before(&[dir]);
+                        self.model.add_barrier(&[dir]);
                     }
                 }
             }
@@ -332,7 +332,7 @@ impl Trial {
                 self.model.lose_power();
                 let loss = self.files.lose_unsynced(None).unwrap();
                 if loss == super::Loss::default() {
-                    assert_eq!(self.model.paths(), before, "nothing is said to be lost");
+                    assert_eq!(self.model.paths(), before, "no loss was reported");
                 }
                 assert!(!self.files.has_unsynced());
                 fs::remove_dir_all(&self.plain).unwrap();
@@ -370,7 +370,7 @@ impl Trial {
         });
         let is_folder = self.files.tree.kind(ino) == Ok(FileKind::Directory);
         if dir != to || is_folder && replaced.is_ok() {
-            self.model.takes_all_before(&[dir, to]);
+            self.model.add_barrier(&[dir, to]);
         }
     }
 }
@@ -408,7 +408,7 @@ proptest! {
     #![proptest_config(ProptestConfig::with_cases(400))]
 
     #[test]
-    fn files_are_as_on_any_disk_and_durable_as_promised(steps in steps(), is_ordered: bool) {
+    fn files_match_the_host_and_the_durability_model(steps in steps(), is_ordered: bool) {
         let folder = tempfile::tempdir().unwrap();
         let [data, kept, plain] = ["data", "kept", "plain"].map(|name| folder.path().join(name));
         fs::create_dir(&plain).unwrap();
@@ -419,16 +419,16 @@ proptest! {
             trial.act(step);
             let seen = on_disk(&data);
             prop_assert_eq!(&seen, &trial.model.paths(), "the model, after {:?}", step);
-            prop_assert_eq!(seen, on_disk(&trial.plain), "the other, after {:?}", step);
+            prop_assert_eq!(seen, on_disk(&trial.plain), "the host file system, after {:?}", step);
         }
         trial.files.close();
-        prop_assert!(!kept.exists(), "something is kept for nothing");
+        prop_assert!(!kept.exists(), "removed files were left behind");
     }
 }
 
 /// A folder's initial content is durable, and its hard links share one inode.
 #[test]
-fn what_was_there_before_stays() {
+fn initial_content_is_durable() {
     let folder = tempfile::tempdir().unwrap();
     let [data, kept] = ["data", "kept"].map(|name| folder.path().join(name));
     fs::create_dir_all(data.join("d")).unwrap();
@@ -451,7 +451,7 @@ fn what_was_there_before_stays() {
 
 /// Exceeding the memory limit forces a writeback, as in a kernel.
 #[test]
-fn what_cannot_be_held_is_written_back() {
+fn exceeding_the_memory_limit_forces_a_writeback() {
     let folder = tempfile::tempdir().unwrap();
     let [data, kept] = ["data", "kept"].map(|name| folder.path().join(name));
     fs::create_dir(&data).unwrap();

@@ -73,11 +73,11 @@ impl Tree {
         while let Some((dir, path)) = folders.pop() {
             for entry in fs::read_dir(&path)? {
                 let entry = entry?;
-                let facts = entry.metadata()?;
-                let kind = FileKind::of(facts.file_type());
-                let fresh = known.get(&(facts.dev(), facts.ino())).copied();
+                let metadata = entry.metadata()?;
+                let kind = FileKind::of(metadata.file_type());
+                let fresh = known.get(&(metadata.dev(), metadata.ino())).copied();
                 let ino = fresh.unwrap_or_else(|| tree.insert(kind));
-                known.insert((facts.dev(), facts.ino()), ino);
+                known.insert((metadata.dev(), metadata.ino()), ino);
                 tree.add((dir, entry.file_name()), ino);
                 if kind == FileKind::Directory {
                     folders.push((ino, entry.path()));
@@ -159,7 +159,7 @@ impl Tree {
     }
 
     /// Returns the number of a file's names that are visible to the node.
-    pub fn seen_names(&self, ino: Ino) -> usize {
+    pub fn link_count(&self, ino: Ino) -> usize {
         let names = self.nodes.get(&ino).map(|node| &node.names);
         names.map_or(0, |names| {
             names.iter().filter(|(dir, _)| *dir != KEPT).count()
@@ -238,11 +238,11 @@ impl Tree {
 
     /// Drops a file if it has no names and no lookups. Returns whether it did.
     pub fn drop_nameless(&mut self, ino: Ino) -> bool {
-        let can = self
+        let is_unused = self
             .nodes
             .get(&ino)
             .is_some_and(|node| node.names.is_empty() && node.lookups == 0);
-        if can && ino != ROOT && ino != KEPT {
+        if is_unused && ino != ROOT && ino != KEPT {
             self.nodes.remove(&ino);
             return true;
         }

@@ -91,7 +91,7 @@ impl Unsynced {
     }
 
     /// Notes a change and returns how many bytes of memory it takes.
-    pub fn noted(&mut self, change: impl FnOnce(&mut Self)) -> u64 {
+    pub fn record(&mut self, change: impl FnOnce(&mut Self)) -> u64 {
         let known = self.changes.len();
         change(self);
         self.changes[known..].iter().map(Change::held_bytes).sum()

@@ -23,7 +23,7 @@ pub(super) struct Facts {
     /// Whether the effective uid is 0, with or without privileges.
     pub is_root: bool,
     /// Whether we are in a container.
-    pub is_contained: bool,
+    pub is_in_container: bool,
     /// kernel.apparmor_restrict_unprivileged_userns is 1 (Ubuntu since 23.10).
     pub apparmor_restricts: bool,
     /// kernel.unprivileged_userns_clone is 0 (Debian before 11).
@@ -59,7 +59,7 @@ impl Facts {
         let restricts = number("kernel/apparmor_restrict_unprivileged_userns");
         Self {
             is_root: geteuid().is_root(),
-            is_contained: ["/.dockerenv", "/run/.containerenv"]
+            is_in_container: ["/.dockerenv", "/run/.containerenv"]
                 .iter()
                 .any(|path| Path::new(path).exists()),
             apparmor_restricts: restricts.is_some_and(|value| value > 0),
@@ -76,7 +76,7 @@ impl Topic {
     pub fn advice(self, facts: &Facts) -> String {
         match self {
             Topic::Namespaces => namespaces(facts),
-            Topic::Proc if facts.is_contained => format!(
+            Topic::Proc if facts.is_in_container => format!(
                 "{}; a container also hides parts of /proc: `--security-opt \
                  systempaths=unconfined`",
                 namespaces(facts)
@@ -106,7 +106,7 @@ fn namespaces(facts: &Facts) -> String {
     for limit in &facts.exhausted {
         fixes.push(format!("`sudo sysctl -w user.{limit}=10000`"));
     }
-    if facts.apparmor_restricts && !facts.is_root && !facts.is_contained {
+    if facts.apparmor_restricts && !facts.is_root && !facts.is_in_container {
         let setting = "kernel.apparmor_restrict_unprivileged_userns";
         fixes.push(format!(
             "`sudo sysctl -w {setting}=0`, or an AppArmor profile with `userns,` for this program"
@@ -115,7 +115,7 @@ fn namespaces(facts: &Facts) -> String {
     if facts.clone_is_off && !facts.is_root {
         fixes.push("`sudo sysctl -w kernel.unprivileged_userns_clone=1`".into());
     }
-    if facts.is_contained {
+    if facts.is_in_container {
         let on_host = match facts.apparmor_restricts {
             true => {
                 " and `sudo sysctl -w kernel.apparmor_restrict_unprivileged_userns=0` on the host"
@@ -135,7 +135,7 @@ fn namespaces(facts: &Facts) -> String {
     }
     if fixes.is_empty() {
         fixes.push("run as root, or without the filter that forbids unshare(2)".into());
-    } else if !facts.is_root && !facts.is_contained {
+    } else if !facts.is_root && !facts.is_in_container {
         fixes.push("or run as root".into());
     }
     fixes.join("; ")
@@ -146,7 +146,7 @@ fn ptrace(facts: &Facts) -> String {
         _ if facts.lacks_payload => "clock faults need an x86-64 machine".into(),
         Some(2) => "`sudo sysctl -w kernel.yama.ptrace_scope=1`, or run as root".into(),
         Some(3) => "boot with kernel.yama.ptrace_scope at 1 (3 cannot be lowered before)".into(),
-        _ if facts.is_contained => "start the container with `--cap-add SYS_PTRACE`".into(),
+        _ if facts.is_in_container => "start the container with `--cap-add SYS_PTRACE`".into(),
         _ => "run as root, or without the filter that forbids ptrace(2)".into(),
     }
 }
@@ -161,15 +161,15 @@ fn device(path: &str, facts: &Facts) -> String {
             .open(device)
             .is_ok()
     };
-    match (device.exists(), facts.is_contained) {
+    match (device.exists(), facts.is_in_container) {
         (false, true) => in_container,
         (false, false) => {
             let module = path.rsplit('/').next().unwrap_or(path);
             format!("`sudo modprobe {module}`")
         }
         (true, _) if is_open() => "Linux 5.4 or later, and what the sandbox needs".into(),
-        (true, is_contained) => {
-            let or = if is_contained {
+        (true, is_in_container) => {
+            let or = if is_in_container {
                 &in_container
             } else {
                 "run as root"
@@ -184,7 +184,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_advice_names_the_setting_that_forbids() {
+    fn the_advice_names_the_blocking_setting() {
         let none = Facts::default();
         let rows = [
             (Topic::Namespaces, none.clone(), vec!["run as root"]),
@@ -218,7 +218,7 @@ mod tests {
             (
                 Topic::Proc,
                 Facts {
-                    is_contained: true,
+                    is_in_container: true,
                     is_root: true,
                     ..none.clone()
                 },
@@ -248,7 +248,7 @@ mod tests {
             (
                 Topic::Device("/dev/no-such-fuse"),
                 Facts {
-                    is_contained: true,
+                    is_in_container: true,
                     ..none.clone()
                 },
                 vec!["--device /dev/no-such-fuse"],
@@ -275,7 +275,7 @@ mod tests {
             (
                 Topic::Namespaces,
                 Facts {
-                    is_contained: true,
+                    is_in_container: true,
                     is_root: true,
                     apparmor_restricts: true,
                     ..none.clone()

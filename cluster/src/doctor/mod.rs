@@ -68,7 +68,7 @@ const BOOT_TRIAL: Trial = Trial {
     topic: Topic::Namespaces,
 };
 
-const GROUP_TRIAL: Trial = Trial {
+const CGROUP_TRIAL: Trial = Trial {
     id: trials::CGROUP,
     name: "cgroups, v2 or v1",
     needed_for: "limits of CPU and memory by the kernel; else by signals and resource limits",
@@ -120,7 +120,7 @@ const TRIALS: [Trial; 10] = [
         needed_for: "the network's other back end, --network bridge",
         topic: Topic::Nft,
     },
-    GROUP_TRIAL,
+    CGROUP_TRIAL,
 ];
 
 /// Runs all trials and returns their results, with a cause and a remedy for each failure.
@@ -129,7 +129,7 @@ pub fn examine() -> Vec<Ability> {
     let mut abilities = vec![SANDBOX_TRIAL.ability(in_sandbox(&SANDBOX_TRIAL), &facts)];
     let others = TRIALS
         .iter()
-        .map(|trial| trial.ability(directly(trial), &facts));
+        .map(|trial| trial.ability(in_own_process(trial), &facts));
     abilities.extend(others);
     abilities
 }
@@ -144,7 +144,7 @@ pub(crate) fn try_sandbox() -> Result<(), Unavailable> {
 
 /// Tries to change the clocks of a process.
 pub(crate) fn try_clocks() -> Result<(), Unavailable> {
-    directly(&CLOCK_TRIAL).map_err(|cause| Unavailable {
+    in_own_process(&CLOCK_TRIAL).map_err(|cause| Unavailable {
         remedy: CLOCK_TRIAL.topic.advice(&Facts::of_this_machine()),
         cause,
     })
@@ -152,7 +152,7 @@ pub(crate) fn try_clocks() -> Result<(), Unavailable> {
 
 /// Tries to give a process its own time namespace.
 pub(crate) fn try_boots() -> Result<(), Unavailable> {
-    directly(&BOOT_TRIAL).map_err(|cause| Unavailable {
+    in_own_process(&BOOT_TRIAL).map_err(|cause| Unavailable {
         remedy: format!(
             "a kernel with CONFIG_TIME_NS=y (Linux 5.6 or later); {}",
             BOOT_TRIAL.topic.advice(&Facts::of_this_machine())
@@ -162,9 +162,9 @@ pub(crate) fn try_boots() -> Result<(), Unavailable> {
 }
 
 /// Tries to limit processes by cgroups.
-pub(crate) fn try_groups() -> Result<(), Unavailable> {
-    directly(&GROUP_TRIAL).map_err(|cause| Unavailable {
-        remedy: GROUP_TRIAL.topic.advice(&Facts::of_this_machine()),
+pub(crate) fn try_cgroups() -> Result<(), Unavailable> {
+    in_own_process(&CGROUP_TRIAL).map_err(|cause| Unavailable {
+        remedy: CGROUP_TRIAL.topic.advice(&Facts::of_this_machine()),
         cause,
     })
 }
@@ -199,7 +199,7 @@ fn in_sandbox(trial: &Trial) -> Result<(), String> {
 }
 
 /// Runs a trial in its own process. The error is the trial's message.
-fn directly(trial: &Trial) -> Result<(), String> {
+fn in_own_process(trial: &Trial) -> Result<(), String> {
     let mut command =
         stage_command("trial").map_err(|error| format!("cannot start the trial: {error}"))?;
     command
@@ -227,16 +227,16 @@ pub(crate) fn outcome_within(
     if status.success() {
         return Ok(());
     }
-    let mut said = Vec::new();
+    let mut message = Vec::new();
     if let Some(stderr) = stderr {
         // Treat a read error as the end of the message.
-        let _ = stderr.take(CAUSE_BYTES_MAX).read_to_end(&mut said);
+        let _ = stderr.take(CAUSE_BYTES_MAX).read_to_end(&mut message);
     }
-    let said = String::from_utf8_lossy(&said);
+    let message = String::from_utf8_lossy(&message);
     // Strip the program name that prefixes the message.
     let name = own_name().to_string_lossy().into_owned() + ": ";
-    match said.trim().trim_start_matches(&name) {
+    match message.trim().trim_start_matches(&name) {
         "" => Err(format!("the trial ended with {status}")),
-        said => Err(said.to_owned()),
+        message => Err(message.to_owned()),
     }
 }

@@ -17,7 +17,7 @@ use nix::unistd::{geteuid, getpid};
 
 use crate::clock;
 use crate::disk;
-use crate::error::{ClusterError, For, SystemCall};
+use crate::error::{CallContext, ClusterError, SystemCall};
 use crate::hidden::{StageError, parse_fd, stage_command};
 use crate::init::pid_of;
 use crate::lifeline::{inherit, inherited};
@@ -93,8 +93,8 @@ fn try_proc() -> Result<(), ClusterError> {
     if output.status.success() {
         return Ok(());
     }
-    let said = String::from_utf8_lossy(&output.stderr);
-    Err(SystemCall::new(said.trim(), Errno::EPERM).into())
+    let message = String::from_utf8_lossy(&output.stderr);
+    Err(SystemCall::new(message.trim(), Errno::EPERM).into())
 }
 
 fn try_proc_inside() -> Result<(), ClusterError> {
@@ -241,8 +241,8 @@ fn try_disk() -> Result<(), ClusterError> {
         match output.status.success() {
             true => Ok(()),
             false => {
-                let said = String::from_utf8_lossy(&output.stderr);
-                Err(SystemCall::new(said.trim(), Errno::EIO))
+                let message = String::from_utf8_lossy(&output.stderr);
+                Err(SystemCall::new(message.trim(), Errno::EIO))
             }
         }
     });

@@ -170,7 +170,7 @@ mod tests {
     }
 
     #[test]
-    fn every_node_gets_an_address_or_a_reason() {
+    fn valid_names_get_addresses_and_invalid_ones_are_rejected() {
         use Mode::{Plain, Sandbox};
         check(Sandbox, &["n1", "n2"], Ok(&["10.77.0.1", "10.77.0.2"]));
         check(Plain, &["n1", "b_c-2"], Ok(&["127.77.0.1", "127.77.0.2"]));

@@ -17,7 +17,7 @@ use std::time::{Duration, Instant};
 
 use faults::{Rule, RuleCounts, TargetError, Treatment, Unavailable};
 
-use crate::error::{For, SystemCall};
+use crate::error::{CallContext, SystemCall};
 use crate::network::{Entrance, Placed};
 
 /// Marks packets to drop at the end of the chain, in a namespace where only we set marks.
@@ -119,9 +119,9 @@ struct State {
     /// The faults whose cut is in the filter now.
     down: Vec<u64>,
     /// The transactions whose marker objects are in the kernel. `end` is the next number.
-    marked: Range<u64>,
+    markers: Range<u64>,
     /// `nft` processes that have committed their transaction but not exited yet.
-    ending: Vec<Child>,
+    exiting: Vec<Child>,
     is_over: bool,
 }
 
@@ -237,7 +237,7 @@ impl Drop for Bridge {
         if let Some(flapper) = self.flapper.take() {
             let _ = flapper.join();
         }
-        for child in &mut self.shared.lock().ending {
+        for child in &mut self.shared.lock().exiting {
             let _ = child.wait();
         }
     }
@@ -310,30 +310,30 @@ impl Shared {
     /// as it commits.
     fn run(&self, state: &mut State, script: &str) -> Result<(), SystemCall> {
         state
-            .ending
+            .exiting
             .retain_mut(|child| matches!(child.try_wait(), Ok(None)));
         let table = &self.table.name;
         let mark = |number: u64| format!("counter {table} done{number}");
-        let mut marked = state.marked.clone();
-        let added = mark(marked.end);
+        let mut markers = state.markers.clone();
+        let added = mark(markers.end);
         let mut script = format!("{script}add {added}\n");
         // Delete old markers only along with cuts. A transaction that only adds then does not delay
         // the next one.
         if !state.down.is_empty() {
-            let old = marked.clone();
+            let old = markers.clone();
             script.extend(old.map(|number| format!("delete {}\n", mark(number))));
-            marked.start = marked.end;
+            markers.start = markers.end;
         }
-        marked.end += 1;
+        markers.end += 1;
         let mut child = self.spawn(&["--echo", "--file", "-"], &script)?;
-        let said = child.stdout.take().map(BufReader::new);
-        let mut lines = said.into_iter().flat_map(BufRead::lines);
+        let echoed = child.stdout.take().map(BufReader::new);
+        let mut lines = echoed.into_iter().flat_map(BufRead::lines);
         if lines.any(|line| line.is_ok_and(|line| line.contains(&added))) {
-            state.ending.push(child);
+            state.exiting.push(child);
         } else {
             self.outcome(child)?;
         }
-        state.marked = marked;
+        state.markers = markers;
         Ok(())
     }
 
@@ -365,9 +365,9 @@ impl Shared {
         if output.status.success() {
             return Ok(String::from_utf8_lossy(&output.stdout).into_owned());
         }
-        let said = String::from_utf8_lossy(&output.stderr);
-        let said = said.lines().next().unwrap_or_default();
-        let action = format!("{}, which said: {said}", self.action());
+        let message = String::from_utf8_lossy(&output.stderr);
+        let message = message.lines().next().unwrap_or_default();
+        let action = format!("{}, which said: {message}", self.action());
         Err(SystemCall::new(action, nix::errno::Errno::EINVAL))
     }
 

@@ -15,7 +15,7 @@ use nix::sys::socket::{
 };
 use nix::sys::time::{TimeVal, TimeValLike};
 
-use crate::error::{For, SystemCall};
+use crate::error::{CallContext, SystemCall};
 
 /// How long the kernel may take for an answer.
 const ANSWER_LIMIT_S: i64 = 5;
@@ -70,7 +70,7 @@ impl SocketId {
         Some(Ipv4Addr::new(v4[0], v4[1], v4[2], v4[3]))
     }
 
-    fn is_of(&self, ports: &[u16]) -> bool {
+    fn matches_ports(&self, ports: &[u16]) -> bool {
         ports.is_empty() || ports.contains(&self.port(0)) || ports.contains(&self.port(2))
     }
 }
@@ -89,7 +89,7 @@ pub(crate) fn reset(
         let sockets = list(&kernel, family as u8).call("list TCP connections")?;
         let wanted = |id: &&SocketId| {
             id.peer().is_some_and(|peer| peers.contains(&peer))
-                && id.is_of(ports)
+                && id.matches_ports(ports)
                 && spared_port != Some(id.port(0))
         };
         for id in sockets.iter().filter(wanted) {
@@ -141,7 +141,7 @@ fn open() -> nix::Result<OwnedFd> {
 /// All TCP connections of an address family.
 fn list(kernel: &OwnedFd, family: u8) -> nix::Result<Vec<SocketId>> {
     let any = [0; SOCKET_ID_BYTES];
-    ask(
+    send_request(
         kernel,
         (SOCK_DIAG_BY_FAMILY, NLM_F_DUMP),
         &request(family, STATES, &any),
@@ -167,7 +167,7 @@ fn list(kernel: &OwnedFd, family: u8) -> nix::Result<Vec<SocketId>> {
 
 fn destroy(kernel: &OwnedFd, id: &SocketId) -> nix::Result<()> {
     let body = request(id.family, STATES, &id.bytes);
-    ask(kernel, (SOCK_DESTROY, NLM_F_ACK), &body)?;
+    send_request(kernel, (SOCK_DESTROY, NLM_F_ACK), &body)?;
     let mut buffer = vec![0; MESSAGE_BYTES_MAX];
     let length = recv(kernel.as_raw_fd(), &mut buffer, MsgFlags::empty())?;
     let answer = messages(&buffer[..length]).into_iter().next();
@@ -189,7 +189,7 @@ fn request(family: u8, states: u32, id: &[u8; SOCKET_ID_BYTES]) -> Vec<u8> {
     body
 }
 
-fn ask(kernel: &OwnedFd, (kind, flags): (u16, u16), body: &[u8]) -> nix::Result<()> {
+fn send_request(kernel: &OwnedFd, (kind, flags): (u16, u16), body: &[u8]) -> nix::Result<()> {
     let mut message = Vec::with_capacity(HEADER_BYTES + body.len());
     message.extend(((HEADER_BYTES + body.len()) as u32).to_ne_bytes());
     message.extend(kind.to_ne_bytes());
@@ -242,7 +242,12 @@ mod tests {
         id.bytes[..4].copy_from_slice(&[0x1f, 0x90, 0x9c, 0x40]);
         id.bytes[20..24].copy_from_slice(&[10, 77, 0, 3]);
         assert_eq!(id.peer(), Some(Ipv4Addr::new(10, 77, 0, 3)));
-        assert!(id.is_of(&[]) && id.is_of(&[8080]) && id.is_of(&[1, 40_000]) && !id.is_of(&[80]));
+        assert!(
+            id.matches_ports(&[])
+                && id.matches_ports(&[8080])
+                && id.matches_ports(&[1, 40_000])
+                && !id.matches_ports(&[80])
+        );
         id.family = libc::AF_INET6 as u8;
         assert_eq!(id.peer(), None);
         id.bytes[20..36].copy_from_slice(&[0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 255, 255, 10, 77, 0, 4]);
@@ -250,7 +255,7 @@ mod tests {
     }
 
     #[test]
-    fn whatever_the_kernel_says_is_read() {
+    fn netlink_messages_are_parsed_even_if_truncated() {
         assert_eq!(messages(&[]), []);
         assert_eq!(messages(&[0; 16]), [], "too short to be a message");
         let mut two = Vec::new();
@@ -269,7 +274,7 @@ mod tests {
 
     /// Skipped without permission. The cluster tests cover this inside a sandbox.
     #[test]
-    fn a_connection_of_our_own_is_listed_and_ended() {
+    fn a_loopback_connection_is_listed_and_reset() {
         if let Err(error) = try_reset() {
             println!("skipped: {error}");
         }

@@ -6,7 +6,7 @@ use std::thread;
 
 use nix::sched::{CloneFlags, setns};
 
-use crate::error::{For, SystemCall};
+use crate::error::{CallContext, SystemCall};
 
 /// A handle for entering one host's network namespace. In plain mode there is only one network, and
 /// entering it does nothing.

@@ -19,7 +19,7 @@ use tokio::runtime::{Builder, Runtime};
 use tokio::task::JoinHandle;
 use tokio::time::sleep;
 
-use crate::error::{ClusterError, For, SystemCall};
+use crate::error::{CallContext, ClusterError, SystemCall};
 use crate::network::{Entrance, Host, offload};
 
 /// The name of each host's only interface.
@@ -71,7 +71,7 @@ pub(crate) fn lay_cables(switch: &OwnedFd, hosts: &[Host]) -> Result<(), Cluster
             for host in hosts {
                 Entrance::to(Arc::clone(&host.namespace)).enter()?;
                 let far_end = Netlink::open()?;
-                far_end.furnish(host, hosts).await?;
+                far_end.configure_host(host, hosts).await?;
                 far_ends.push(far_end);
             }
             for (host, far_end) in hosts.iter().zip(far_ends) {
@@ -199,7 +199,7 @@ impl Netlink {
     }
 
     /// Gives a host its interfaces, its address and its neighbours.
-    async fn furnish(&self, host: &Host, hosts: &[Host]) -> Result<(), ClusterError> {
+    async fn configure_host(&self, host: &Host, hosts: &[Host]) -> Result<(), ClusterError> {
         // This thread is in the host's namespace, so this finds the host's interface.
         let interface = if_nametoindex(HOST_INTERFACE).call("find a host's interface")?;
         self.up(LOOPBACK_INDEX).await?;

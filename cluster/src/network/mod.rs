@@ -151,7 +151,7 @@ impl Network {
     }
 
     /// Looks up a host that faults may affect, which excludes the control host.
-    fn touchable(&self, name: &str) -> Result<(usize, &Host), TargetError> {
+    fn fault_target(&self, name: &str) -> Result<(usize, &Host), TargetError> {
         let at = self.port(name).filter(|_| name != CONTROL);
         let at =
             at.ok_or_else(|| TargetError(format!("cannot touch a link of {name}: no such port")))?;
@@ -172,8 +172,8 @@ impl Network {
                 )));
             }
             Ok((
-                end(self.touchable(&link.from)?),
-                end(self.touchable(&link.to)?),
+                end(self.fault_target(&link.from)?),
+                end(self.fault_target(&link.to)?),
             ))
         };
         let rule = |rule: &Rule| {
@@ -243,10 +243,10 @@ impl faults::Network for Network {
         others: &[Name],
         ports: &[u16],
     ) -> Result<Value, TargetError> {
-        let (_, host) = self.touchable(node)?;
+        let (_, host) = self.fault_target(node)?;
         let peers = others
             .iter()
-            .map(|other| Ok(self.touchable(other)?.1.address))
+            .map(|other| Ok(self.fault_target(other)?.1.address))
             .collect::<Result<Vec<_>, TargetError>>()?;
         let host = Entrance::to(Arc::clone(&host.namespace));
         let reset = host.run(|| connections::reset(&peers, ports, None));

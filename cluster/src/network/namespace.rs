@@ -7,7 +7,7 @@ use std::thread;
 use nix::errno::Errno;
 use nix::sched::{CloneFlags, unshare};
 
-use crate::error::{For, SystemCall};
+use crate::error::{CallContext, SystemCall};
 
 /// Makes a new network namespace. It exists as long as the descriptor, a process or a socket in it.
 pub(crate) fn create() -> Result<OwnedFd, SystemCall> {

@@ -57,7 +57,7 @@ impl Life {
     }
 
     /// Patches the clocks of programs that are stopped at exec, then resumes them.
-    pub fn begin_with(&self, clocks: &mut NodeClocks) -> io::Result<()> {
+    pub fn patch_clocks_and_resume(&self, clocks: &mut NodeClocks) -> io::Result<()> {
         let deadline = Instant::now() + BEGIN_LIMIT;
         while self.init.status().is_none() {
             let processes = self.scope.processes()?;
@@ -71,7 +71,7 @@ impl Life {
             }
             thread::sleep(BEGIN_POLL);
         }
-        let kept = clocks.keep(|| self.pids());
+        let kept = clocks.patch_new_processes(|| self.pids());
         // Resume even if patching failed.
         self.scope.resume_all()?;
         kept?;
@@ -124,9 +124,9 @@ impl Life {
         if let Some(disk) = disk {
             // A process blocked on the disk cannot exit until it gets a reply, and must not run
             // after that reply.
-            self.scope.doom_all()?;
+            self.scope.sigkill_all()?;
             self.init.signal(signal)?;
-            disk.let_die();
+            disk.fail_blocked_requests();
         } else {
             self.init.signal(signal)?;
         }

@@ -107,7 +107,7 @@ mod tests {
     }
 
     #[test]
-    fn of_a_long_log_only_whole_lines_at_its_end_are_read() {
+    fn the_tail_of_a_long_log_has_only_whole_lines() {
         let folder = tempfile::tempdir().unwrap();
         let (logs, _, mut stderr) = Logs::open(folder.path()).unwrap();
         for number in 0..10 {

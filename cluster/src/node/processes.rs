@@ -82,14 +82,15 @@ impl Scope {
                 }
             }
             let elapsed = begin.elapsed();
-            let going = processes
+            let unstopped = processes
                 .iter()
                 .find(|process| !process.is_stopped(elapsed));
-            if !is_new && going.is_none() {
+            if !is_new && unstopped.is_none() {
                 return Ok(processes);
             }
             if elapsed > STOP_LIMIT {
-                let which = going.map_or("new ones".into(), |p| format!("{} {}", p.pid, p.state));
+                let which =
+                    unstopped.map_or("new ones".into(), |p| format!("{} {}", p.pid, p.state));
                 let why = format!("processes still run {STOP_LIMIT:?} after SIGSTOP: {which}");
                 return Err(io::Error::new(io::ErrorKind::TimedOut, why));
             }
@@ -109,18 +110,18 @@ impl Scope {
 
     /// Sends SIGKILL to every process but the init, including any started meanwhile. On return none
     /// will run again, but they may not have exited yet.
-    pub fn doom_all(&self) -> io::Result<()> {
+    pub fn sigkill_all(&self) -> io::Result<()> {
         let begin = Instant::now();
-        let mut doomed: Vec<Pid> = Vec::new();
+        let mut signalled: Vec<Pid> = Vec::new();
         loop {
-            let known = doomed.len();
+            let known = signalled.len();
             for process in self.processes()? {
-                if !process.has_ended() && !doomed.contains(&process.pid) {
+                if !process.has_ended() && !signalled.contains(&process.pid) {
                     send(process.pid, Signal::SIGKILL)?;
-                    doomed.push(process.pid);
+                    signalled.push(process.pid);
                 }
             }
-            if doomed.len() == known {
+            if signalled.len() == known {
                 return Ok(());
             }
             if begin.elapsed() > STOP_LIMIT {

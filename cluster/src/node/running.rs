@@ -22,7 +22,7 @@ use super::limits::{Limited, NodeLimits};
 use super::log::Logs;
 use super::processes::{Process, Scope, is_alive};
 use super::uptime::Uptime;
-use super::versions::{Running, Versions, settle_path};
+use super::versions::{Running, Versions, make_path_absolute};
 use super::{ExitCallback, NodeCommand, NodeExit, NodeSpec, stage, tail_text};
 use crate::clock::NodeClocks;
 use crate::disk::{Loss, NodeDisk};
@@ -48,7 +48,7 @@ pub(crate) struct Node {
     disk: Option<NodeDisk>,
     on_exit: ExitCallback,
     /// The count of unexpected exits.
-    ends: Arc<AtomicU64>,
+    exit_count: Arc<AtomicU64>,
     /// Lock order: before `current`.
     limits: Mutex<NodeLimits>,
     current: Mutex<Option<Life>>,
@@ -89,7 +89,7 @@ impl Node {
         cgroups: Option<Arc<str>>,
     ) -> Self {
         let commands = spec.commands.iter_mut().chain(&mut spec.prepare);
-        commands.for_each(settle_path);
+        commands.for_each(make_path_absolute);
         for path in [&mut spec.data_dir, &mut spec.log_dir] {
             if let Ok(whole) = absolute(&*path) {
                 *path = whole;
@@ -101,7 +101,7 @@ impl Node {
             host,
             disk,
             on_exit,
-            ends: Arc::default(),
+            exit_count: Arc::default(),
             limits: Mutex::new(NodeLimits::new(cgroups)),
             current: Mutex::new(None),
             clocks: Mutex::default(),
@@ -113,7 +113,7 @@ impl Node {
     /// Sets the commands for later starts, unless the node has versions. Only the first call
     /// counts.
     pub fn restart_with(&self, mut commands: Vec<NodeCommand>) {
-        commands.iter_mut().for_each(settle_path);
+        commands.iter_mut().for_each(make_path_absolute);
         let _ = self.restarted.set(commands);
     }
 
@@ -134,7 +134,7 @@ impl Node {
         let processes = life.await_program(PROGRAM_LIMIT).map_err(failed)?;
         let shown = processes
             .first()
-            .map(|process| Uptime::shown_to(process.pid));
+            .map(|process| Uptime::of_process(process.pid));
         let shown = shown.transpose().map_err(failed)?;
         Ok((init, shown.map(Uptime::now)))
     }
@@ -153,7 +153,7 @@ impl Node {
         if let Some(uptime) = booted {
             clocks.set_uptime(Uptime::of(uptime));
         }
-        let begin = match clocks.is_true() {
+        let begin = match clocks.is_undistorted() {
             true => Begin::Running,
             false => Begin::Stopped,
         };
@@ -166,7 +166,7 @@ impl Node {
         let launched = self.launch(commands, begin, &limits, clocks.uptime());
         let life = current.insert(launched.map_err(failed)?);
         if begin == Begin::Stopped {
-            let begun = life.begin_with(&mut clocks);
+            let begun = life.patch_clocks_and_resume(&mut clocks);
             begun.map_err(|error| self.failed("change the clocks at the start of", error))?;
         }
         // Started earlier, the governor could resume a program whose clocks are not patched yet.
@@ -241,7 +241,7 @@ impl Node {
         let processes = || life.map_or(Ok(Vec::new()), Life::pids);
         let set = || self.clocks().set(clock, distortions, processes);
         let changed = match life {
-            Some(life) => life.gate.undisturbed(set),
+            Some(life) => life.gate.while_locked(set),
             None => set(),
         };
         let changed = changed.map_err(failed)?;
@@ -253,14 +253,16 @@ impl Node {
 
     /// Returns whether new processes need their clocks patched.
     pub fn has_distortions(&self) -> bool {
-        !self.clocks().is_true()
+        !self.clocks().is_undistorted()
     }
 
     /// Applies the active distortions to new processes.
-    pub fn keep_distortions(&self) -> io::Result<()> {
+    pub fn patch_new_processes(&self) -> io::Result<()> {
         let current = self.current();
         match current.as_ref().filter(|life| life.init.status().is_none()) {
-            Some(life) => life.gate.undisturbed(|| self.clocks().keep(|| life.pids())),
+            Some(life) => life
+                .gate
+                .while_locked(|| self.clocks().patch_new_processes(|| life.pids())),
             None => Ok(()),
         }
     }
@@ -275,7 +277,7 @@ impl Node {
         };
         let loss = match &self.disk {
             Some(disk) => disk
-                .settle()
+                .finish_crash()
                 .map_err(|error| self.failed("reset the disk of", error.into()))?,
             None => None,
         };
@@ -374,7 +376,7 @@ impl Node {
             name: &self.spec.name,
             token: None,
             scope: scope.as_ref(),
-            ends: self.ends.load(Ordering::SeqCst),
+            exit_count: self.exit_count.load(Ordering::SeqCst),
         };
         let shown = limits.limit(limited, resource, amount).map_err(failed)?;
         if let (Some(life), Resource::CpuPercent) = (life, resource) {
@@ -558,10 +560,10 @@ impl Node {
     ) -> impl FnOnce(ExitStatus) + Send + use<> {
         let (node, on_exit) = (self.spec.name.clone(), Arc::clone(&self.on_exit));
         let (logs, is_expected) = (logs.clone(), Arc::clone(is_expected));
-        let ends = Arc::clone(&self.ends);
+        let exit_count = Arc::clone(&self.exit_count);
         move |status| {
             if !is_expected.load(Ordering::SeqCst) {
-                ends.fetch_add(1, Ordering::SeqCst);
+                exit_count.fetch_add(1, Ordering::SeqCst);
                 on_exit(NodeExit {
                     node,
                     status,

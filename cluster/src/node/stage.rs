@@ -15,7 +15,7 @@ use nix::sys::wait::waitpid;
 use nix::unistd::{chdir, getcwd, geteuid, getpid, sethostname, setsid, write};
 
 use crate::disk::mount::attach;
-use crate::error::{For, SystemCall};
+use crate::error::{CallContext, SystemCall};
 use crate::hidden::{StageError, parse_fd, stage_command};
 use crate::init::{self, Begin, Request};
 use crate::lifeline::{ChildEnd, Lifeline, inherit, inherited};
@@ -113,7 +113,7 @@ pub(crate) fn run(args: &[OsString]) -> Result<u8, StageError> {
     let outcome = if mode == SANDBOX {
         parent.tie(Signal::SIGKILL)?;
         drop(parent);
-        furnish(&name.to_string_lossy())?;
+        set_up_namespaces(&name.to_string_lossy())?;
         uptime.enter()?;
         if let Some(disk) = disk {
             enter_disk(disk)?;
@@ -187,7 +187,7 @@ fn become_user(command: &mut Command, user: u32) {
 
 /// Gives the node its own host name and /proc. This process is PID 1 of the node's namespace, so
 /// the kernel kills all others when it exits.
-fn furnish(name: &str) -> Result<(), SystemCall> {
+fn set_up_namespaces(name: &str) -> Result<(), SystemCall> {
     unshare(CloneFlags::CLONE_NEWNS | CloneFlags::CLONE_NEWUTS)
         .call("create mount and UTS namespaces")?;
     make_mounts_private()?;
@@ -236,7 +236,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_stage_without_its_arguments_says_what_it_needs() {
+    fn missing_arguments_are_a_usage_error() {
         for count in 0..7 {
             let args = vec![OsString::from("7"); count];
             assert_eq!(run(&args).unwrap_err().code, 2);

@@ -10,7 +10,7 @@ use nix::sched::{CloneFlags, setns, unshare};
 use nix::time::{ClockId, clock_gettime};
 use nix::unistd::Pid;
 
-use crate::error::{For, SystemCall};
+use crate::error::{CallContext, SystemCall};
 
 const NS_PER_S: i64 = 1_000_000_000;
 const NEW_TIME: CloneFlags = CloneFlags::from_bits_retain(libc::CLONE_NEWTIME);
@@ -42,7 +42,7 @@ impl Uptime {
     }
 
     /// Reads a process's offsets from the kernel.
-    pub fn shown_to(pid: Pid) -> io::Result<Self> {
+    pub fn of_process(pid: Pid) -> io::Result<Self> {
         let (theirs, ours) = (Uptime::offsets(pid)?, Uptime::offsets("self")?);
         Ok(Uptime {
             monotonic_ns: theirs.monotonic_ns - ours.monotonic_ns,
@@ -122,7 +122,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn an_uptime_is_kept_in_an_argument_and_goes_on() {
+    fn an_uptime_round_trips_through_an_argument() {
         let day = Duration::from_secs(86_400);
         let uptime = Uptime::of(day);
         assert_eq!(Uptime::from_arg(OsStr::new(&uptime.to_arg())), Some(uptime));

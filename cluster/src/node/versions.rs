@@ -45,7 +45,7 @@ impl Versions {
     /// Sets the available versions. The node is assumed to be running the first.
     pub fn set(&mut self, mut all: Vec<Version>, on_start: StartCallback) {
         for version in &mut all {
-            version.commands.iter_mut().for_each(settle_path);
+            version.commands.iter_mut().for_each(make_path_absolute);
         }
         self.all = all.into_iter().map(Arc::new).collect();
         self.chosen = self.all.first().cloned();
@@ -112,7 +112,7 @@ impl Versions {
 
 /// Makes the program's path absolute, because the node has its own working directory. A bare name
 /// is left for the PATH search.
-pub(super) fn settle_path(command: &mut NodeCommand) {
+pub(super) fn make_path_absolute(command: &mut NodeCommand) {
     if command.program.components().count() > 1
         && let Ok(whole) = absolute(&command.program)
     {

@@ -32,7 +32,7 @@ use super::ledger::{self, Ledger, Note, TOKEN};
 use super::wire::{AgentMessage, Ask, Bytes, Examined, Hello, Limited, Request, Tail, to_json};
 use super::{SILENCE_LIMIT, command, docker, leftovers, netem};
 use crate::cluster::Cluster;
-use crate::error::For;
+use crate::error::CallContext;
 use crate::hidden::{StageError, stage_command};
 use crate::network::connections;
 use crate::{disk, doctor};
@@ -54,8 +54,8 @@ pub(crate) fn run(args: &[OsString]) -> Result<u8, StageError> {
     };
     let agent = Arc::new(Agent::begin(Path::new(folder)).map_err(failed)?);
     let guardian = guard(Path::new(folder)).map_err(failed)?;
-    say(&AgentMessage::Hello(agent.hello.clone()));
-    let leaving = agent.serve(&requests());
+    send_message(&AgentMessage::Hello(agent.hello.clone()));
+    let leave_id = agent.serve(&requests());
     let problems = match Arc::into_inner(agent) {
         Some(agent) => agent.end(),
         // A request is still running. The guardian cleans up after it.
@@ -63,7 +63,7 @@ pub(crate) fn run(args: &[OsString]) -> Result<u8, StageError> {
     };
     // The guardian now cleans up anything that is left.
     drop(guardian);
-    if let Some(id) = leaving {
+    if let Some(id) = leave_id {
         answer(id, Ok(problems));
     }
     Ok(0)
@@ -162,8 +162,8 @@ impl Agent {
 
     /// Answers requests until they stop. Returns the ID of the `Leave` request, if there was one.
     fn serve(self: &Arc<Self>, requests: &Receiver<Request>) -> Option<u64> {
-        let mut under_way: Vec<thread::JoinHandle<()>> = Vec::new();
-        let leaving = loop {
+        let mut in_flight: Vec<thread::JoinHandle<()>> = Vec::new();
+        let leave_id = loop {
             // The input closed, or the controller has been silent too long and may be gone.
             let Ok(Request { id, ask }) = requests.recv_timeout(SILENCE_LIMIT) else {
                 break None;
@@ -171,8 +171,8 @@ impl Agent {
             if matches!(ask, Ask::Leave) {
                 break Some(id);
             }
-            under_way.retain(|thread| !thread.is_finished());
-            if under_way.len() >= REQUESTS_MAX {
+            in_flight.retain(|thread| !thread.is_finished());
+            if in_flight.len() >= REQUESTS_MAX {
                 answer::<()>(id, Err("too many requests at once".to_owned()));
                 continue;
             }
@@ -181,15 +181,15 @@ impl Agent {
                 .name("request".into())
                 .spawn(move || agent.work(id, ask))
             {
-                Ok(thread) => under_way.push(thread),
+                Ok(thread) => in_flight.push(thread),
                 Err(error) => answer::<()>(id, Err(format!("failed to start a thread: {error}"))),
             }
         };
-        for thread in under_way {
+        for thread in in_flight {
             // Cleanup must go ahead even if a request panicked.
             let _ = thread.join();
         }
-        leaving
+        leave_id
     }
 
     fn work(&self, id: u64, ask: Ask) {
@@ -197,10 +197,10 @@ impl Agent {
             Ask::Examine => answer(id, Ok(self.examine())),
             Ask::Sources { peers } => answer(id, sources(&peers)),
             Ask::Meet => {
-                let met = meet(self.token.clone());
+                let port = serve_token(self.token.clone());
                 answer(
                     id,
-                    met.map_err(|error| format!("failed to listen: {error}")),
+                    port.map_err(|error| format!("failed to listen: {error}")),
                 );
             }
             Ask::Launch(launch) => answer(id, self.launch(*launch)),
@@ -292,7 +292,7 @@ impl Agent {
         healed
             .done
             .into_iter()
-            .for_each(|done| say(&AgentMessage::Disturbance(done)));
+            .for_each(|done| send_message(&AgentMessage::Disturbance(done)));
         healed.problems.into_iter().next().map_or(Ok(()), Err)
     }
 
@@ -326,7 +326,7 @@ impl Agent {
                 })
             }),
             clocks: doctor::try_clocks(),
-            groups: doctor::try_groups(),
+            groups: doctor::try_cgroups(),
         }
     }
 
@@ -373,16 +373,18 @@ fn needs_root() -> Unavailable {
 }
 
 /// Listens on a free port and sends `text` to the first connection. Returns the port.
-fn meet(text: String) -> io::Result<u16> {
+fn serve_token(text: String) -> io::Result<u16> {
     let listener = TcpListener::bind((Ipv4Addr::UNSPECIFIED, 0))?;
     let port = listener.local_addr()?.port();
     // If no connection arrives, the thread exits with the agent.
-    let tell = move || {
+    let send_token = move || {
         listener
             .accept()
             .and_then(|(mut peer, _)| peer.write_all(text.as_bytes()))
     };
-    thread::Builder::new().name("meeting".into()).spawn(tell)?;
+    thread::Builder::new()
+        .name("meeting".into())
+        .spawn(send_token)?;
     Ok(port)
 }
 
@@ -410,14 +412,14 @@ fn read_from(path: &Path, from: u64) -> io::Result<Bytes> {
 
 /// Reads requests from standard input on a new thread until it closes.
 fn requests() -> Receiver<Request> {
-    let (tell, requests): (Sender<Request>, _) = channel();
+    let (sender, requests): (Sender<Request>, _) = channel();
     let read = move || {
         for line in io::stdin().lock().lines().map_while(Result::ok) {
             // Stop at a malformed line: its sender cannot be trusted with the host.
             let Ok(request) = serde_json::from_str(&line) else {
                 return;
             };
-            if tell.send(request).is_err() {
+            if sender.send(request).is_err() {
                 return;
             }
         }
@@ -431,11 +433,11 @@ fn answer<T: Serialize>(id: u64, outcome: Result<T, String>) {
     let result = outcome.and_then(|value| {
         serde_json::to_value(value).map_err(|error| format!("failed to answer: {error}"))
     });
-    say(&AgentMessage::Answer { id, result });
+    send_message(&AgentMessage::Answer { id, result });
 }
 
-fn say(said: &AgentMessage) {
-    if let Ok(mut line) = serde_json::to_vec(said) {
+fn send_message(message: &AgentMessage) {
+    if let Ok(mut line) = serde_json::to_vec(message) {
         line.push(b'\n');
         let mut stdout = io::stdout().lock();
         // If the reader is gone, the input closes too.

@@ -78,8 +78,8 @@ impl Shell {
             limit_ms,
         };
         let limit = Duration::from_millis(limit_ms);
-        let said = self.session.ask(ask, limit);
-        said.map_err(|error| error.to_string())
+        let output = self.session.ask(ask, limit);
+        output.map_err(|error| error.to_string())
     }
 }
 
@@ -114,7 +114,7 @@ impl Remote {
         check_distinct_addresses(hosts, &addresses)?;
         let on_exit: Arc<OnceLock<ExitCallback>> = Arc::default();
         let open =
-            |(host, name): (&Host, &Name)| ssh::open(&host.name, exit_teller(&on_exit, name));
+            |(host, name): (&Host, &Name)| ssh::open(&host.name, exit_forwarder(&on_exit, name));
         let opened = for_each(hosts.iter().zip(names), open);
         let sessions: Vec<Session> = opened.into_iter().collect::<Result<_, _>>()?;
         let claims = for_each(&sessions, |session| {
@@ -135,8 +135,8 @@ impl Remote {
         let lease = Lease::take(image, &nodes)?;
         let on_exit: Arc<OnceLock<ExitCallback>> = Arc::default();
         let open = |name: &Name| {
-            let (session, address) = lease.open(name, exit_teller(&on_exit, name))?;
-            docker::meet(&session, address).map_err(RemoteError::NotMet)?;
+            let (session, address) = lease.open(name, exit_forwarder(&on_exit, name))?;
+            docker::check_reachable(&session, address).map_err(RemoteError::NotMet)?;
             Ok((session, address))
         };
         let opened: Result<Vec<_>, _> = for_each(names, open).into_iter().collect();
@@ -414,12 +414,12 @@ fn map(names: &[Name], addresses: &[Ipv4Addr], sessions: &[Session]) -> Result<M
 }
 
 /// Returns a callback that forwards this node's unexpected exits.
-fn exit_teller(on_exit: &Arc<OnceLock<ExitCallback>>, node: &Name) -> OnExit {
+fn exit_forwarder(on_exit: &Arc<OnceLock<ExitCallback>>, node: &Name) -> OnExit {
     let (node, on_exit) = (Arc::clone(node), Arc::clone(on_exit));
-    Box::new(move |exit| tell_exit(&on_exit, &node, exit))
+    Box::new(move |exit| forward_exit(&on_exit, &node, exit))
 }
 
-fn tell_exit(on_exit: &OnceLock<ExitCallback>, node: &Name, exit: Exit) {
+fn forward_exit(on_exit: &OnceLock<ExitCallback>, node: &Name, exit: Exit) {
     use std::os::unix::process::ExitStatusExt;
     if let Some(on_exit) = on_exit.get() {
         on_exit(NodeExit {

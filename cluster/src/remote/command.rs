@@ -15,7 +15,7 @@ use crate::programs;
 const OUTPUT_BYTES_MAX: u64 = 1 << 20;
 
 /// The polling interval while waiting for the command to exit.
-const LOOK: Duration = Duration::from_millis(2);
+const POLL: Duration = Duration::from_millis(2);
 
 /// Runs a command with one extra environment variable and returns its standard output. Fails with a
 /// message unless it exits with status 0 within the limit.
@@ -41,7 +41,7 @@ pub(super) fn output(
     let status = loop {
         match child.try_wait() {
             Ok(Some(status)) => break status,
-            Ok(None) if Instant::now() < deadline => thread::sleep(LOOK),
+            Ok(None) if Instant::now() < deadline => thread::sleep(POLL),
             outcome => {
                 // Kill its children too.
                 let _ = killpg(pid_of(&child), Signal::SIGKILL);
@@ -77,7 +77,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_command_is_answered_by_what_it_prints_or_says_why_not() {
+    fn a_command_returns_its_output_or_an_error() {
         let rows = [
             ("echo $A", Ok("b\n")),
             ("echo why >&2; exit 3", Err("exit status: 3: why")),
@@ -85,14 +85,14 @@ mod tests {
         ];
         for (script, expected) in rows {
             let words = ["sh", "-c", script].map(str::to_owned);
-            let said = output(&words, Duration::from_millis(300), ("A", "b"));
-            match (said, expected) {
-                (Ok(said), Ok(expected)) => assert_eq!(said, expected),
-                (Err(said), Err(expected)) => assert!(said.contains(expected), "{said}"),
-                (said, expected) => panic!("{script}: {said:?}, not {expected:?}"),
+            let result = output(&words, Duration::from_millis(300), ("A", "b"));
+            match (result, expected) {
+                (Ok(result), Ok(expected)) => assert_eq!(result, expected),
+                (Err(result), Err(expected)) => assert!(result.contains(expected), "{result}"),
+                (result, expected) => panic!("{script}: {result:?}, not {expected:?}"),
             }
         }
-        let said = output(&["no-such-program".to_owned()], Duration::ZERO, ("A", "b"));
-        assert_eq!(said.unwrap_err(), "there is no program no-such-program");
+        let result = output(&["no-such-program".to_owned()], Duration::ZERO, ("A", "b"));
+        assert_eq!(result.unwrap_err(), "there is no program no-such-program");
     }
 }

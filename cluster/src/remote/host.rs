@@ -42,8 +42,8 @@ impl Host {
             .output();
         let output = output.map_err(|error| no_ssh(&self.name, &error))?;
         if !output.status.success() {
-            let said = String::from_utf8_lossy(&output.stderr);
-            return Err(failed(format!("ssh said: {}", said.trim())));
+            let stderr = String::from_utf8_lossy(&output.stderr);
+            return Err(failed(format!("ssh said: {}", stderr.trim())));
         }
         let text = String::from_utf8_lossy(&output.stdout);
         let name = text.lines().find_map(|line| line.strip_prefix("hostname "));
@@ -141,7 +141,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_host_is_a_name_and_perhaps_an_address() {
+    fn a_host_is_parsed_as_a_name_and_an_optional_address() {
         let rows = [
             ("a", Ok(("a", None))),
             ("me@a.example.org", Ok(("me@a.example.org", None))),
@@ -167,7 +167,7 @@ mod tests {
     }
 
     #[test]
-    fn an_address_that_was_given_needs_no_look_up() {
+    fn an_explicit_address_needs_no_lookup() {
         let host: Host = "nowhere.invalid=10.1.2.3".parse().unwrap();
         assert_eq!(host.resolve().unwrap(), Ipv4Addr::new(10, 1, 2, 3));
     }

@@ -39,7 +39,7 @@ const INIT_LIMIT: Duration = Duration::from_secs(5);
 const END_LIMIT: Duration = Duration::from_secs(10);
 
 /// The polling interval while waiting for them.
-const LOOK: Duration = Duration::from_millis(5);
+const POLL: Duration = Duration::from_millis(5);
 
 /// A folder without a ledger that is older than this belongs to an agent that never started.
 const ORPHAN_AGE: Duration = Duration::from_secs(600);
@@ -124,7 +124,7 @@ pub(super) fn heal_all(area: &Path, own: &Path) -> io::Result<Vec<Healed>> {
         .collect();
     folders.sort();
     for folder in folders {
-        let told = |problems| Healed {
+        let report = |problems| Healed {
             folder: folder.display().to_string(),
             done: Vec::new(),
             problems,
@@ -132,20 +132,20 @@ pub(super) fn heal_all(area: &Path, own: &Path) -> io::Result<Vec<Healed>> {
         match File::open(folder.join(FILE)).and_then(lock) {
             Ok(_lock) => all.push(apply(&folder)),
             Err(error) if error.kind() == io::ErrorKind::WouldBlock => {
-                let whose = whose(&folder).unwrap_or_default();
-                all.push(told(vec![format!(
-                    "left alone: a run is under way here{whose} (hint: an agent that loses its \
+                let owner = owner(&folder).unwrap_or_default();
+                all.push(report(vec![format!(
+                    "left alone: a run is under way here{owner} (hint: an agent that loses its \
                      controller ends by itself within a minute)"
                 )]));
             }
             Err(error) if error.kind() == io::ErrorKind::NotFound => {
                 if age(&folder).is_some_and(|age| age > ORPHAN_AGE) {
-                    let mut healed = told(Vec::new());
+                    let mut healed = report(Vec::new());
                     remove(&folder, &mut healed);
                     all.push(healed);
                 }
             }
-            Err(error) => all.push(told(vec![format!("failed to read its ledger: {error}")])),
+            Err(error) => all.push(report(vec![format!("failed to read its ledger: {error}")])),
         }
     }
     Ok(all)
@@ -165,7 +165,7 @@ fn age(folder: &Path) -> Option<Duration> {
 }
 
 /// Describes the agent that holds a ledger.
-fn whose(folder: &Path) -> Option<String> {
+fn owner(folder: &Path) -> Option<String> {
     let note = read(folder).ok()?.into_iter().next()?;
     match note {
         Note::Agent { pid, from } => Some(format!(" (process {pid}, controlled from {from})")),
@@ -247,18 +247,18 @@ fn is_running(pid: Pid) -> bool {
 }
 
 /// Signals a node's init to kill its descendants, as it does when its agent dies.
-fn end_init(pid: Pid, then: u64) -> Result<Option<String>, String> {
-    if began(pid) != Some(then) || !is_running(pid) {
+fn end_init(pid: Pid, start_ticks: u64) -> Result<Option<String>, String> {
+    if began(pid) != Some(start_ticks) || !is_running(pid) {
         return Ok(None);
     }
     send(pid, Signal::SIGHUP)?;
     let begin = Instant::now();
-    while is_running(pid) && began(pid) == Some(then) {
+    while is_running(pid) && began(pid) == Some(start_ticks) {
         if begin.elapsed() > INIT_LIMIT {
             send(pid, Signal::SIGKILL)?;
             break;
         }
-        thread::sleep(LOOK);
+        thread::sleep(POLL);
     }
     Ok(Some(format!("ended the node with its init, process {pid}")))
 }
@@ -275,22 +275,22 @@ fn end_processes(token: &str) -> Result<Option<String>, String> {
     let begin = Instant::now();
     let mut ended: Vec<Pid> = Vec::new();
     loop {
-        let there = processes_of(token);
-        if there.is_empty() {
+        let alive = processes_of(token);
+        if alive.is_empty() {
             break;
         }
         if begin.elapsed() > END_LIMIT {
-            let there: Vec<String> = there.iter().map(Pid::to_string).collect();
-            let which = there.join(", ");
+            let alive: Vec<String> = alive.iter().map(Pid::to_string).collect();
+            let which = alive.join(", ");
             return Err(format!("processes {which} are still there after SIGKILL"));
         }
-        for pid in there {
+        for pid in alive {
             send(pid, Signal::SIGKILL)?;
             if !ended.contains(&pid) {
                 ended.push(pid);
             }
         }
-        thread::sleep(LOOK);
+        thread::sleep(POLL);
     }
     let pids: Vec<String> = ended.iter().map(Pid::to_string).collect();
     Ok((!pids.is_empty()).then(|| format!("ended the processes {}", pids.join(", "))))
@@ -329,10 +329,10 @@ pub(super) fn remove_table(name: &str) -> Result<Option<String>, String> {
         if output.status.success() {
             return Ok(String::from_utf8_lossy(&output.stdout).into_owned());
         }
-        let said = String::from_utf8_lossy(&output.stderr);
-        let said = said.lines().next().unwrap_or_default().to_owned();
+        let message = String::from_utf8_lossy(&output.stderr);
+        let message = message.lines().next().unwrap_or_default().to_owned();
         Err(format!(
-            "failed to remove the table {name}: nft said: {said}"
+            "failed to remove the table {name}: nft said: {message}"
         ))
     };
     let wanted = format!("table {name}");
@@ -357,7 +357,7 @@ mod tests {
     }
 
     #[test]
-    fn what_was_noted_is_undone_once_and_no_more() {
+    fn a_ledger_is_applied_exactly_once() {
         let area = tempfile::tempdir().unwrap();
         let folder = area.path().join("whitewater-x");
         fs::create_dir(&folder).unwrap();
@@ -389,7 +389,10 @@ mod tests {
         assert_eq!(healed[0].done[0], format!("ended the processes {pid}"));
         assert!(!folder.exists() && !is_running(pid));
         noted.wait().unwrap();
-        assert!(other.try_wait().unwrap().is_none(), "of no run of ours");
+        assert!(
+            other.try_wait().unwrap().is_none(),
+            "another run's process must survive"
+        );
         other.kill().unwrap();
         other.wait().unwrap();
         assert_eq!(heal_all(area.path(), Path::new("")).unwrap(), []);
@@ -407,7 +410,7 @@ mod tests {
     }
 
     #[test]
-    fn a_folder_of_others_is_no_agents() {
+    fn an_unrelated_folder_is_left_alone() {
         let area = tempfile::tempdir().unwrap();
         let folder = area.path().join("whitewater-plans");
         fs::create_dir(&folder).unwrap();

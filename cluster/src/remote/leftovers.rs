@@ -27,7 +27,7 @@ pub(super) fn find() -> Vec<Note> {
     let (tables, devices) = (tables(), netem::devices());
     let others = ledger::pids().filter(|pid| *pid != Pid::this());
     let agents: Vec<(Pid, String)> = others
-        .filter_map(|pid| Some((pid, agents_token(pid)?)))
+        .filter_map(|pid| Some((pid, agent_token(pid)?)))
         .collect();
     let is_dead = |token: &String| {
         token
@@ -80,7 +80,7 @@ fn is_on_this_host(pid: &Pid) -> bool {
 }
 
 /// Returns the token of a process that is an agent: the name of its folder.
-fn agents_token(pid: Pid) -> Option<String> {
+fn agent_token(pid: Pid) -> Option<String> {
     let line = fs::read_to_string(format!("/proc/{pid}/cmdline")).ok()?;
     let (_, folder) = line.split_once(&format!("\0{SUBCOMMAND}\0agent\0"))?;
     Some(

@@ -170,7 +170,7 @@ mod tests {
     }
 
     #[test]
-    fn a_packet_is_dropped_where_it_comes_in_and_where_it_leaves_for_the_clients() {
+    fn cuts_apply_on_ingress_to_nodes_and_on_egress_to_clients() {
         type Links = &'static [(&'static str, &'static str)];
         type Pairs = &'static [(u8, u8)];
         let rows: [(Links, [Pairs; 2]); 5] = [
@@ -195,7 +195,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_no_cut_or_no_node_is_refused() {
+    fn unknown_nodes_and_unsupported_treatments_are_rejected() {
         assert!(map().place_rules(&[rule(&[("n1", "n3")])]).is_err());
         let mut rule = rule(&[("n1", "n2")]);
         rule.treatment = Treatment::Refuse { permille: 10 };

@@ -8,7 +8,7 @@ use std::sync::mpsc::{Receiver, RecvTimeoutError, channel};
 use std::thread;
 use std::time::{Duration, Instant};
 
-use super::session::{LEAVE_LIMIT, LOOK, OnExit, Place, Session, Shared, end};
+use super::session::{LEAVE_LIMIT, OnExit, POLL, Place, Session, Shared, end};
 use super::wire::{AgentMessage, Hello};
 
 /// A connection being opened. Dropping it kills the program, which closes the remote input.
@@ -32,7 +32,7 @@ impl Opening {
             .spawn()?;
         let (stdin, stdout, stderr) =
             (child.stdin.take(), child.stdout.take(), child.stderr.take());
-        let (tell, lines) = channel();
+        let (sender, lines) = channel();
         let opening = Opening {
             child: Some(child),
             stdin,
@@ -47,9 +47,9 @@ impl Opening {
         })?;
         let shared = Arc::clone(&opening.shared);
         spawn("agent stdout", move || {
-            let read = |stdout| read(&shared, stdout, tell, on_exit);
+            let read = |stdout| read(&shared, stdout, sender, on_exit);
             stdout.map(read).unwrap_or_default();
-            shared.over();
+            shared.mark_closed();
         })?;
         Ok(opening)
     }
@@ -76,10 +76,10 @@ impl Opening {
         if let Some(child) = &mut self.child {
             while status.is_none() && Instant::now() < deadline {
                 status = child.try_wait().unwrap_or_default();
-                thread::sleep(LOOK);
+                thread::sleep(POLL);
             }
         }
-        (status, self.shared.said())
+        (status, self.shared.last_stderr_line())
     }
 
     /// Turns the connection into a session once the agent serves.
@@ -100,25 +100,25 @@ impl Drop for Opening {
     }
 }
 
-/// Dispatches the program's output. Lines up to the agent's hello go to `tell`, and answers go to
+/// Dispatches the program's output. Lines up to the agent's hello go to `sender`, and answers go to
 /// the waiting callers.
 fn read(
     shared: &Shared,
     stdout: ChildStdout,
-    tell: std::sync::mpsc::Sender<String>,
+    sender: std::sync::mpsc::Sender<String>,
     on_exit: OnExit,
 ) {
-    let mut early = Some(tell);
+    let mut early = Some(sender);
     for line in BufReader::new(stdout).lines().map_while(Result::ok) {
         match serde_json::from_str(&line).ok() {
             Some(AgentMessage::Answer { id, result }) => shared.answered(id, result),
             Some(AgentMessage::Exit(exit)) => on_exit(exit),
             Some(AgentMessage::Disturbance(text)) => shared.note(Instant::now(), text),
             Some(AgentMessage::Hello(_)) => {
-                let _ = early.take().map(|tell| tell.send(line));
+                let _ = early.take().map(|sender| sender.send(line));
             }
             None => {
-                let _ = early.as_ref().map(|tell| tell.send(line));
+                let _ = early.as_ref().map(|sender| sender.send(line));
             }
         }
     }

@@ -22,7 +22,7 @@ pub(super) const ANSWER_LIMIT: Duration = Duration::from_secs(30);
 pub(super) const LEAVE_LIMIT: Duration = Duration::from_secs(30);
 
 /// The polling interval while waiting for `ssh` or `docker` to exit.
-pub(super) const LOOK: Duration = Duration::from_millis(5);
+pub(super) const POLL: Duration = Duration::from_millis(5);
 
 /// How much of that program's standard error is kept.
 const STDERR_BYTES_MAX: usize = 4 << 10;
@@ -109,9 +109,9 @@ impl Session {
     /// the agent as lost, because the request could still take effect at any time.
     pub fn ask<T: DeserializeOwned>(&self, ask: Ask, extra: Duration) -> Result<T, RemoteError> {
         let id = self.next_id.fetch_add(1, Ordering::Relaxed);
-        let (tell, told) = sync_channel(1);
+        let (sender, receiver) = sync_channel(1);
         match &mut *lock(&self.shared.waiting) {
-            Some(waiting) => drop(waiting.insert(id, tell)),
+            Some(waiting) => drop(waiting.insert(id, sender)),
             None => return Err(self.lost_error()),
         }
         let line = serde_json::to_vec(&Request { id, ask });
@@ -128,7 +128,7 @@ impl Session {
             return Err(self.lost_error());
         }
         let limit = ANSWER_LIMIT + extra;
-        match told.recv_timeout(limit) {
+        match receiver.recv_timeout(limit) {
             Ok(Ok(json)) => serde_json::from_value(json).map_err(|error| RemoteError::Refused {
                 place: self.place.name.clone(),
                 why: format!("its agent sent an invalid answer: {error}"),
@@ -230,7 +230,7 @@ pub(super) fn end(child: &mut Child, limit: Duration) {
             let _ = child.wait();
             return;
         }
-        thread::sleep(LOOK);
+        thread::sleep(POLL);
     }
 }
 
@@ -261,11 +261,13 @@ impl Shared {
     }
 
     /// Marks the connection as closed and fails all pending requests.
-    pub fn over(&self) {
-        let said = self.said();
-        let why = match &*said {
+    pub fn mark_closed(&self) {
+        let stderr = self.last_stderr_line();
+        let why = match &*stderr {
             "" => "its agent or the connection to it ended".to_owned(),
-            said => format!("its agent or the connection to it ended: {said}"),
+            stderr => {
+                format!("its agent or the connection to it ended: {stderr}")
+            }
         };
         self.lose(why);
         drop(lock(&self.waiting).take());
@@ -287,11 +289,11 @@ impl Shared {
     }
 
     /// Returns the last non-empty line of standard error.
-    pub fn said(&self) -> String {
+    pub fn last_stderr_line(&self) -> String {
         // Output written just before the exit may not have been read yet.
-        let deadline = Instant::now() + LOOK * 20;
+        let deadline = Instant::now() + POLL * 20;
         while lock(&self.stderr).is_empty() && Instant::now() < deadline {
-            thread::sleep(LOOK);
+            thread::sleep(POLL);
         }
         let kept = lock(&self.stderr);
         let text = String::from_utf8_lossy(&kept);

@@ -76,7 +76,7 @@ pub(super) fn open(host: &str, on_exit: OnExit) -> Result<Session, RemoteError> 
         .args(["--", login(host), &format!("exec {sudo}sh -c '{script}'")]);
     let opening = Opening::start(&mut command, on_exit).map_err(|error| no_ssh(host, &error))?;
     let mut ssh = Ssh { host, opening };
-    let (is_cached, folder) = ssh.greeted()?;
+    let (is_cached, folder) = ssh.await_greeting()?;
     let hello = ssh.send(if is_cached { &[] } else { &executable.bytes })?;
     let place = Place::host(host);
     let served = ssh.opening.serve(place, folder, hello);
@@ -91,7 +91,7 @@ struct Ssh<'a> {
 
 impl Ssh<'_> {
     /// Returns whether the host has the executable, and the agent's folder.
-    fn greeted(&mut self) -> Result<(bool, String), RemoteError> {
+    fn await_greeting(&mut self) -> Result<(bool, String), RemoteError> {
         let deadline = Instant::now() + CONNECT_LIMIT;
         for _ in 0..GREETING_LINES_MAX {
             let line = match self.opening.line(deadline) {
@@ -144,16 +144,18 @@ impl Ssh<'_> {
 
     /// Builds the error from ssh's status and output after it exited before the agent started.
     fn ended(&mut self) -> RemoteError {
-        let (status, said) = self.opening.ended();
-        let why = |what: &str| match &*said {
+        let (status, stderr) = self.opening.ended();
+        let why = |what: &str| match &*stderr {
             "" => what.to_owned(),
-            said => format!("{what}: {said}"),
+            stderr => format!("{what}: {stderr}"),
         };
         let tmpdir = "free some space, or set TMPDIR on the host for ssh's sessions \
                       (sshd_config: `SetEnv TMPDIR=…`)";
         match status.and_then(|status| status.code()) {
-            Some(255) if said.is_empty() => self.no_connection("ssh exited without output".into()),
-            Some(255) => self.no_connection(said),
+            Some(255) if stderr.is_empty() => {
+                self.no_connection("ssh exited without output".into())
+            }
+            Some(255) => self.no_connection(stderr),
             Some(71) => self.no_agent(why("it has no folder for it"), tmpdir),
             Some(73 | 74) => self.no_agent(why("this program did not arrive whole"), tmpdir),
             Some(75) => self.no_agent(
@@ -162,7 +164,9 @@ impl Ssh<'_> {
                  (`--target x86_64-unknown-linux-musl`); a temporary folder mounted noexec needs \
                  another TMPDIR (sshd_config: `SetEnv TMPDIR=…`)",
             ),
-            _ if said.contains("sudo") => self.no_agent(said, "`ssh HOST sudo -n true` must work"),
+            _ if stderr.contains("sudo") => {
+                self.no_agent(stderr, "`ssh HOST sudo -n true` must work")
+            }
             code => {
                 let code = code.map_or("a signal".into(), |code| format!("status {code}"));
                 let what = format!("its shell ended with {code}");
@@ -216,12 +220,12 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_script_is_one_word_of_every_shell() {
+    fn the_script_can_be_single_quoted_in_any_shell() {
         assert!(!SCRIPT.contains(['\'', '\n', '!']), "{SCRIPT}");
     }
 
     #[test]
-    fn a_machine_of_another_kind_is_told_from_ours() {
+    fn a_host_with_another_os_is_rejected() {
         let ours = std::env::consts::ARCH;
         assert!(check_machine("a", "Linux", ours).is_ok());
         let error = check_machine("a", "Darwin", ours).unwrap_err().to_string();

@@ -307,7 +307,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn evidence_comes_back_as_it_was_sent() {
+    fn evidence_round_trips() {
         let value = Value::Map(vec![
             ("gone".into(), Value::List(vec![412.into(), (-1).into()])),
             (7.into(), Value::Nil),
@@ -322,7 +322,7 @@ mod tests {
     }
 
     #[test]
-    fn a_log_comes_over_byte_by_byte() {
+    fn log_bytes_round_trip() {
         let bytes = Bytes((0..=255).collect());
         let line = serde_json::to_string(&bytes).unwrap();
         assert!(!line.contains('\n'));

@@ -97,7 +97,7 @@ impl Sandbox {
         lifeline.attach(&mut command);
         let janitor = Janitor::start();
         if let Some(janitor) = &janitor {
-            janitor.tell(&mut command);
+            janitor.pass_token(&mut command);
         }
         // Keep the janitor waiting until the sandbox has exited.
         let on_end = |_| drop(janitor);
@@ -163,7 +163,7 @@ mod tests {
 
     /// Regression test: a test binary that requested a sandbox re-executed itself forever.
     #[test]
-    fn a_program_that_does_not_serve_its_stages_is_not_started_again() {
+    fn a_program_without_hidden_stages_is_not_re_executed() {
         let error = Sandbox::new([])
             .enter()
             .map(drop)

@@ -7,7 +7,7 @@ use nix::mount::{MsFlags, mount};
 use nix::sched::{CloneFlags, unshare};
 use nix::unistd::{Gid, Uid, getegid, geteuid};
 
-use crate::error::{For, SystemCall};
+use crate::error::{CallContext, SystemCall};
 
 /// The namespaces of a sandbox. The PID namespace applies from the next child on.
 const SANDBOX: CloneFlags = CloneFlags::CLONE_NEWPID

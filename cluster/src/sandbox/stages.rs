@@ -7,7 +7,7 @@ use nix::sys::signal::{SigHandler, Signal, signal};
 use nix::sys::wait::waitpid;
 use nix::unistd::sethostname;
 
-use crate::error::{For, SystemCall};
+use crate::error::{CallContext, SystemCall};
 use crate::hidden::{StageError, own_command, parse_fd, stage_command};
 use crate::init::{self, Begin};
 use crate::lifeline::{ChildEnd, Lifeline};

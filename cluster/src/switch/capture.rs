@@ -10,7 +10,7 @@ use std::path::PathBuf;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use super::socket::OFFLOAD_HEADER_BYTES;
-use crate::error::{For, SystemCall};
+use crate::error::{CallContext, SystemCall};
 
 /// The size at which capturing stops.
 const CAPTURE_BYTES_MAX: u64 = 1 << 30;
@@ -155,7 +155,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn blocks_follow_each_other_and_say_their_length_twice() {
+    fn a_capture_consists_of_valid_pcapng_blocks() {
         let zero = Duration::from_secs(1_700_000_000);
         let mut capture = Capture::begin(Vec::new(), 6, zero).unwrap();
         let mut frame = vec![0xee; OFFLOAD_HEADER_BYTES];

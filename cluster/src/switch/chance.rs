@@ -80,12 +80,12 @@ impl Chance {
             _ => self.bits(Draw::CopyDelay, packet.wrapping_add(u64::from(copy) << 48)),
         };
         let (mean, jitter) = (clamped(delays.mean_us), clamped(delays.jitter_us));
-        let apart = match delays.distribution {
+        let offset = match delays.distribution {
             Distribution::Uniform => clamped(scale(bits, 2 * jitter as u64 + 1)) - jitter,
             Distribution::Normal => normal(bits, jitter),
             Distribution::Pareto => pareto(bits, jitter),
         };
-        u64::try_from(mean + apart).unwrap_or(0)
+        u64::try_from(mean + offset).unwrap_or(0)
     }
 }
 
@@ -118,16 +118,16 @@ fn normal(bits: u64, deviation: i64) -> i64 {
     let sum: u64 = halves
         .map(|drawn| (drawn >> 32) + (drawn & 0xffff_ffff))
         .sum();
-    let apart = i128::from(sum) - (6 << 32);
-    ((apart * i128::from(deviation)) >> 32) as i64
+    let offset = i128::from(sum) - (6 << 32);
+    ((offset * i128::from(deviation)) >> 32) as i64
 }
 
 /// Draws from a Pareto distribution with shape 2, shifted to mean 0 and minimum `-jitter`.
 fn pareto(bits: u64, jitter: i64) -> i64 {
     // Above 0 and at most 1. Division and square root are rounded exactly.
     let even = ((bits >> 11) + 1) as f64 / (1_u64 << 53) as f64;
-    let apart = (1.0 / even.sqrt() - 2.0).min(PARETO_TAIL_MAX);
-    (apart * jitter as f64) as i64
+    let offset = (1.0 / even.sqrt() - 2.0).min(PARETO_TAIL_MAX);
+    (offset * jitter as f64) as i64
 }
 
 #[cfg(test)]
@@ -148,7 +148,7 @@ mod tests {
     }
 
     #[test]
-    fn golden_vectors_hold_fates_still_across_releases() {
+    fn draws_match_the_golden_vectors() {
         let chance = Chance::new(42, 1, 2, 7);
         let lost: Vec<u64> = (0..40)
             .filter(|packet| chance.hits(Draw::Lose, *packet, 200))
@@ -178,7 +178,7 @@ mod tests {
     const GOLDEN_PARETO: [u64; 6] = [8657, 9328, 8831, 9658, 9658, 9658];
 
     #[test]
-    fn links_seeds_faults_and_draws_have_numbers_of_their_own() {
+    fn draws_differ_by_link_seed_fault_and_purpose() {
         let chances = [
             Chance::new(1, 1, 2, 1),
             Chance::new(2, 1, 2, 1),
@@ -200,7 +200,7 @@ mod tests {
     }
 
     #[test]
-    fn chances_are_kept_and_runs_are_as_long_as_they_should_be() {
+    fn hit_rates_and_burst_lengths_match_their_parameters() {
         for permille in [0, 1, 50, 300, 999, 1000] {
             for correlation in [0, 500, 900] {
                 let hit =

@@ -11,7 +11,7 @@ use nix::sys::timerfd::{ClockId, Expiration, TimerFd, TimerFlags, TimerSetTimeFl
 
 use super::Shared;
 use super::socket::OFFLOAD_HEADER_BYTES;
-use crate::error::{For, SystemCall};
+use crate::error::{CallContext, SystemCall};
 
 /// Special epoll tokens. All other tokens are port indexes.
 const STOP: u64 = u64::MAX;
@@ -78,7 +78,7 @@ impl Forwarder {
             };
             for event in ready {
                 match (event.data(), usize::try_from(event.data())) {
-                    (TIMER, _) => self.timer_rang(),
+                    (TIMER, _) => self.on_timer(),
                     (_, Ok(port)) if port < self.shared.sockets.len() => {
                         self.serve(port, &mut buffer);
                     }
@@ -95,7 +95,7 @@ impl Forwarder {
                 return;
             };
             match destination(frame) {
-                Some(Destination::Everyone) => {
+                Some(Destination::Broadcast) => {
                     for to in (0..self.shared.sockets.len()).filter(|to| *to != from) {
                         self.shared.offer((from, to), frame);
                     }
@@ -111,7 +111,7 @@ impl Forwarder {
         }
     }
 
-    fn timer_rang(&mut self) {
+    fn on_timer(&mut self) {
         self.timer_ns = None;
         // This only clears the timer's readiness. It is non-blocking.
         let _ = self.timer.wait();
@@ -137,7 +137,7 @@ impl Forwarder {
 
 #[derive(Debug, PartialEq, Eq)]
 enum Destination {
-    Everyone,
+    Broadcast,
     Port(u8),
 }
 
@@ -146,7 +146,7 @@ fn destination(frame: &[u8]) -> Option<Destination> {
     let address = frame.get(OFFLOAD_HEADER_BYTES..OFFLOAD_HEADER_BYTES + 6)?;
     // The lowest bit of the first byte marks a multicast address (IEEE 802.3, 3.2.3).
     Some(if address[0] & 1 == 1 {
-        Destination::Everyone
+        Destination::Broadcast
     } else {
         Destination::Port(address[5])
     })
@@ -161,8 +161,11 @@ mod tests {
         let frame = |address: [u8; 6]| [&[0xff; OFFLOAD_HEADER_BYTES][..], &address].concat();
         let rows = [
             (frame([2, 0, 0, 0, 0, 7]), Some(Destination::Port(7))),
-            (frame([0xff; 6]), Some(Destination::Everyone)),
-            (frame([0x33, 0x33, 0, 0, 0, 1]), Some(Destination::Everyone)),
+            (frame([0xff; 6]), Some(Destination::Broadcast)),
+            (
+                frame([0x33, 0x33, 0, 0, 0, 1]),
+                Some(Destination::Broadcast),
+            ),
             (frame([2, 0, 0, 0, 0, 7])[..15].to_vec(), None),
             (Vec::new(), None),
         ];

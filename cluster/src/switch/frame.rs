@@ -67,7 +67,7 @@ impl Packet {
     }
 
     /// Whether it comes from or goes to one of these ports.
-    pub fn is_of(&self, ports: &[u16]) -> bool {
+    pub fn matches_ports(&self, ports: &[u16]) -> bool {
         self.ports
             .is_some_and(|(from, to)| ports.contains(&from) || ports.contains(&to))
     }
@@ -109,19 +109,19 @@ impl Packet {
     /// receiver's kernel detect it. With `repair`, the checksum is recomputed, so only the
     /// application can. Returns whether a bit was flipped, which with `repair` requires a payload.
     pub fn corrupt(&self, frame: &mut [u8], chance: u64, repair: bool) -> bool {
-        let where_ = if repair {
+        let range = if repair {
             self.payload(frame)
         } else {
             Some(self.segment.clone()).filter(|segment| !segment.is_empty())
         };
-        let Some(where_) = where_ else {
+        let Some(range) = range else {
             return false;
         };
         // With offload the frame may have no checksum yet. If we corrupted it first, it would get a
         // valid checksum or never be checked.
         complete_checksum(frame);
-        let bit = ((u128::from(chance) * (where_.len() as u128 * 8)) >> 64) as usize;
-        frame[where_.start + bit / 8] ^= 1 << (bit % 8);
+        let bit = ((u128::from(chance) * (range.len() as u128 * 8)) >> 64) as usize;
+        frame[range.start + bit / 8] ^= 1 << (bit % 8);
         if repair {
             self.repair_checksum(frame);
         }
@@ -144,8 +144,8 @@ impl Packet {
 
     /// See RFC 9293, 3.5.2.
     fn reset(&self, frame: &[u8]) -> Option<Vec<u8>> {
-        let opening = frame.get(self.segment.clone())?;
-        if opening.len() < TCP_HEADER_BYTES {
+        let syn = frame.get(self.segment.clone())?;
+        if syn.len() < TCP_HEADER_BYTES {
             return None;
         }
         let mut reset = vec![0; IP + IP_HEADER_BYTES + TCP_HEADER_BYTES];
@@ -167,9 +167,9 @@ impl Packet {
         ip[10..12].copy_from_slice(&checksum.to_be_bytes());
 
         let tcp = &mut reset[IP + IP_HEADER_BYTES..];
-        tcp[..2].copy_from_slice(&opening[2..4]);
-        tcp[2..4].copy_from_slice(&opening[..2]);
-        let sequence = u32::from_be_bytes([opening[4], opening[5], opening[6], opening[7]]);
+        tcp[..2].copy_from_slice(&syn[2..4]);
+        tcp[2..4].copy_from_slice(&syn[..2]);
+        let sequence = u32::from_be_bytes([syn[4], syn[5], syn[6], syn[7]]);
         tcp[8..12].copy_from_slice(&sequence.wrapping_add(1).to_be_bytes());
         tcp[12] = 5 << 4;
         tcp[13] = RST_ACK;
@@ -179,8 +179,8 @@ impl Packet {
 }
 
 /// Builds the reset that a host sends in reply to a SYN for a closed port.
-pub(super) fn reset(opening: &[u8]) -> Option<Vec<u8>> {
-    Packet::parse(opening)?.reset(opening)
+pub(super) fn reset(syn: &[u8]) -> Option<Vec<u8>> {
+    Packet::parse(syn)?.reset(syn)
 }
 
 /// Computes an offloaded checksum, as the offload header describes.
@@ -270,12 +270,12 @@ pub(super) mod tests {
         frame(PROTOCOL_UDP, 0, payload)
     }
 
-    pub fn opening() -> Vec<u8> {
+    pub fn syn() -> Vec<u8> {
         frame(PROTOCOL_TCP, SYN, b"")
     }
 
     /// Whether the receiver finds the segment's checksum right.
-    fn is_right(frame: &[u8]) -> bool {
+    fn has_valid_checksum(frame: &[u8]) -> bool {
         let packet = Packet::parse(frame).unwrap();
         let pseudo_header = sum(&frame[IP + 12..IP + 20])
             + u32::from(packet.protocol)
@@ -284,7 +284,7 @@ pub(super) mod tests {
     }
 
     /// Converts a frame to the form that a host sends with checksum offload.
-    fn unfinished(mut frame: Vec<u8>) -> Vec<u8> {
+    fn with_offloaded_checksum(mut frame: Vec<u8>) -> Vec<u8> {
         let packet = Packet::parse(&frame).unwrap();
         let at = packet.checksum_at().unwrap();
         let start = packet.segment.start;
@@ -299,7 +299,7 @@ pub(super) mod tests {
     }
 
     #[test]
-    fn every_bit_that_can_be_inverted_is_noticed_or_reaches_the_application() {
+    fn a_flipped_bit_fails_the_checksum_unless_repaired() {
         let whole = [
             udp(b"payload"),
             udp(b"odd pay"),
@@ -307,19 +307,25 @@ pub(super) mod tests {
         ];
         for whole in whole
             .iter()
-            .flat_map(|whole| [whole.clone(), unfinished(whole.clone())])
+            .flat_map(|whole| [whole.clone(), with_offloaded_checksum(whole.clone())])
         {
             let packet = Packet::parse(&whole).unwrap();
             let payload = packet.payload(&whole).unwrap();
             for chance in (0..512_u64).map(|at| at << 55) {
                 let mut wrong = whole.clone();
                 assert!(packet.corrupt(&mut wrong, chance, false));
-                assert!(!is_right(&wrong), "the receiver must notice: {chance:x}");
+                assert!(
+                    !has_valid_checksum(&wrong),
+                    "the receiver must notice: {chance:x}"
+                );
                 assert_eq!(wrong[0], 0, "checksum offload must be off");
 
                 let mut repaired = whole.clone();
                 assert!(packet.corrupt(&mut repaired, chance, true));
-                assert!(is_right(&repaired), "the receiver must not notice");
+                assert!(
+                    has_valid_checksum(&repaired),
+                    "the receiver must not notice"
+                );
                 let changed = |range: Range<usize>| {
                     let pairs = whole[range.clone()].iter().zip(&repaired[range]);
                     pairs.map(|(was, is)| (was ^ is).count_ones()).sum::<u32>()
@@ -332,7 +338,7 @@ pub(super) mod tests {
 
     #[test]
     fn without_payload_there_is_nothing_to_corrupt_but_headers() {
-        for mut whole in [udp(b""), opening()] {
+        for mut whole in [udp(b""), syn()] {
             let packet = Packet::parse(&whole).unwrap();
             let before = whole.clone();
             assert!(!packet.corrupt(&mut whole, 7, true));
@@ -343,13 +349,13 @@ pub(super) mod tests {
     }
 
     #[test]
-    fn a_reset_answers_the_opening_of_a_connection() {
-        let opening = opening();
-        let packet = Packet::parse(&opening).unwrap();
-        assert!(packet.opens_connection(&opening));
-        let reset = packet.reset(&opening).unwrap();
+    fn a_syn_is_answered_with_a_valid_reset() {
+        let syn = syn();
+        let packet = Packet::parse(&syn).unwrap();
+        assert!(packet.opens_connection(&syn));
+        let reset = packet.reset(&syn).unwrap();
         let answer = Packet::parse(&reset).unwrap();
-        assert!(is_right(&reset));
+        assert!(has_valid_checksum(&reset));
         assert_eq!(fold(sum(&reset[IP..IP + IP_HEADER_BYTES])), 0);
         assert_eq!(answer.ports, Some((PORTS.1, PORTS.0)));
         assert!(!answer.opens_connection(&reset));
@@ -368,10 +374,10 @@ pub(super) mod tests {
     }
 
     #[test]
-    fn packets_are_told_by_their_ports() {
+    fn packets_are_matched_by_port() {
         let packet = Packet::parse(&udp(b"x")).unwrap();
-        assert!(packet.is_of(&[PORTS.0]) && packet.is_of(&[1, PORTS.1]));
-        assert!(!packet.is_of(&[80]) && !packet.is_of(&[]));
+        assert!(packet.matches_ports(&[PORTS.0]) && packet.matches_ports(&[1, PORTS.1]));
+        assert!(!packet.matches_ports(&[80]) && !packet.matches_ports(&[]));
         let mut fragment = udp(b"a later part of a datagram");
         fragment[IP + 7] = 1;
         let packet = Packet::parse(&fragment).unwrap();
@@ -380,7 +386,7 @@ pub(super) mod tests {
     }
 
     #[test]
-    fn anything_may_arrive() {
+    fn damaged_frames_cause_no_panic() {
         let whole = frame(PROTOCOL_TCP, SYN, b"payload");
         for length in 0..whole.len() {
             assert_eq!(Packet::parse(&whole[..length]), None, "{length}");

@@ -118,7 +118,7 @@ impl LinkState {
     fn apply_cuts(&mut self, packet: Option<&Packet>, frame: &[u8], now_ns: u64) -> bool {
         let mut is_cut = false;
         for rule in self.rules.iter_mut().take_while(|rule| rule.is_cut()) {
-            if rule.is_about(packet, frame, now_ns) {
+            if rule.applies_to(packet, frame, now_ns) {
                 rule.counts.packets += 1;
                 rule.counts.affected += 1;
                 is_cut = true;
@@ -144,7 +144,7 @@ impl LinkState {
         }];
         let (mut keep_order, mut hold_us) = (false, 0);
         for rule in self.rules.iter_mut().skip_while(|rule| rule.is_cut()) {
-            if !rule.is_about(packet.as_ref(), frame, now_ns) {
+            if !rule.applies_to(packet.as_ref(), frame, now_ns) {
                 continue;
             }
             let decision = rule.decide();

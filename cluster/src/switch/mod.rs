@@ -18,7 +18,7 @@ use std::time::Instant;
 use faults::{Rule, RuleCounts};
 use nix::sys::eventfd::{EfdFlags, EventFd};
 
-use crate::error::{For, SystemCall};
+use crate::error::{CallContext, SystemCall};
 use crate::network::Placed;
 use capture::{Capture, Interface};
 use forwarder::Forwarder;

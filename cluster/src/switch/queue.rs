@@ -118,7 +118,7 @@ mod tests {
     }
 
     #[test]
-    fn packets_leave_by_time_and_then_as_they_came() {
+    fn packets_leave_by_release_time_then_arrival() {
         let mut queue = Queue::default();
         for (number, release_ns) in (0..).zip([30, 10, 20, 10, 30, 10]) {
             assert!(queue.push(held(release_ns, number, 1)));
@@ -136,7 +136,7 @@ mod tests {
     }
 
     #[test]
-    fn some_can_be_taken_out() {
+    fn take_removes_matching_packets_in_release_order() {
         let mut queue = Queue::default();
         for number in 0..10 {
             queue.push(held(100 - number / 3, number, 5));
@@ -150,7 +150,7 @@ mod tests {
     }
 
     #[test]
-    fn there_is_room_for_so_much_and_no_more() {
+    fn a_full_queue_rejects_packets() {
         let mut queue = Queue::default();
         let bytes = (1 << 20) - HELD_OVERHEAD_BYTES;
         for number in 0..64 {

@@ -78,8 +78,8 @@ impl LinkRule {
     /// Returns whether both rules treat this link alike. Their link lists are not compared, which
     /// would be slow with many links.
     pub fn is_same_as(&self, other: &Self) -> bool {
-        let said = |rule: &Self| (rule.rule.fault, rule.rule.treatment);
-        said(self) == said(other) && self.rule.ports == other.rule.ports
+        let key = |rule: &Self| (rule.rule.fault, rule.rule.treatment);
+        key(self) == key(other) && self.rule.ports == other.rule.ports
     }
 
     /// Returns the sort key for the order in which rules apply to a packet.
@@ -117,9 +117,9 @@ impl LinkRule {
     }
 
     /// Returns whether it applies to this packet now.
-    pub(super) fn is_about(&self, packet: Option<&Packet>, frame: &[u8], now_ns: u64) -> bool {
+    pub(super) fn applies_to(&self, packet: Option<&Packet>, frame: &[u8], now_ns: u64) -> bool {
         let ports = &self.rule.ports;
-        if !ports.is_empty() && !packet.is_some_and(|packet| packet.is_of(ports)) {
+        if !ports.is_empty() && !packet.is_some_and(|packet| packet.matches_ports(ports)) {
             return false;
         }
         match self.rule.treatment {
@@ -131,7 +131,7 @@ impl LinkRule {
 
     /// Returns whether it applies now to a packet without ports.
     pub fn is_in_force(&self, now_ns: u64) -> bool {
-        self.is_about(None, &[], now_ns)
+        self.applies_to(None, &[], now_ns)
     }
 
     /// Whether a flapping cut is in the first half of its period.
@@ -327,7 +327,7 @@ mod tests {
     #[test]
     fn a_flapping_cut_is_down_in_the_first_half_of_each_period() {
         let cut = rule(Treatment::Cut { flap_period_ms: 10 });
-        let at = |ms: u64| cut.is_about(None, &[], 1_000 + ms * NS_PER_MS);
+        let at = |ms: u64| cut.applies_to(None, &[], 1_000 + ms * NS_PER_MS);
         let down: Vec<u64> = (0..30).filter(|ms| at(*ms)).collect();
         assert_eq!(
             down,

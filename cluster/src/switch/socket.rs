@@ -11,7 +11,7 @@ use nix::unistd::{read, write};
 
 pub(super) use super::frame::OFFLOAD_HEADER_BYTES;
 use super::ring::Ring;
-use crate::error::{For, SystemCall};
+use crate::error::{CallContext, SystemCall};
 use crate::network::Entrance;
 use crate::network::links::switch_interface;
 

@@ -57,20 +57,20 @@ pub fn check_programs(mode: Mode) {
             );
         }
         for (pid, was) in pids.iter().zip(was) {
-            assert!(vdso(*pid) == was, "{language}: the vDSO is not as it was");
+            assert!(vdso(*pid) == was, "{language}: the vDSO was not restored");
         }
         println!("  {language}");
     }
 }
 
-pub fn each_distortion_is_what_it_says() {
+pub fn each_distortion_has_its_documented_effect() {
     let Some(started) = running() else {
         return;
     };
-    an_offset_shows_in_every_way_to_ask(&started);
+    an_offset_shows_in_every_time_function(&started);
     drift_freeze_and_strobe_show(&started);
     distortions_of_one_clock_add_up(&started);
-    the_other_clock_goes_its_own_way(&started);
+    the_monotonic_clock_is_distorted_independently(&started);
     set(&started, "n1", Clock::Monotonic, &[]);
     let healed = change(&started, Clock::Realtime, &[]);
     let offsets_us = last(&healed).offsets_us();
@@ -104,7 +104,7 @@ fn is_close(offset_us: i64, expected_us: i64) -> bool {
     (offset_us - expected_us).abs() < 20_000
 }
 
-fn an_offset_shows_in_every_way_to_ask(started: &Started) {
+fn an_offset_shows_in_every_time_function(started: &Started) {
     for report in change(started, Clock::Realtime, &offset(HOUR_MS)) {
         let [day, _, truth, _, timeofday, time, coarse] = report.us[..] else {
             panic!("{report:?}");
@@ -128,8 +128,8 @@ fn drift_freeze_and_strobe_show(started: &Started) {
     check_rate(&drifting, 1, 3, 1.0);
 
     let frozen = change(started, Clock::Realtime, &[(3, Distortion::Freeze)]);
-    let stands = |report: &Report| report.day_us() == frozen[0].day_us();
-    assert!(frozen.iter().all(stands), "{frozen:?}");
+    let is_frozen = |report: &Report| report.day_us() == frozen[0].day_us();
+    assert!(frozen.iter().all(is_frozen), "{frozen:?}");
     check_rate(&frozen, 1, 3, 1.0);
 
     let strobe = Distortion::Strobe {
@@ -138,8 +138,8 @@ fn drift_freeze_and_strobe_show(started: &Started) {
     };
     let strobing = change(started, Clock::Realtime, &[(4, strobe)]);
     let [behind, right] = [-HOUR_US, 0].map(|expected_us| {
-        let is_there = |report: &&Report| is_close(report.offsets_us().0, expected_us);
-        strobing.iter().filter(is_there).count()
+        let has_offset = |report: &&Report| is_close(report.offsets_us().0, expected_us);
+        strobing.iter().filter(has_offset).count()
     });
     assert!(
         behind > 20 && right > 20 && behind + right == strobing.len(),
@@ -162,7 +162,7 @@ fn distortions_of_one_clock_add_up(started: &Started) {
 }
 
 /// Distorts the monotonic clock, which must never go back, while the time of day stays frozen.
-fn the_other_clock_goes_its_own_way(started: &Started) {
+fn the_monotonic_clock_is_distorted_independently(started: &Started) {
     let day_us = last(&reports(started, "n1")).day_us();
     let drift = [(7, Distortion::Drift { ppm: -500_000 })];
     let slow = change(started, Clock::Monotonic, &drift);

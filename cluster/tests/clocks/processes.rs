@@ -16,7 +16,7 @@ use super::{
     CLOSE_US, HOUR_MS, HOUR_US, Report, check_evidence, next_reports, offset, processes, reports,
     set, start, start_one,
 };
-use crate::support::{LIMIT, OWN, Seen, eventually, states};
+use crate::support::{LIMIT, OWN, ProcessStat, eventually, states};
 
 /// Forked children inherit the distortion. After an exec it is applied again.
 pub fn children_have_the_clocks_of_their_parents() {
@@ -70,7 +70,7 @@ pub fn processes_that_share_memory_are_changed_together() {
     for round in 0..10 {
         eventually("it waits for its child", || {
             let pids = started.cluster().node_pids("n1").unwrap();
-            pids.len() == 2 && Seen::of(pids[0]).is_some_and(|seen| seen.state == "D")
+            pids.len() == 2 && ProcessStat::of(pids[0]).is_some_and(|seen| seen.state == "D")
         });
         let wanted_ms = if round % 2 == 0 { HOUR_MS } else { -HOUR_MS };
         let evidence = set(&started, "n1", Clock::Realtime, &offset(wanted_ms));
@@ -153,7 +153,7 @@ pub fn a_stopped_node_stays_stopped() {
             wanted_ms * 1000,
         );
         eventually("it is stopped again", || {
-            Seen::of(pid).unwrap().state == "T"
+            ProcessStat::of(pid).unwrap().state == "T"
         });
         thread::sleep(Duration::from_millis(20));
         assert_eq!(reports(&started, "n1").len(), seen, "it stays stopped");
@@ -170,9 +170,13 @@ pub fn a_stopped_node_stays_stopped() {
             scope.spawn(|| kill(Pid::from_raw(pid), Signal::SIGSTOP).unwrap());
             set(&started, "n1", Clock::Realtime, &offset(round * HOUR_MS));
         });
-        eventually("it is stopped", || Seen::of(pid).unwrap().state == "T");
+        eventually("it is stopped", || {
+            ProcessStat::of(pid).unwrap().state == "T"
+        });
         kill(Pid::from_raw(pid), Signal::SIGCONT).unwrap();
-        eventually("it goes on", || Seen::of(pid).unwrap().state != "T");
+        eventually("it keeps running", || {
+            ProcessStat::of(pid).unwrap().state != "T"
+        });
     }
     next_reports(&started, "n1", 10);
 }

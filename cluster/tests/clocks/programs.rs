@@ -12,10 +12,10 @@ use cluster::{Mode, NodeCommand};
 use super::{now_us, reports, start_one};
 use crate::support::{Started, eventually, park};
 
-/// The program of the tests in C.
+/// The source of the C test program.
 pub const CLOCK_C: &str = include_str!("clock.c");
 
-/// The program of the tests in Rust.
+/// The Rust test program.
 pub fn program() -> ExitCode {
     use nix::time::{ClockId, clock_gettime};
     let monotonic = || clock_gettime(ClockId::CLOCK_MONOTONIC).unwrap();
@@ -33,7 +33,7 @@ pub fn program() -> ExitCode {
     }
 }
 
-/// Compiles a program of the tests, or says why not.
+/// Compiles a test program. Reports a skip if that fails.
 pub fn compile(source: &str, text: &str, arguments: &[&str]) -> Option<PathBuf> {
     // Kept for as long as nodes may run it; everything temporary is removed in the end.
     let folder = tempfile::tempdir().unwrap().keep();
@@ -53,7 +53,7 @@ pub fn compile(source: &str, text: &str, arguments: &[&str]) -> Option<PathBuf> 
     }
 }
 
-/// The program of the tests in C, or nothing where it cannot be compiled.
+/// Compiles the C test program. Returns `None` if that fails.
 pub fn compile_clock() -> Option<PathBuf> {
     compile("clock", CLOCK_C, &[])
 }

@@ -48,18 +48,22 @@ fn check_unharmed((name, text): (&str, &str), args: &[&str], clock: Clock, chang
                     .map(|process| number(process, "held_us")),
             );
         }
-        let said = started.output("n1");
-        let complaint = said.lines().find(|line| !line.starts_with("on "));
+        let output = started.output("n1");
+        let complaint = output.lines().find(|line| !line.starts_with("on "));
         assert_eq!(complaint, None, "after {change} changes");
         assert!(vdso(pid) == was);
     }
-    assert_eq!(held_us.len(), 2 * changes, "every change was one");
+    assert_eq!(
+        held_us.len(),
+        2 * changes,
+        "every change patched the process"
+    );
     let lines = started.output("n1").lines().count();
-    eventually("it goes on", || {
+    eventually("it keeps running", || {
         started.output("n1").lines().count() > lines + 3
     });
-    let said = started.output("n1");
-    let complaint = said.lines().find(|line| !line.starts_with("on "));
+    let output = started.output("n1");
+    let complaint = output.lines().find(|line| !line.starts_with("on "));
     assert_eq!(complaint, None);
     assert!(started.exits.try_recv().is_err());
     held_us.sort_unstable();

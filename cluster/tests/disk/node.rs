@@ -7,7 +7,7 @@ use faults::{DiskRule, Disks, Target};
 use histories::Value;
 
 use crate::shell::Shell;
-use crate::support::{Seen, Started, eventually};
+use crate::support::{ProcessStat, Started, eventually};
 
 /// One node with a FUSE disk and a shell.
 pub struct Node {
@@ -53,19 +53,19 @@ impl Node {
 
     /// Waits until the node sleeps in an fsync and the disk has seen the request. The kernel wakes
     /// the FUSE threads before the node sleeps, so they have seen it once they sleep again.
-    pub fn awaits_fsync(&self) {
+    pub fn await_fsync(&self) {
         let pid = self.cluster().node_pids("n1").unwrap()[0];
         let call = format!("{} ", libc::SYS_fsync);
         eventually("the fsync has begun", || {
             let now = fs::read_to_string(format!("/proc/{pid}/syscall"));
             let is_called = now.is_ok_and(|now| now.starts_with(&call));
-            let sleeps = Seen::of(pid).is_some_and(|node| matches!(&*node.state, "S" | "D"));
-            is_called && sleeps && disks_sleep()
+            let sleeps = ProcessStat::of(pid).is_some_and(|node| matches!(&*node.state, "S" | "D"));
+            is_called && sleeps && are_fuse_threads_asleep()
         });
     }
 
     /// Sends a command that crashes the node, and waits until the node is dead.
-    pub fn dies_of(&self, command: &str) {
+    pub fn crash_on(&self, command: &str) {
         let number = self.shell.begin(command);
         eventually("the node is dead", || {
             self.cluster().node_pids("n1").unwrap().is_empty()
@@ -75,7 +75,7 @@ impl Node {
 }
 
 /// Returns whether all our FUSE threads are asleep.
-fn disks_sleep() -> bool {
+fn are_fuse_threads_asleep() -> bool {
     let threads = fs::read_dir("/proc/self/task").unwrap();
     let stat = |thread: fs::DirEntry| fs::read_to_string(thread.path().join("stat")).ok();
     let mut stats = threads.filter_map(|thread| stat(thread.ok()?));

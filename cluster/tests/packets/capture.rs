@@ -67,13 +67,13 @@ pub fn a_capture_has_every_frame() {
     {
         Ok(output) => {
             let text = String::from_utf8_lossy(&output.stdout);
-            let said = String::from_utf8_lossy(&output.stderr);
-            if said.contains("Couldn't change to") {
+            let stderr = String::from_utf8_lossy(&output.stderr);
+            if stderr.contains("Couldn't change to") {
                 // tcpdump tries to drop privileges, which root in a user namespace cannot do.
-                println!("skipped what tcpdump reads: {said}");
+                println!("skipped what tcpdump reads: {stderr}");
                 return;
             }
-            assert_eq!(text.lines().count(), 5, "{text}{said}");
+            assert_eq!(text.lines().count(), 5, "{text}{stderr}");
             let address = Ipv4Addr::new(10, 77, 0, 2);
             assert!(
                 text.lines()

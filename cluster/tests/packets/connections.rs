@@ -35,7 +35,11 @@ pub fn new_connections_are_refused() {
         let counts = network.counts(1);
         assert_eq!((counts.packets, counts.affected), (40, refused));
         old.write_all(b"ping").unwrap();
-        assert_eq!(receive(&mut old, 4), b"ping", "what exists goes on");
+        assert_eq!(
+            receive(&mut old, 4),
+            b"ping",
+            "an existing connection still works"
+        );
         network.set_rules(&[]).unwrap();
         drop(connect(cluster, "n1", "n2"));
         outcomes

@@ -72,7 +72,7 @@ pub fn only_links_that_exist_can_be_cut() {
 }
 
 /// Sends a datagram on every link. Those that are cut are counted, exactly, and all others arrive.
-pub fn every_shape_of_a_partition_cuts_what_it_says() {
+pub fn each_partition_shape_cuts_exactly_its_links() {
     let names = ["n1", "n2", "n3", "n4", "n5"];
     on_both_backends(&names, |cluster| {
         let network = cluster.network().unwrap();
@@ -134,7 +134,7 @@ fn exchange(sockets: &[(Name, UdpSocket)], dropped: impl Fn() -> u64) -> BTreeSe
     arrived
 }
 
-pub fn a_cut_can_be_of_a_port() {
+pub fn a_cut_can_be_limited_to_a_port() {
     on_both_backends(&["n1", "n2"], |cluster| {
         let network = cluster.network().unwrap();
         let sockets = ["n1", "n1", "n2", "n2"].map(|node| udp(cluster, node));

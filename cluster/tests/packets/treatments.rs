@@ -12,7 +12,7 @@ use super::{n1_to_n2, rule, seeded, treated};
 use crate::inside::{connect, link, receive};
 use crate::support::{Started, eventually};
 
-pub fn losses_are_those_of_the_seed() {
+pub fn losses_are_determined_by_the_seed() {
     let lost = |seed, correlation_permille| {
         let treatment = Treatment::Lose {
             permille: 300,
@@ -168,7 +168,7 @@ pub fn a_speed_limit_lets_packets_wait_and_overflow() {
     assert!(last - sent >= Duration::from_millis(40) * passed as u32);
 }
 
-pub fn bulk_transfers_are_real_packets_once_packets_are_treated() {
+pub fn a_packet_fault_turns_on_segmentation() {
     let started = Started::on(seeded(10), &["n1", "n2"]);
     let cluster = started.cluster();
     let network = cluster.network().unwrap();

@@ -40,7 +40,7 @@ fn planned(id: u64, action: Action, cluster: &Fake) -> Planned {
 }
 
 /// Begins and injects a fault, and returns the inject event.
-fn strike(injector: &mut Injector, id: u64, action: Action, cluster: &Fake) -> Fault {
+fn begin_and_inject(injector: &mut Injector, id: u64, action: Action, cluster: &Fake) -> Fault {
     let begun = injector.begin(&planned(id, action, cluster), None);
     assert_eq!(begun.phase, Begin, "{begun:?}");
     assert_eq!((begun.id, begun.effective), (id, None));
@@ -97,13 +97,13 @@ fn a_fault_whose_undo_cannot_be_written_is_never_injected() {
 fn a_kill_shows_the_pids_that_are_gone() {
     let cluster = Fake::new(1);
     let mut injector = injector(&cluster);
-    let killed = strike(&mut injector, 1, KILL_ONE, &cluster);
+    let killed = begin_and_inject(&mut injector, 1, KILL_ONE, &cluster);
     assert_eq!((killed.phase, killed.effective), (Inject, Some(true)));
     assert_eq!(killed.evidence.to_string(), r#"{"n1" {"gone" [0]}}"#);
     assert_eq!(&*killed.kind, "kill");
     // The second kill finds no process, so its inject and heal events both report no effect.
     assert_eq!(
-        strike(&mut injector, 2, KILL_ONE, &cluster).effective,
+        begin_and_inject(&mut injector, 2, KILL_ONE, &cluster).effective,
         Some(false)
     );
     assert_eq!(heal(&mut injector, 1, &cluster).phase, Heal);
@@ -114,41 +114,41 @@ fn a_kill_shows_the_pids_that_are_gone() {
     );
     let healed = heal(&mut injector, 2, &cluster);
     assert_eq!((healed.phase, healed.effective), (Heal, Some(false)));
-    assert!(cluster.is_whole());
+    assert!(cluster.is_healthy());
 }
 
 #[test]
 fn a_pause_shows_stopped_processes_and_waits_for_the_other_pause() {
     let cluster = Fake::new(1);
     let mut injector = injector(&cluster);
-    let paused = strike(&mut injector, 1, PAUSE_ONE, &cluster);
+    let paused = begin_and_inject(&mut injector, 1, PAUSE_ONE, &cluster);
     assert_eq!((paused.phase, paused.effective), (Inject, Some(true)));
     assert_eq!(
         paused.evidence.to_string(),
         r#"{"n1" [{"pid" 0, "state" "T"}]}"#
     );
-    strike(&mut injector, 2, PAUSE_ONE, &cluster);
+    begin_and_inject(&mut injector, 2, PAUSE_ONE, &cluster);
     assert_eq!(heal(&mut injector, 1, &cluster).effective, Some(true));
     assert_eq!(cluster.state_of("n1"), NodeState::Stopped);
     heal(&mut injector, 2, &cluster);
-    assert!(cluster.is_whole());
+    assert!(cluster.is_healthy());
 }
 
 #[test]
 fn a_pause_of_a_dead_node_had_no_effect_and_does_not_outlive_its_restart() {
     let cluster = Fake::new(1);
     let mut injector = injector(&cluster);
-    strike(&mut injector, 1, KILL_ONE, &cluster);
+    begin_and_inject(&mut injector, 1, KILL_ONE, &cluster);
     assert_eq!(
-        strike(&mut injector, 2, PAUSE_ONE, &cluster).effective,
+        begin_and_inject(&mut injector, 2, PAUSE_ONE, &cluster).effective,
         Some(false)
     );
     heal(&mut injector, 1, &cluster);
     assert_eq!(cluster.state_of("n1"), NodeState::Running);
     // Pause 2 holds no node, so it does not delay the end of pause 3.
-    strike(&mut injector, 3, PAUSE_ONE, &cluster);
+    begin_and_inject(&mut injector, 3, PAUSE_ONE, &cluster);
     heal(&mut injector, 3, &cluster);
-    assert!(cluster.is_whole());
+    assert!(cluster.is_healthy());
     assert_eq!(heal(&mut injector, 2, &cluster).effective, Some(false));
 }
 
@@ -162,15 +162,15 @@ fn nodes_that_are_down_or_stopped_are_chosen_last() {
         (2, PAUSE_ONE, "n2"),
         (3, KILL_ONE, "n3"),
     ] {
-        let fault = strike(&mut injector, id, action, &cluster);
+        let fault = begin_and_inject(&mut injector, id, action, &cluster);
         assert_eq!((&*fault.targets[0], fault.effective), (node, Some(true)));
     }
     injector.heal_all(&cluster);
-    assert!(cluster.is_whole());
+    assert!(cluster.is_healthy());
 }
 
 #[test]
-fn a_pause_that_fails_is_an_error_and_is_still_taken_back() {
+fn a_failed_pause_is_an_error_and_is_still_healed() {
     let cluster = Fake::new(3);
     let mut injector = injector(&cluster);
     // Simulate a node that exited without a fault.
@@ -178,7 +178,7 @@ fn a_pause_that_fails_is_an_error_and_is_still_taken_back() {
     let minority = Action::Pause(Pause {
         target: Role::Majority,
     });
-    let paused = strike(&mut injector, 1, minority, &cluster);
+    let paused = begin_and_inject(&mut injector, 1, minority, &cluster);
     assert_eq!(
         (paused.phase, paused.effective),
         (Error, Some(true)),
@@ -198,23 +198,23 @@ fn a_pause_that_fails_is_an_error_and_is_still_taken_back() {
 fn a_paused_node_that_is_killed_is_gone_and_restarts_running() {
     let cluster = Fake::new(1);
     let mut injector = injector(&cluster);
-    strike(&mut injector, 1, PAUSE_ONE, &cluster);
+    begin_and_inject(&mut injector, 1, PAUSE_ONE, &cluster);
     assert_eq!(
-        strike(&mut injector, 2, KILL_ONE, &cluster).effective,
+        begin_and_inject(&mut injector, 2, KILL_ONE, &cluster).effective,
         Some(true)
     );
     heal(&mut injector, 2, &cluster);
     assert_eq!(cluster.state_of("n1"), NodeState::Running);
     // A pause after the restart ends when it should, though the first is still open.
-    strike(&mut injector, 3, PAUSE_ONE, &cluster);
+    begin_and_inject(&mut injector, 3, PAUSE_ONE, &cluster);
     heal(&mut injector, 3, &cluster);
     assert_eq!(cluster.state_of("n1"), NodeState::Running);
     assert_eq!(heal(&mut injector, 1, &cluster).phase, Heal);
-    assert!(cluster.is_whole());
+    assert!(cluster.is_healthy());
 }
 
 #[test]
-fn a_command_is_the_one_that_is_named_or_the_next_and_an_error_is_told() {
+fn a_command_fault_runs_the_named_command_or_rotates() {
     let cluster = Fake::new(3);
     let mut injector = injector(&cluster);
     let command = |name: &str| {
@@ -228,16 +228,16 @@ fn a_command_is_the_one_that_is_named_or_the_next_and_an_error_is_told() {
         (2, "", "compact"),
         (3, "", "defrag"),
     ] {
-        let fault = strike(&mut injector, id, command(name), &cluster);
+        let fault = begin_and_inject(&mut injector, id, command(name), &cluster);
         assert_eq!(fault.effective, Some(true), "{fault:?}");
-        let node = fault.evidence.get("n1").expect("it was about n1");
+        let node = fault.evidence.get("n1").expect("evidence for n1");
         assert_eq!(node.get("command"), Some(&expected.into()), "{fault:?}");
         heal(&mut injector, id, &cluster);
     }
 }
 
 #[test]
-fn the_leader_is_hit_where_it_is_known_and_recorded_where_not() {
+fn an_unknown_leader_falls_back_to_the_first_node() {
     let cluster = Fake::new(3);
     let mut injector = injector(&cluster);
     let kill = Action::Kill(Kill {
@@ -264,7 +264,7 @@ fn the_leader_is_hit_where_it_is_known_and_recorded_where_not() {
         );
     }
     // A killed leader no longer counts as leader.
-    strike(&mut injector, 8, KILL_ONE, &cluster);
+    begin_and_inject(&mut injector, 8, KILL_ONE, &cluster);
     let begun = injector.begin(&planned(9, alone, &cluster), Some("n1"));
     assert_eq!(begun.parameters.get("leader"), Some(&Value::Nil));
     let one = injector.begin(&planned(10, KILL_ONE, &cluster), Some("n2"));
@@ -272,11 +272,11 @@ fn the_leader_is_hit_where_it_is_known_and_recorded_where_not() {
 }
 
 #[test]
-fn numbers_out_of_turn_do_nothing() {
+fn out_of_order_calls_have_no_effect() {
     let cluster = Fake::new(3);
     let mut injector = injector(&cluster);
     assert!(injector.inject(1, &cluster).is_none() && injector.heal(1, &cluster).is_none());
-    strike(&mut injector, 1, PAUSE_ONE, &cluster);
+    begin_and_inject(&mut injector, 1, PAUSE_ONE, &cluster);
     assert!(injector.inject(1, &cluster).is_none());
     let again = injector.begin(&planned(1, KILL_ONE, &cluster), None);
     assert_eq!(again.phase, Error);
@@ -287,7 +287,7 @@ fn numbers_out_of_turn_do_nothing() {
     );
     heal(&mut injector, 1, &cluster);
     assert!(injector.heal(1, &cluster).is_none());
-    assert!(cluster.is_whole());
+    assert!(cluster.is_healthy());
     // Healing a fault that was never injected is harmless and reports no effect.
     injector.begin(&planned(2, KILL_ONE, &cluster), None);
     assert_eq!(heal(&mut injector, 2, &cluster).effective, Some(false));
@@ -301,8 +301,8 @@ fn heal_all_goes_on_after_errors_and_can_be_called_again() {
         shape: Shape::Halves,
         ..Partition::default()
     });
-    strike(&mut injector, 1, KILL_ONE, &cluster);
-    strike(
+    begin_and_inject(&mut injector, 1, KILL_ONE, &cluster);
+    begin_and_inject(
         &mut injector,
         2,
         Action::Pause(Pause {
@@ -310,7 +310,7 @@ fn heal_all_goes_on_after_errors_and_can_be_called_again() {
         }),
         &cluster,
     );
-    strike(&mut injector, 3, halves, &cluster);
+    begin_and_inject(&mut injector, 3, halves, &cluster);
     let active: Vec<_> = injector
         .active()
         .map(|(id, kind, _)| (id, kind.name()))
@@ -330,5 +330,5 @@ fn heal_all_goes_on_after_errors_and_can_be_called_again() {
         .map(|fault| (fault.id, fault.phase))
         .collect();
     assert_eq!(healed, [(2, Heal), (1, Heal)]);
-    assert!(cluster.is_whole() && injector.heal_all(&cluster).is_empty());
+    assert!(cluster.is_healthy() && injector.heal_all(&cluster).is_empty());
 }

@@ -6,7 +6,7 @@ use crate::{
 };
 
 pub(super) fn slow_disks(script: &mut Script<'_>, _: Kind) {
-    let nodes = script.cast();
+    let nodes = script.aliases();
     let slow = SlowFsync {
         target: Role::Followers,
         added_ms: script.time_ms(3.0..=6.0),
@@ -15,9 +15,9 @@ pub(super) fn slow_disks(script: &mut Script<'_>, _: Kind) {
     let slow = script.begin(Action::SlowFsync(slow), &nodes[..1]);
     script.sleep(0.3..=0.8);
     script.take_out(Kind::PowerLoss, &nodes[0]);
-    let dark = script.stop(Kind::PowerLoss, Role::All, &[]);
+    let power_loss = script.stop(Kind::PowerLoss, Role::All, &[]);
     script.end(slow);
-    script.end(dark);
+    script.end(power_loss);
     script.elected();
     script.serve();
 }
@@ -50,9 +50,9 @@ pub(super) fn failed_sync(script: &mut Script<'_>, by: Kind) {
 }
 
 pub(super) fn torn_log(script: &mut Script<'_>, _: Kind) {
-    let victim = &script.cast()[1..2];
+    let victim = &script.aliases()[1..2];
     // A node that catches up writes several sectors at once, so there is something to tear.
-    let apart = script.isolate(&victim[0]);
+    let isolation = script.isolate(&victim[0]);
     script.writes(20..=50);
     for _ in 0..script.number(2..=4) {
         let tear = TornWrite {
@@ -61,20 +61,20 @@ pub(super) fn torn_log(script: &mut Script<'_>, _: Kind) {
             ..TornWrite::default()
         };
         let torn = script.begin(Action::TornWrite(tear), victim);
-        script.end(apart);
+        script.end(isolation);
         script.sleep(1.0..=1.5);
         script.end(torn);
     }
     script.settle();
-    script.crown(&victim[0]);
+    script.make_leader(&victim[0]);
 }
 
 pub(super) fn damaged_log(script: &mut Script<'_>, _: Kind) {
-    let nodes = script.cast();
+    let nodes = script.aliases();
     let minority = (nodes.len() - 1) / 2;
     let (sound, damaged) = nodes.split_at(nodes.len() - minority);
     // The lagging node will be in a majority with the damaged ones.
-    let apart = script.one_in(2).then(|| script.isolate(&sound[minority]));
+    let isolation = script.one_in(2).then(|| script.isolate(&sound[minority]));
     script.writes(5..=30);
     // At the end of a file there is mostly a value, where damage shows only in a checksum.
     let last_bytes = script.pick([0, 2, 4, 64]);
@@ -92,14 +92,14 @@ pub(super) fn damaged_log(script: &mut Script<'_>, _: Kind) {
         script.end(flipped);
     }
     let down = script.stop(Kind::Kill, Role::Minority, damaged);
-    if let Some(apart) = apart {
+    if let Some(isolation) = isolation {
         script.cut(Shape::MajorityMinority, sound);
-        script.end(apart);
+        script.end(isolation);
         script.end(down);
         script.elected();
     } else {
         script.end(down);
         script.settle();
-        script.crown(&damaged[0]);
+        script.make_leader(&damaged[0]);
     }
 }

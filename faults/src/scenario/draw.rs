@@ -11,9 +11,9 @@ use crate::draws::Draws;
 use crate::schedule::FAULTS_MAX;
 use crate::{Draw, DrawError, Kind, Schedule};
 
-/// One scenario in so many is played under a fault of [`BACKGROUND`].
+/// One in this many scenarios runs under a fault from [`BACKGROUND`].
 const BACKGROUND_ONE_IN: u64 = 5;
-/// Faults under which a cluster goes on, so that the scenario still takes its course.
+/// Faults that leave the cluster available, so that the scenario can still progress.
 const BACKGROUND: [Kind; 8] = [
     Kind::Loss,
     Kind::Duplicate,
@@ -40,9 +40,9 @@ pub struct Staging<'a> {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Scene {
-    /// Which.
+    /// The scenario.
     pub scenario: Scenario,
-    /// The id of its first fault. It goes on until the next scene's.
+    /// The id of its first fault. The scene ends before the next scene's first fault.
     pub first_fault: u64,
 }
 
@@ -51,7 +51,7 @@ impl Schedule {
     /// cluster.
     ///
     /// # Errors
-    /// The schedule would be beyond all bounds.
+    /// Fails if the schedule would have too many faults.
     pub fn draw_scenarios(
         draw: &Draw<'_>,
         staging: &Staging<'_>,

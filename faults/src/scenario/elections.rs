@@ -19,11 +19,11 @@ pub(super) fn failover(script: &mut Script<'_>, by: Kind) {
     }
 }
 
-pub(super) fn failover_on_bad_links(script: &mut Script<'_>, trouble: Kind) {
+pub(super) fn failover_on_bad_links(script: &mut Script<'_>, link_fault: Kind) {
     let target = Role::All;
     let permille = script.pick([100, 250]);
     let late_ms = script.time_ms(0.05..=0.25);
-    match trouble {
+    match link_fault {
         Kind::Duplicate => script.double_packets(),
         Kind::Loss => script.begin(
             Action::Loss(Loss {
@@ -51,7 +51,7 @@ pub(super) fn failover_on_bad_links(script: &mut Script<'_>, trouble: Kind) {
 }
 
 pub(super) fn split_vote(script: &mut Script<'_>, _: Kind) {
-    let nodes = script.cast();
+    let nodes = script.aliases();
     if script.has(Kind::Duplicate) {
         script.double_packets();
     }
@@ -93,7 +93,7 @@ pub(super) fn restart_all(script: &mut Script<'_>, by: Kind) {
         return script.serve();
     }
     // If the others forget terms or entries, the late node's old log looks newer than theirs.
-    let late = script.cast().swap_remove(1);
+    let late = script.aliases().swap_remove(1);
     let away = script.take_out(by, &late);
     script.serve();
     script.bounce(by, Role::All, &[]);

@@ -6,10 +6,10 @@ use super::script::Script;
 use crate::{Action, Direction, Kind, Peers, RateLimit, Role, Shape};
 
 pub(super) fn deposed_leader(script: &mut Script<'_>, _: Kind) {
-    let nodes = script.cast();
+    let nodes = script.aliases();
     let shape = script.pick([Shape::One, Shape::One, Shape::MajorityMinority]);
     let direction = script.pick([Direction::Both, Direction::Both, Direction::Out]);
-    let apart = script.cut_only(shape, direction, Peers::Nodes, &nodes[..1]);
+    let isolation = script.cut_only(shape, direction, Peers::Nodes, &nodes[..1]);
     script.elected();
     script.serve();
     if shape == Shape::One && script.has(Kind::Kill) && script.one_in(2) {
@@ -17,16 +17,16 @@ pub(super) fn deposed_leader(script: &mut Script<'_>, _: Kind) {
         script.bounce(Kind::Kill, Role::Leader, &[]);
         script.elected();
     }
-    script.end(apart);
+    script.end(isolation);
     if script.one_in(2) {
         script.settle();
-        script.crown(&nodes[0]);
+        script.make_leader(&nodes[0]);
     }
 }
 
 pub(super) fn longer_log(script: &mut Script<'_>, _: Kind) {
-    let old = &script.cast()[0];
-    let apart = script.isolate(old);
+    let old = &script.aliases()[0];
+    let isolation = script.isolate(old);
     // No other node leads yet, so all writes go to the old leader.
     let no_election = script.favour(old);
     script.sleep(0.5..=2.0);
@@ -36,12 +36,12 @@ pub(super) fn longer_log(script: &mut Script<'_>, _: Kind) {
     let by = script.kill_or_cut();
     script.depose(by);
     script.favour(old);
-    script.end(apart);
+    script.end(isolation);
     script.leads(old);
 }
 
 pub(super) fn lagging_follower(script: &mut Script<'_>, by: Kind) {
-    let nodes = script.cast();
+    let nodes = script.aliases();
     let (leader, lagging) = (&nodes[0], &nodes[1]);
     let away = script.take_out(by, lagging);
     match script.one_in(2) {
@@ -49,7 +49,7 @@ pub(super) fn lagging_follower(script: &mut Script<'_>, by: Kind) {
         false => script.serve(),
     }
     if script.one_in(2) {
-        // It may have a part of what it lacks when its leader goes.
+        // It may have caught up only partly when its leader fails.
         script.end(away);
         script.sleep(0.05..=1.0);
     }
@@ -62,17 +62,17 @@ pub(super) fn lagging_follower(script: &mut Script<'_>, by: Kind) {
 }
 
 pub(super) fn figure_8(script: &mut Script<'_>, _: Kind) {
-    let nodes = script.cast();
+    let nodes = script.aliases();
     let (first, rival) = (&nodes[0], &nodes[1]);
     // The first leader has entries that no other node has.
     let star = script.favour(rival);
     script.sleep(0.1..=0.2);
-    let first_apart = script.isolate(first);
+    let first_isolation = script.isolate(first);
     // So has the rival, of a later term. Slow packets leave time to cut it off before they arrive.
     let late_ms = script.time_ms(0.25..=0.4);
     let rival_slow = script.delay(Role::One, Direction::Out, late_ms, slice::from_ref(rival));
     script.leads(rival);
-    let rival_apart = script.isolate(rival);
+    let rival_isolation = script.isolate(rival);
     script.end(star);
     // The first leads again, and its old entries trickle out: some ten small messages in an election timeout.
     let star = script.favour(first);
@@ -82,7 +82,7 @@ pub(super) fn figure_8(script: &mut Script<'_>, _: Kind) {
         ..RateLimit::default()
     };
     script.begin(Action::RateLimit(trickle), slice::from_ref(first));
-    script.end(first_apart);
+    script.end(first_isolation);
     script.elected();
     script.sleep(0.3..=1.0);
     script.isolate(first);
@@ -90,7 +90,7 @@ pub(super) fn figure_8(script: &mut Script<'_>, _: Kind) {
     // The rival replaces them.
     script.favour(rival);
     script.end(rival_slow);
-    script.end(rival_apart);
+    script.end(rival_isolation);
     script.leads(rival);
     script.writes(1..=3);
 }

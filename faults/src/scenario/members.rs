@@ -5,8 +5,8 @@ use std::slice;
 use super::script::Script;
 use crate::{Action, Kind, MemberChange, Name, Role, Shape};
 
-/// Asks the leader to take a node's vote, and waits at most so many election timeouts for the cluster to agree.
-fn unseat(script: &mut Script<'_>, node: &Name, learner: bool, timeouts: f64) {
+/// Removes or demotes a voter, and waits up to `timeouts` election timeouts for the commit.
+fn remove_voter(script: &mut Script<'_>, node: &Name, learner: bool, timeouts: f64) {
     let wait_ms = script.time_ms(timeouts..=timeouts).clamp(40, 2_000);
     let change = MemberChange {
         target: Role::One,
@@ -17,18 +17,18 @@ fn unseat(script: &mut Script<'_>, node: &Name, learner: bool, timeouts: f64) {
 }
 
 /// The nodes, the leader first. Of five or seven the last is removed: one wrong vote counts most among an even number.
-fn even_cast(script: &mut Script<'_>) -> Vec<Name> {
-    let nodes = script.cast();
+fn even_membership(script: &mut Script<'_>) -> Vec<Name> {
+    let nodes = script.aliases();
     if nodes.len() > 3 && nodes.len() % 2 == 1 {
-        unseat(script, &nodes[nodes.len() - 1], false, 4.0);
+        remove_voter(script, &nodes[nodes.len() - 1], false, 4.0);
     }
     nodes
 }
 
 pub(super) fn lost_vote(script: &mut Script<'_>, _: Kind) {
-    let nodes = even_cast(script);
+    let nodes = even_membership(script);
     let (place, learner) = script.pick([(0, false), (0, false), (1, true), (1, true), (1, false)]);
-    unseat(script, &nodes[place], learner, 4.0);
+    remove_voter(script, &nodes[place], learner, 4.0);
     script.writes(1..=3);
     script.cut(Shape::Halves, &nodes);
     script.elected();
@@ -36,12 +36,12 @@ pub(super) fn lost_vote(script: &mut Script<'_>, _: Kind) {
 }
 
 pub(super) fn overlapping_changes(script: &mut Script<'_>, _: Kind) {
-    let nodes = script.cast();
+    let nodes = script.aliases();
     script.cut(Shape::MajorityMinority, &nodes);
     // Until the leader's side is a majority of the rest.
     let minority = (nodes.len() - 1) / 2;
     for node in &nodes[2 * minority - 1..] {
-        unseat(script, node, false, 0.2);
+        remove_voter(script, node, false, 0.2);
     }
     script.elected();
     script.serve();
@@ -49,17 +49,17 @@ pub(super) fn overlapping_changes(script: &mut Script<'_>, _: Kind) {
 
 /// Ongaro's correction of 2015 to changes of one member at a time.
 pub(super) fn rival_changes(script: &mut Script<'_>, _: Kind) {
-    let nodes = even_cast(script);
+    let nodes = even_membership(script);
     let (first, voter, second, fourth) = (&nodes[0], &nodes[1], &nodes[2], &nodes[3]);
     let star = script.favour(second);
-    let first_apart = script.isolate(first);
-    unseat(script, fourth, false, 0.2);
+    let first_isolation = script.isolate(first);
+    remove_voter(script, fourth, false, 0.2);
     script.leads(second);
     // Each half is a majority of the members as its own leader knows them.
     script.cut(Shape::Halves, &[first.clone(), voter.clone()]);
     script.end(star);
-    unseat(script, first, false, 0.2);
-    script.end(first_apart);
+    remove_voter(script, first, false, 0.2);
+    script.end(first_isolation);
     script.leads(first);
     script.serve();
 }

@@ -13,7 +13,7 @@ use crate::{
 const POWER_WAIT_MS: u64 = 50;
 
 impl Script<'_> {
-    /// Sets the first nodes apart, as many as the shape takes.
+    /// Partitions the cluster in this shape, isolating the nodes in `first` by preference.
     pub fn cut(&mut self, shape: Shape, first: &[Name]) -> Begun {
         self.cut_only(shape, Direction::Both, Peers::Nodes, first)
     }
@@ -95,7 +95,7 @@ impl Script<'_> {
     }
 
     /// Makes this node the leader, so that clients see its state.
-    pub fn crown(&mut self, node: &Name) {
+    pub fn make_leader(&mut self, node: &Name) {
         let star = self.favour(node);
         // Only it hears the leader now, so its log becomes the newest.
         self.sleep(0.2..=0.3);
@@ -132,11 +132,11 @@ impl Script<'_> {
 
     /// Sends every packet between nodes twice.
     pub fn double_packets(&mut self) -> Begun {
-        let apart = self.pick([0.02, 0.02, 0.3, 1.5]);
+        let gap = self.pick([0.02, 0.02, 0.3, 1.5]);
         let duplicate = Duplicate {
             target: Role::All,
             permille: 1_000,
-            apart_ms: self.time_ms(0.0..=apart),
+            apart_ms: self.time_ms(0.0..=gap),
             ..Duplicate::default()
         };
         self.begin(Action::Duplicate(duplicate), &[])
@@ -153,7 +153,7 @@ pub(super) fn single_faults(script: &mut Script<'_>, kind: Kind) {
     let mut older = script.any(kind);
     script.sleep(1.0..=2.5);
     for _ in 0..script.number(0..=2) {
-        // A change of members takes a cluster that serves.
+        // A membership change needs an available cluster.
         let next = script.kind(|next| !is_lasting(next) && next != Kind::MemberChange);
         let newer = next.and_then(|next| script.any(next));
         script.sleep(0.1..=1.5);

@@ -8,7 +8,7 @@ use crate::{
 const HOUR_MS: i64 = 3_600_000;
 
 pub(super) fn paused_leader(script: &mut Script<'_>, _: Kind) {
-    let old = &script.cast()[0];
+    let old = &script.aliases()[0];
     let paused = script.take_out(Kind::Pause, old);
     script.isolate(old);
     script.elected();
@@ -18,7 +18,7 @@ pub(super) fn paused_leader(script: &mut Script<'_>, _: Kind) {
 }
 
 pub(super) fn unheard_leader(script: &mut Script<'_>, _: Kind) {
-    let nodes = script.cast();
+    let nodes = script.aliases();
     let leader = &nodes[..1];
     // Without writes all logs stay equal, so any follower can win.
     let idle = script.cut_only(Shape::One, Direction::Both, Peers::Clients, leader);
@@ -33,7 +33,7 @@ pub(super) fn unheard_leader(script: &mut Script<'_>, _: Kind) {
 }
 
 pub(super) fn late_answers(script: &mut Script<'_>, _: Kind) {
-    let leader = &script.cast()[..1];
+    let leader = &script.aliases()[..1];
     // Delays add up. Each step is a silence too short for the leader to step down.
     let late_ms = script.time_ms(2.5..=3.5);
     let steps = script.pick([8, 16, 24]);
@@ -47,7 +47,7 @@ pub(super) fn late_answers(script: &mut Script<'_>, _: Kind) {
 }
 
 pub(super) fn slow_clock(script: &mut Script<'_>, how: Kind) {
-    let nodes = script.cast();
+    let nodes = script.aliases();
     // Leases may rightly trust the monotonic clock.
     let (target, clock) = (Role::One, Clock::Realtime);
     let offset_ms = script.pick([-60_000, -HOUR_MS]);

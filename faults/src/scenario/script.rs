@@ -52,8 +52,8 @@ impl<'a> Script<'a> {
         self.faults.len() as u64 + 1
     }
 
-    /// Names for all nodes, the leader first. They are given out when a fault first uses one.
-    pub fn cast(&self) -> Vec<Name> {
+    /// Returns aliases for all nodes, the leader first. They are bound when a fault first uses one.
+    pub fn aliases(&self) -> Vec<Name> {
         let label = &self.next_id().to_string();
         let places = 0..self.draws.nodes.len();
         places.map(|place| Alias { place, label }.name()).collect()
@@ -106,7 +106,7 @@ impl<'a> Script<'a> {
         }
     }
 
-    /// Gives what this step waits for; the next one waits for `done`.
+    /// Returns this step's conditions. The next step waits for `done`.
     fn step(&mut self, done: Condition) -> Vec<Condition> {
         self.limit_ms += STEP_LIMIT_MS;
         std::mem::replace(&mut self.pending, vec![done])
@@ -145,7 +145,7 @@ impl<'a> Script<'a> {
         (timeouts * self.timing.election_ms as f64) as u64
     }
 
-    /// Waits for so many election timeouts.
+    /// Waits for a number of election timeouts drawn from this range.
     pub fn sleep(&mut self, timeouts: RangeInclusive<f64>) {
         let time_ms = self.time_ms(timeouts);
         self.sleep_ms(time_ms);

@@ -44,7 +44,7 @@ fn drawn(
     Schedule::draw_scenarios(&draw, &staging).expect("a schedule")
 }
 
-/// Walks a schedule while nothing happens in the cluster; gives each step.
+/// Walks a schedule without any cluster events, and returns its steps.
 fn walk<'a>(schedule: &'a Schedule, kinds: &[Kind]) -> Vec<Next<'a>> {
     let (mut agenda, mut steps) = (Agenda::new(schedule, kinds), Vec::new());
     for now_ms in (0..3_600_000).step_by(50) {
@@ -132,7 +132,7 @@ fn a_scenario_uses_no_kind_that_the_run_leaves_out() {
 }
 
 #[test]
-fn the_steps_go_on_in_order_past_a_kind_that_the_machine_lacks() {
+fn steps_keep_their_order_when_a_kind_is_unavailable() {
     let (schedule, _) = drawn(
         2,
         &[Scenario::PausedLeader],
@@ -220,7 +220,7 @@ fn files_are_damaged_only_in_the_last_scene() {
 }
 
 #[test]
-fn a_part_must_exist_and_be_given_out() {
+fn an_alias_must_exist_and_be_bound() {
     let nodes = Fake::new(3).nodes();
     let (schedule, _) = drawn(
         2,

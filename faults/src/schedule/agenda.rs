@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use super::{Planned, Schedule};
-use crate::condition::Course;
+use crate::condition::Progress;
 use crate::{Condition, Kind, Observed, Waiting};
 
 /// The execution state of a schedule. The caller repeatedly calls [`next`](Agenda::next) and
@@ -15,7 +15,7 @@ pub struct Agenda<'a> {
     due: Vec<(u64, &'a Planned)>,
     open: Vec<Open<'a>>,
     kinds: Vec<Kind>,
-    course: Course,
+    progress: Progress,
 }
 
 /// An active fault.
@@ -35,10 +35,10 @@ struct Open<'a> {
 
 impl Open<'_> {
     /// Moves the end time to now if the `until` conditions are met.
-    fn look(&mut self, observed: &Observed, course: &Course) {
+    fn update(&mut self, observed: &Observed, progress: &Progress) {
         let has_end = !self.planned.until.is_empty();
-        if has_end && self.until.follow(observed, course) {
-            self.ends_ms = self.ends_ms.min(course.now_ms);
+        if has_end && self.until.advance(observed, progress) {
+            self.ends_ms = self.ends_ms.min(progress.now_ms);
         }
     }
 
@@ -74,7 +74,7 @@ impl<'a> Agenda<'a> {
             due: Vec::new(),
             open: Vec::new(),
             kinds: kinds.to_vec(),
-            course: Course::default(),
+            progress: Progress::default(),
         };
         // A skipped fault keeps its time slot if another fault waits for it to begin or end.
         let conditions = schedule
@@ -93,7 +93,7 @@ impl<'a> Agenda<'a> {
                 agenda.waiting.push((planned, waiting));
             }
         }
-        agenda.look(0, &Observed::default());
+        agenda.update(0, &Observed::default());
         agenda
     }
 
@@ -111,22 +111,22 @@ impl<'a> Agenda<'a> {
 
     /// Records whether every node answers and all agree on one leader.
     pub fn set_all_follow(&mut self, all_follow: bool) {
-        self.course.all_follow = all_follow;
+        self.progress.all_follow = all_follow;
     }
 
     /// Returns the fault to inject, with aliases such as `leader@old` resolved to nodes.
     pub fn cast(&self, planned: &Planned) -> Planned {
         Planned {
-            order: self.course.casts.resolve(&planned.order),
+            order: self.progress.aliases.resolve(&planned.order),
             ..planned.clone()
         }
     }
 
     fn next_of_any_kind(&mut self, now_ms: u64, observed: &Observed) -> Next<'a> {
-        self.course.now_ms = now_ms;
-        self.look(now_ms, observed);
+        self.progress.now_ms = now_ms;
+        self.update(now_ms, observed);
         for open in &mut self.open {
-            open.look(observed, &self.course);
+            open.update(observed, &self.progress);
         }
         self.time_beats(now_ms);
         let open_at = soonest(self.open.iter().map(Open::next_ms));
@@ -143,10 +143,10 @@ impl<'a> Agenda<'a> {
                     return Next::At(at_ms);
                 }
                 let (_, planned) = self.due.remove(place);
-                self.course.began.insert(planned.id);
-                self.course
-                    .casts
-                    .give_out(&planned.order, observed.leader.as_ref());
+                self.progress.began.insert(planned.id);
+                self.progress
+                    .aliases
+                    .bind(&planned.order, observed.leader.as_ref());
                 self.open.push(Open {
                     planned,
                     // A fault that another fault delayed still gets its full duration.
@@ -166,7 +166,7 @@ impl<'a> Agenda<'a> {
     fn end_or_beat(&mut self, place: usize, now_ms: u64) -> Next<'a> {
         let open = &mut self.open[place];
         if open.ends_ms <= now_ms {
-            self.course.ended.insert(open.planned.id);
+            self.progress.ended.insert(open.planned.id);
             return Next::Heal(self.open.remove(place).planned);
         }
         open.beats += 1;
@@ -197,18 +197,18 @@ impl<'a> Agenda<'a> {
         self.waiting.iter().filter_map(next)
     }
 
-    fn look(&mut self, now_ms: u64, observed: &Observed) {
+    fn update(&mut self, now_ms: u64, observed: &Observed) {
         let due = &mut self.due;
         self.waiting.retain_mut(|(planned, waiting)| {
-            let has_come = waiting.follow(observed, &self.course);
-            if has_come {
+            let is_ready = waiting.advance(observed, &self.progress);
+            if is_ready {
                 // A fault without conditions is ready at time zero.
                 let from_ms = planned
                     .at_ms
                     .max(now_ms * u64::from(!planned.after.is_empty()));
                 due.push((from_ms.saturating_add(planned.delay_ms), *planned));
             }
-            !has_come
+            !is_ready
         });
     }
 }
@@ -303,7 +303,7 @@ mod tests {
     }
 
     #[test]
-    fn what_a_fault_lasts_until_ends_it_before_its_time() {
+    fn until_conditions_end_a_fault_early() {
         let until = |id, until: &[&str]| Planned {
             until: (until.iter())
                 .map(|text| text.parse().expect("a condition"))
@@ -318,16 +318,16 @@ mod tests {
         let both = until(1, &["fault 2 injected", "leader elected"]);
         let faults = vec![both, planned(2, 50, &[], 0, 10)];
         assert_eq!(walk(faults, &[40, 70], 200), "20i1 50i2 60h2 70h1");
-        let beside = vec![
+        let overlapping = vec![
             until(1, &["fault 2 healed"]),
             planned(2, 0, &["leader elected"], 0, 5),
         ];
-        assert_eq!(walk(beside, &[40], 200), "20i1 40i2 45h2 45h1");
+        assert_eq!(walk(overlapping, &[40], 200), "20i1 40i2 45h2 45h1");
     }
 
     /// Regression test: a slow kill left no time between a start and the next kill.
     #[test]
-    fn beats_are_counted_from_when_the_one_before_was_done() {
+    fn a_beat_is_timed_from_the_end_of_the_previous_step() {
         let action = Action::CrashLoop(CrashLoop {
             up_ms: 20,
             down_ms: 10,
@@ -353,7 +353,7 @@ mod tests {
     }
 
     #[test]
-    fn a_fault_that_comes_late_lasts_its_time() {
+    fn a_late_fault_gets_its_full_duration() {
         let schedule = Schedule {
             faults: vec![planned(1, 100, &[], 0, 50)],
         };
@@ -364,7 +364,7 @@ mod tests {
     }
 
     #[test]
-    fn kinds_that_are_not_there_are_passed_over() {
+    fn unavailable_kinds_are_skipped() {
         let schedule = Schedule {
             faults: vec![planned(1, 0, &[], 0, 10)],
         };

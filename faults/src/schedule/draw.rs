@@ -146,7 +146,7 @@ struct Dealer<'a> {
     /// When the quiet end begins: everything is healed by then.
     end_ms: u64,
     /// Nothing begins before this, because a majority recovers.
-    calm_until_ms: u64,
+    recovery_end_ms: u64,
     /// When the faults drawn so far end.
     ends_ms: Vec<u64>,
 }
@@ -170,7 +170,7 @@ impl<'a> Dealer<'a> {
             rhythm,
             last_ms: rhythm.quiet_start_ms.min(fifth),
             end_ms: draw.duration_ms - rhythm.quiet_end_ms.min(fifth),
-            calm_until_ms: 0,
+            recovery_end_ms: 0,
             ends_ms: Vec::new(),
         }
     }
@@ -195,7 +195,10 @@ impl<'a> Dealer<'a> {
         if missing > 0 {
             gap_ms = gap_ms.min(self.end_ms.saturating_sub(self.last_ms) / (missing + 1));
         }
-        let mut at_ms = self.last_ms.saturating_add(gap_ms).max(self.calm_until_ms);
+        let mut at_ms = self
+            .last_ms
+            .saturating_add(gap_ms)
+            .max(self.recovery_end_ms);
         self.ends_ms.retain(|&end_ms| end_ms > at_ms);
         self.ends_ms.sort_unstable();
         let overlap_max = self.rhythm.overlap_max as usize;
@@ -230,7 +233,7 @@ impl<'a> Dealer<'a> {
         self.last_ms = at_ms;
         self.ends_ms.push(at_ms + for_ms);
         if action.fault().takes_majority_down() {
-            self.calm_until_ms = at_ms + for_ms + RECOVERY_MS;
+            self.recovery_end_ms = at_ms + for_ms + RECOVERY_MS;
         }
     }
 }

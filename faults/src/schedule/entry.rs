@@ -67,23 +67,25 @@ impl TryFrom<Entry> for Planned {
             0 => format!("a {kind}"),
             id => format!("fault {id}, a {kind}"),
         };
-        let about = |why: String| format!("{name}: {why}");
-        let at_ms = one_time(("at_ms", entry.at_ms), ("at", entry.at)).map_err(about)?;
-        let delay_ms =
-            one_time(("delay_ms", entry.delay_ms), ("delay", entry.delay)).map_err(about)?;
-        let for_ms = one_time(("for_ms", entry.for_ms), ("for", entry.length)).map_err(about)?;
+        let with_context = |why: String| format!("{name}: {why}");
+        let at_ms = parse_time(("at_ms", entry.at_ms), ("at", entry.at)).map_err(with_context)?;
+        let delay_ms = parse_time(("delay_ms", entry.delay_ms), ("delay", entry.delay))
+            .map_err(with_context)?;
+        let for_ms =
+            parse_time(("for_ms", entry.for_ms), ("for", entry.length)).map_err(with_context)?;
         let mut after = Vec::new();
         for conditions in [entry.when, entry.after].into_iter().flatten() {
-            after.extend(conditions.conditions().map_err(about)?);
+            after.extend(conditions.conditions().map_err(with_context)?);
         }
         if at_ms.is_none() && after.is_empty() {
-            return Err(about(
+            return Err(with_context(
                 "the start is missing (hint: `at = \"3s\"` or `when = \"leader elected\"`)"
                     .to_owned(),
             ));
         }
-        let for_ms = for_ms
-            .ok_or_else(|| about("the duration is missing (hint: `for = \"2s\"`)".to_owned()))?;
+        let for_ms = for_ms.ok_or_else(|| {
+            with_context("the duration is missing (hint: `for = \"2s\"`)".to_owned())
+        })?;
         let until = entry.until.map_or(Ok(Vec::new()), OneOrMore::conditions);
         Ok(Planned {
             id: entry.id,
@@ -91,7 +93,7 @@ impl TryFrom<Entry> for Planned {
             after,
             delay_ms: delay_ms.unwrap_or(0),
             for_ms,
-            until: until.map_err(about)?,
+            until: until.map_err(with_context)?,
             action: entry.action,
             order: entry.order,
         })
@@ -99,7 +101,7 @@ impl TryFrom<Entry> for Planned {
 }
 
 /// Parses a time given either in milliseconds or as a string with a unit. Giving both is an error.
-fn one_time(
+fn parse_time(
     (name_ms, number_ms): (&str, Option<u64>),
     (name, text): (&str, Option<String>),
 ) -> Result<Option<u64>, String> {

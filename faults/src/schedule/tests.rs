@@ -86,7 +86,7 @@ const GOLDEN: &str = "\
 
 /// Checks over many seeds that upgrades start on time and leave the other faults unchanged.
 #[test]
-fn upgrades_are_laid_over_what_is_drawn_besides() {
+fn upgrades_leave_the_other_faults_unchanged() {
     let (kinds, nodes) = (weights(&KINDS), nodes(3));
     for (seed, upgrades) in (0..100).flat_map(|seed| [(seed, 1), (seed, 2)]) {
         let draw = draw(seed, &kinds, &nodes, 20_000);
@@ -134,7 +134,7 @@ fn a_schedule_is_written_as_tables_and_read_back() {
     };
     let text = toml::to_string(&plan).expect("a plan can be written");
     assert_eq!(
-        toml::from_str::<Plan>(&text).expect("what was written"),
+        toml::from_str::<Plan>(&text).expect("the plan parses"),
         plan
     );
     assert!(text.contains("[[schedule]]\nid = 1\nat_ms = "), "{text}");
@@ -164,7 +164,7 @@ fn a_schedule_is_written_as_tables_and_read_back() {
 }
 
 #[test]
-fn a_mistyped_plan_is_refused_with_the_line_and_what_is_known() {
+fn a_mistyped_plan_is_rejected_with_a_hint() {
     let rest = "\nid = 4\nat_ms = 10\nfor_ms = 5\norder = [\"n1\"]";
     let check = |entry: &str, expected: &str| {
         let error = read(&format!("{entry}{rest}")).expect_err(entry);
@@ -241,12 +241,12 @@ fn a_schedule_written_by_hand_is_completed_from_the_seed() {
     schedule.complete(2, &nodes(5));
     assert_eq!(
         schedule, again,
-        "what is there is not changed by another seed"
+        "another seed must not change existing values"
     );
 }
 
 #[test]
-fn every_name_is_read_as_it_is_written() {
+fn names_round_trip() {
     for kind in Kind::ALL {
         assert_eq!(kind.name().parse(), Ok(*kind));
     }
@@ -415,7 +415,7 @@ fn one_node_cannot_be_partitioned_and_no_nodes_cannot_be_killed() {
 }
 
 #[test]
-fn a_rhythm_without_end_is_refused() {
+fn a_schedule_with_too_many_faults_is_rejected() {
     let (kinds, nodes) = (weights(&KINDS), nodes(3));
     let draw = |mean_interval_ms, duration_ms| {
         let rhythm = Rhythm {
@@ -469,7 +469,7 @@ fn majority_down_ms(schedule: &Schedule, count: usize) -> u64 {
                 _ => {}
             },
             Next::Beat(_) => {}
-            _ => unreachable!("nothing waits for anything"),
+            _ => unreachable!("no fault has a condition"),
         }
     }
     lost_ms
@@ -508,7 +508,7 @@ proptest! {
 }
 
 #[test]
-fn runs_of_half_a_minute_have_the_rhythm_and_the_variety_they_should() {
+fn thirty_second_runs_have_the_expected_rate_and_variety() {
     const RUNS: u64 = 200;
     let (mut faults, mut shapes, mut leader, mut targeted, mut brief) = (0, 0, 0, 0, 0);
     for seed in 0..RUNS {

@@ -98,7 +98,7 @@ fn every_shape_cuts_each_link_once_between_two_known_nodes() {
 }
 
 #[test]
-fn shapes_about_the_leader_are_exactly_those_that_change_with_it() {
+fn is_about_leader_holds_exactly_when_cuts_depend_on_the_leader() {
     for &shape in Shape::ALL {
         let cuts: BTreeSet<Vec<Link>> = (0..5)
             .map(|leader| Cut::new(shape, 5, Some(leader)).links)
@@ -192,7 +192,7 @@ fn a_bridge_sees_all_and_joins_two_halves_that_do_not_see_each_other() {
         if let (Some(leader), 3..) = (leader, nodes) {
             assert!(
                 cut.sees(leader).len() < nodes,
-                "{nodes}: the leader misses someone"
+                "{nodes}: the leader must be cut off from a node"
             );
         }
     }
@@ -225,13 +225,13 @@ fn in_a_majorities_ring_every_node_sees_a_majority_of_its_own() {
 }
 
 #[test]
-fn a_minority_third_is_the_most_below_a_third() {
+fn minority_third_is_the_largest_group_below_a_third() {
     for (nodes, _, cut) in every_cut(Shape::MinorityThird) {
-        let apart = (0..nodes)
+        let isolated = (0..nodes)
             .rev()
-            .find(|apart| apart * 3 < nodes)
+            .find(|isolated| isolated * 3 < nodes)
             .unwrap_or(0);
-        let sizes: Vec<usize> = [apart, nodes - apart]
+        let sizes: Vec<usize> = [isolated, nodes - isolated]
             .into_iter()
             .filter(|&size| size > 0)
             .collect();
@@ -273,18 +273,18 @@ fn out_drops_packets_from_the_isolated_nodes() {
     for &shape in Shape::ALL.iter().filter(|shape| shape.has_sides()) {
         for (nodes, leader, both) in every_cut(shape) {
             let leader_name = leader.map(|leader| &*both.order[leader]);
-            let apart = shape.targets(&both.order, leader_name);
+            let isolated = shape.targets(&both.order, leader_name);
             let out = Cut::one_way(shape, Direction::Out, nodes, leader);
             for link in out.links {
-                assert!(apart.contains(&link.from), "{shape} {nodes} {leader:?}");
-                assert!(!apart.contains(&link.to), "{shape} {nodes} {leader:?}");
+                assert!(isolated.contains(&link.from), "{shape} {nodes} {leader:?}");
+                assert!(!isolated.contains(&link.to), "{shape} {nodes} {leader:?}");
             }
         }
     }
 }
 
 #[test]
-fn in_a_one_way_ring_every_node_loses_about_as_much_as_it_is_lost_of() {
+fn a_one_way_ring_balances_each_nodes_cut_directions() {
     for nodes in 3..=NODES_MAX {
         let cut = Cut::one_way(Shape::MajoritiesRing, Direction::Out, nodes, None);
         for node in 0..nodes {

@@ -26,12 +26,12 @@ fn steps(with_syncs: bool) -> impl Strategy<Value = Vec<Step>> {
     vec(step, 0..24)
 }
 
-/// A file's content. A `fresh` byte is not durable yet, and a `hopeless` one never will be.
+/// A file's content. A `fresh` byte is not durable yet, and an `abandoned` one never will be.
 #[derive(Debug, Default)]
 struct Reference {
     live: Vec<u8>,
     fresh: Vec<bool>,
-    hopeless: Vec<bool>,
+    abandoned: Vec<bool>,
     durable: Vec<u8>,
 }
 
@@ -39,14 +39,14 @@ impl Reference {
     fn set(&mut self, at: usize, byte: u8) {
         self.live[at] = byte;
         self.fresh[at] = true;
-        self.hopeless[at] = false;
+        self.abandoned[at] = false;
     }
 
     fn resize(&mut self, size: usize) {
         let old = self.live.len();
         self.live.resize(size, 0);
         self.fresh.resize(size, true);
-        self.hopeless.resize(size, false);
+        self.abandoned.resize(size, false);
         // Extending the file after a truncation counts as writing zeros.
         for at in old.min(size)..size {
             self.set(at, 0);
@@ -65,7 +65,7 @@ impl Reference {
     fn sync(&mut self) {
         let old = std::mem::take(&mut self.durable);
         for (at, byte) in self.live.iter().enumerate() {
-            let lost = self.hopeless[at];
+            let lost = self.abandoned[at];
             let before = old.get(at).copied().unwrap_or(0);
             self.durable.push(if lost { before } else { *byte });
             self.fresh[at] = false;
@@ -73,8 +73,8 @@ impl Reference {
     }
 
     fn failed_sync(&mut self) {
-        for (fresh, hopeless) in self.fresh.iter_mut().zip(&mut self.hopeless) {
-            *hopeless |= std::mem::take(fresh);
+        for (fresh, abandoned) in self.fresh.iter_mut().zip(&mut self.abandoned) {
+            *abandoned |= std::mem::take(fresh);
         }
     }
 }
@@ -119,7 +119,7 @@ proptest! {
     #![proptest_config(ProptestConfig::with_cases(2_000))]
 
     #[test]
-    fn a_power_failure_leaves_what_was_synced(steps in steps(true)) {
+    fn a_power_failure_keeps_only_synced_data(steps in steps(true)) {
         let mut reference = Reference::default();
         let (mut live, mut unsynced) = (Vec::new(), Unsynced::new(0));
         for step in &steps {
@@ -139,7 +139,7 @@ proptest! {
     }
 
     #[test]
-    fn a_torn_write_leaves_a_first_part_of_what_was_written(
+    fn a_torn_write_keeps_a_prefix(
         steps in steps(false),
         keep_permille in 0..=1000_u64,
         boundary_bytes in 1..9_u64,
@@ -179,11 +179,11 @@ proptest! {
 }
 
 #[test]
-fn an_append_costs_next_to_nothing() {
+fn an_append_needs_little_undo_memory() {
     let mut unsynced = Unsynced::new(0);
-    let cost = unsynced.noted(|unsynced| unsynced.wrote(0, 0, 1 << 20, Vec::new()));
+    let cost = unsynced.record(|unsynced| unsynced.wrote(0, 0, 1 << 20, Vec::new()));
     assert!(cost < 200, "{cost}");
     assert_eq!(unsynced.held_bytes(), cost);
-    let cost = unsynced.noted(|unsynced| unsynced.wrote(1 << 20, 0, 1000, vec![0; 1000]));
+    let cost = unsynced.record(|unsynced| unsynced.wrote(1 << 20, 0, 1000, vec![0; 1000]));
     assert!((1000..1200).contains(&cost), "{cost}");
 }

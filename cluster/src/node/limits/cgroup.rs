@@ -31,11 +31,11 @@ const PREFIX: &str = "whitewater-";
 
 /// The name suffix of a group for which we enabled the controller in the parent. It records the
 /// undo before the change is made, for any process that later removes the group.
-const GIVEN: &str = "-given";
+const ENABLED_SUFFIX: &str = "-given";
 
 /// The files that list a group's available controllers and those enabled for its children (v2).
-const CAN_GIVE: &str = "cgroup.controllers";
-const GIVES: &str = "cgroup.subtree_control";
+const CONTROLLERS_FILE: &str = "cgroup.controllers";
+const SUBTREE_CONTROL_FILE: &str = "cgroup.subtree_control";
 
 /// The limit on rounds of moving. Each round catches processes started during the previous one.
 const ROUNDS_MAX: u32 = 10;
@@ -136,10 +136,10 @@ impl Group {
         OpenOptions::new()
             .write(true)
             .open(parent.folder.join("cgroup.procs"))?;
-        let gives = parent.gives(controller)?;
-        let is_given_by_us = !gives || has_given(&parent.folder, controller, None);
-        let name = match is_given_by_us {
-            true => format!("{name}{GIVEN}"),
+        let is_enabled = parent.is_enabled(controller)?;
+        let is_enabled_by_us = !is_enabled || has_enabled_marker(&parent.folder, controller, None);
+        let name = match is_enabled_by_us {
+            true => format!("{name}{ENABLED_SUFFIX}"),
             false => name.to_owned(),
         };
         let group = Group {
@@ -148,15 +148,15 @@ impl Group {
             version: parent.version,
         };
         fs::create_dir(&group.folder)?;
-        let give = || match gives {
+        let enable = || match is_enabled {
             true => Ok(()),
             false => write(
-                &parent.folder.join(GIVES),
+                &parent.folder.join(SUBTREE_CONTROL_FILE),
                 &format!("+{}", controller.name()),
             ),
         };
         let limit_file = group.folder.join(controller.limit_file(group.version));
-        match give().and_then(|()| OpenOptions::new().write(true).open(limit_file)) {
+        match enable().and_then(|()| OpenOptions::new().write(true).open(limit_file)) {
             Ok(_) => Ok(group),
             Err(error) => {
                 group.remove()?;
@@ -171,7 +171,7 @@ impl Group {
     }
 
     /// Returns the mechanism's name for evidence.
-    pub fn by(&self) -> &'static str {
+    pub fn mechanism(&self) -> &'static str {
         match self.version {
             Version::V1 => "cgroup-v1",
             Version::V2 => "cgroup-v2",
@@ -279,20 +279,20 @@ impl Group {
 /// Names the controller that failed, and the cause.
 pub(crate) fn try_all() -> Result<(), SystemCall> {
     for controller in Controller::ALL {
-        let about = |error: io::Error| {
+        let failed = |error: io::Error| {
             let action = format!("limit {} by a cgroup", controller.name());
             let errno = error.raw_os_error();
             SystemCall::new(action, errno.map_or(Errno::ENOENT, Errno::from_raw))
         };
         let token = std::process::id().to_string();
-        let group = Group::make(controller, Some(&token), "trial").map_err(about)?;
-        group.remove().map_err(about)?;
+        let group = Group::make(controller, Some(&token), "trial").map_err(failed)?;
+        group.remove().map_err(failed)?;
     }
     Ok(())
 }
 
 /// Returns whether a group can probably be created here.
-pub(crate) fn is_likely() -> bool {
+pub(crate) fn is_probably_available() -> bool {
     let likely = |controller| {
         let mut parents = parents(controller).unwrap_or_default().into_iter();
         parents.any(|parent| {
@@ -314,18 +314,18 @@ fn groups_in(parent: &Path) -> impl Iterator<Item = PathBuf> {
         .map(|entry| entry.path())
 }
 
-/// Returns whether a child's name, other than `but`, records that we enabled this controller in
+/// Returns whether a child's name, other than `except`, records that we enabled this controller in
 /// `parent`.
-fn has_given(parent: &Path, controller: Controller, but: Option<&Path>) -> bool {
+fn has_enabled_marker(parent: &Path, controller: Controller, except: Option<&Path>) -> bool {
     groups_in(parent).any(|group| {
-        let is_other = but.is_none_or(|but| but != group);
-        is_other && given_to(&group) == Some(controller)
+        let is_other = except.is_none_or(|except| except != group);
+        is_other && enabled_controller(&group) == Some(controller)
     })
 }
 
 /// Returns the controller that we enabled for this group, according to its name.
-fn given_to(group: &Path) -> Option<Controller> {
-    let name = group.file_name()?.to_str()?.strip_suffix(GIVEN)?;
+fn enabled_controller(group: &Path) -> Option<Controller> {
+    let name = group.file_name()?.to_str()?.strip_suffix(ENABLED_SUFFIX)?;
     let of_name = |controller: &Controller| name.ends_with(&format!("-{}", controller.name()));
     Controller::ALL.into_iter().find(of_name)
 }
@@ -333,19 +333,22 @@ fn given_to(group: &Path) -> Option<Controller> {
 /// Removes one of our groups. If it was the last to need a controller that we enabled in the
 /// parent, disables that controller.
 fn remove_empty(group: &Path) -> io::Result<()> {
-    if let (Some(controller), Some(parent)) = (given_to(group), group.parent())
-        && !has_given(parent, controller, Some(group))
-        && lists(parent, GIVES, controller)?
+    if let (Some(controller), Some(parent)) = (enabled_controller(group), group.parent())
+        && !has_enabled_marker(parent, controller, Some(group))
+        && lists(parent, SUBTREE_CONTROL_FILE, controller)?
     {
         // Do this first, while the group's name still records the undo.
-        write(&parent.join(GIVES), &format!("-{}", controller.name()))?;
+        write(
+            &parent.join(SUBTREE_CONTROL_FILE),
+            &format!("-{}", controller.name()),
+        )?;
     }
     fs::remove_dir(group)
 }
 
 impl Parent {
     /// Returns whether this controller is enabled for children. Fails if it cannot be.
-    fn gives(&self, controller: Controller) -> io::Result<bool> {
+    fn is_enabled(&self, controller: Controller) -> io::Result<bool> {
         if self.version == Version::V1 {
             return Ok(true);
         }
@@ -355,10 +358,10 @@ impl Parent {
         if !is_root && !fs::read(self.folder.join("cgroup.procs"))?.is_empty() {
             return Err(io::ErrorKind::ResourceBusy.into());
         }
-        if lists(&self.folder, GIVES, controller)? {
+        if lists(&self.folder, SUBTREE_CONTROL_FILE, controller)? {
             return Ok(true);
         }
-        match lists(&self.folder, CAN_GIVE, controller)? {
+        match lists(&self.folder, CONTROLLERS_FILE, controller)? {
             true => Ok(false),
             false => Err(io::ErrorKind::NotFound.into()),
         }
@@ -385,11 +388,11 @@ fn parents_in(controller: Controller, mounts: &str, groups: &str) -> Vec<Parent>
         groups.lines().find_map(|line| {
             let (_, rest) = line.split_once(':')?;
             let (controllers, path) = rest.split_once(':')?;
-            let is_it = match version {
+            let is_match = match version {
                 Version::V1 => controllers.split(',').any(|name| name == controller.name()),
                 Version::V2 => controllers.is_empty(),
             };
-            is_it.then_some(path)
+            is_match.then_some(path)
         })
     };
     let mut parents = Vec::new();
@@ -505,7 +508,7 @@ mod tests {
     }
 
     #[test]
-    fn the_groups_around_ours_are_found_where_they_are_mounted() {
+    fn candidate_parents_are_found_from_the_mount_table() {
         let v1 = "32 31 0:29 / /c/cpu rw,relatime - cgroup cgroup rw,cpu,cpuacct";
         let v2 = "30 23 0:26 / /c/unified rw shared:4 - cgroup2 cgroup2 rw";
         let part = "30 23 0:26 /box /c rw - cgroup2 cgroup2 rw";
@@ -531,7 +534,7 @@ mod tests {
     }
 
     #[test]
-    fn what_was_given_for_a_group_is_known_by_its_name() {
+    fn a_group_name_records_the_controller_we_enabled() {
         let rows = [
             ("whitewater-7-1-n1-cpu-given", Some(Controller::Cpu)),
             ("whitewater-7-1-n1-memory-given", Some(Controller::Memory)),
@@ -539,17 +542,21 @@ mod tests {
             ("whitewater-7-1-cpu-memory", None),
         ];
         for (name, expected) in rows {
-            assert_eq!(given_to(&Path::new("/c").join(name)), expected, "{name}");
+            assert_eq!(
+                enabled_controller(&Path::new("/c").join(name)),
+                expected,
+                "{name}"
+            );
         }
     }
 
     #[test]
-    fn a_parent_gives_until_the_last_group_that_asked_for_it_is_gone() {
+    fn a_controller_stays_enabled_until_our_last_group_is_removed() {
         let parent = tempfile::tempdir().unwrap();
         let parent = parent.path();
         // Only the file's format mimics the kernel. These are ordinary folders.
-        let gives = || fs::read_to_string(parent.join(GIVES)).unwrap();
-        fs::write(parent.join(GIVES), "cpu memory\n").unwrap();
+        let subtree_control = || fs::read_to_string(parent.join(SUBTREE_CONTROL_FILE)).unwrap();
+        fs::write(parent.join(SUBTREE_CONTROL_FILE), "cpu memory\n").unwrap();
         let groups = ["a-n1-cpu-given", "b-n1-cpu-given", "b-n2-memory"]
             .map(|name| parent.join(format!("{PREFIX}{name}")));
         for group in &groups {
@@ -557,9 +564,13 @@ mod tests {
         }
         remove_empty(&groups[2]).unwrap();
         remove_empty(&groups[0]).unwrap();
-        assert_eq!(gives(), "cpu memory\n");
+        assert_eq!(subtree_control(), "cpu memory\n");
         remove_empty(&groups[1]).unwrap();
-        assert!(gives().starts_with("-cpu"), "{}", gives());
+        assert!(
+            subtree_control().starts_with("-cpu"),
+            "{}",
+            subtree_control()
+        );
         assert!(groups.iter().all(|group| !group.exists()));
     }
 

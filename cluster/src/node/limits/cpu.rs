@@ -26,13 +26,13 @@ use crate::watched::Watched;
 const STEP: Duration = Duration::from_millis(2);
 
 /// Unused CPU share accumulates for at most this long.
-const SAVING: Duration = Duration::from_millis(20);
+const BURST_WINDOW: Duration = Duration::from_millis(20);
 
 /// The interval between scans for new processes.
-const SEARCH: Duration = Duration::from_millis(50);
+const SCAN_INTERVAL: Duration = Duration::from_millis(50);
 
 /// For this long after a start, the governor scans at every step until it finds a process.
-const SEARCH_AT_START: Duration = Duration::from_millis(500);
+const STARTUP_SCAN_WINDOW: Duration = Duration::from_millis(500);
 
 /// A node's CPU limit. It persists across restarts.
 #[derive(Debug)]
@@ -99,9 +99,9 @@ impl CpuLimit {
     }
 
     /// Returns the evidence for a newly imposed limit.
-    pub fn announcement(&self) -> Value {
+    pub fn initial_evidence(&self) -> Value {
         Value::Map(vec![
-            ("by".into(), self.by().into()),
+            ("by".into(), self.mechanism().into()),
             ("percent".into(), number(self.percent)),
         ])
     }
@@ -117,7 +117,7 @@ impl CpuLimit {
         let used_ms = self.counts.used_ns.load(Ordering::Relaxed) / 1_000_000;
         LimitShown {
             evidence: Value::Map(vec![
-                ("by".into(), self.by().into()),
+                ("by".into(), self.mechanism().into()),
                 ("percent".into(), number(self.percent)),
                 ("cpu_ms".into(), number(used_ms)),
                 ("wall_ms".into(), number(elapsed_ms(self.since))),
@@ -128,15 +128,15 @@ impl CpuLimit {
         }
     }
 
-    fn by(&self) -> &'static str {
-        self.group.as_ref().map_or("signals", Group::by)
+    fn mechanism(&self) -> &'static str {
+        self.group.as_ref().map_or("signals", Group::mechanism)
     }
 
     /// Starts a governor for one life of the node. It measures CPU use, and enforces the limit if
     /// there is no cgroup.
     pub fn govern(&self, init: Watched, scope: Scope, gate: Arc<Gate>) -> io::Result<Governor> {
         let is_over = Arc::new(AtomicBool::new(false));
-        let mut governing = Governing {
+        let mut governor_loop = GovernorLoop {
             percent: self.percent,
             members: self.group.as_ref().map(Group::members).transpose()?,
             counts: Arc::clone(&self.counts),
@@ -146,11 +146,11 @@ impl CpuLimit {
             balance_ns: 0,
         };
         // Do not count earlier CPU use.
-        governing.find(true);
+        governor_loop.find(true);
         let over = Arc::clone(&is_over);
         let thread = thread::Builder::new()
             .name("governor".into())
-            .spawn(move || governing.run(&over, &init))?;
+            .spawn(move || governor_loop.run(&over, &init))?;
         Ok(Governor {
             is_over,
             thread: Some(thread),
@@ -175,7 +175,7 @@ impl Drop for Governor {
     }
 }
 
-struct Governing {
+struct GovernorLoop {
     percent: u64,
     /// The cgroup's `cgroup.procs`, if there is a cgroup.
     members: Option<File>,
@@ -188,21 +188,21 @@ struct Governing {
     balance_ns: i64,
 }
 
-impl Governing {
+impl GovernorLoop {
     fn run(mut self, is_over: &AtomicBool, init: &Watched) {
         let begin = Instant::now();
-        let (mut looked, mut searched) = (begin, begin);
+        let (mut sampled, mut scanned) = (begin, begin);
         while !is_over.load(Ordering::Relaxed) && init.status().is_none() {
             thread::sleep(STEP);
-            let is_starting = self.known.is_empty() && begin.elapsed() < SEARCH_AT_START;
-            if is_starting || searched.elapsed() >= SEARCH {
-                searched = Instant::now();
+            let is_starting = self.known.is_empty() && begin.elapsed() < STARTUP_SCAN_WINDOW;
+            if is_starting || scanned.elapsed() >= SCAN_INTERVAL {
+                scanned = Instant::now();
                 self.find(false);
             }
             let used = self.use_since_last();
-            let passed = looked.elapsed();
-            looked = Instant::now();
-            self.settle(passed, used);
+            let passed = sampled.elapsed();
+            sampled = Instant::now();
+            self.enforce(passed, used);
         }
         // Do not signal a node that has exited, since pids are reused.
         if init.status().is_none() {
@@ -210,14 +210,14 @@ impl Governing {
         }
     }
 
-    /// Finds new processes. With `there_before`, their CPU time so far is not charged.
-    fn find(&mut self, there_before: bool) {
+    /// Finds new processes. With `is_first_scan`, their CPU time so far is not charged.
+    fn find(&mut self, is_first_scan: bool) {
         // If listing fails, the next scan retries.
         for process in self.scope.processes().unwrap_or_default() {
             let Entry::Vacant(new) = self.known.entry(process.pid) else {
                 continue;
             };
-            let used = || cpu_time(process.pid).filter(|_| there_before);
+            let used = || cpu_time(process.pid).filter(|_| is_first_scan);
             new.insert(used().unwrap_or_default());
             if let Some(mut members) = self.members.as_ref() {
                 // It inherited the group, unless the limit arrived while the node was starting. The
@@ -243,14 +243,14 @@ impl Governing {
         used
     }
 
-    fn settle(&mut self, passed: Duration, used: Duration) {
+    fn enforce(&mut self, passed: Duration, used: Duration) {
         let part = |time: Duration| {
             let part = time.as_nanos() * u128::from(self.percent) / 100;
             i64::try_from(part).unwrap_or(i64::MAX)
         };
         let used_ns = i64::try_from(used.as_nanos()).unwrap_or(i64::MAX);
         self.balance_ns = (self.balance_ns.saturating_add(part(passed)))
-            .min(part(SAVING))
+            .min(part(BURST_WINDOW))
             .saturating_sub(used_ns);
         if self.members.is_none() && self.signal(self.balance_ns < 0) && self.balance_ns < 0 {
             self.counts.stops.fetch_add(1, Ordering::Relaxed);
@@ -291,7 +291,7 @@ mod tests {
 
     /// Runs once with a cgroup, if one can be created, and once with signals.
     #[test]
-    fn what_a_node_starts_after_its_limit_came_is_held_up_too() {
+    fn processes_started_after_the_limit_are_throttled_too() {
         let token = format!("{}-test", std::process::id());
         for token in [Some(token.as_str()), None] {
             let mut command = Command::new("sh");
@@ -309,7 +309,7 @@ mod tests {
                 name: "n1",
                 token,
                 scope: Some(&scope),
-                ends: 0,
+                exit_count: 0,
             };
             let limit = CpuLimit::new(&node, 5, None).unwrap();
             let governor = limit

@@ -51,7 +51,7 @@ impl Gate {
     }
 
     /// Runs `act` while no other thread can stop or resume the processes.
-    pub fn undisturbed<T>(&self, act: impl FnOnce() -> T) -> T {
+    pub fn while_locked<T>(&self, act: impl FnOnce() -> T) -> T {
         let _state = self.lock();
         act()
     }

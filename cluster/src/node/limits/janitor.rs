@@ -14,15 +14,15 @@ use nix::sys::signal::{SigSet, Signal};
 use nix::unistd::setsid;
 
 use super::cgroup::{self, TOKEN};
-use crate::error::For;
+use crate::error::CallContext;
 use crate::hidden::{StageError, stage_command};
 
 /// The interval between scans for remaining groups.
-const LOOK: Duration = Duration::from_millis(20);
+const POLL: Duration = Duration::from_millis(20);
 
 /// The janitor exits after this long without a group. Any process that could create one is dead by
 /// then.
-const CALM: Duration = Duration::from_millis(500);
+const IDLE_LIMIT: Duration = Duration::from_millis(500);
 
 /// How long groups may take to become empty.
 const LIMIT: Duration = Duration::from_secs(20);
@@ -31,13 +31,13 @@ const LIMIT: Duration = Duration::from_secs(20);
 #[derive(Debug)]
 pub(crate) struct Janitor {
     token: String,
-    _line: ChildStdin,
+    _pipe: ChildStdin,
 }
 
 impl Janitor {
     /// Starts a janitor if cgroups seem available. Without a janitor, no cgroups are created.
     pub fn start() -> Option<Self> {
-        if !cgroup::is_likely() {
+        if !cgroup::is_probably_available() {
             return None;
         }
         cgroup::sweep_orphans();
@@ -51,18 +51,18 @@ impl Janitor {
             .stderr(Stdio::null())
             .spawn()
             .ok()?;
-        let line = child.stdin.take()?;
+        let pipe = child.stdin.take()?;
         // Reap the janitor when it exits. If we exit first, its new parent does.
         let waiting = move || drop(child.wait());
         thread::Builder::new()
             .name("janitor".into())
             .spawn(waiting)
             .ok()?;
-        Some(Janitor { token, _line: line })
+        Some(Janitor { token, _pipe: pipe })
     }
 
     /// Passes the token for group names to the command.
-    pub fn tell(&self, command: &mut Command) {
+    pub fn pass_token(&self, command: &mut Command) {
         command.env(TOKEN, &self.token);
     }
 
@@ -88,11 +88,11 @@ pub(crate) fn run(args: &[OsString]) -> Result<u8, StageError> {
     let _ = io::copy(&mut io::stdin().lock(), &mut io::sink());
     let begin = Instant::now();
     let mut last_seen = begin;
-    while last_seen.elapsed() < CALM && begin.elapsed() < LIMIT {
+    while last_seen.elapsed() < IDLE_LIMIT && begin.elapsed() < LIMIT {
         if cgroup::sweep(&token) {
             last_seen = Instant::now();
         }
-        thread::sleep(LOOK);
+        thread::sleep(POLL);
     }
     Ok(0)
 }

@@ -41,13 +41,13 @@ pub(super) struct NodeLimits {
 #[derive(Debug)]
 struct MemoryLimit {
     headroom_kib: u64,
-    by: MemoryBy,
+    mechanism: MemoryMechanism,
     /// The node's count of unexpected exits when the limit was set.
-    ends: u64,
+    exit_count: u64,
 }
 
 #[derive(Debug)]
-enum MemoryBy {
+enum MemoryMechanism {
     Group(Group),
     Soft(Soft),
 }
@@ -60,7 +60,7 @@ pub(super) struct Limited<'a> {
     /// Its processes, while it runs.
     pub scope: Option<&'a Scope>,
     /// Its count of unexpected exits.
-    pub ends: u64,
+    pub exit_count: u64,
 }
 
 impl Limited<'_> {
@@ -70,7 +70,7 @@ impl Limited<'_> {
 
     /// Returns a copy for a second limit. If the first limit's `group` is exclusive, the copy has
     /// no token, so that the processes are not moved out of that group.
-    fn but_for(&self, group: Option<&Group>) -> Self {
+    fn for_second_limit(&self, group: Option<&Group>) -> Self {
         let must_stay = group.is_some_and(Group::is_exclusive);
         Limited {
             token: self.token.filter(|_| !must_stay),
@@ -115,10 +115,11 @@ impl NodeLimits {
         let group = self.cpu.take().and_then(CpuLimit::into_group);
         match percent {
             Some(percent) => {
-                let node = &node.but_for(self.memory.as_ref().and_then(MemoryLimit::group));
+                let node =
+                    &node.for_second_limit(self.memory.as_ref().and_then(MemoryLimit::group));
                 let limit = CpuLimit::new(node, percent, group)?;
                 if shown.evidence == Value::Nil {
-                    shown.evidence = limit.announcement();
+                    shown.evidence = limit.initial_evidence();
                 }
                 self.cpu = Some(limit);
             }
@@ -147,7 +148,7 @@ impl NodeLimits {
             memory.lift(node)?;
         }
         if let Some(headroom_kib) = headroom_kib {
-            let node = &node.but_for(self.cpu.as_ref().and_then(CpuLimit::group));
+            let node = &node.for_second_limit(self.cpu.as_ref().and_then(CpuLimit::group));
             let (memory, now) = MemoryLimit::impose(node, headroom_kib)?;
             self.memory = Some(memory);
             shown.is_reached = now.was_reached;
@@ -199,31 +200,31 @@ impl NodeLimits {
 
 impl MemoryLimit {
     fn impose(node: &Limited<'_>, headroom_kib: u64) -> io::Result<(Self, LimitShown)> {
-        let (by, soft_shown) = match memory_group(node, headroom_kib) {
-            Some(group) => (MemoryBy::Group(group), None),
+        let (mechanism, soft_shown) = match memory_group(node, headroom_kib) {
+            Some(group) => (MemoryMechanism::Group(group), None),
             None => {
                 let (soft, shown) = Soft::impose(SoftLimit::Data, node, headroom_kib)?;
-                (MemoryBy::Soft(soft), Some(shown))
+                (MemoryMechanism::Soft(soft), Some(shown))
             }
         };
         let memory = MemoryLimit {
             headroom_kib,
-            by,
-            ends: node.ends,
+            mechanism,
+            exit_count: node.exit_count,
         };
         let shown = soft_shown.map_or_else(|| memory.shown(node), Ok)?;
         Ok((memory, shown))
     }
 
     fn shown(&self, node: &Limited<'_>) -> io::Result<LimitShown> {
-        match &self.by {
-            MemoryBy::Soft(soft) => soft.shown(node),
-            MemoryBy::Group(group) => {
+        match &self.mechanism {
+            MemoryMechanism::Soft(soft) => soft.shown(node),
+            MemoryMechanism::Group(group) => {
                 let (refused, killed) = group.memory_events()?;
-                let ended = node.ends > self.ends;
+                let ended = node.exit_count > self.exit_count;
                 Ok(LimitShown {
                     evidence: Value::Map(vec![
-                        ("by".into(), group.by().into()),
+                        ("by".into(), group.mechanism().into()),
                         ("limit_kib".into(), number(self.headroom_kib)),
                         ("times_reached".into(), number(refused)),
                         ("oom_kills".into(), number(killed)),
@@ -237,16 +238,16 @@ impl MemoryLimit {
     }
 
     fn group(&self) -> Option<&Group> {
-        match &self.by {
-            MemoryBy::Group(group) => Some(group),
-            MemoryBy::Soft(_) => None,
+        match &self.mechanism {
+            MemoryMechanism::Group(group) => Some(group),
+            MemoryMechanism::Soft(_) => None,
         }
     }
 
     fn lift(self, node: &Limited<'_>) -> io::Result<()> {
-        match self.by {
-            MemoryBy::Group(group) => group.remove(),
-            MemoryBy::Soft(soft) => soft.lift(node),
+        match self.mechanism {
+            MemoryMechanism::Group(group) => group.remove(),
+            MemoryMechanism::Soft(soft) => soft.lift(node),
         }
     }
 }

@@ -32,7 +32,7 @@ pub(super) struct Soft {
     /// The limit each process had before.
     before: BTreeMap<Pid, u64>,
     /// The node's count of unexpected exits when the limit was set.
-    ends: u64,
+    exit_count: u64,
 }
 
 impl Soft {
@@ -47,7 +47,7 @@ impl Soft {
             limit,
             amount,
             before: BTreeMap::new(),
-            ends: node.ends,
+            exit_count: node.exit_count,
         };
         let mut readings = Vec::new();
         for _ in 0..ROUNDS_MAX {
@@ -84,9 +84,9 @@ impl Soft {
                 continue;
             }
             let limit = soft_limit(pid, self.limit)?;
-            let has = self.limit.use_of(pid, self.amount);
-            if let (Some(limit), Some(has)) = (limit, has) {
-                readings.push(Reading { pid, limit, has });
+            let usage = self.limit.use_of(pid, self.amount);
+            if let (Some(limit), Some(usage)) = (limit, usage) {
+                readings.push(Reading { pid, limit, usage });
             }
         }
         Ok(self.show(&readings, node))
@@ -100,14 +100,14 @@ impl Soft {
                 (limit_name.into(), number(self.limit.in_unit(reading.limit))),
                 (
                     use_name.into(),
-                    number(self.limit.in_unit(reading.has.used)),
+                    number(self.limit.in_unit(reading.usage.used)),
                 ),
             ])
         };
         let is_at_limit = readings
             .iter()
-            .any(|reading| reading.has.next > reading.limit);
-        let ended = node.ends > self.ends;
+            .any(|reading| reading.usage.next > reading.limit);
+        let ended = node.exit_count > self.exit_count;
         let evidence = vec![
             ("by".into(), "rlimit".into()),
             (
@@ -156,7 +156,7 @@ impl Soft {
 
 /// A process's use of a resource.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-struct Use {
+struct Usage {
     used: u64,
     /// The lowest limit that allows one more allocation.
     next: u64,
@@ -169,7 +169,7 @@ struct Use {
 struct Reading {
     pid: Pid,
     limit: u64,
-    has: Use,
+    usage: Usage,
 }
 
 impl SoftLimit {
@@ -197,13 +197,13 @@ impl SoftLimit {
     }
 
     /// Returns a process's use and the limit that allows `spare` more, or `None` if it is exiting.
-    fn use_of(self, pid: Pid, spare: u64) -> Option<Use> {
+    fn use_of(self, pid: Pid, spare: u64) -> Option<Usage> {
         match self {
             SoftLimit::Data => {
                 let status = fs::read_to_string(format!("/proc/{pid}/status")).ok()?;
                 let used = data_bytes(&status)?;
                 // At least a page.
-                Some(Use {
+                Some(Usage {
                     used,
                     next: used + 4096,
                     wanted: used.saturating_add(spare.saturating_mul(1024)),
@@ -211,7 +211,7 @@ impl SoftLimit {
             }
             SoftLimit::Files => {
                 let open = descriptors(pid)?;
-                Some(Use {
+                Some(Usage {
                     used: open.len() as u64,
                     next: nth_free(&open, 0) + 1,
                     // poll(2) fails with EINVAL on more descriptors than the limit. No real shortage
@@ -230,20 +230,20 @@ impl SoftLimit {
         };
         let mut limit = old;
         for _ in 0..ROUNDS_MAX {
-            let Some(has) = self.use_of(pid, spare) else {
+            let Some(usage) = self.use_of(pid, spare) else {
                 return Ok(None);
             };
             // If the process released resources meanwhile, lower the limit again.
-            if has.wanted >= limit {
-                return Ok(Some((old, Reading { pid, limit, has })));
+            if usage.wanted >= limit {
+                return Ok(Some((old, Reading { pid, limit, usage })));
             }
-            limit = has.wanted;
+            limit = usage.wanted;
             if !set_soft_limit(pid, self, limit)? {
                 return Ok(None);
             }
         }
-        let has = self.use_of(pid, spare);
-        Ok(has.map(|has| (old, Reading { pid, limit, has })))
+        let usage = self.use_of(pid, spare);
+        Ok(usage.map(|usage| (old, Reading { pid, limit, usage })))
     }
 }
 

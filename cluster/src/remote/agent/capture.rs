@@ -47,19 +47,19 @@ impl Capture {
             .stderr(Stdio::piped())
             .spawn();
         let mut capture = Capture(child.map_err(failed)?);
-        let mut said = Vec::new();
+        let mut messages = Vec::new();
         let mut lines = capture
             .0
             .stderr
             .iter_mut()
             .flat_map(|stderr| BufReader::new(stderr).lines().map_while(Result::ok));
         let listens = lines.any(|line| {
-            said.push(line.clone());
+            messages.push(line.clone());
             line.contains("listening on")
         });
         match listens {
             true => Ok(capture),
-            false => Err(format!("failed to capture packets: {}", said.join(" "))),
+            false => Err(format!("failed to capture packets: {}", messages.join(" "))),
         }
     }
 }

@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use faults::{Rule, RuleCounts, Treatment, Unavailable};
 
-use super::{Agent, lock, say};
+use super::{Agent, lock, send_message};
 use crate::network::Entrance;
 use crate::network::bridge::{Bridge, Nft, Table};
 use crate::remote::docker;
@@ -92,7 +92,7 @@ impl Agent {
             .into_iter()
             .filter(|fault| network.ended_early.insert(*fault))
         {
-            say(&AgentMessage::Disturbance(format!(
+            send_message(&AgentMessage::Disturbance(format!(
                 "fault {fault} had ended early: another program removed its rules"
             )));
         }

@@ -11,7 +11,7 @@ use nix::unistd::{Pid, Uid, User as Account};
 use serde_json::Value as Json;
 
 use super::capture::Capture;
-use super::{Agent, Launched, lock, say};
+use super::{Agent, Launched, lock, send_message};
 use crate::cluster::{Cluster, ClusterSpec, Teardown};
 use crate::network::{Addresses, NetworkSpec};
 use crate::node::{NodeCommand, NodeExit, NodeSpec, Readiness, User};
@@ -67,7 +67,7 @@ impl Agent {
             disk_faults: launch.disk_faults,
             one_by_one: false,
             ready_limit_ms: launch.ready_limit_ms,
-            on_exit: Arc::new(|exit: NodeExit| say(&AgentMessage::Exit(Exit::of(&exit)))),
+            on_exit: Arc::new(|exit: NodeExit| send_message(&AgentMessage::Exit(Exit::of(&exit)))),
         };
         let cluster =
             Cluster::start_on(spec, teardown, disks).map_err(|error| error.to_string())?;

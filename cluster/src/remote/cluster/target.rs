@@ -52,7 +52,7 @@ impl Target for Remote {
 
     fn disks(&self) -> Result<&dyn faults::Disks, Unavailable> {
         if self.lease.is_some() {
-            return Err(only_here(
+            return Err(needs_sandbox(
                 "the nodes' data folders are on their containers' own file systems",
             ));
         }
@@ -82,7 +82,7 @@ impl Target for Remote {
     }
 
     fn boots(&self) -> Result<&dyn faults::Boots, Unavailable> {
-        Err(only_here(
+        Err(needs_sandbox(
             "nodes on hosts and in containers have the clocks of elapsed time of their machines",
         ))
     }
@@ -93,7 +93,7 @@ impl Target for Remote {
 }
 
 /// Returns the error for a fault that needs the local sandbox.
-fn only_here(cause: &str) -> Unavailable {
+fn needs_sandbox(cause: &str) -> Unavailable {
     Unavailable {
         cause: cause.into(),
         remedy: "run without --hosts and --docker, in the sandbox of one machine".into(),
@@ -105,7 +105,7 @@ impl faults::Network for Remote {
         match ability {
             NetworkAbility::Cut => self.all_allow(|examined| &examined.cuts),
             NetworkAbility::ResetConnections => self.all_allow(|examined| &examined.resets),
-            NetworkAbility::TreatPackets if self.lease.is_some() => Err(only_here(
+            NetworkAbility::TreatPackets if self.lease.is_some() => Err(needs_sandbox(
                 "containers are not connected through the packet switch",
             )),
             NetworkAbility::TreatPackets => self.all_allow(|examined| &examined.packets),
@@ -115,22 +115,22 @@ impl faults::Network for Remote {
     fn can_treat(&self, treatment: Treatment) -> Result<(), Unavailable> {
         match netem::supports(treatment) {
             true => self.can(NetworkAbility::TreatPackets),
-            false => Err(only_here(net::UNSUPPORTED)),
+            false => Err(needs_sandbox(net::UNSUPPORTED)),
         }
     }
 
     fn set_rules(&self, rules: &[Rule]) -> Result<(), TargetError> {
         let placed = self.map.place_rules(rules)?;
-        let mut standing = lock(&self.rules);
+        let mut active = lock(&self.rules);
         match self.send_rules(&placed) {
             Ok(()) => {
-                *standing = placed;
+                *active = placed;
                 Ok(())
             }
             Err(error) => {
                 // Roll back the hosts that applied the rules. If that fails too, their agents
                 // remove the rules on exit.
-                let _ = self.send_rules(&standing);
+                let _ = self.send_rules(&active);
                 Err(TargetError(error.to_string()))
             }
         }

@@ -175,12 +175,12 @@ fn libraries_of(loader: &Path, path: &Path) -> io::Result<Vec<(String, PathBuf)>
         .stdin(Stdio::null())
         .output()?;
     if !output.status.success() {
-        let said = String::from_utf8_lossy(&output.stderr);
+        let stderr = String::from_utf8_lossy(&output.stderr);
         let loader = loader.display();
         return Err(io::Error::other(format!(
             "{loader} --list {}: {}",
             path.display(),
-            said.trim()
+            stderr.trim()
         )));
     }
     Ok(listed(&String::from_utf8_lossy(&output.stdout)))
@@ -201,7 +201,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_loader_lists_libraries_by_the_names_that_are_asked_for() {
+    fn the_loaders_library_list_is_parsed() {
         let text = "\tlinux-vdso.so.1 (0x00007f45e3573000)\n\tlibc.so.6 => \
                     /lib/x86_64-linux-gnu/libc.so.6 (0x00007f45e337f000)\n\
                     \t/lib64/ld-linux-x86-64.so.2 (0x00007f45e3575000)\n";
@@ -210,7 +210,7 @@ mod tests {
     }
 
     #[test]
-    fn an_executable_can_be_made_to_ask_for_another_loader() {
+    fn an_executables_loader_can_be_replaced() {
         let mut own = fs::read(OWN_EXECUTABLE).unwrap();
         let Some((_, loader)) = interpreter(&own).unwrap() else {
             return;

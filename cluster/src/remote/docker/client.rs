@@ -11,26 +11,26 @@ use super::super::error::RemoteError;
 const ANSWER_LIMIT: Duration = Duration::from_secs(120);
 
 /// The polling interval while waiting for it to exit.
-const LOOK: Duration = Duration::from_millis(5);
+const POLL: Duration = Duration::from_millis(5);
 
 /// Writes a program's standard input.
 pub(super) type Input<'a> = &'a mut (dyn FnMut(&mut dyn Write) -> std::io::Result<()> + Send);
 
 /// Runs `docker` and returns its standard output. `action` describes the call in errors.
 pub(super) fn docker(action: &str, args: &[&str]) -> Result<String, RemoteError> {
-    ask(action, args, None)
+    run(action, args, None)
 }
 
 /// Like `docker`, with `input` as standard input.
-pub(super) fn docker_given(
+pub(super) fn docker_with_input(
     action: &str,
     args: &[&str],
     input: Input<'_>,
 ) -> Result<String, RemoteError> {
-    ask(action, args, Some(input))
+    run(action, args, Some(input))
 }
 
-fn ask(action: &str, args: &[&str], input: Option<Input<'_>>) -> Result<String, RemoteError> {
+fn run(action: &str, args: &[&str], input: Option<Input<'_>>) -> Result<String, RemoteError> {
     let mut child = Command::new("docker")
         .args(args)
         .stdin(match input {
@@ -42,7 +42,7 @@ fn ask(action: &str, args: &[&str], input: Option<Input<'_>>) -> Result<String, 
         .spawn()
         .map_err(|error| no_docker(&error))?;
     let (stdin, stdout, stderr) = (child.stdin.take(), child.stdout.take(), child.stderr.take());
-    let late = || RemoteError::Docker {
+    let timed_out = || RemoteError::Docker {
         action: action.to_owned(),
         said: format!("nothing within {ANSWER_LIMIT:?}"),
     };
@@ -57,12 +57,12 @@ fn ask(action: &str, args: &[&str], input: Option<Input<'_>>) -> Result<String, 
         let status = loop {
             match child.try_wait() {
                 Ok(Some(status)) => break Ok(status),
-                Ok(None) if Instant::now() < deadline => thread::sleep(LOOK),
+                Ok(None) if Instant::now() < deadline => thread::sleep(POLL),
                 _ => {
                     // It may have just exited, which is fine.
                     let _ = child.kill();
                     let _ = child.wait();
-                    break Err(late());
+                    break Err(timed_out());
                 }
             }
         }?;
@@ -70,7 +70,7 @@ fn ask(action: &str, args: &[&str], input: Option<Input<'_>>) -> Result<String, 
         let (stdout, stderr) = (text(stdout), text(stderr));
         match status.success() {
             true => Ok(stdout),
-            false => Err(refused(action, &stderr)),
+            false => Err(classify_failure(action, &stderr)),
         }
     })
 }
@@ -94,7 +94,7 @@ pub(super) fn no_docker(error: &std::io::Error) -> RemoteError {
 }
 
 /// Classifies a failed `docker` command by its standard error.
-fn refused(action: &str, stderr: &str) -> RemoteError {
+fn classify_failure(action: &str, stderr: &str) -> RemoteError {
     let said = stderr.replace("Error response from daemon: ", "");
     let lines = said.lines().map(str::trim).filter(|line| !line.is_empty());
     let said = lines.collect::<Vec<_>>().join("; ");

@@ -16,9 +16,9 @@ use super::super::opening::Opening;
 use super::super::session::{OnExit, Place, Session};
 use super::super::wire::Healed;
 use super::bundle::{Bundle, PROGRAM};
-use super::client::{docker, docker_given, no_docker};
+use super::client::{docker, docker_with_input, no_docker};
 use super::{BUNDLE, CONTROLLER, RUN};
-use crate::error::For;
+use crate::error::CallContext;
 use crate::hidden::{SUBCOMMAND, StageError, stage_command};
 
 /// How long an agent may take to start in its container.
@@ -59,7 +59,7 @@ impl Lease {
             if at == 0 {
                 let to = format!("{}:{BUNDLE}", lease.name(node));
                 let mut write = |out: &mut dyn Write| bundle.write("", out);
-                docker_given(
+                docker_with_input(
                     "put this program into a volume",
                     &["cp", "-", &to],
                     &mut write,
@@ -76,7 +76,7 @@ impl Lease {
         let label = format!("LABEL {RUN}={} {CONTROLLER}={}", lease.token, controller());
         let image = lease.all();
         let mut write = |out: &mut dyn Write| bundle.write(&format!("{}/", &BUNDLE[1..]), out);
-        docker_given(
+        docker_with_input(
             "make an image",
             &["import", "--change", &label, "-", &image],
             &mut write,
@@ -259,10 +259,10 @@ impl Drop for Lease {
 /// Waits until the controller is gone, and removes what is left of its run.
 pub(super) fn guard(token: &str) -> Result<u8, StageError> {
     setsid().call("begin a session")?;
-    let mut said = Vec::new();
+    let mut input = Vec::new();
     // Both end of input and a read error mean that the controller is gone.
-    let _ = std::io::stdin().lock().read_to_end(&mut said);
-    if said.is_empty() {
+    let _ = std::io::stdin().lock().read_to_end(&mut input);
+    if input.is_empty() {
         remove(token);
         // A request in flight when the controller died may still create a resource.
         thread::sleep(Duration::from_secs(2));
@@ -334,13 +334,13 @@ fn remove_kind(
 pub(super) fn controller() -> String {
     let pid = std::process::id();
     let began = began(Pid::from_raw(pid.cast_signed())).unwrap_or_default();
-    format!("{}.{pid}.{began}", pids_here())
+    format!("{}.{pid}.{began}", pid_namespace_id())
 }
 
 /// Returns whether this controller is alive, or `None` if it is in another PID namespace.
-pub(super) fn is_there(controller: &str) -> Option<bool> {
+pub(super) fn is_controller_alive(controller: &str) -> Option<bool> {
     let (place, process) = controller.split_once('.')?;
-    if place != pids_here() {
+    if place != pid_namespace_id() {
         return None;
     }
     let (pid, then) = process.split_once('.')?;
@@ -349,7 +349,7 @@ pub(super) fn is_there(controller: &str) -> Option<bool> {
 }
 
 /// Identifies this PID namespace across boots and machines.
-fn pids_here() -> String {
+fn pid_namespace_id() -> String {
     let boot = fs::read_to_string("/proc/sys/kernel/random/boot_id").unwrap_or_default();
     let namespace = fs::read_link("/proc/self/ns/pid").unwrap_or_default();
     let text = format!("{}{}", boot.trim(), namespace.display());

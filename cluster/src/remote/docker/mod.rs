@@ -32,7 +32,7 @@ pub use survey::{EngineFacts, examine, heal};
 const BUNDLE: &str = "/.whitewater";
 
 /// The time limit for reaching a container at its address.
-const MEET_LIMIT: Duration = Duration::from_secs(5);
+const REACH_LIMIT: Duration = Duration::from_secs(5);
 
 /// An upper bound on the length of an agent's token.
 const TOKEN_BYTES_MAX: u64 = 256;
@@ -51,13 +51,13 @@ pub(crate) use bundle::{bundled, is_bundled};
 
 /// Checks that this session's agent answers at its container's address. If the engine is remote, an
 /// unrelated machine may have that address here.
-pub(super) fn meet(session: &Session, address: Ipv4Addr) -> Result<(), Unavailable> {
+pub(super) fn check_reachable(session: &Session, address: Ipv4Addr) -> Result<(), Unavailable> {
     let read = || -> io::Result<String> {
         let port = session.ask(Ask::Meet, Duration::ZERO);
         let port: u16 = port.map_err(io::Error::other)?;
         let address = SocketAddr::from((address, port));
-        let peer = TcpStream::connect_timeout(&address, MEET_LIMIT)?;
-        peer.set_read_timeout(Some(MEET_LIMIT))?;
+        let peer = TcpStream::connect_timeout(&address, REACH_LIMIT)?;
+        peer.set_read_timeout(Some(REACH_LIMIT))?;
         let mut text = String::new();
         peer.take(TOKEN_BYTES_MAX).read_to_string(&mut text)?;
         Ok(text)

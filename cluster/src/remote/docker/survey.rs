@@ -7,7 +7,7 @@ use super::super::error::RemoteError;
 use super::super::survey::{HostFacts, facts};
 use super::super::wire::{Ask, Examined, Healed};
 use super::client::docker;
-use super::lease::{Lease, is_there, remove};
+use super::lease::{Lease, is_controller_alive, remove};
 use super::{CONTROLLER, RUN};
 
 /// An engine and its capabilities.
@@ -34,7 +34,7 @@ pub fn examine() -> Result<EngineFacts, RemoteError> {
     let lease = Lease::take_own(node)?;
     let (session, address) = lease.open(node, Box::new(|_| {}))?;
     let examined: Examined = session.ask(Ask::Examine, Duration::ZERO)?;
-    let met = super::meet(&session, address);
+    let reachable = super::check_reachable(&session, address);
     session.leave()?;
     lease.end()?;
     let mut facts = facts(examined);
@@ -42,7 +42,7 @@ pub fn examine() -> Result<EngineFacts, RemoteError> {
         0,
         (
             "clients here reach nodes in containers by their addresses",
-            met,
+            reachable,
         ),
     );
     Ok(EngineFacts { engine, facts })
@@ -56,9 +56,9 @@ pub fn heal() -> Result<Vec<Healed>, RemoteError> {
     Ok(runs()?
         .into_iter()
         .map(|(token, run)| match run.owner() {
-            Some(whose) => Healed {
+            Some(description) => Healed {
                 folder: format!("run {token}"),
-                problems: vec![format!("left alone: a run is under way{whose}")],
+                problems: vec![format!("left alone: a run is under way{description}")],
                 ..Healed::default()
             },
             None => remove(&token),
@@ -76,7 +76,7 @@ struct Run {
 impl Run {
     /// Describes the run's controller, if the run may still be active.
     fn owner(&self) -> Option<String> {
-        match is_there(&self.controller) {
+        match is_controller_alive(&self.controller) {
             Some(false) => None,
             Some(true) => {
                 let pid = self.controller.split('.').nth(1).unwrap_or_default();
@@ -137,7 +137,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_run_is_left_alone_while_its_controller_may_be_there() {
+    fn a_run_is_left_alone_while_its_controller_may_be_alive() {
         let ours = controller();
         let gone = ours.rsplit_once('.').unwrap().0.to_owned() + ".1";
         let rows = [

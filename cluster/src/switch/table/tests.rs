@@ -5,7 +5,7 @@ use std::sync::Arc;
 use faults::{Checksums, Delays, Distribution, Rule, Treatment};
 
 use super::*;
-use crate::switch::frame::tests::{opening, udp};
+use crate::switch::frame::tests::{syn, udp};
 
 const PORTS: usize = 3;
 const MS: u64 = 1_000_000;
@@ -32,15 +32,15 @@ impl Output for Sent {
 }
 
 /// A table with its recorded output and a simulated clock.
-struct Lab {
+struct Fixture {
     table: Table,
     out: Sent,
     now_ns: u64,
 }
 
-impl Lab {
+impl Fixture {
     fn new() -> Self {
-        Lab {
+        Fixture {
             table: Table::new(PORTS),
             out: Sent::default(),
             now_ns: 5 * MS,
@@ -49,9 +49,9 @@ impl Lab {
 
     /// A table with these treatments of the link from port 0 to port 1, as faults 1, 2…
     fn with(treatments: &[Treatment]) -> Self {
-        let mut lab = Lab::new();
-        lab.set(&numbered(treatments));
-        lab
+        let mut fixture = Fixture::new();
+        fixture.set(&numbered(treatments));
+        fixture
     }
 
     fn set(&mut self, treatments: &[(u64, Treatment)]) {
@@ -175,24 +175,27 @@ fn every_one_of_the_512_tables_of_three_ports_is_obeyed() {
 
 #[test]
 fn every_cut_counts_what_it_drops() {
-    let mut lab = Lab::with(&[CUT, lose(1000), CUT]);
-    lab.send(0..5);
-    assert_eq!((lab.link().cut, lab.link().lost), (5, 0));
-    assert_eq!([1, 2, 3].map(|fault| lab.rule(fault).affected), [5, 0, 5]);
-    assert_eq!(lab.out.dropped, [Dropped::Cut; 5]);
+    let mut fixture = Fixture::with(&[CUT, lose(1000), CUT]);
+    fixture.send(0..5);
+    assert_eq!((fixture.link().cut, fixture.link().lost), (5, 0));
+    assert_eq!(
+        [1, 2, 3].map(|fault| fixture.rule(fault).affected),
+        [5, 0, 5]
+    );
+    assert_eq!(fixture.out.dropped, [Dropped::Cut; 5]);
 }
 
 #[test]
 fn losses_combine() {
     for (first, second, expected) in [(0, 0, 0), (1000, 0, 200), (0, 1000, 200)] {
-        let mut lab = Lab::with(&[lose(first), lose(second)]);
-        lab.send(0..200);
-        assert_eq!(lab.link().lost, expected);
-        assert_eq!(lab.arrived().len() as u64, 200 - expected);
+        let mut fixture = Fixture::with(&[lose(first), lose(second)]);
+        fixture.send(0..200);
+        assert_eq!(fixture.link().lost, expected);
+        assert_eq!(fixture.arrived().len() as u64, 200 - expected);
     }
-    let mut lab = Lab::with(&[lose(500), lose(500)]);
-    lab.send(0..200);
-    let (first, second) = (lab.rule(1), lab.rule(2));
+    let mut fixture = Fixture::with(&[lose(500), lose(500)]);
+    fixture.send(0..200);
+    let (first, second) = (fixture.rule(1), fixture.rule(2));
     assert_eq!(first.packets, 200);
     assert_eq!(
         second.packets,
@@ -200,29 +203,37 @@ fn losses_combine() {
         "only what the first let through"
     );
     assert!((60..140).contains(&first.affected) && (20..80).contains(&second.affected));
-    assert_eq!(lab.link().lost, first.affected + second.affected);
+    assert_eq!(fixture.link().lost, first.affected + second.affected);
 }
 
 #[test]
 fn delays_add_up_and_do_not_block_other_packets() {
-    let mut lab = Lab::with(&[delay(3, 0, true), delay(4, 0, true)]);
-    lab.send(0..3);
-    lab.table
-        .offer((1, 0), &udp(b"x"), lab.now_ns, &mut lab.out);
-    assert_eq!(lab.out.frames.len(), 1, "the other direction is as ever");
-    assert_eq!(lab.table.next_release_ns(), Some(12 * MS));
-    assert_eq!(lab.arrived(), [0_u8; 0]);
-    lab.wait(4);
-    assert_eq!(lab.arrived(), [0]);
-    lab.wait(2);
-    assert_eq!(lab.arrived(), [1, 2]);
-    assert_eq!([1, 2].map(|fault| lab.rule(fault).held_us), [9_000, 12_000]);
-    assert_eq!((lab.link().held, lab.link().reordered), (3, 0));
+    let mut fixture = Fixture::with(&[delay(3, 0, true), delay(4, 0, true)]);
+    fixture.send(0..3);
+    fixture
+        .table
+        .offer((1, 0), &udp(b"x"), fixture.now_ns, &mut fixture.out);
+    assert_eq!(
+        fixture.out.frames.len(),
+        1,
+        "the other direction is unaffected"
+    );
+    assert_eq!(fixture.table.next_release_ns(), Some(12 * MS));
+    assert_eq!(fixture.arrived(), [0_u8; 0]);
+    fixture.wait(4);
+    assert_eq!(fixture.arrived(), [0]);
+    fixture.wait(2);
+    assert_eq!(fixture.arrived(), [1, 2]);
+    assert_eq!(
+        [1, 2].map(|fault| fixture.rule(fault).held_us),
+        [9_000, 12_000]
+    );
+    assert_eq!((fixture.link().held, fixture.link().reordered), (3, 0));
 }
 
 #[test]
 fn jitter_reorders_packets_unless_order_is_kept() {
-    let mut free = Lab::with(&[delay(20, 20, false)]);
+    let mut free = Fixture::with(&[delay(20, 20, false)]);
     free.send(0..100);
     free.wait(100);
     let arrived = free.arrived();
@@ -232,7 +243,7 @@ fn jitter_reorders_packets_unless_order_is_kept() {
         (1..100).filter(|at| arrived[..*at].iter().any(|before| *before > arrived[*at]));
     assert_eq!(free.link().reordered, overtaken.count() as u64);
 
-    let mut kept = Lab::with(&[delay(20, 20, true)]);
+    let mut kept = Fixture::with(&[delay(20, 20, true)]);
     kept.send(0..100);
     kept.wait(100);
     assert!(kept.arrived().is_sorted());
@@ -245,24 +256,24 @@ fn a_reordering_holds_some_and_lets_the_others_go_ahead() {
         permille: 300,
         hold_us: 2_500,
     };
-    let mut lab = Lab::with(&[reorder]);
-    lab.send(0..100);
-    lab.wait(100);
-    let counts = lab.rule(1);
-    assert_eq!(lab.arrived().len(), 100);
+    let mut fixture = Fixture::with(&[reorder]);
+    fixture.send(0..100);
+    fixture.wait(100);
+    let counts = fixture.rule(1);
+    assert_eq!(fixture.arrived().len(), 100);
     assert!((15..50).contains(&counts.affected), "{counts:?}");
     // A held packet may not be overtaken if its successors are held too.
     assert!(counts.overtaken * 2 > counts.affected && counts.overtaken <= counts.affected);
-    assert_eq!(counts.overtaken, lab.link().reordered);
+    assert_eq!(counts.overtaken, fixture.link().reordered);
 
     // Combined with an order-preserving delay, only the packets that reordering holds are
     // overtaken.
-    let mut lab = Lab::with(&[delay(10, 5, true), reorder]);
-    lab.send(0..100);
-    lab.wait(100);
-    let counts = lab.rule(2);
+    let mut fixture = Fixture::with(&[delay(10, 5, true), reorder]);
+    fixture.send(0..100);
+    fixture.wait(100);
+    let counts = fixture.rule(2);
     assert!(
-        counts.overtaken > 0 && counts.overtaken == lab.link().reordered,
+        counts.overtaken > 0 && counts.overtaken == fixture.link().reordered,
         "{counts:?}"
     );
 }
@@ -273,57 +284,67 @@ fn duplicates_come_at_once_or_later() {
         permille: 1000,
         apart_us,
     };
-    let mut lab = Lab::with(&[duplicate(0)]);
-    lab.send(0..3);
-    assert_eq!(lab.arrived(), [0, 0, 1, 1, 2, 2]);
-    assert_eq!((lab.link().duplicated, lab.link().forwarded), (3, 6));
+    let mut fixture = Fixture::with(&[duplicate(0)]);
+    fixture.send(0..3);
+    assert_eq!(fixture.arrived(), [0, 0, 1, 1, 2, 2]);
+    assert_eq!(
+        (fixture.link().duplicated, fixture.link().forwarded),
+        (3, 6)
+    );
 
-    let mut lab = Lab::with(&[duplicate(50_000)]);
-    lab.send(0..10);
-    let soon = lab.arrived();
-    lab.wait(50);
-    let late = lab.arrived();
+    let mut fixture = Fixture::with(&[duplicate(50_000)]);
+    fixture.send(0..10);
+    let soon = fixture.arrived();
+    fixture.wait(50);
+    let late = fixture.arrived();
     assert_eq!(soon.len() + late.len(), 20);
     assert!(late.len() > 5, "{late:?}");
-    assert_eq!(lab.link().reordered, 0, "a late duplicate is no reordering");
+    assert_eq!(
+        fixture.link().reordered,
+        0,
+        "a late duplicate is no reordering"
+    );
 
-    let mut lab = Lab::with(&[duplicate(0); 20]);
-    lab.send(0..1);
-    assert_eq!(lab.arrived().len(), 8, "copies have a limit");
+    let mut fixture = Fixture::with(&[duplicate(0); 20]);
+    fixture.send(0..1);
+    assert_eq!(fixture.arrived().len(), 8, "copies have a limit");
 }
 
 #[test]
 fn a_speed_limit_lets_packets_wait_and_drops_those_that_would_wait_too_long() {
     // A datagram of one byte is a frame of 43: 43 ms.
-    let mut lab = Lab::with(&[Treatment::Limit {
+    let mut fixture = Fixture::with(&[Treatment::Limit {
         kbit_per_s: 8,
         queue_ms: 100,
     }]);
     for number in 0..6 {
-        lab.offer(&udp(&[number]));
+        fixture.offer(&udp(&[number]));
     }
-    assert_eq!(lab.out.dropped, [Dropped::QueueFull; 3]);
-    assert_eq!((lab.rule(1).overflowed, lab.rule(1).affected), (3, 6));
-    lab.wait(43);
-    assert_eq!(lab.arrived(), [0]);
-    lab.wait(43);
-    assert_eq!(lab.arrived(), [1]);
-    lab.wait(42);
-    assert_eq!(lab.arrived(), [0_u8; 0]);
-    lab.wait(1);
-    assert_eq!(lab.arrived(), [2]);
+    assert_eq!(fixture.out.dropped, [Dropped::QueueFull; 3]);
+    assert_eq!(
+        (fixture.rule(1).overflowed, fixture.rule(1).affected),
+        (3, 6)
+    );
+    fixture.wait(43);
+    assert_eq!(fixture.arrived(), [0]);
+    fixture.wait(43);
+    assert_eq!(fixture.arrived(), [1]);
+    fixture.wait(42);
+    assert_eq!(fixture.arrived(), [0_u8; 0]);
+    fixture.wait(1);
+    assert_eq!(fixture.arrived(), [2]);
 }
 
 #[test]
 fn corruption_inverts_a_bit() {
     for checksums in [Checksums::Wrong, Checksums::Repaired] {
-        let mut lab = Lab::with(&[Treatment::Corrupt {
+        let mut fixture = Fixture::with(&[Treatment::Corrupt {
             permille: 1000,
             checksums,
         }]);
         let frame = udp(b"payload");
-        lab.offer(&frame);
-        let (_, sent) = &lab.out.frames[0];
+        fixture.offer(&frame);
+        let (_, sent) = &fixture.out.frames[0];
         let bits = frame
             .iter()
             .zip(sent)
@@ -333,83 +354,83 @@ fn corruption_inverts_a_bit() {
             bits >= 1 && (checksums == Checksums::Repaired) == (bits > 1),
             "{bits}"
         );
-        assert_eq!((lab.link().corrupted, lab.rule(1).affected), (1, 1));
+        assert_eq!((fixture.link().corrupted, fixture.rule(1).affected), (1, 1));
         // Corruption with a repaired checksum needs a payload.
-        lab.offer(&udp(b""));
+        fixture.offer(&udp(b""));
         let expected = 1 + u64::from(checksums == Checksums::Wrong);
-        assert_eq!(lab.link().corrupted, expected);
+        assert_eq!(fixture.link().corrupted, expected);
     }
 }
 
 #[test]
-fn the_opening_of_a_connection_is_refused_and_nothing_else() {
-    let mut lab = Lab::with(&[Treatment::Refuse { permille: 1000 }]);
-    lab.offer(&opening());
-    assert_eq!(lab.out.frames.len(), 1);
-    assert_eq!(lab.out.frames[0].0, 0, "the answer goes back");
-    assert_eq!(lab.out.dropped, [Dropped::Refused]);
-    lab.send(0..1);
-    assert_eq!(lab.out.frames.len(), 2);
-    let counts = lab.rule(1);
+fn only_syn_packets_are_refused() {
+    let mut fixture = Fixture::with(&[Treatment::Refuse { permille: 1000 }]);
+    fixture.offer(&syn());
+    assert_eq!(fixture.out.frames.len(), 1);
+    assert_eq!(fixture.out.frames[0].0, 0, "the answer goes back");
+    assert_eq!(fixture.out.dropped, [Dropped::Refused]);
+    fixture.send(0..1);
+    assert_eq!(fixture.out.frames.len(), 2);
+    let counts = fixture.rule(1);
     assert_eq!(
-        (counts.packets, counts.affected, lab.link().refused),
+        (counts.packets, counts.affected, fixture.link().refused),
         (1, 1, 1)
     );
 }
 
 #[test]
 fn healing_a_delay_sends_what_it_holds_and_a_cut_drops_it() {
-    let mut lab = Lab::with(&[delay(50, 40, false)]);
-    lab.send(0..5);
-    let before = lab.arrived();
-    lab.set(&[]);
-    let mut all = [before, lab.arrived()].concat();
+    let mut fixture = Fixture::with(&[delay(50, 40, false)]);
+    fixture.send(0..5);
+    let before = fixture.arrived();
+    fixture.set(&[]);
+    let mut all = [before, fixture.arrived()].concat();
     all.sort();
     assert_eq!(all, [0, 1, 2, 3, 4]);
-    assert_eq!(lab.table.next_release_ns(), None);
-    assert_eq!(lab.rule(1).packets, 5, "what it did is still known");
+    assert_eq!(fixture.table.next_release_ns(), None);
+    assert_eq!(fixture.rule(1).packets, 5, "counters survive healing");
 
-    let mut lab = Lab::with(&[delay(50, 0, false)]);
-    lab.send(0..5);
-    lab.set(&[(1, delay(50, 0, false)), (2, CUT)]);
-    lab.wait(100);
-    assert_eq!(lab.arrived(), [0_u8; 0]);
-    assert_eq!((lab.rule(2).affected, lab.link().cut), (5, 5));
+    let mut fixture = Fixture::with(&[delay(50, 0, false)]);
+    fixture.send(0..5);
+    fixture.set(&[(1, delay(50, 0, false)), (2, CUT)]);
+    fixture.wait(100);
+    assert_eq!(fixture.arrived(), [0_u8; 0]);
+    assert_eq!((fixture.rule(2).affected, fixture.link().cut), (5, 5));
 }
 
 #[test]
-fn what_a_healed_reordering_held_counts_for_it_if_it_was_overtaken() {
+fn a_packet_overtaken_after_healing_counts_for_its_fault() {
     let reorder = Treatment::Reorder {
         permille: 1000,
         hold_us: 60_000,
     };
-    let mut lab = Lab::with(&[reorder]);
-    lab.send(0..1);
-    lab.set(&[(1, delay(1, 0, false))]);
-    lab.send(1..3);
-    lab.wait(100);
-    assert_eq!(lab.arrived(), [1, 2, 0]);
-    assert_eq!(lab.rule(1).overtaken, 1);
+    let mut fixture = Fixture::with(&[reorder]);
+    fixture.send(0..1);
+    fixture.set(&[(1, delay(1, 0, false))]);
+    fixture.send(1..3);
+    fixture.wait(100);
+    assert_eq!(fixture.arrived(), [1, 2, 0]);
+    assert_eq!(fixture.rule(1).overtaken, 1);
 }
 
 #[test]
-fn a_rule_that_stays_goes_on_where_it_was() {
-    let mut alone = Lab::with(&[lose(400)]);
+fn an_unchanged_rule_keeps_its_state() {
+    let mut alone = Fixture::with(&[lose(400)]);
     alone.send(0..60);
-    let mut beside = Lab::with(&[lose(400)]);
+    let mut churned = Fixture::with(&[lose(400)]);
     for number in 0..60 {
         // Add and remove a second rule.
         let others = [(1, lose(400)), (2, delay(0, 0, true))];
-        beside.set(&others[..1 + usize::from(number % 3 == 0)]);
-        beside.send(number..number + 1);
+        churned.set(&others[..1 + usize::from(number % 3 == 0)]);
+        churned.send(number..number + 1);
     }
-    assert_eq!(beside.arrived(), alone.arrived());
-    assert_eq!(beside.rule(1), alone.rule(1));
+    assert_eq!(churned.arrived(), alone.arrived());
+    assert_eq!(churned.rule(1), alone.rule(1));
 }
 
 #[test]
 fn a_rule_about_a_port_leaves_others_alone() {
-    let mut lab = Lab::new();
+    let mut fixture = Fixture::new();
     for (ports, is_cut) in [
         (vec![8_080], true),
         (vec![1, 40_000], true),
@@ -422,11 +443,11 @@ fn a_rule_about_a_port_leaves_others_alone() {
             treatment: CUT,
         });
         let rules = |_, _| vec![LinkRule::new(Arc::clone(&rule), 1, 1, 2, 0)];
-        lab.table.replace(rules, 0, &mut lab.out);
-        lab.send(0..1);
-        assert_eq!(lab.arrived().is_empty(), is_cut, "{rule:?}");
-        lab.offer(&[0; 30]);
-        assert_eq!(lab.out.frames.len(), 1, "no port, no cut");
-        lab.arrived();
+        fixture.table.replace(rules, 0, &mut fixture.out);
+        fixture.send(0..1);
+        assert_eq!(fixture.arrived().is_empty(), is_cut, "{rule:?}");
+        fixture.offer(&[0; 30]);
+        assert_eq!(fixture.out.frames.len(), 1, "no port, no cut");
+        fixture.arrived();
     }
 }

@@ -13,7 +13,7 @@ fn power_is_cut_everywhere_at_once() {
         wait_ms: 40,
     });
     cluster.write();
-    let injected = strike(&mut injector, 1, action.clone(), &cluster);
+    let injected = begin_and_inject(&mut injector, 1, action.clone(), &cluster);
     assert_eq!(injected.effective, Some(true));
     let calls: Vec<String> = cluster.log.lines();
     let calls = calls.iter().filter(|line| !line.starts_with('{'));
@@ -25,9 +25,9 @@ fn power_is_cut_everywhere_at_once() {
     ];
     assert_eq!(calls.collect::<Vec<_>>(), expected);
     injector.heal(1, &cluster);
-    assert!(cluster.is_whole());
+    assert!(cluster.is_healthy());
     // Without unsynced data, a power loss is only a kill.
-    let injected = strike(&mut injector, 2, action, &cluster);
+    let injected = begin_and_inject(&mut injector, 2, action, &cluster);
     assert_eq!(injected.effective, Some(false));
 }
 
@@ -38,19 +38,19 @@ fn a_disk_fault_took_effect_if_it_changed_an_operation() {
         let cluster = Fake::new(3);
         let mut injector = injector(&cluster);
         let action = Action::CrashPoint(CrashPoint::default());
-        strike(&mut injector, 1, action, &cluster);
+        begin_and_inject(&mut injector, 1, action, &cluster);
         if changes {
             cluster.write();
         }
-        let healed = injector.heal(1, &cluster).expect("it is there");
+        let healed = injector.heal(1, &cluster).expect("the fault is open");
         assert_eq!(healed.effective, Some(changes));
-        assert!(cluster.is_whole());
+        assert!(cluster.is_healthy());
     }
 }
 
 /// All parameters round-trip through a plan, and invalid values are rejected.
 #[test]
-fn parameters_of_disk_faults_are_data() {
+fn disk_fault_parameters_round_trip_and_are_validated() {
     let rows = [
         (
             "fault = 'crash-point'\noperation = 'rename'\nmoment = 'before'\ncrash = 'kill'",

@@ -17,7 +17,7 @@ fn partitions_add_up_and_healing_one_leaves_the_other() {
         shape: Shape::Halves,
         ..Partition::default()
     });
-    let injected = strike(&mut injector, 1, alone.clone(), &cluster);
+    let injected = begin_and_inject(&mut injector, 1, alone.clone(), &cluster);
     assert_eq!((injected.phase, injected.effective), (Inject, None));
     assert_eq!(injected.parameters.get("shape"), Some(&"one".into()));
     let cut = injected
@@ -26,7 +26,7 @@ fn partitions_add_up_and_healing_one_leaves_the_other() {
         .and_then(Value::as_list)
         .map(<[Value]>::len);
     assert_eq!(cut, Some(8));
-    strike(&mut injector, 2, halves, &cluster);
+    begin_and_inject(&mut injector, 2, halves, &cluster);
     // n1 to and from all others, n2 to and from n3, n4, n5.
     assert_eq!(cluster.cuts().len(), 8 + 6);
     cluster.traffic();
@@ -37,7 +37,7 @@ fn partitions_add_up_and_healing_one_leaves_the_other() {
     left.sort();
     assert_eq!(cluster.cuts(), left);
     assert_eq!(heal(&mut injector, 2, &cluster).effective, Some(true));
-    assert!(cluster.is_whole());
+    assert!(cluster.is_healthy());
 }
 
 #[test]
@@ -48,11 +48,11 @@ fn a_cut_that_dropped_nothing_had_no_effect() {
         shape: Shape::One,
         ..Partition::default()
     });
-    strike(&mut injector, 1, alone.clone(), &cluster);
+    begin_and_inject(&mut injector, 1, alone.clone(), &cluster);
     cluster.traffic();
     heal(&mut injector, 1, &cluster);
     // Packets that an earlier partition dropped on the same links do not count.
-    strike(&mut injector, 2, alone, &cluster);
+    begin_and_inject(&mut injector, 2, alone, &cluster);
     let healed = heal(&mut injector, 2, &cluster);
     assert_eq!(healed.effective, Some(false));
     assert_eq!(healed.evidence.get("dropped_packets"), Some(&Value::Int(0)));
@@ -72,7 +72,7 @@ pub(super) fn packet_faults() -> [Action; 7] {
 }
 
 #[test]
-fn faults_of_packets_stand_beside_each_other_and_tell_what_they_did() {
+fn packet_faults_coexist_and_report_their_effects() {
     let cluster = Fake::new(3);
     let mut injector = injector(&cluster);
     let faults = packet_faults();
@@ -82,7 +82,7 @@ fn faults_of_packets_stand_beside_each_other_and_tell_what_they_did() {
         _ => 4,
     };
     for (id, action) in (1..).zip(&faults) {
-        let injected = strike(&mut injector, id, action.clone(), &cluster);
+        let injected = begin_and_inject(&mut injector, id, action.clone(), &cluster);
         let links = links_of(action);
         assert_eq!((injected.phase, injected.effective), (Inject, None));
         assert_eq!(injected.evidence.get("links"), Some(&Value::Int(links)));
@@ -101,11 +101,15 @@ fn faults_of_packets_stand_beside_each_other_and_tell_what_they_did() {
         let links = links_of(action).to_string();
         assert!(evidence.contains(&links), "{action:?}: {evidence}");
     }
-    assert!(cluster.is_whole());
+    assert!(cluster.is_healthy());
     for (id, action) in (11..).zip(&faults) {
-        strike(&mut injector, id, action.clone(), &cluster);
+        begin_and_inject(&mut injector, id, action.clone(), &cluster);
         let healed = heal(&mut injector, id, &cluster);
-        assert_eq!(healed.effective, Some(false), "nothing came: {action:?}");
+        assert_eq!(
+            healed.effective,
+            Some(false),
+            "no packets were sent: {action:?}"
+        );
     }
 }
 
@@ -117,14 +121,14 @@ fn a_reset_is_over_at_once() {
         target: Role::All,
         ..ResetConnections::default()
     });
-    let injected = strike(&mut injector, 1, reset, &cluster);
+    let injected = begin_and_inject(&mut injector, 1, reset, &cluster);
     assert_eq!((injected.phase, injected.effective), (Inject, Some(true)));
     assert_eq!(
         injected.evidence.to_string().matches("\"reset\" 1").count(),
         3
     );
     assert_eq!(heal(&mut injector, 1, &cluster).effective, Some(true));
-    assert!(cluster.is_whole());
+    assert!(cluster.is_healthy());
 }
 
 #[test]
@@ -137,7 +141,7 @@ fn without_a_network_a_partition_is_an_error_that_says_why() {
         shape: Shape::One,
         ..Partition::default()
     });
-    let injected = strike(&mut injector, 1, alone.clone(), &cluster);
+    let injected = begin_and_inject(&mut injector, 1, alone.clone(), &cluster);
     assert_eq!((injected.phase, injected.effective), (Error, Some(false)));
     assert!(
         injected

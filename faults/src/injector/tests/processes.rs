@@ -73,10 +73,10 @@ fn beat(injector: &mut Injector, id: u64, cluster: &Fake) {
 }
 
 #[test]
-fn a_restart_asks_first_and_shows_what_ended_the_node() {
+fn a_restart_sends_sigterm_and_reports_the_final_signal() {
     let cluster = Fake::new(1);
     let mut injector = injector(&cluster);
-    let ended = strike(&mut injector, 1, RESTART, &cluster);
+    let ended = begin_and_inject(&mut injector, 1, RESTART, &cluster);
     assert_eq!((ended.phase, ended.effective), (Inject, Some(true)));
     assert_eq!(
         ended.evidence.to_string(),
@@ -90,11 +90,11 @@ fn a_restart_asks_first_and_shows_what_ended_the_node() {
     );
     assert_eq!(cluster.state_of("n1"), NodeState::Dead);
     heal(&mut injector, 1, &cluster);
-    assert!(cluster.is_whole());
+    assert!(cluster.is_healthy());
 
     // A paused node cannot handle SIGTERM, so it gets no grace period.
-    strike(&mut injector, 2, PAUSE_ONE, &cluster);
-    let ended = strike(&mut injector, 3, RESTART, &cluster);
+    begin_and_inject(&mut injector, 2, PAUSE_ONE, &cluster);
+    let ended = begin_and_inject(&mut injector, 3, RESTART, &cluster);
     assert!(
         ended.evidence.to_string().contains("SIGKILL"),
         "{}",
@@ -109,7 +109,7 @@ fn a_restart_asks_first_and_shows_what_ended_the_node() {
     heal(&mut injector, 3, &cluster);
     assert_eq!(cluster.state_of("n1"), NodeState::Running);
     heal(&mut injector, 2, &cluster);
-    assert!(cluster.is_whole());
+    assert!(cluster.is_healthy());
 }
 
 #[test]
@@ -122,27 +122,27 @@ fn a_reboot_shows_in_the_uptime_of_the_node_that_starts_again() {
             uptime_ms,
         })
     };
-    let ended = strike(&mut injector, 1, reboot(7), &cluster);
+    let ended = begin_and_inject(&mut injector, 1, reboot(7), &cluster);
     assert_eq!((ended.phase, ended.effective), (Inject, None));
     let back = heal(&mut injector, 1, &cluster);
     assert_eq!(back.effective, Some(true));
     let shown = r#"{"n1" {"init" 2, "uptime_ms" 8, "passed_ms" 2}}"#;
     assert_eq!(back.evidence.to_string(), shown);
-    assert!(cluster.is_whole());
+    assert!(cluster.is_healthy());
 
     // Another fault keeps the node down, so the reboot has no visible effect.
-    strike(&mut injector, 2, reboot(7), &cluster);
-    strike(&mut injector, 3, KILL_ONE, &cluster);
+    begin_and_inject(&mut injector, 2, reboot(7), &cluster);
+    begin_and_inject(&mut injector, 3, KILL_ONE, &cluster);
     assert_eq!(heal(&mut injector, 2, &cluster).effective, Some(false));
     heal(&mut injector, 3, &cluster);
-    assert!(cluster.is_whole());
+    assert!(cluster.is_healthy());
 }
 
 #[test]
-fn a_crash_loop_counts_its_crashes_and_one_is_no_loop() {
+fn a_crash_loop_is_effective_only_after_a_second_crash() {
     let cluster = Fake::new(1);
     let mut injector = injector(&cluster);
-    let first = strike(&mut injector, 1, CRASH_LOOP, &cluster);
+    let first = begin_and_inject(&mut injector, 1, CRASH_LOOP, &cluster);
     assert_eq!(first.effective, None);
     for (beats, state) in [
         (1, NodeState::Running),
@@ -160,86 +160,86 @@ fn a_crash_loop_counts_its_crashes_and_one_is_no_loop() {
         .get("n1")
         .and_then(|node| node.get("crashes"));
     assert_eq!(crashes, Some(&Value::Int(3)), "{}", healed.evidence);
-    assert!(cluster.is_whole());
+    assert!(cluster.is_healthy());
 
-    strike(&mut injector, 2, CRASH_LOOP, &cluster);
+    begin_and_inject(&mut injector, 2, CRASH_LOOP, &cluster);
     beat(&mut injector, 2, &cluster);
     assert_eq!(heal(&mut injector, 2, &cluster).effective, Some(false));
 
     // While a kill holds the node down the loop cannot start it.
-    strike(&mut injector, 3, KILL_ONE, &cluster);
-    strike(&mut injector, 4, CRASH_LOOP, &cluster);
+    begin_and_inject(&mut injector, 3, KILL_ONE, &cluster);
+    begin_and_inject(&mut injector, 4, CRASH_LOOP, &cluster);
     beat(&mut injector, 4, &cluster);
     assert_eq!(cluster.state_of("n1"), NodeState::Dead);
     heal(&mut injector, 4, &cluster);
     assert_eq!(cluster.state_of("n1"), NodeState::Dead);
     heal(&mut injector, 3, &cluster);
-    assert!(cluster.is_whole());
+    assert!(cluster.is_healthy());
 }
 
 #[test]
-fn a_kill_at_start_is_one_only_with_the_second_kill() {
+fn a_kill_at_start_is_effective_only_after_the_second_kill() {
     let cluster = Fake::new(1);
     let mut injector = injector(&cluster);
-    strike(&mut injector, 1, KILL_AT_START, &cluster);
+    begin_and_inject(&mut injector, 1, KILL_AT_START, &cluster);
     assert_eq!(cluster.state_of("n1"), NodeState::Running);
     beat(&mut injector, 1, &cluster);
     assert_eq!(cluster.state_of("n1"), NodeState::Dead);
     let healed = heal(&mut injector, 1, &cluster);
     assert_eq!(healed.effective, Some(true));
     assert_eq!(healed.evidence.to_string(), r#"{"n1" {"gone" [2]}}"#);
-    assert!(cluster.is_whole());
+    assert!(cluster.is_healthy());
 
     // Beats after the second kill do nothing.
-    strike(&mut injector, 5, KILL_AT_START, &cluster);
+    begin_and_inject(&mut injector, 5, KILL_AT_START, &cluster);
     beat(&mut injector, 5, &cluster);
     let calls = cluster.log.lines().len();
     beat(&mut injector, 5, &cluster);
     assert_eq!(cluster.log.lines().len(), calls);
     heal(&mut injector, 5, &cluster);
 
-    strike(&mut injector, 2, KILL_AT_START, &cluster);
+    begin_and_inject(&mut injector, 2, KILL_AT_START, &cluster);
     assert_eq!(heal(&mut injector, 2, &cluster).effective, Some(false));
     // While another fault keeps the node down, no attempt finds a process to kill.
-    strike(&mut injector, 3, KILL_AT_START, &cluster);
-    strike(&mut injector, 4, KILL_ONE, &cluster);
+    begin_and_inject(&mut injector, 3, KILL_AT_START, &cluster);
+    begin_and_inject(&mut injector, 4, KILL_ONE, &cluster);
     for _ in 0..4 {
         beat(&mut injector, 3, &cluster);
         assert_eq!(cluster.state_of("n1"), NodeState::Dead);
     }
     assert_eq!(heal(&mut injector, 3, &cluster).effective, Some(false));
     heal(&mut injector, 4, &cluster);
-    assert!(cluster.is_whole());
+    assert!(cluster.is_healthy());
 }
 
 #[test]
-fn the_least_of_several_quotas_stands_and_each_knows_whether_it_was_reached() {
+fn the_lowest_quota_applies_and_each_reports_its_effect() {
     let cluster = Fake::new(1);
     let mut injector = injector(&cluster);
-    let stands = || cluster.limit_of("n1", Resource::CpuPercent);
+    let quota_in_force = || cluster.limit_of("n1", Resource::CpuPercent);
     assert_eq!(
-        strike(&mut injector, 1, quota(20), &cluster).effective,
+        begin_and_inject(&mut injector, 1, quota(20), &cluster).effective,
         None
     );
-    strike(&mut injector, 2, quota(5), &cluster);
-    assert_eq!(stands(), Some(5));
-    cluster.use_up("n1", Resource::CpuPercent);
-    strike(&mut injector, 3, quota(50), &cluster);
-    assert_eq!(stands(), Some(5));
+    begin_and_inject(&mut injector, 2, quota(5), &cluster);
+    assert_eq!(quota_in_force(), Some(5));
+    cluster.exhaust("n1", Resource::CpuPercent);
+    begin_and_inject(&mut injector, 3, quota(50), &cluster);
+    assert_eq!(quota_in_force(), Some(5));
     assert_eq!(heal(&mut injector, 2, &cluster).effective, Some(true));
-    assert_eq!(stands(), Some(20));
+    assert_eq!(quota_in_force(), Some(20));
     // Fault 1 was active when the stricter 5% quota was reached.
     assert_eq!(heal(&mut injector, 1, &cluster).effective, Some(true));
-    assert_eq!(stands(), Some(50));
+    assert_eq!(quota_in_force(), Some(50));
     assert_eq!(heal(&mut injector, 3, &cluster).effective, Some(false));
-    assert!(cluster.is_whole());
+    assert!(cluster.is_healthy());
 }
 
 #[test]
 fn a_slow_start_kills_limits_and_starts() {
     let cluster = Fake::new(1);
     let mut injector = injector(&cluster);
-    let started = strike(&mut injector, 1, SLOW_START, &cluster);
+    let started = begin_and_inject(&mut injector, 1, SLOW_START, &cluster);
     assert_eq!(started.effective, None);
     let calls = cluster.log.lines();
     let calls: Vec<&str> = calls[1..].iter().map(String::as_str).collect();
@@ -248,9 +248,9 @@ fn a_slow_start_kills_limits_and_starts() {
         ["kill n1", "limit n1 CpuPercent Some(3)", "start n1"],
         "limited before it starts"
     );
-    cluster.use_up("n1", Resource::CpuPercent);
+    cluster.exhaust("n1", Resource::CpuPercent);
     assert_eq!(heal(&mut injector, 1, &cluster).effective, Some(true));
-    assert!(cluster.is_whole());
+    assert!(cluster.is_healthy());
 }
 
 #[test]
@@ -261,43 +261,43 @@ fn a_node_that_ends_under_a_limit_is_started_again() {
     ] {
         let cluster = Fake::new(1);
         let mut injector = injector(&cluster);
-        let limited = strike(&mut injector, 1, action.clone(), &cluster);
+        let limited = begin_and_inject(&mut injector, 1, action.clone(), &cluster);
         assert!(action.kind().may_end_nodes());
         assert_eq!(limited.effective, None);
-        cluster.use_up("n1", resource);
+        cluster.exhaust("n1", resource);
         assert_eq!(cluster.state_of("n1"), NodeState::Dead);
         let healed = heal(&mut injector, 1, &cluster);
         assert_eq!((healed.phase, healed.effective), (Heal, Some(true)));
-        assert!(cluster.is_whole());
+        assert!(cluster.is_healthy());
 
         // The node is not restarted while a kill keeps it down.
-        strike(&mut injector, 2, action.clone(), &cluster);
-        cluster.use_up("n1", resource);
-        strike(&mut injector, 3, KILL_ONE, &cluster);
+        begin_and_inject(&mut injector, 2, action.clone(), &cluster);
+        cluster.exhaust("n1", resource);
+        begin_and_inject(&mut injector, 3, KILL_ONE, &cluster);
         heal(&mut injector, 2, &cluster);
         assert_eq!(cluster.state_of("n1"), NodeState::Dead);
         heal(&mut injector, 3, &cluster);
-        assert!(cluster.is_whole());
+        assert!(cluster.is_healthy());
 
         // A node that is down has nothing to limit.
-        strike(&mut injector, 4, KILL_ONE, &cluster);
+        begin_and_inject(&mut injector, 4, KILL_ONE, &cluster);
         assert_eq!(
-            strike(&mut injector, 5, action, &cluster).effective,
+            begin_and_inject(&mut injector, 5, action, &cluster).effective,
             Some(false)
         );
         injector.heal_all(&cluster);
-        assert!(cluster.is_whole());
+        assert!(cluster.is_healthy());
     }
 }
 
 #[test]
-fn descriptors_that_are_used_up_at_once_show_at_once() {
+fn an_fd_limit_without_spares_is_effective_immediately() {
     let cluster = Fake::new(1);
     let mut injector = injector(&cluster);
-    let limited = strike(&mut injector, 1, fd_limit(0), &cluster);
+    let limited = begin_and_inject(&mut injector, 1, fd_limit(0), &cluster);
     assert_eq!(limited.effective, Some(true));
     assert_eq!(heal(&mut injector, 1, &cluster).effective, Some(true));
-    strike(&mut injector, 2, fd_limit(4), &cluster);
+    begin_and_inject(&mut injector, 2, fd_limit(4), &cluster);
     assert_eq!(heal(&mut injector, 2, &cluster).effective, Some(false));
-    assert!(cluster.is_whole());
+    assert!(cluster.is_healthy());
 }

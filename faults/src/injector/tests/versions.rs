@@ -36,7 +36,12 @@ fn check(steps: &[(&str, Action, &str)]) {
         let (what, id) = step.split_at(1);
         let id = id.parse().expect("a number");
         let event = match what {
-            "+" => Some(strike(&mut injector, id, action.clone(), &cluster)),
+            "+" => Some(begin_and_inject(
+                &mut injector,
+                id,
+                action.clone(),
+                &cluster,
+            )),
             "." => injector.beat(id, &cluster),
             _ => injector.heal(id, &cluster),
         };
@@ -92,7 +97,7 @@ fn a_rollback_ends_with_the_version_that_the_node_was_upgraded_to() {
 }
 
 #[test]
-fn a_node_that_is_down_comes_back_in_the_version_that_it_is_meant_to_have() {
+fn a_down_node_restarts_on_its_wanted_version() {
     check(&[
         ("+1", KILL_1, "- 1 1"),
         ("+2", upgrade(Role::One), "- 1 1"),
@@ -109,15 +114,15 @@ fn a_node_that_is_down_comes_back_in_the_version_that_it_is_meant_to_have() {
 }
 
 #[test]
-fn the_evidence_is_what_ran_before_and_what_runs_now() {
+fn evidence_shows_the_old_and_the_new_version() {
     let cluster = Fake::new(3);
     let mut injector = injector(&cluster);
     // Nothing was upgraded yet.
-    let early = strike(&mut injector, 1, rollback(Role::One), &cluster);
+    let early = begin_and_inject(&mut injector, 1, rollback(Role::One), &cluster);
     assert_eq!(early.effective, Some(false));
     let healed = heal(&mut injector, 1, &cluster).evidence.to_string();
     assert!(healed.contains("no version to go back to"), "{healed}");
-    let upgraded = strike(&mut injector, 2, upgrade(Role::One), &cluster);
+    let upgraded = begin_and_inject(&mut injector, 2, upgrade(Role::One), &cluster);
     assert_eq!(upgraded.effective, Some(true));
     let evidence = "{\"n1\" {\"gone\" [0], \"by\" \"SIGTERM\", \"before\" {\"version\" \"1\", \
                     \"pid\" 0}, \"now\" {\"version\" \"2\", \"pid\" 4}}}";
@@ -131,7 +136,7 @@ fn the_evidence_is_what_ran_before_and_what_runs_now() {
     };
     assert_eq!(nodes.len(), 3, "the others followed");
     // A node that was down at injection counts as rolled back if it restarts on the old version.
-    strike(&mut injector, 3, KILL_ONE, &cluster);
+    begin_and_inject(&mut injector, 3, KILL_ONE, &cluster);
     let action = rollback(Role::All);
     let begun = injector.begin(&planned(4, action, &cluster), None);
     assert_eq!(begun.phase, Begin);
@@ -140,7 +145,7 @@ fn the_evidence_is_what_ran_before_and_what_runs_now() {
     assert_eq!(cluster.running_versions(), "1 1 1");
     assert_eq!(heal(&mut injector, 4, &cluster).effective, Some(true));
     let newest = [(5, "1"), (6, "2"), (7, "3")].map(|(id, _)| {
-        let effective = strike(&mut injector, id, upgrade(Role::All), &cluster).effective;
+        let effective = begin_and_inject(&mut injector, id, upgrade(Role::All), &cluster).effective;
         heal(&mut injector, id, &cluster);
         effective
     });

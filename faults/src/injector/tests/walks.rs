@@ -9,14 +9,14 @@ use crate::{CrashPoint, PowerLoss, Undo, open_undos};
 /// One step of a random walk.
 #[derive(Debug, Clone)]
 enum Move {
-    Strike(Action, Vec<usize>, Option<usize>),
+    BeginAndInject(Action, Vec<usize>, Option<usize>),
     BeginOnly(Action),
     Heal(usize),
     HealTwice(usize),
     Beat(usize),
-    UseUp(usize),
-    Break(usize),
-    Mend,
+    Exhaust(usize),
+    FailAfter(usize),
+    StopFailing,
 }
 
 fn any_action() -> impl Strategy<Value = Action> {
@@ -54,15 +54,15 @@ fn any_move(nodes: usize) -> impl Strategy<Value = Move> {
     let leader = proptest::option::of(0..nodes);
     prop_oneof![
         6 => (any_action(), order, leader).prop_map(|(action, order, leader)| {
-            Move::Strike(action, order, leader)
+            Move::BeginAndInject(action, order, leader)
         }),
         1 => any_action().prop_map(Move::BeginOnly),
         4 => (0..40_usize).prop_map(Move::Heal),
         1 => (0..40_usize).prop_map(Move::HealTwice),
         2 => (0..40_usize).prop_map(Move::Beat),
-        1 => (0..nodes).prop_map(Move::UseUp),
-        1 => (0..6_usize).prop_map(Move::Break),
-        2 => Just(Move::Mend),
+        1 => (0..nodes).prop_map(Move::Exhaust),
+        1 => (0..6_usize).prop_map(Move::FailAfter),
+        2 => Just(Move::StopFailing),
     ]
 }
 
@@ -98,13 +98,13 @@ proptest! {
     /// Despite overlaps and failures, the ledger's text always lists the open faults. Once calls
     /// succeed again, one `heal_all` restores the cluster.
     #[test]
-    fn everything_is_whole_after_heal_all((nodes, walk) in any_walk()) {
+    fn heal_all_restores_the_cluster((nodes, walk) in any_walk()) {
         let cluster = Fake::new(nodes);
         let names = cluster.nodes();
         let mut injector = injector(&cluster);
         for (id, step) in (0..).zip(walk) {
             match step {
-                Move::Strike(action, order, leader) => {
+                Move::BeginAndInject(action, order, leader) => {
                     let order = order.iter().map(|&i| names[i].clone()).collect();
                     let planned = Planned { action, order, ..planned(id, KILL_ONE, &cluster) };
                     injector.begin(&planned, leader.map(|leader| &*names[leader]));
@@ -119,13 +119,13 @@ proptest! {
                     injector.heal(id as u64, &cluster);
                 }
                 Move::Beat(id) => drop(injector.beat(id as u64, &cluster)),
-                Move::UseUp(node) => {
+                Move::Exhaust(node) => {
                     for resource in RESOURCES {
-                        cluster.use_up(&names[node], resource);
+                        cluster.exhaust(&names[node], resource);
                     }
                 }
-                Move::Break(calls) => cluster.fail_after(Some(calls)),
-                Move::Mend => cluster.fail_after(None),
+                Move::FailAfter(calls) => cluster.fail_after(Some(calls)),
+                Move::StopFailing => cluster.fail_after(None),
             }
             let written = open_undos(&cluster.log.ledger_text()).expect("the ledger is readable");
             prop_assert_eq!(&written, injector.ledger().open());
@@ -134,7 +134,7 @@ proptest! {
         for fault in injector.heal_all(&cluster) {
             prop_assert_eq!(fault.phase, Heal);
         }
-        prop_assert!(cluster.is_whole(), "{:?}", cluster);
+        prop_assert!(cluster.is_healthy(), "{:?}", cluster);
         // Every upgrade is finished, and no rollback is active.
         let versions = cluster.running_versions();
         prop_assert!(versions.split(' ').all(|one| versions.starts_with(one)), "{}", versions);
@@ -145,12 +145,14 @@ proptest! {
     /// While no call fails, the links cut are those of the partitions in force, and a node is
     /// stopped or dead only while a fault that names it is open.
     #[test]
-    fn only_what_is_open_is_in_force((nodes, walk) in any_walk()) {
+    fn only_open_faults_affect_the_cluster((nodes, walk) in any_walk()) {
         let cluster = Fake::new(nodes);
         let mut injector = injector(&cluster);
         for (id, step) in (0..).zip(walk) {
             match step {
-                Move::Strike(action, ..) => drop(strike(&mut injector, id, action, &cluster)),
+                Move::BeginAndInject(action, ..) => {
+                    drop(begin_and_inject(&mut injector, id, action, &cluster));
+                }
                 Move::Heal(id) | Move::HealTwice(id) => drop(injector.heal(id as u64, &cluster)),
                 Move::Beat(id) => drop(injector.beat(id as u64, &cluster)),
                 _ => {}

@@ -31,14 +31,14 @@ pub(crate) fn sweep_orphans() -> Vec<PathBuf> {
     groups
 }
 
-/// Lists our groups whose name, without the prefix, satisfies `is_meant`.
-fn groups_named(is_meant: impl Fn(&str) -> bool) -> Vec<PathBuf> {
+/// Lists our groups whose name, without the prefix, satisfies `is_match`.
+fn groups_named(is_match: impl Fn(&str) -> bool) -> Vec<PathBuf> {
     let mut groups = Vec::new();
     for parent in Controller::ALL.into_iter().flat_map(parents).flatten() {
         groups.extend(groups_in(&parent.folder));
     }
     groups.retain(|group| {
-        is_meant(
+        is_match(
             group
                 .file_name()
                 .unwrap_or_default()
