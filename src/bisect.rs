@@ -24,7 +24,7 @@ pub(crate) enum Tried {
 pub(crate) enum Found {
     /// The last good and the first bad version. Those between are untestable.
     Between((usize, Rate), (usize, Rate)),
-    /// One of the two ends is not as it was said to be.
+    /// The good end fails, or the bad end passes.
     WrongEnd(usize, Rate),
     /// One of the two ends is untestable.
     UntestableEnd(usize),

@@ -71,7 +71,7 @@ pub fn run(
     campaign: &Campaign<'_>,
     interrupt: &Interrupt,
     watch: &mut dyn FnMut(&Plan, &Notice),
-    told: &mut dyn FnMut(&RunSummary),
+    on_run: &mut dyn FnMut(&RunSummary),
 ) -> Result<Summary, CampaignError> {
     let cell = Cell::new(campaign.plan.clone(), None);
     let summary = Summary::new(
@@ -88,7 +88,7 @@ pub fn run(
         Runner::new(vec![cell], rules, campaign.folder, summary).run(interrupt, &mut |progress| {
             match progress {
                 Progress::Notice(plan, notice) => watch(plan, notice),
-                Progress::Ran(summary) => summary.runs.last().into_iter().for_each(&mut *told),
+                Progress::Ran(summary) => summary.runs.last().into_iter().for_each(&mut *on_run),
                 Progress::Replayed(_) => {}
             }
         });

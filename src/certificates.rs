@@ -71,17 +71,17 @@ pub fn write(
         Ok(found) if !found.is_file() => return Err(FileError::NoFile(path.to_owned()).into()),
         _ => {}
     }
-    let beside = beside(path);
-    let done = write_lines(&beside, certificate)
+    let temporary = temporary_path(path);
+    let done = write_lines(&temporary, certificate)
         .map_err(|source| io_error("write", path, source).into())
-        .and_then(|()| verify(&beside, operations, model).map_err(WriteError::Refused))
+        .and_then(|()| verify(&temporary, operations, model).map_err(WriteError::Refused))
         .and_then(|accepted| {
-            fs::rename(&beside, path).map_err(|source| io_error("write", path, source))?;
+            fs::rename(&temporary, path).map_err(|source| io_error("write", path, source))?;
             Ok(accepted)
         });
     if done.is_err() {
         // Best effort: nothing refers to the temporary file.
-        let _ = fs::remove_file(&beside);
+        let _ = fs::remove_file(&temporary);
     }
     done
 }
@@ -123,7 +123,7 @@ fn write_lines(path: &Path, certificate: &Certificate) -> io::Result<()> {
 }
 
 /// Returns a temporary path in the same folder, unique to this process.
-fn beside(path: &Path) -> PathBuf {
+fn temporary_path(path: &Path) -> PathBuf {
     let mut name = OsString::from(".");
     name.push(path.file_name().unwrap_or_default());
     name.push(format!(".{}.new", std::process::id()));

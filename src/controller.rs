@@ -47,7 +47,7 @@ use crate::store::RunFolder;
 pub use conducted::Conducted;
 pub use delegate::set_program;
 use notice::Notice;
-use watchdog::{PULSE, Watchdog};
+use watchdog::{HEARTBEAT_INTERVAL, Watchdog};
 
 /// The first argument that makes this program run as the conductor inside a sandbox.
 pub const CONDUCTOR: &str = "__conductor";
@@ -95,14 +95,14 @@ pub fn conduct(
         None
     };
     interrupt.set_run(None);
-    let (status, said) = ended.unwrap_or_default();
+    let (status, stderr_text) = ended.unwrap_or_default();
     if conducted.failure.is_none() && !finished {
         let text = format!("the controller ended before the run did{status}");
         conducted.failure = Some(text.into());
     }
-    if let (Some(failure), false) = (&mut conducted.failure, said.is_empty()) {
+    if let (Some(failure), false) = (&mut conducted.failure, stderr_text.is_empty()) {
         let text = &mut failure.text;
-        text.push_str(&format!("; the controller said: {said}"));
+        text.push_str(&format!("; the controller said: {stderr_text}"));
     }
     conducted
 }
@@ -163,7 +163,7 @@ fn conduct_in_sandbox(
     if let Some(why) = child
         .stdout
         .take()
-        .and_then(|stdout| pass_on(stdout, Watchdog::new(plan), watch))
+        .and_then(|stdout| forward_notices(stdout, Watchdog::new(plan), watch))
     {
         // Do not wait: a process that hangs in the kernel may survive the kill.
         let _ = child.kill();
@@ -173,14 +173,14 @@ fn conduct_in_sandbox(
         return None;
     }
     let status = child.wait();
-    let said = stderr
+    let stderr_text = stderr
         .and_then(|thread| thread.join().ok())
         .unwrap_or_default();
-    Some((format!(" ({status})"), said))
+    Some((format!(" ({status})"), stderr_text))
 }
 
 /// Forwards the controller's notices until it exits. Returns the reason if the watchdog fires.
-fn pass_on(
+fn forward_notices(
     stdout: impl Read + Send + 'static,
     mut watchdog: Watchdog,
     watch: &mut dyn FnMut(&Notice),
@@ -194,7 +194,7 @@ fn pass_on(
     });
     loop {
         let since = Instant::now();
-        let line = lines.recv_timeout(PULSE);
+        let line = lines.recv_timeout(HEARTBEAT_INTERVAL);
         if let Some(why) = watchdog.waited(since.elapsed(), line.is_ok()) {
             return Some(why);
         }
@@ -222,7 +222,7 @@ pub fn conduct_inside(folder: &Path) -> ExitCode {
     // An empty line is a heartbeat for the watchdog.
     thread::spawn(|| {
         while std::io::stdout().write_all(b"\n").is_ok() {
-            thread::sleep(PULSE);
+            thread::sleep(HEARTBEAT_INTERVAL);
         }
     });
     let opened = RunFolder::open(folder).and_then(|folder| Ok((folder.plan()?, folder)));

@@ -55,14 +55,14 @@ pub fn coverage(history: &History) -> Vec<KindCoverage> {
             overlapped: overlapped(&effective, history),
             leader_changes: changes_ns
                 .iter()
-                .filter(|at_ns| effective.iter().any(|span| goes_with(span, **at_ns)))
+                .filter(|at_ns| effective.iter().any(|span| is_attributed_to(span, **at_ns)))
                 .count() as u64,
         }
     };
     kinds.into_iter().map(cover).collect()
 }
 
-fn goes_with(span: &FaultSpan, at_ns: u64) -> bool {
+fn is_attributed_to(span: &FaultSpan, at_ns: u64) -> bool {
     let aftermath_ns = AFTERMATH_MS * 1_000_000;
     // A fault can act before its injection is recorded: peers notice a kill at once.
     let begin = span.begin.or(span.inject);
@@ -189,7 +189,7 @@ mod tests {
     }
 
     #[test]
-    fn operations_and_leaders_are_counted_while_a_fault_with_an_effect_is_in_force() {
+    fn only_effective_faults_count_operations_and_leader_changes() {
         check("1 invoke; 1 ok", "");
         check(
             "1 invoke; 7 kill inject yes; 1 ok; 7 kill heal yes; 1 invoke; 1 ok",
@@ -211,7 +211,7 @@ mod tests {
     }
 
     #[test]
-    fn a_change_of_leader_while_a_fault_is_being_injected_goes_with_it() {
+    fn a_leader_change_during_injection_is_attributed_to_the_fault() {
         check(
             "leader n1; 1 kill begin no; leader n2; 1 kill inject yes; 1 invoke; 1 kill heal yes",
             "kill 1 1 1 1",
@@ -219,7 +219,7 @@ mod tests {
     }
 
     #[test]
-    fn a_change_of_leader_goes_with_what_was_in_force_up_to_a_second_before() {
+    fn a_leader_change_is_attributed_up_to_a_second_after_healing() {
         // The first leader is no change; the second comes 200 ms after the heal, the third 1.2 s.
         let rest = "1 kill inject yes; 1 kill heal yes";
         check(

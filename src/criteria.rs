@@ -144,7 +144,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn every_workload_has_something_that_judges_it() {
+    fn every_workload_has_a_model_or_a_check() {
         for workload in workloads::ALL {
             let model = workload.model().unwrap_or_default();
             let criteria = Criteria::of_workload(workload.name(), model).expect("names are known");

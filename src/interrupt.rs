@@ -19,7 +19,7 @@ pub(crate) const ENDED_BY_SIGNAL: i32 = 130;
 
 /// Signals within this interval count as one: `timeout` signals its child and then the whole
 /// process group.
-const ONE_REQUEST: Duration = Duration::from_millis(300);
+const DEBOUNCE: Duration = Duration::from_millis(300);
 
 /// Tracks a stop request and forwards it to the active runs.
 #[derive(Debug, Clone, Default)]
@@ -99,31 +99,31 @@ impl Interrupt {
         };
         drop(runs);
         if self.asked() {
-            self.tell();
+            self.write_stop_files();
         }
     }
 
     fn interrupt(&self, may_force: bool) {
         if let Some(first) = self.0.asked.get() {
-            if may_force && first.elapsed() > ONE_REQUEST {
+            if may_force && first.elapsed() > DEBOUNCE {
                 std::process::exit(ENDED_BY_SIGNAL);
             }
             return;
         }
         self.0.asked.get_or_init(Instant::now);
-        if !self.tell() {
+        if !self.write_stop_files() {
             self.0.check.cancel();
         }
     }
 
     /// Creates the stop file of each active run. Returns `false` if none was written.
-    fn tell(&self) -> bool {
+    fn write_stop_files(&self) -> bool {
         let runs = self.0.runs.lock().unwrap_or_else(PoisonError::into_inner);
         // If the disk is too full for an empty file, a second signal still works.
-        let told = runs
+        let written = runs
             .values()
             .filter(|folder| std::fs::write(folder.join(STOP_FILE), "").is_ok());
-        told.count() > 0
+        written.count() > 0
     }
 }
 

@@ -235,7 +235,9 @@ fn checks_of_run(
 ) -> Vec<Check> {
     let recovery = checkers::recovery(nemesis).map(|mut check| {
         if check.verdict == Verdict::Invalid {
-            check.details.extend(nodes::last_words(operations, nemesis));
+            check
+                .details
+                .extend(nodes::last_errors(operations, nemesis));
         }
         check
     });
@@ -391,7 +393,7 @@ mod tests {
     }
 
     #[test]
-    fn without_a_model_or_a_check_of_its_own_nothing_is_valid() {
+    fn without_criteria_the_verdict_is_unknown() {
         let client = Process::Client(0);
         let events = vec![
             event(0, client, EventType::Invoke, "generate", Value::Nil),
@@ -414,7 +416,7 @@ mod tests {
     }
 
     #[test]
-    fn a_run_in_which_a_node_ended_by_itself_is_not_valid() {
+    fn an_unexpected_node_exit_gives_unknown() {
         let client = Process::Client(0);
         let mut events = vec![
             event(0, client, EventType::Invoke, "write", 1.into()),
@@ -437,7 +439,7 @@ mod tests {
     }
 
     #[test]
-    fn a_node_may_end_of_a_fault_that_leaves_it_no_choice() {
+    fn an_exit_explained_by_a_fault_is_excused() {
         let fault = |kind: &str, phase: &str, node: &str| {
             Value::Map(vec![
                 ("id".into(), 1.into()),

@@ -19,7 +19,7 @@ use crate::plan::{self, Plan, PlanError, SystemPlan};
 use crate::programs::{self, Found};
 use crate::store::StoreError;
 use crate::units::ms;
-use package::{Package, in_home};
+use package::{Package, expand_home};
 
 /// The table that comes with Whitewater.
 const TABLE: &str = include_str!("known/table.toml");
@@ -186,19 +186,19 @@ impl Behaviour {
 
     /// Returns whether this version has the fix. Compares within its release line: 3.5.7 is newer
     /// than 3.4.25 but lacks the fix in 3.5.8.
-    fn is_mended_in(&self, found: &Found) -> bool {
-        let mended: Vec<&str> = self
+    fn is_fixed_in(&self, found: &Found) -> bool {
+        let fixed: Vec<&str> = self
             .before
             .split(", ")
             .filter(|it| !it.is_empty())
             .collect();
-        let of_line = mended.iter().find(|version| {
+        let of_line = fixed.iter().find(|version| {
             let (line, _) = version.rsplit_once('.').unwrap_or((version, ""));
             let own = found.version.as_deref().unwrap_or_default();
             own.strip_prefix(line)
                 .is_some_and(|rest| rest.starts_with('.'))
         });
-        let decides = of_line.or(mended.last());
+        let decides = of_line.or(fixed.last());
         decides.is_some_and(|version| found.is_from(version))
     }
 
@@ -287,12 +287,12 @@ pub struct Row {
 pub fn run(
     search: &Search<'_>,
     interrupt: &Interrupt,
-    told: &mut dyn FnMut(&Row),
+    on_row: &mut dyn FnMut(&Row),
 ) -> Result<Vec<Row>, StoreError> {
     let mut rows = Vec::new();
     for known in search.behaviours {
-        let row = look_for(search, known, interrupt)?;
-        told(&row);
+        let row = reproduce(search, known, interrupt)?;
+        on_row(&row);
         let stopped = row.status == Status::Stopped;
         rows.push(row);
         if stopped {
@@ -314,7 +314,7 @@ pub fn exit(statuses: &[Status], asked: usize) -> Exit {
     }
 }
 
-fn look_for(
+fn reproduce(
     search: &Search<'_>,
     known: &Behaviour,
     interrupt: &Interrupt,
@@ -343,12 +343,12 @@ fn look_for(
         (row.made, row.seed) = (row.made + 1, Some(seed));
         let (status, reason) = known.judge(&outcome);
         // Repeat until a run shows the anomaly or breaks the control.
-        let goes_on = match known.expect {
+        let should_continue = match known.expect {
             Expect::Invalid => matches!(status, Status::NotAsKnown | Status::Undecided),
             Expect::Valid | Expect::Without => status == Status::AsKnown,
         };
         (row.status, row.reason) = (status, reason);
-        match goes_on {
+        match should_continue {
             true => outcome.folder.remove()?,
             false => row.keep(&outcome),
         }
@@ -361,7 +361,7 @@ fn look_for(
         if interrupt.asked() && !is_certain {
             row.status = Status::Stopped;
         }
-        if !goes_on || interrupt.asked() {
+        if !should_continue || interrupt.asked() {
             break;
         }
     }
@@ -390,7 +390,7 @@ fn plan_of(search: &Search<'_>, known: &Behaviour, seed: u64) -> Result<Plan, (S
     };
     let found = programs::find(&definition, binary.as_deref(), system.here())
         .map_err(|missing| (Status::Unavailable, missing.to_string()))?;
-    if known.is_mended_in(&found) {
+    if known.is_fixed_in(&found) {
         let version = found.version.unwrap_or_default();
         let why = format!(
             "{} {version} is here, and {} is needed: it is fixed there",
@@ -400,7 +400,7 @@ fn plan_of(search: &Search<'_>, known: &Behaviour, seed: u64) -> Result<Plan, (S
         return Err((Status::Unavailable, why));
     }
     let (options, schedule) = (known.run_options(), search.table.schedule(known));
-    let typed: Vec<String> = options.split_whitespace().map(in_home).collect();
+    let typed: Vec<String> = options.split_whitespace().map(expand_home).collect();
     let typed: Vec<&str> = typed.iter().map(String::as_str).collect();
     plan::of_options(&typed, schedule, search.time_ms, seed).map_err(|why| (Status::Failed, why))
 }
@@ -462,11 +462,11 @@ impl Behaviour {
     }
 
     /// Describes the expected counters.
-    fn counts_told(&self) -> String {
+    fn describe_counts(&self) -> String {
         let some = self.some.iter().map(|name| format!("some {name:?}"));
         let none = self.none.iter().map(|name| format!("no {name:?}"));
-        let told: Vec<String> = some.chain(none).collect();
-        told.join(", ")
+        let parts: Vec<String> = some.chain(none).collect();
+        parts.join(", ")
     }
 }
 
@@ -513,7 +513,7 @@ pub fn render_list(behaviours: &[&Behaviour]) -> String {
             known.name,
             known.about,
             known.expect.name(),
-            match (&*known.check, &*known.counts_told()) {
+            match (&*known.check, &*known.describe_counts()) {
                 ("", _) => String::new(),
                 (check, "") => format!(" by the check {check}"),
                 (check, counts) => format!(" by the check {check}: {counts}"),

@@ -32,13 +32,13 @@ use crate::units::ms;
 use transactions::Transactions;
 
 /// The polling interval while the history does not grow.
-const LOOK: Duration = Duration::from_millis(50);
+const POLL_INTERVAL: Duration = Duration::from_millis(50);
 /// How many bytes are read at once.
 const READ_BYTES: usize = 256 * 1024;
 /// The time limit for draining the history after the run. The final check follows anyway.
 const DRAIN_LIMIT: Duration = Duration::from_millis(1_000);
 /// The pause after a check, as a multiple of its duration. This leaves CPU time for the nodes.
-const REST_PER_CHECK: u32 = 4;
+const PAUSE_PER_CHECK: u32 = 4;
 /// The lag above which the check is reported as behind.
 const BEHIND_MS: u64 = 3_000;
 
@@ -77,7 +77,7 @@ pub struct LiveCheck {
     is_over: Arc<AtomicBool>,
     thread: Option<JoinHandle<()>>,
     /// Whether the violation has been reported.
-    told: bool,
+    is_reported: bool,
 }
 
 #[doc(hidden)]
@@ -120,7 +120,7 @@ impl LiveCheck {
             findings,
             is_over,
             thread,
-            told: false,
+            is_reported: false,
         }
     }
 
@@ -128,10 +128,10 @@ impl LiveCheck {
     pub fn pass_on(&mut self, notice: &Notice, watch: &mut dyn FnMut(&Notice)) {
         if matches!(notice, Notice::Finished { .. }) {
             self.join();
-            self.tell_violation(watch);
+            self.report_violation(watch);
             watch(&Notice::Online(self.progress(None)));
         } else {
-            self.tell_violation(watch);
+            self.report_violation(watch);
         }
         match notice {
             Notice::Progress(progress) => {
@@ -158,10 +158,10 @@ impl LiveCheck {
         }
     }
 
-    fn tell_violation(&mut self, watch: &mut dyn FnMut(&Notice)) {
+    fn report_violation(&mut self, watch: &mut dyn FnMut(&Notice)) {
         let violation = locked(&self.findings).violation.clone();
-        if let (Some(violation), false) = (violation, self.told) {
-            self.told = true;
+        if let (Some(violation), false) = (violation, self.is_reported) {
+            self.is_reported = true;
             let text = violation.text;
             watch(&Notice::Violation { text });
         }
@@ -261,7 +261,7 @@ impl Follower {
             }
             self.check();
             if count == 0 {
-                thread::sleep(LOOK);
+                thread::sleep(POLL_INTERVAL);
             }
         }
     }
@@ -310,7 +310,7 @@ impl Follower {
             transactions.catch_up();
         }
         self.note();
-        self.next_check = Instant::now() + LOOK.max(begun.elapsed() * REST_PER_CHECK);
+        self.next_check = Instant::now() + POLL_INTERVAL.max(begun.elapsed() * PAUSE_PER_CHECK);
     }
 
     /// Updates the findings and stops the run at the first violation.

@@ -198,7 +198,7 @@ pub struct SystemPlan {
     #[serde(skip_serializing_if = "Option::is_none")]
     pub data_dir: Option<PathBuf>,
     /// Whether that data stays after the run.
-    #[serde(skip_serializing_if = "is_usual")]
+    #[serde(skip_serializing_if = "is_default")]
     pub keep_data: bool,
     /// The limit on each node's stored output, in MiB. Defaults to 64.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -237,10 +237,10 @@ pub struct WorkloadPlan {
     /// The scheduled arrival rate over all clients, in operations per second. 0 is unlimited.
     pub rate_per_s: u64,
     /// The fractional part of the rate, in thousandths.
-    #[serde(skip_serializing_if = "is_usual")]
+    #[serde(skip_serializing_if = "is_default")]
     pub rate_thousandths: u64,
     /// The idle time before the final reads, in milliseconds.
-    #[serde(skip_serializing_if = "is_usual")]
+    #[serde(skip_serializing_if = "is_default")]
     pub settle_ms: u64,
     /// How many keys are in use at once; 0 for the workload's own default.
     pub keys: u64,
@@ -251,14 +251,14 @@ pub struct WorkloadPlan {
     /// The time after which an operation's outcome is unknown, in milliseconds.
     pub timeout_ms: u64,
     /// The options for generating transactions, if the workload has any.
-    #[serde(skip_serializing_if = "is_usual")]
+    #[serde(skip_serializing_if = "is_default")]
     pub transactions: TransactionOptions,
     /// The share of reads and the size of values, where the workload lets them be chosen.
-    #[serde(skip_serializing_if = "is_usual")]
+    #[serde(skip_serializing_if = "is_default")]
     pub mix: Mix,
 }
 
-fn is_usual<T: Default + PartialEq>(options: &T) -> bool {
+fn is_default<T: Default + PartialEq>(options: &T) -> bool {
     *options == T::default()
 }
 

@@ -13,7 +13,7 @@ use crate::plan::VersionPlan;
 /// The time limit for a version query.
 const VERSION_LIMIT: Duration = Duration::from_secs(10);
 /// The interval for polling whether the program has exited.
-const LOOK: Duration = Duration::from_millis(5);
+const POLL_INTERVAL: Duration = Duration::from_millis(5);
 /// The maximum number of bytes read from each output stream.
 const OUTPUT_BYTES_MAX: u64 = 64 * 1024;
 
@@ -118,10 +118,12 @@ pub fn find_version(
     // A non-numeric name such as `new` cannot be compared.
     let is_number = name.starts_with(|c: char| c.is_ascii_digit());
     match &found.version {
-        Some(said) if is_number && !version_numbers(said).starts_with(&version_numbers(name)) => {
+        Some(reported)
+            if is_number && !version_numbers(reported).starts_with(&version_numbers(name)) =>
+        {
             Err(Missing {
                 cause: format!(
-                    "{} is named as version {name} of {}, and says that it is {said}",
+                    "{} is named as version {name} of {}, and says that it is {reported}",
                     given.display(),
                     definition.name
                 ),
@@ -203,7 +205,7 @@ fn output(command: &mut Command) -> std::io::Result<String> {
             let why = format!("it did not end within {} s", VERSION_LIMIT.as_secs());
             return Err(std::io::Error::other(why));
         }
-        thread::sleep(LOOK);
+        thread::sleep(POLL_INTERVAL);
     }
     let texts = readers.map(|reader| reader.join().unwrap_or_default());
     Ok(texts.concat())
@@ -252,10 +254,10 @@ mod tests {
                     assert_eq!(found.path, Some(here.join("mine")));
                 }
                 (Err(missing), Err(expected)) => {
-                    let told = missing.to_string();
+                    let message = missing.to_string();
                     assert!(
-                        told.contains(expected) && told.contains("apt-get"),
-                        "{told}"
+                        message.contains(expected) && message.contains("apt-get"),
+                        "{message}"
                     );
                 }
                 (found, expected) => panic!("{says}: {found:?}, not {expected:?}"),
@@ -263,10 +265,10 @@ mod tests {
         }
         let elsewhere = tempfile::tempdir().expect("a temporary folder");
         let missing = find(&definition(here, "", "1"), None, elsewhere.path());
-        let told = missing.expect_err("it is not there").to_string();
+        let message = missing.expect_err("it is not there").to_string();
         assert!(
-            told.contains("there is no program no-such-program or"),
-            "{told}"
+            message.contains("there is no program no-such-program or"),
+            "{message}"
         );
     }
 }

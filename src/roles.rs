@@ -138,9 +138,9 @@ impl Roles {
                 leading.push(role);
             }
             let nodes: Vec<String> = leading.iter().map(|role| role.to_string()).collect();
-            let goes_on = is_open && rivals.last().is_some_and(|last| last.nodes == nodes);
+            let continues = is_open && rivals.last().is_some_and(|last| last.nodes == nodes);
             is_open = leading.len() > 1;
-            if is_open && !goes_on {
+            if is_open && !continues {
                 rivals.push(Rivals {
                     from_ns: role.at_ns,
                     to_ns: role.at_ns,
@@ -232,7 +232,7 @@ pub(crate) mod tests {
     }
 
     #[test]
-    fn who_led_is_known_for_every_time() {
+    fn the_leader_is_looked_up_by_time() {
         let rows = "leader n1 3; leader n1 3; leader none; leader n1 3; leader n2 4; leader n2 5";
         let roles = Roles::among(&events(rows, false));
         let led = |at: u64| roles.leader_at(at * 100_000_000).map(|it| it.node.clone());
@@ -247,7 +247,7 @@ pub(crate) mod tests {
     fn two_leaders_at_once_are_found_with_their_times() {
         let rows = "n1 3*; n2 3; n2 4*; n3 4; n1 4; n2 5; n3 6*; n1 -; n2 7*; n3 -";
         let rivals = Roles::among(&events(rows, false)).rivals();
-        let told: Vec<String> = rivals
+        let periods: Vec<String> = rivals
             .iter()
             .map(|it| {
                 format!(
@@ -259,7 +259,7 @@ pub(crate) mod tests {
             })
             .collect();
         assert_eq!(
-            told,
+            periods,
             [
                 "2-4 n1 (term 3), n2 (term 4)",
                 "8-9 n3 (term 6), n2 (term 7)"

@@ -220,12 +220,12 @@ pub(crate) fn create_unique(store: &Path, name: &str) -> Result<PathBuf, StoreEr
 /// Replaces a file through a temporary file and a rename.
 pub(crate) fn replace(folder: &Path, name: &str, contents: &[u8]) -> Result<(), StoreError> {
     let path = folder.join(name);
-    let beside = folder.join(format!(".{name}.new"));
-    fs::write(&beside, contents)
-        .and_then(|()| fs::rename(&beside, &path))
+    let temporary = folder.join(format!(".{name}.new"));
+    fs::write(&temporary, contents)
+        .and_then(|()| fs::rename(&temporary, &path))
         .map_err(|source| {
             // Best effort: remove the partial file.
-            let _ = fs::remove_file(&beside);
+            let _ = fs::remove_file(&temporary);
             StoreError::Io {
                 action: "write",
                 path,
@@ -264,7 +264,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn folders_made_in_one_second_have_names_of_their_own() {
+    fn folders_made_in_one_second_have_distinct_names() {
         let store = tempfile::tempdir().expect("a temporary folder");
         let plan = Plan::default();
         let first = RunFolder::create(store.path(), &plan).expect("writable");
@@ -285,7 +285,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_no_run_is_not_opened() {
+    fn a_folder_without_a_plan_is_not_opened() {
         let folder = tempfile::tempdir().expect("a temporary folder");
         let error = RunFolder::open(folder.path()).expect_err("empty");
         assert!(error.to_string().contains("is not a run folder"), "{error}");

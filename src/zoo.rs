@@ -130,9 +130,9 @@ pub struct Row {
 pub fn run(
     zoo: &Zoo<'_>,
     interrupt: &Interrupt,
-    told: &mut dyn FnMut(&Row),
+    on_row: &mut dyn FnMut(&Row),
 ) -> Result<Vec<Row>, StoreError> {
-    search(zoo, Method::Recipes, 1, interrupt, told)
+    search(zoo, Method::Recipes, 1, interrupt, on_row)
 }
 
 /// Searches for each bug with `method`, `jobs` bugs at a time. Returns rows in the bugs' order.
@@ -144,7 +144,7 @@ pub fn search(
     method: Method,
     jobs: u64,
     interrupt: &Interrupt,
-    told: &mut dyn FnMut(&Row),
+    on_row: &mut dyn FnMut(&Row),
 ) -> Result<Vec<Row>, StoreError> {
     let next = AtomicUsize::new(0);
     let work = |done: mpsc::Sender<_>| {
@@ -165,7 +165,7 @@ pub fn search(
             scope.spawn(|| work(done));
         }
         rows.iter()
-            .map(|row| row.inspect(&mut *told))
+            .map(|row| row.inspect(&mut *on_row))
             .collect::<Result<Vec<Row>, _>>()
     })?;
     rows.sort_by_key(|row| zoo.bugs.iter().position(|bug| bug.name() == row.bug));
@@ -253,7 +253,7 @@ impl Row {
     /// or anomalies, the violation must match them. A cluster that stays down, for example, is
     /// evidence of some bugs but not of others.
     fn judge(&mut self, outcome: &Outcome, bug: Bug) -> bool {
-        if let Some(over) = self.is_not_made(outcome) {
+        if let Some(over) = self.record_failure(outcome) {
             return over;
         }
         let Some((_, judged)) = &outcome.judged else {
@@ -281,7 +281,7 @@ impl Row {
 
     /// Records a run without the bug.
     fn judge_correct(&mut self, outcome: &Outcome) -> bool {
-        if let Some(over) = self.is_not_made(outcome) {
+        if let Some(over) = self.record_failure(outcome) {
             return over;
         }
         self.reason = outcome
@@ -299,7 +299,7 @@ impl Row {
     }
 
     /// Returns `Some(true)`, which stops the search, if the run failed without a violation.
-    fn is_not_made(&mut self, outcome: &Outcome) -> Option<bool> {
+    fn record_failure(&mut self, outcome: &Outcome) -> Option<bool> {
         let failure = outcome.failure.as_ref()?;
         if outcome.verdict() == Verdict::Invalid {
             return None;
@@ -404,12 +404,12 @@ pub fn render(rows: &[Row]) -> String {
     if let (Some((false, median_ms)), 3..) = (times.get(times.len() / 2), times.len()) {
         text += &format!("median time to a bug: {:.0} s\n", *median_ms as f64 / 1e3);
     }
-    let is_news = |row: &&Row| match row.status {
+    let is_notable = |row: &&Row| match row.status {
         Status::Found => false,
         Status::NotBlamed => row.reason.is_some(),
         _ => true,
     };
-    for row in rows.iter().filter(is_news) {
+    for row in rows.iter().filter(is_notable) {
         let reason = row.reason.as_deref().unwrap_or("every run was valid");
         text += &format!("{}: {}: {reason}\n", row.bug, row.status.name());
     }
@@ -433,7 +433,7 @@ mod tests {
     }
 
     #[test]
-    fn a_recipe_waits_for_faults_that_there_are_not() {
+    fn unknown_faults_in_a_recipe_are_listed() {
         let recipe = Recipe {
             options: "--faults kill,sunspots:3",
             schedule: "[[schedule]]\nat = \"1s\"\nfault = \"gremlins\"\n",
@@ -443,7 +443,7 @@ mod tests {
     }
 
     #[test]
-    fn the_command_ends_well_only_when_all_were_found() {
+    fn success_requires_every_bug_to_be_found() {
         let row = |status| Row {
             bug: "stale-read",
             breaks: "",

@@ -385,7 +385,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn every_bug_has_its_facts_once_and_a_name_of_its_own() {
+    fn every_bug_has_one_entry_and_a_unique_name() {
         let all: Vec<&Facts> = CATALOGUE.iter().copied().flatten().collect();
         assert_eq!(all.len(), Bug::ALL.len());
         assert!(Bug::ALL.len() <= u64::BITS as usize);
@@ -414,7 +414,7 @@ mod tests {
     }
 
     #[test]
-    fn a_set_has_what_was_put_in_and_nothing_else() {
+    fn a_set_contains_exactly_its_bugs() {
         let bugs: Bugs = [Bug::SkipFsync, Bug::StaleRead].into_iter().collect();
         assert_eq!(
             bugs.iter().collect::<Vec<_>>(),

@@ -499,7 +499,7 @@ mod tests {
     }
 
     #[test]
-    fn a_change_stands_at_its_entry_however_often_it_is_repeated() {
+    fn a_retry_keeps_the_index_of_the_first_application() {
         let (kv, _) = apply_all(&[append(1, 1), append(2, 1), append(1, 1)], Bugs::default());
         assert_eq!(kv.changed_at("k"), Some(2));
         assert_eq!(kv.changed_at("missing"), None);
@@ -513,7 +513,7 @@ mod tests {
     }
 
     #[test]
-    fn snapshots_of_older_versions_are_read_and_read_the_newest() {
+    fn snapshots_are_backward_and_forward_compatible() {
         #[derive(Debug, PartialEq, Serialize, Deserialize)]
         struct FirstSession(u64, Outcome, u64, u64);
         type First = (
@@ -566,7 +566,7 @@ mod tests {
     }
 
     #[test]
-    fn a_session_unused_for_long_enough_by_the_time_of_the_log_is_forgotten() {
+    fn an_idle_session_expires_by_log_time() {
         let mut kv = Kv::default();
         let mut apply_at = |time_ms, request| {
             let index = kv

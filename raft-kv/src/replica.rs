@@ -122,7 +122,7 @@ pub struct Replica {
     /// The wall-clock time.
     wall_ms: u64,
     /// How many more entries may be applied before the next tick.
-    entries_now: u64,
+    apply_budget: u64,
     /// The snapshot index at startup.
     started_at: u64,
     /// The term in which each index was applied. Only `PositionInOwnTerm` records it.
@@ -167,7 +167,7 @@ impl Replica {
             bugs,
             snapshot_entries,
             wall_ms: time.wall_ms,
-            entries_now: u64::MAX,
+            apply_budget: u64::MAX,
             ready: Vec::new(),
             changes: BTreeMap::new(),
             reads: BTreeMap::new(),
@@ -186,7 +186,7 @@ impl Replica {
         self.raft.tick(time);
         // `ReadBeforeApply` needs the state machine to lag, so apply one entry per tick.
         if self.bugs.has(Bug::ReadBeforeApply) {
-            self.entries_now = 1;
+            self.apply_budget = 1;
         }
         self.give_up_if_deposed();
     }
@@ -224,11 +224,11 @@ impl Replica {
 
     fn read(&mut self, token: u64, read: Read) {
         // Bug: a follower may not know of writes that were acknowledged long ago.
-        let is_unasked = self.bugs.has(match read {
+        let is_local = self.bugs.has(match read {
             Read::Key(_) => Bug::FollowerRead,
             Read::Transaction { .. } => Bug::StaleSnapshot,
         });
-        if is_unasked {
+        if is_local {
             self.answer_read(token, read);
         } else if self.raft.read(token).is_ok() {
             self.led_term = self.raft.term();
@@ -327,21 +327,21 @@ impl Replica {
         // Bug: reports the key's last change as applied index, ignoring changes to other keys.
         let of_key = change.filter(|_| self.bugs.has(Bug::PositionOfKey));
         let applied = of_key.unwrap_or(self.raft.applied());
-        let indexes = self.standing(change, Some(applied));
+        let indexes = self.positions(change, Some(applied));
         (Answer::Value(self.kv.get(key).map(str::to_owned)), indexes)
     }
 
     /// Converts log indexes to the positions reported to clients.
-    fn standing(&self, change: Option<u64>, applied: Option<u64>) -> Indexes {
+    fn positions(&self, change: Option<u64>, applied: Option<u64>) -> Indexes {
         const INDEX_BITS: u32 = 40;
         // The position is the index, unless `PositionInOwnTerm` puts a term in the high bits.
-        let told = |index| {
+        let position = |index| {
             let term = self.applied_in.get(&index).copied().unwrap_or(0);
             term << INDEX_BITS | index
         };
         Indexes {
-            change: change.map(told),
-            applied: applied.map(told),
+            change: change.map(position),
+            applied: applied.map(position),
         }
     }
 
@@ -363,7 +363,7 @@ impl Replica {
                     let steps = later;
                     return self.read(token, Read::Transaction { begun, steps });
                 }
-                let indexes = self.standing(None, Some(self.raft.applied()));
+                let indexes = self.positions(None, Some(self.raft.applied()));
                 (Answer::Committed(begun.reads), indexes)
             }
         };
@@ -387,10 +387,10 @@ impl Replica {
         self.ready.extend(self.raft.take_ready_reads());
         let applied = self.raft.applied();
         // Bug: serves a read once leadership is confirmed, before its index is applied.
-        let hasty = self.bugs.has(Bug::ReadBeforeApply);
+        let skips_apply = self.bugs.has(Bug::ReadBeforeApply);
         let ready = self
             .ready
-            .extract_if(.., |(_, index)| hasty || *index <= applied);
+            .extract_if(.., |(_, index)| skips_apply || *index <= applied);
         for (token, _) in ready.collect::<Vec<_>>() {
             if let Some(read) = self.reads.remove(&token) {
                 self.answer_read(token, read);
@@ -402,11 +402,11 @@ impl Replica {
     }
 
     fn apply_committed(&mut self) {
-        while self.entries_now > 0
+        while self.apply_budget > 0
             && let Some(entry) = self.raft.next_committed()
         {
             if self.bugs.has(Bug::ReadBeforeApply) {
-                self.entries_now -= 1;
+                self.apply_budget -= 1;
             }
             // Bug: the entry counts as applied from here on, and the state does not have it yet.
             if self.bugs.has(Bug::SnapshotBeforeApply) {
@@ -432,7 +432,7 @@ impl Replica {
                     false => self.kv.done_at(entry.index, request),
                 };
                 let change = done_at.filter(|_| outcome.is_change());
-                indexes = self.standing(change, Some(entry.index));
+                indexes = self.positions(change, Some(entry.index));
                 match (&request.command, outcome) {
                     (Command::Commit(_), Outcome::Done) => {
                         Answer::Committed(self.kv.reads(request))

@@ -158,14 +158,14 @@ impl<F: Files> Storage<F> {
                 first_record(&path, format, image)?
             }
         };
-        let found = format.of_readable(&log).map_err(failed("read", &path))?;
+        let found = format.detect(&log).map_err(failed("read", &path))?;
         let Scan {
             changes,
             sequence,
-            sound_bytes,
+            valid_bytes,
             padding,
         } = read_log(&path, &log, found.head().len(), bugs)?;
-        log.truncate(sound_bytes);
+        log.truncate(valid_bytes);
         log.extend(padding.unwrap_or_default());
         if found != format {
             log.splice(..found.head().len(), format.head().iter().copied());
@@ -334,8 +334,8 @@ fn decode_unless(bytes: &[u8], unchecked: bool) -> Option<Record<'_>> {
     let length = u32::from_le_bytes(*length);
     let payload = payload.get(..length as usize)?;
     let covered = rest.get(..size_of::<u64>() + length as usize)?;
-    let sound = unchecked || checksum(length, covered) == u32::from_le_bytes(*crc);
-    sound.then_some(Record {
+    let is_valid = unchecked || checksum(length, covered) == u32::from_le_bytes(*crc);
+    is_valid.then_some(Record {
         sequence: u64::from_le_bytes(*sequence),
         payload,
     })
@@ -346,7 +346,7 @@ struct Scan {
     /// The sequence number of the next record.
     sequence: u64,
     /// The length of the file's valid prefix.
-    sound_bytes: usize,
+    valid_bytes: usize,
     /// The record that `TornAccepted` reconstructs from a torn tail.
     padding: Option<Vec<u8>>,
 }
@@ -361,16 +361,16 @@ fn read_log(path: &Path, bytes: &[u8], begin: usize, bugs: Bugs) -> Result<Scan,
     let mut scan = Scan {
         changes: Vec::new(),
         sequence: 0,
-        sound_bytes: begin,
+        valid_bytes: begin,
         padding: None,
     };
     // Bug: any complete record is accepted, regardless of its checksum.
     let unchecked = bugs.has(Bug::IgnoreCrc);
     while let Some(rest) = bytes
-        .get(scan.sound_bytes..)
+        .get(scan.valid_bytes..)
         .filter(|rest| !rest.is_empty())
     {
-        let offset = scan.sound_bytes;
+        let offset = scan.valid_bytes;
         let found =
             decode_unless(rest, unchecked).filter(|record| record.sequence == scan.sequence);
         let Some(record) = found else {
@@ -392,7 +392,7 @@ fn read_log(path: &Path, bytes: &[u8], begin: usize, bugs: Bugs) -> Result<Scan,
         let changes: Vec<Change> = parse(record.payload).map_err(|cause| damaged(offset, cause))?;
         scan.changes.extend(changes);
         scan.sequence += 1;
-        scan.sound_bytes += HEADER_BYTES + record.payload.len();
+        scan.valid_bytes += HEADER_BYTES + record.payload.len();
     }
     match scan.sequence {
         0 => Err(damaged(0, "it is empty".into())),

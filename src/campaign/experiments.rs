@@ -23,9 +23,9 @@ const TIMED_KINDS_MAX: usize = 4;
 /// How many scenarios a run draws from.
 const SCENARIOS_PER_RUN: usize = 5;
 /// The fallback election timeout for choosing rates and run lengths.
-const USUAL_ELECTION_MS: u64 = 400;
+const DEFAULT_ELECTION_MS: u64 = 400;
 /// How many runs may try to measure the election timeout.
-const MEASURINGS_MAX: u64 = 2;
+const MEASUREMENTS_MAX: u64 = 2;
 
 /// Varies the plan between runs, using earlier observations of the system and the machine.
 #[derive(Debug)]
@@ -39,7 +39,7 @@ pub struct Experiments {
     /// How often each scenario was drawn, in any shard. Empty if the campaign has no scenarios.
     drawn: BTreeMap<Scenario, u64>,
     played: BTreeSet<Scenario>,
-    measurings: u64,
+    measurements: u64,
     /// The kinds of faults that have taken effect.
     exercised: BTreeSet<Kind>,
     /// The election timeout and the start-up time, in milliseconds.
@@ -104,7 +104,7 @@ impl Experiments {
             sizes,
             runs: 0,
             played: BTreeSet::new(),
-            measurings: 0,
+            measurements: 0,
             drawn: wanted.into_iter().map(|scenario| (scenario, 0)).collect(),
             exercised: BTreeSet::new(),
             measured: None,
@@ -148,7 +148,8 @@ impl Experiments {
             ..self.base.clone()
         };
         self.is_measuring = !self.drawn.is_empty() && self.timing(&plan)?.is_none();
-        if self.is_measuring && (self.measurings >= MEASURINGS_MAX || !measure::prepare(&mut plan))
+        if self.is_measuring
+            && (self.measurements >= MEASUREMENTS_MAX || !measure::prepare(&mut plan))
         {
             self.remarks.push(
                 "no scenarios: no failover was seen, so the election timeout is not known (hint: --election-timeout)"
@@ -189,7 +190,7 @@ impl Experiments {
         if !self.is_measuring || self.measured.is_some() {
             return;
         }
-        self.measurings += 1;
+        self.measurements += 1;
         if let Some(election_ms) = outcome
             .judged
             .as_ref()
@@ -223,7 +224,7 @@ impl Experiments {
             &mut self.decks,
         );
         let timing = self.timing(plan)?;
-        let election_ms = timing.map_or(USUAL_ELECTION_MS, |timing| timing.election_ms);
+        let election_ms = timing.map_or(DEFAULT_ELECTION_MS, |timing| timing.election_ms);
         settings::vary_load(
             &mut plan.workload,
             election_ms,
@@ -274,8 +275,8 @@ impl Experiments {
         for kind in self.optional_kinds(plan) {
             let mut fewer = plan.faults.kinds.clone();
             fewer.remove(&kind);
-            let goes = self.decks.stream.chance(1, 4);
-            if goes
+            let is_dropped = self.decks.stream.chance(1, 4);
+            if is_dropped
                 && among
                     .iter()
                     .all(|it| it.fits(&fewer, plan.system.nodes.len()))
@@ -308,7 +309,7 @@ impl Experiments {
     /// taken effect.
     fn optional_kinds(&self, plan: &Plan) -> Vec<Kind> {
         let faults = &plan.faults;
-        let stays = |kind: &Kind| {
+        let must_keep = |kind: &Kind| {
             kind.needs_versions()
                 || faults.must_have.contains(kind)
                 || faults.required && !self.exercised.contains(kind)
@@ -317,7 +318,7 @@ impl Experiments {
             .kinds
             .keys()
             .copied()
-            .filter(|kind| !stays(kind))
+            .filter(|kind| !must_keep(kind))
             .collect()
     }
 

@@ -67,7 +67,7 @@ impl Failure {
 
     /// Adds another sighting. The example that reproduces best is kept.
     pub(super) fn absorb(&mut self, other: Failure) {
-        let worth = |it: &Failure| {
+        let rank = |it: &Failure| {
             (
                 it.folder.is_some(),
                 it.text.is_some(),
@@ -75,7 +75,7 @@ impl Failure {
                 it.replays.runs,
             )
         };
-        if worth(&other) > worth(self) {
+        if rank(&other) > rank(self) {
             (self.folder, self.text, self.replays) = (other.folder, other.text, other.replays);
         }
         self.known |= other.known;

@@ -13,21 +13,21 @@ use crate::plan::PlanError;
 
 const CELLS_MAX: usize = 1_000;
 /// The options of a cell besides those of a plan.
-const OF_CELLS: [&str; 3] = ["run-time", "fixed", "label"];
+const CELL_OPTIONS: [&str; 3] = ["run-time", "fixed", "label"];
 /// The options that every cell's name shows.
-const IN_NAME: [&str; 3] = ["system", "workload", "profile"];
+const NAME_OPTIONS: [&str; 3] = ["system", "workload", "profile"];
 
 /// The values of each option in one cell.
 type Choice = BTreeMap<String, Vec<String>>;
 
-/// A cell as it was asked for.
+/// The options of one requested cell.
 #[derive(Debug)]
 pub(crate) struct Request {
     pub args: CampaignArgs,
     options: Vec<String>,
     weight: u64,
-    /// The options that tell the cell from its neighbours.
-    marks: String,
+    /// The name suffix: the options that distinguish this cell from the others.
+    suffix: String,
 }
 
 impl Request {
@@ -41,7 +41,7 @@ impl Request {
         })?;
         let mut cell = Cell::new(plan, experiments);
         let summary = &mut cell.summary;
-        summary.name += &self.marks;
+        summary.name += &self.suffix;
         summary.version = args.label.clone().unwrap_or(summary.version.clone());
         (summary.weight, summary.options) = (self.weight, self.options.clone());
         Ok(cell)
@@ -55,7 +55,7 @@ pub(crate) fn requests(args: &CampaignArgs, typed: &[String]) -> Result<Vec<Requ
             args: args.clone(),
             options: typed.to_vec(),
             weight: 1,
-            marks: String::new(),
+            suffix: String::new(),
         }]);
     };
     let read = std::fs::read_to_string(path)
@@ -88,7 +88,7 @@ impl File<'_> {
                 .try_into()
                 .ok()
                 .filter(|it: &Vec<Table>| !it.is_empty())
-                .ok_or_else(|| self.wrong("cell", "expected [[cell]] tables"))?,
+                .ok_or_else(|| self.key_error("cell", "expected [[cell]] tables"))?,
             None => vec![Table::new()],
         };
         let mut command = CampaignArgs::augment_args(Command::new("campaign")).no_binary_name(true);
@@ -98,7 +98,7 @@ impl File<'_> {
                 .remove("weight")
                 .map_or(Some(1), |it| it.try_into().ok())
                 .filter(|it| (1..=100).contains(it));
-            let weight = weight.ok_or_else(|| self.wrong("weight", "expected 1 to 100"))?;
+            let weight = weight.ok_or_else(|| self.key_error("weight", "expected 1 to 100"))?;
             let mut table = shared.clone();
             table.extend(own.clone());
             let differs = |key: &str| {
@@ -120,13 +120,13 @@ impl File<'_> {
                             .trim_start_matches("error: "),
                     )
                 })?;
-                let marks = choice.iter().filter(|(key, values)| {
+                let suffix = choice.iter().filter(|(key, values)| {
                     differs(key)
-                        && !IN_NAME.contains(&key.as_str())
+                        && !NAME_OPTIONS.contains(&key.as_str())
                         && *key != "label"
                         && !values.is_empty()
                 });
-                let marks = marks.map(|(key, values)| match key.as_str() {
+                let suffix = suffix.map(|(key, values)| match key.as_str() {
                     "system-option" => format!(" {}", values.join(" ")),
                     _ => format!(" {key}={}", values.join(",")),
                 });
@@ -136,7 +136,7 @@ impl File<'_> {
                         args,
                         options,
                         weight,
-                        marks: marks.collect(),
+                        suffix: suffix.collect(),
                     });
                 }
             }
@@ -150,7 +150,7 @@ impl File<'_> {
         command: &Command,
         differs: &dyn Fn(&str) -> bool,
     ) -> Result<(), PlanError> {
-        let of_plans = PlanArgs::augment_args(Command::new("run"));
+        let plan_options = PlanArgs::augment_args(Command::new("run"));
         for key in table.keys() {
             if option(command, key).is_none() || key == "emit" {
                 let near = parse::nearest(
@@ -164,12 +164,12 @@ impl File<'_> {
                     "the keys are the options of `whitewater campaign --help`".to_owned(),
                     |it| format!("did you mean `{it}`?"),
                 );
-                return Err(self.wrong(key, "unknown key").with_hint(hint));
+                return Err(self.key_error(key, "unknown key").with_hint(hint));
             }
-            let is_of_cell = key != "seed"
-                && (option(&of_plans, key).is_some() || OF_CELLS.contains(&key.as_str()));
-            if differs(key) && !is_of_cell {
-                return Err(self.wrong(key, "it applies to the whole campaign").with_hint("give one value, above the first [[cell]]; `run-time` is the length of a run"));
+            let is_cell_option = key != "seed"
+                && (option(&plan_options, key).is_some() || CELL_OPTIONS.contains(&key.as_str()));
+            if differs(key) && !is_cell_option {
+                return Err(self.key_error(key, "it applies to the whole campaign").with_hint("give one value, above the first [[cell]]; `run-time` is the length of a run"));
             }
         }
         Ok(())
@@ -188,7 +188,7 @@ impl File<'_> {
             let word = |value| match value {
                 Value::String(text) => Ok(text),
                 Value::Integer(_) | Value::Float(_) | Value::Boolean(_) => Ok(value.to_string()),
-                _ => Err(self.wrong(
+                _ => Err(self.key_error(
                     key,
                     "expected a text, a number, true, false or a list of them",
                 )),
@@ -207,7 +207,7 @@ impl File<'_> {
                 }));
             }
             if !(1..=CELLS_MAX).contains(&next.len()) {
-                return Err(self.wrong(
+                return Err(self.key_error(
                     key,
                     &format!("this makes {} cells, expected 1 to {CELLS_MAX}", next.len()),
                 ));
@@ -262,7 +262,7 @@ impl File<'_> {
         )
     }
 
-    fn wrong(&self, key: &str, why: &str) -> PlanError {
+    fn key_error(&self, key: &str, why: &str) -> PlanError {
         let mut error = PlanError::new(format!("`{key}`: {why}"));
         let lines: Vec<usize> = (1..)
             .zip(self.text.lines())
@@ -339,7 +339,7 @@ mod tests {
     }
 
     #[test]
-    fn inputs_are_found_beside_the_file() {
+    fn input_paths_are_relative_to_the_file() {
         let found = read(
             "system = 'db.toml'\nbinary = [['1=old/db', '2=/bin/db']]\nstore = 'out'",
             "",

@@ -2,7 +2,7 @@
 
 use crate::cli::args::{CampaignArgs, Engine};
 
-const SHARDS_USUAL: u64 = 8;
+const SHARDS_DEFAULT: u64 = 8;
 /// The time that a job gets beyond the campaign's, to install, build and upload.
 const MARGIN_MINUTES: u64 = 60;
 /// The options that a job sets itself. Each takes a value.
@@ -44,7 +44,7 @@ pub(crate) fn emit(
         .spread
         .shards
         .or(args.spread.shard.map(|it| it.count))
-        .unwrap_or(SHARDS_USUAL);
+        .unwrap_or(SHARDS_DEFAULT);
     let minutes = args.total_time.div_ceil(60_000) + MARGIN_MINUTES;
     let fields = [
         ("@SHARDS@", shards.to_string()),

@@ -9,7 +9,7 @@ use crate::plan::{Plan, ScenarioPlan};
 use crate::roles::Roles;
 
 /// Sets the limits of the measuring run, which waits up to 20 s for each election.
-const PATIENT: Timing = Timing {
+const MEASURING_TIMING: Timing = Timing {
     election_ms: 500,
     start_ms: 17_000,
     snapshot_writes: None,
@@ -25,9 +25,9 @@ pub(super) fn prepare(plan: &mut Plan) -> bool {
     plan.faults.kinds = BTreeMap::from([(kind, 1)]);
     plan.faults.scenarios = Some(ScenarioPlan::new(
         BTreeSet::from([Scenario::Failover]),
-        PATIENT,
+        MEASURING_TIMING,
     ));
-    plan.duration_ms = 2 * PATIENT.election_ms;
+    plan.duration_ms = 2 * MEASURING_TIMING.election_ms;
     plan.check.keep_going = true;
     true
 }
@@ -36,7 +36,7 @@ pub(super) fn prepare(plan: &mut Plan) -> bool {
 pub(super) fn election_ms(history: &History) -> Option<u64> {
     let changes_ns = Roles::of(history).changes_ns();
     let failovers = history.faults().into_iter().filter_map(|fault| {
-        let during = fault.inject?.time_ns..fault.heal?.time_ns + NOTED_NS;
+        let during = fault.inject?.time_ns..fault.heal?.time_ns + RECORDING_LAG_NS;
         let elected_ns = changes_ns.iter().find(|at_ns| during.contains(at_ns))?;
         Some((elected_ns - during.start) / 1_000_000)
     });
@@ -45,4 +45,4 @@ pub(super) fn election_ms(history: &History) -> Option<u64> {
 }
 
 /// The fault ends as soon as the new leader is seen, which may be recorded a little later.
-const NOTED_NS: u64 = 50_000_000;
+const RECORDING_LAG_NS: u64 = 50_000_000;

@@ -229,7 +229,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_run_may_lack_what_others_exercised() {
+    fn a_fault_exercised_in_another_run_is_excused() {
         let exercised = BTreeSet::from(["kill".to_owned(), "pause".to_owned()]);
         for (lacking, expected) in [
             (&["pause"][..], Verdict::Valid),

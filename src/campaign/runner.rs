@@ -50,7 +50,7 @@ pub(crate) struct Runner<'a> {
     summary: Summary,
     sequence: Sequence,
     /// The runs made before the campaign was resumed, and their time.
-    made: BTreeSet<u64>,
+    finished: BTreeSet<u64>,
     earlier_ms: u64,
     start: Instant,
     replays: VecDeque<Job>,
@@ -67,7 +67,7 @@ struct Job {
 }
 
 /// A finished run.
-struct Made {
+struct FinishedRun {
     outcome: Outcome,
     run: RunSummary,
     /// The cluster's start-up time.
@@ -76,7 +76,7 @@ struct Made {
 
 enum Message {
     Notice(Job, Notice),
-    Ended(Job, Box<thread::Result<Result<Made, StoreError>>>),
+    Ended(Job, Box<thread::Result<Result<FinishedRun, StoreError>>>),
 }
 
 impl<'a> Runner<'a> {
@@ -93,7 +93,7 @@ impl<'a> Runner<'a> {
         }
         Runner {
             sequence: Sequence::new(summary.seed, summary.runs_asked),
-            made: summary.runs.iter().map(|run| run.number).collect(),
+            finished: summary.runs.iter().map(|run| run.number).collect(),
             earlier_ms: summary.elapsed_ms,
             start: Instant::now(),
             replays: VecDeque::new(),
@@ -110,7 +110,7 @@ impl<'a> Runner<'a> {
     pub fn run(
         mut self,
         interrupt: &Interrupt,
-        tell: &mut dyn FnMut(Progress<'_>),
+        on_progress: &mut dyn FnMut(Progress<'_>),
     ) -> (Summary, Option<CampaignError>) {
         let (sender, messages) = mpsc::channel();
         let (folder, mut active) = (self.folder, 0);
@@ -122,23 +122,25 @@ impl<'a> Runner<'a> {
                 {
                     let sender = &sender;
                     scope.spawn(move || {
-                        let made = catch_unwind(AssertUnwindSafe(|| {
-                            make(&job, folder, interrupt, sender)
+                        let finished = catch_unwind(AssertUnwindSafe(|| {
+                            execute(&job, folder, interrupt, sender)
                         }));
-                        let _ = sender.send(Message::Ended(job, Box::new(made)));
+                        let _ = sender.send(Message::Ended(job, Box::new(finished)));
                     });
                     active += 1;
                 }
                 match (active > 0).then(|| messages.recv().ok()).flatten() {
                     None => return,
                     Some(Message::Notice(job, notice)) => {
-                        tell(Progress::Notice(&job.plan, &notice))
+                        on_progress(Progress::Notice(&job.plan, &notice))
                     }
-                    Some(Message::Ended(job, made)) => {
+                    Some(Message::Ended(job, finished)) => {
                         active -= 1;
                         self.summary.elapsed_ms = self.elapsed_ms();
-                        let made = made.unwrap_or_else(|panic| resume_unwind(panic));
-                        if let Err(error) = made.and_then(|made| self.record(&job, made, tell)) {
+                        let finished = finished.unwrap_or_else(|panic| resume_unwind(panic));
+                        if let Err(error) =
+                            finished.and_then(|finished| self.record(&job, finished, on_progress))
+                        {
                             self.abort(job.cell, job.plan.seed, error.into());
                         }
                     }
@@ -168,7 +170,7 @@ impl<'a> Runner<'a> {
         loop {
             let turn = self.sequence.next(&mut self.cells, left_ms)?;
             if self.summary.shard.is_none_or(|it| it.owns(turn.number))
-                && !self.made.contains(&turn.number)
+                && !self.finished.contains(&turn.number)
             {
                 let plan = turn
                     .plan
@@ -187,14 +189,14 @@ impl<'a> Runner<'a> {
     fn record(
         &mut self,
         job: &Job,
-        made: Made,
-        tell: &mut dyn FnMut(Progress<'_>),
+        finished: FinishedRun,
+        on_progress: &mut dyn FnMut(Progress<'_>),
     ) -> Result<(), StoreError> {
-        let Made {
+        let FinishedRun {
             outcome,
             mut run,
             start_ms,
-        } = made;
+        } = finished;
         if let Some(signature) = &job.replay_of {
             self.replayed_ms += run.elapsed_ms;
             if let Some(failure) = self
@@ -204,7 +206,7 @@ impl<'a> Runner<'a> {
             {
                 failure.replays.add(run.verdict == Verdict::Invalid);
             }
-            tell(Progress::Replayed(&self.summary));
+            on_progress(Progress::Replayed(&self.summary));
             return outcome.folder.remove();
         }
         let cell = &mut self.cells[job.cell];
@@ -232,7 +234,7 @@ impl<'a> Runner<'a> {
                 .extend(vec![replay; self.rules.replays as usize]);
         }
         self.summary.add(run);
-        tell(Progress::Ran(&mut self.summary));
+        on_progress(Progress::Ran(&mut self.summary));
         Ok(())
     }
 
@@ -274,12 +276,12 @@ impl<'a> Runner<'a> {
     }
 }
 
-fn make(
+fn execute(
     job: &Job,
     folder: &Path,
     interrupt: &Interrupt,
     sender: &Sender<Message>,
-) -> Result<Made, StoreError> {
+) -> Result<FinishedRun, StoreError> {
     let (begun, ticks, mut start_ms) = (Instant::now(), Ticks::now(), 0);
     let outcome = crate::run(&job.plan, folder, interrupt, &mut |notice| {
         if let Notice::Ready { after_ms } = notice {
@@ -289,7 +291,7 @@ fn make(
     })?;
     let mut run = RunSummary::new(&outcome, ms(begun.elapsed()));
     run.load_percent = ticks.and_then(Ticks::busy_percent);
-    Ok(Made {
+    Ok(FinishedRun {
         outcome,
         run,
         start_ms,
@@ -302,7 +304,7 @@ mod tests {
     use crate::campaign::{render, write};
 
     #[test]
-    fn a_store_that_takes_no_run_still_gives_a_summary_and_junit() {
+    fn an_unwritable_store_still_gives_a_summary_and_junit() {
         let [file, junit] = [(); 2].map(|()| tempfile::NamedTempFile::new().unwrap());
         let rules = Rules {
             time_ms: 600_000,

@@ -4,7 +4,7 @@ use histories::{History, Operation, Outcome, Point, Value};
 
 use super::*;
 
-/// Writes one after another, each read once.
+/// Sequential writes, each followed by one read.
 fn history() -> History {
     let operation = |index: u64| Operation {
         process: index % 2,
@@ -59,7 +59,7 @@ fn written() -> (tempfile::TempDir, PathBuf, History, ModelOptions) {
 }
 
 #[test]
-fn what_is_written_is_accepted_and_nothing_is_left_beside_it() {
+fn a_written_certificate_verifies_and_leaves_no_temporary_file() {
     let (folder, path, history, model) = written();
     let accepted = verify(&path, &history.operations(), &model).expect("just written");
     assert_eq!(accepted.placed, 20);
@@ -78,7 +78,7 @@ fn what_is_written_is_accepted_and_nothing_is_left_beside_it() {
 
 /// Every truncated certificate is rejected or unreadable, and the error says where.
 #[test]
-fn what_is_cut_off_is_never_accepted() {
+fn a_truncated_certificate_is_rejected() {
     let (_folder, path, history, model) = written();
     let text = fs::read(&path).expect("readable");
     for length in 0..text.len() {
@@ -115,7 +115,7 @@ fn a_wrong_certificate_is_not_written() {
 }
 
 #[test]
-fn what_is_no_file_is_not_replaced() {
+fn a_folder_is_not_replaced() {
     let (folder, _, history, model) = written();
     let certificate = certify(
         &history.operations(),
@@ -133,7 +133,7 @@ fn what_is_no_file_is_not_replaced() {
 }
 
 #[test]
-fn what_is_no_certificate_is_named() {
+fn malformed_input_is_reported_with_its_line() {
     let (_folder, path, history, model) = written();
     for text in [
         "",

@@ -68,7 +68,7 @@ pub fn bisect(args: &BisectArgs) -> Result<Exit, Exit> {
     let found = bisect::bisect(names.len(), args.times, |version, wanted| {
         bench.run(version, &names[version], wanted)
     })?;
-    Ok(tell(&found, &names, args))
+    Ok(print_result(&found, &names, args))
 }
 
 /// Builds and runs versions.
@@ -128,7 +128,7 @@ impl Bench<'_> {
     }
 }
 
-fn tell(found: &Found, names: &[String], args: &BisectArgs) -> Exit {
+fn print_result(found: &Found, names: &[String], args: &BisectArgs) -> Exit {
     let ((good, before), (bad, after)) = match *found {
         Found::Between(good, bad) => (good, bad),
         Found::WrongEnd(0, rate) => {

@@ -36,7 +36,7 @@ pub struct Bounds {
 struct Watch {
     /// When to abort the check.
     deadline: Option<Instant>,
-    doing: &'static str,
+    activity: &'static str,
     is_over: bool,
 }
 
@@ -52,14 +52,16 @@ impl Bounds {
         let memory_kib = args.limits.check_memory.map(|mib| mib.saturating_mul(1024));
         let watch = Arc::new(Mutex::new(Watch {
             deadline: time.and_then(|time| begin.checked_add(time)),
-            doing: "reading the history",
+            activity: "reading the history",
             is_over: false,
         }));
         if time.is_some() || memory_kib.is_some() {
             let watch = Arc::clone(&watch);
-            let look = move || watch_over(&watch, memory_kib, json);
+            let watchdog = move || enforce_limits(&watch, memory_kib, json);
             // If the thread fails to start, the engines still enforce their limits.
-            let _ = thread::Builder::new().name("limits".to_owned()).spawn(look);
+            let _ = thread::Builder::new()
+                .name("limits".to_owned())
+                .spawn(watchdog);
         }
         Bounds {
             begin,
@@ -72,7 +74,7 @@ impl Bounds {
     /// Returns the budget left for the engines after reading the history.
     pub fn left(&self, limits: Limits) -> Limits {
         let mut watch = lock(&self.watch);
-        watch.doing = "judging the history";
+        watch.activity = "judging the history";
         watch.deadline = watch.deadline.map(|deadline| {
             let grace = self.time.unwrap_or_default() / 4;
             deadline + grace.max(GRACE)
@@ -102,7 +104,7 @@ fn lock(watch: &Mutex<Watch>) -> MutexGuard<'_, Watch> {
 }
 
 /// Exits the process if the check exceeds a limit.
-fn watch_over(watch: &Mutex<Watch>, memory_kib: Option<u64>, json: bool) {
+fn enforce_limits(watch: &Mutex<Watch>, memory_kib: Option<u64>, json: bool) {
     loop {
         thread::sleep(PERIOD);
         // Hold the lock until exit, so that nothing else is printed.
@@ -110,14 +112,14 @@ fn watch_over(watch: &Mutex<Watch>, memory_kib: Option<u64>, json: bool) {
         if watch.is_over {
             return;
         }
-        let doing = watch.doing;
+        let activity = watch.activity;
         let why = if watch
             .deadline
             .is_some_and(|deadline| Instant::now() > deadline)
         {
-            format!("the time limit was reached while {doing} (hint: a higher --check-time)")
+            format!("the time limit was reached while {activity} (hint: a higher --check-time)")
         } else if memory_kib.is_some_and(|limit| resident_kib() > limit) {
-            format!("the memory limit was reached while {doing} (hint: a higher --check-memory)")
+            format!("the memory limit was reached while {activity} (hint: a higher --check-memory)")
         } else {
             continue;
         };

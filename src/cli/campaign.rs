@@ -163,7 +163,7 @@ fn run(
         replays: args.replays,
     };
     let (mut show, is_alone) = (show(), summary.jobs == 1);
-    let tell = &mut |progress: Progress<'_>| match progress {
+    let on_progress = &mut |progress: Progress<'_>| match progress {
         Progress::Notice(plan, notice) if is_alone => show(plan, notice),
         Progress::Notice(..) => {}
         Progress::Replayed(summary) => checkpoint(summary),
@@ -183,7 +183,7 @@ fn run(
         }
     };
     Runner::new(cells, rules, &folder.path, summary)
-        .run(interrupt, tell)
+        .run(interrupt, on_progress)
         .0
 }
 

@@ -34,7 +34,7 @@ const DEFECT: &str = "(hint: this is a defect of the checker: please report it)"
 /// Checks the given history.
 pub fn check(args: &CheckArgs) -> Exit {
     let bounds = Bounds::new(args);
-    if let Some(judged) = in_parts(args, &bounds).transpose() {
+    if let Some(judged) = check_in_parts(args, &bounds).transpose() {
         bounds.end();
         return match judged {
             Ok((part, criteria, judged)) => show(args, &part, &criteria, &judged),
@@ -66,7 +66,7 @@ pub fn check(args: &CheckArgs) -> Exit {
     match judged {
         Ok(mut judged) => {
             if !args.numbers_by_value {
-                name_other_form(&history, &criteria, &mut judged.report);
+                note_number_format(&history, &criteria, &mut judged.report);
             }
             let exit = show(args, &history, &criteria, &judged);
             match &args.certificate {
@@ -78,7 +78,7 @@ pub fn check(args: &CheckArgs) -> Exit {
             }
         }
         Err(error) => {
-            let odd = odd_number(&history, &criteria).filter(|_| !args.numbers_by_value);
+            let odd = non_integer_hint(&history, &criteria).filter(|_| !args.numbers_by_value);
             let hint = odd.map_or_else(String::new, |odd| format!(" (hint: {odd})"));
             fail(
                 Exit::Usage,
@@ -89,7 +89,7 @@ pub fn check(args: &CheckArgs) -> Exit {
 }
 
 /// Judges a long history in parts. Returns `None` if it is short or must be read whole.
-fn in_parts(
+fn check_in_parts(
     args: &CheckArgs,
     bounds: &Bounds,
 ) -> Result<Option<(History, Criteria, Judged)>, String> {
@@ -115,7 +115,7 @@ fn in_parts(
         return Ok(None);
     }
     warn_if_torn(parts.outline());
-    let criteria = settle_criteria(args, &mut parts.outline().clone(), Format::Jsonl)?;
+    let criteria = resolve_criteria(args, &mut parts.outline().clone(), Format::Jsonl)?;
     let (part, judged) = parts::judge_parts(parts, &criteria, &bounds.left(limits))?;
     Ok(Some((part, criteria, judged)))
 }
@@ -199,7 +199,7 @@ fn write_report(
 
 /// Adds a note if the verdict may depend on number formats: a value was read in a different format
 /// than it was written, or a numeric check was given strings.
-fn name_other_form(history: &History, criteria: &Criteria, report: &mut Report) {
+fn note_number_format(history: &History, criteria: &Criteria, report: &mut Report) {
     let text = match report.verdict {
         Verdict::Valid => None,
         Verdict::Invalid => history.other_form().map(|(found, written)| {
@@ -208,7 +208,7 @@ fn name_other_form(history: &History, criteria: &Criteria, report: &mut Report) 
                  for equal"
             )
         }),
-        Verdict::Unknown => odd_number(history, criteria),
+        Verdict::Unknown => non_integer_hint(history, criteria),
     };
     let verdict = report.verdict;
     let decides = |check: &&mut Check| check.verdict == verdict;
@@ -220,7 +220,7 @@ fn name_other_form(history: &History, criteria: &Criteria, report: &mut Report) 
 }
 
 /// Returns a hint if a check that sums values meets a number not written as an integer.
-fn odd_number(history: &History, criteria: &Criteria) -> Option<String> {
+fn non_integer_hint(history: &History, criteria: &Criteria) -> Option<String> {
     let (found, plain) = history.odd_number().filter(|_| criteria.needs_numbers())?;
     Some(format!(
         "{found} is no whole number as it is written: --numbers-by-value takes it for {plain}"
@@ -367,12 +367,12 @@ fn prepare(args: &CheckArgs) -> Result<(History, Criteria), String> {
     if args.numbers_by_value {
         history.unify_numbers();
     }
-    let criteria = settle_criteria(args, &mut history, format)?;
+    let criteria = resolve_criteria(args, &mut history, format)?;
     Ok((history, criteria))
 }
 
 /// Applies the options to the criteria, and adapts the history to them.
-fn settle_criteria(
+fn resolve_criteria(
     args: &CheckArgs,
     history: &mut History,
     format: Format,
@@ -397,7 +397,7 @@ fn settle_criteria(
     }
     // Only Whitewater's own histories start with the bank workload's balances.
     if args.initial.is_none() && history.header.run.is_none() && criteria.is_of_bank() {
-        open_accounts(args, history, &mut criteria);
+        infer_balances(args, history, &mut criteria);
     }
     let is_queue = |model: &ModelOptions| model.kind == ModelKind::FifoQueue;
     if criteria.model.as_ref().is_some_and(is_queue) && history.expand_drains() {
@@ -441,8 +441,11 @@ fn criteria(args: &CheckArgs, history: &History) -> Result<Criteria, String> {
         Some(run) => Criteria::of_run(&run.system, &run.workload, &run.model),
         None if args.file.is_dir() => {
             let file = history_file(&args.file)?;
-            let (criteria, said) = jepsen::criteria(&file, history)?;
-            say(format_args!("whitewater: {}: {said}", file.display()));
+            let (criteria, explanation) = jepsen::criteria(&file, history)?;
+            say(format_args!(
+                "whitewater: {}: {explanation}",
+                file.display()
+            ));
             Ok(criteria)
         }
         None => Err(format!(
@@ -456,7 +459,7 @@ fn criteria(args: &CheckArgs, history: &History) -> Result<Criteria, String> {
 
 /// Infers a bank's initial balances from the first read. If that fails, a workload uses only its
 /// checks, because the model needs the balances.
-fn open_accounts(args: &CheckArgs, history: &History, criteria: &mut Criteria) {
+fn infer_balances(args: &CheckArgs, history: &History, criteria: &mut Criteria) {
     let file = args.file.display();
     criteria.initial = checkers::starting_balances(&history.operations());
     match &criteria.initial {

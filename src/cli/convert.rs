@@ -16,7 +16,7 @@ use crate::interrupt::{ENDED_BY_SIGNAL, Interrupt};
 use crate::reports::progress::say;
 
 /// The file extension of each format.
-const ENDINGS: [(&str, Format); 5] = [
+const EXTENSIONS: [(&str, Format); 5] = [
     ("jsonl", Format::Jsonl),
     ("bin", Format::Binary),
     ("log", Format::JepsenLog),
@@ -35,7 +35,7 @@ pub fn convert(args: &ConvertArgs) -> Exit {
 fn try_convert(args: &ConvertArgs) -> Result<(), String> {
     let output = &args.output;
     let format = match args.to.as_str() {
-        "auto" => format_of_ending(output)?,
+        "auto" => format_from_extension(output)?,
         name => format_named(name)?,
     };
     if output.exists() && !args.force {
@@ -65,9 +65,11 @@ fn try_convert(args: &ConvertArgs) -> Result<(), String> {
 }
 
 /// Infers the format from a file's extension.
-fn format_of_ending(file: &Path) -> Result<Format, String> {
-    let ending = file.extension().and_then(|ending| ending.to_str());
-    let known = ENDINGS.iter().find(|(known, _)| Some(*known) == ending);
+fn format_from_extension(file: &Path) -> Result<Format, String> {
+    let extension = file.extension().and_then(|extension| extension.to_str());
+    let known = EXTENSIONS
+        .iter()
+        .find(|(known, _)| Some(*known) == extension);
     known.map(|(_, format)| *format).ok_or_else(|| {
         let names = Format::ALL.map(Format::name).join(", ");
         format!(
@@ -80,14 +82,14 @@ fn format_of_ending(file: &Path) -> Result<Format, String> {
 /// Writes the history to a temporary file, verifies that it reads back unchanged, and moves it into
 /// place. OUT is always either the old file or the complete new one.
 fn write(history: &History, format: Format, output: &Path, force: bool) -> Result<(), String> {
-    let beside = beside(output);
-    remove_on_signal(beside.clone());
-    let written = write_new(history, format, &beside)
+    let temporary = temporary_path(output);
+    remove_on_signal(temporary.clone());
+    let written = write_new(history, format, &temporary)
         .map_err(|why| format!("{}: {why}", output.display()))
-        .and_then(|()| read_again(history, format, &beside, output))
-        .and_then(|()| put_in_place(&beside, output, force));
+        .and_then(|()| verify_round_trip(history, format, &temporary, output))
+        .and_then(|()| put_in_place(&temporary, output, force));
     // Best effort: a successful rename has already removed it.
-    let _ = fs::remove_file(&beside);
+    let _ = fs::remove_file(&temporary);
     written
 }
 
@@ -106,7 +108,7 @@ fn remove_on_signal(partial: PathBuf) {
 }
 
 /// Returns a temporary path in the same folder, unique to this process.
-fn beside(output: &Path) -> PathBuf {
+fn temporary_path(output: &Path) -> PathBuf {
     let name = output.file_name().unwrap_or_default().to_string_lossy();
     output.with_file_name(format!(".{name}.{}.new", std::process::id()))
 }
@@ -121,7 +123,12 @@ fn write_new(history: &History, format: Format, path: &Path) -> Result<(), Strin
 }
 
 /// Reads the output back to detect data that the format cannot express.
-fn read_again(history: &History, format: Format, path: &Path, output: &Path) -> Result<(), String> {
+fn verify_round_trip(
+    history: &History,
+    format: Format,
+    path: &Path,
+    output: &Path,
+) -> Result<(), String> {
     let name = output.display();
     let again = histories::read_file(path, Some(format)).map_err(|error| {
         let kind = error.kind;
@@ -131,16 +138,16 @@ fn read_again(history: &History, format: Format, path: &Path, output: &Path) -> 
 }
 
 /// Moves the temporary file to `output`.
-fn put_in_place(beside: &Path, output: &Path, force: bool) -> Result<(), String> {
+fn put_in_place(temporary: &Path, output: &Path, force: bool) -> Result<(), String> {
     let cannot = |error: io::Error| format!("{}: cannot be written: {error}", output.display());
     if force {
-        return fs::rename(beside, output).map_err(cannot);
+        return fs::rename(temporary, output).map_err(cannot);
     }
     // Unlike a rename, a hard link never replaces a file created in the meantime.
-    match fs::hard_link(beside, output) {
+    match fs::hard_link(temporary, output) {
         Ok(()) => Ok(()),
         Err(error) if error.kind() == io::ErrorKind::AlreadyExists => Err(exists(output)),
-        Err(_) if !output.exists() => fs::rename(beside, output).map_err(cannot),
+        Err(_) if !output.exists() => fs::rename(temporary, output).map_err(cannot),
         Err(_) => Err(exists(output)),
     }
 }

@@ -97,9 +97,9 @@ fn docker(args: &DoctorArgs) -> Exit {
         Err(error) => return fail(Exit::NotRun, error),
     };
     if args.json {
-        let told =
+        let document =
             serde_json::json!({ "engine": found.engine, "abilities": abilities(&found.facts) });
-        print(&format!("{}\n", json::to_text(&told)));
+        print(&format!("{}\n", json::to_text(&document)));
         return Exit::Valid;
     }
     print(&format!(
@@ -113,7 +113,7 @@ fn docker(args: &DoctorArgs) -> Exit {
 /// Checks each host. An unusable host is an error, because the user named it.
 fn hosts(args: &DoctorArgs) -> Exit {
     let mut exit = Exit::Valid;
-    let mut told = Vec::new();
+    let mut documents = Vec::new();
     for (host, facts) in args.hosts.iter().zip(cluster::remote::examine(&args.hosts)) {
         let facts = match facts {
             Ok(facts) => facts,
@@ -123,7 +123,8 @@ fn hosts(args: &DoctorArgs) -> Exit {
             }
         };
         if args.json {
-            told.push(serde_json::json!({ "host": host.name, "abilities": abilities(&facts) }));
+            documents
+                .push(serde_json::json!({ "host": host.name, "abilities": abilities(&facts) }));
             continue;
         }
         print(&format!(
@@ -133,7 +134,7 @@ fn hosts(args: &DoctorArgs) -> Exit {
         show(facts);
     }
     if args.json {
-        print(&format!("{}\n", json::to_text(&told)));
+        print(&format!("{}\n", json::to_text(&documents)));
     }
     exit
 }

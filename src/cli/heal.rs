@@ -10,8 +10,8 @@ use crate::reports::json;
 /// Cleans up and prints the actions taken. Safe to repeat, or to run with nothing to clean up.
 pub fn heal(args: &HealArgs) -> Exit {
     let mut exit = Exit::Valid;
-    let mut told = Vec::new();
-    for (place, healed) in healed(&args.place) {
+    let mut documents = Vec::new();
+    for (place, healed) in clean_up(&args.place) {
         let runs = match healed {
             Ok(runs) => runs,
             Err(error) => {
@@ -23,7 +23,7 @@ pub fn heal(args: &HealArgs) -> Exit {
             exit = Exit::NotRun;
         }
         if args.json {
-            told.push(serde_json::json!({ "host": place, "runs": runs }));
+            documents.push(serde_json::json!({ "host": place, "runs": runs }));
             continue;
         }
         if runs.is_empty() {
@@ -39,13 +39,13 @@ pub fn heal(args: &HealArgs) -> Exit {
         }
     }
     if args.json {
-        print(&format!("{}\n", json::to_text(&told)));
+        print(&format!("{}\n", json::to_text(&documents)));
     }
     exit
 }
 
 /// Cleans up each location and returns the actions taken per run.
-fn healed(place: &HealPlace) -> Vec<(&str, Result<Vec<Healed>, RemoteError>)> {
+fn clean_up(place: &HealPlace) -> Vec<(&str, Result<Vec<Healed>, RemoteError>)> {
     if place.docker {
         return vec![("docker", remote::docker::heal())];
     }

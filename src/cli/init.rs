@@ -12,7 +12,7 @@ use super::{fail, print};
 use crate::reports::progress::say;
 
 const HEAD: &str = include_str!("init/head.toml");
-const ALONE: &str = "\
+const SINGLE_NODE: &str = "\
 [faults.exclude]
 partition = \"there is one node, so there is no link to cut\"
 
@@ -22,7 +22,7 @@ const PROGRAM: &str = include_str!("init/program.toml");
 const CLIENT: &str = include_str!("init/client.py");
 
 /// The placeholder command used if the user gives none.
-const USUAL_COMMAND: &str = "./server --listen {node.ip}:{port.client} --data {data}";
+const DEFAULT_COMMAND: &str = "./server --listen {node.ip}:{port.client} --data {data}";
 
 /// The values for the templates.
 struct Answers {
@@ -68,24 +68,24 @@ pub fn init(args: &InitArgs) -> Exit {
     Exit::Valid
 }
 
-/// Writes the files. Unless `over` is set, writes none if any already exists.
-fn write(files: &[(PathBuf, String)], over: bool) -> Result<(), String> {
-    let there = |path: &Path| {
+/// Writes the files. Unless `overwrite` is set, writes none if any already exists.
+fn write(files: &[(PathBuf, String)], overwrite: bool) -> Result<(), String> {
+    let exists_error = |path: &Path| {
         let path = path.display();
         format!("{path} is there already (hint: --force writes over it)")
     };
-    let taken = files.iter().find(|(path, _)| !over && path.exists());
+    let taken = files.iter().find(|(path, _)| !overwrite && path.exists());
     if let Some((path, _)) = taken {
-        return Err(there(path));
+        return Err(exists_error(path));
     }
     for (path, text) in files {
-        let file = match over {
+        let file = match overwrite {
             true => File::create(path),
             false => File::create_new(path),
         };
         let written = file.and_then(|mut file| file.write_all(text.as_bytes()));
         written.map_err(|error| match error.kind() {
-            ErrorKind::AlreadyExists => there(path),
+            ErrorKind::AlreadyExists => exists_error(path),
             _ => format!("failed to write {}: {error}", path.display()),
         })?;
         print(&format!("wrote {}\n", path.display()));
@@ -95,23 +95,23 @@ fn write(files: &[(PathBuf, String)], over: bool) -> Result<(), String> {
 
 fn ask(args: &InitArgs) -> std::io::Result<Answers> {
     let name = args.name.clone();
-    let name = name.map_or_else(|| question("What is the system's name?", "mine"), Ok)?;
+    let name = name.map_or_else(|| prompt("What is the system's name?", "mine"), Ok)?;
     let command = args.command.clone();
     let command = command.map_or_else(
-        || question("How is a node started? ({node.ip}, {node.id}, {data}, {port.client} and {list.peers} are filled in)", USUAL_COMMAND),
+        || prompt("How is a node started? ({node.ip}, {node.id}, {data}, {port.client} and {list.peers} are filled in)", DEFAULT_COMMAND),
         Ok,
     )?;
     let port = match args.port {
         Some(port) => port,
-        None => typed("On which port are clients served?", 8080)?,
+        None => prompt_parsed("On which port are clients served?", 8080)?,
     };
     let nodes = match args.nodes {
         Some(nodes) => nodes,
-        None => typed("How many nodes?", 3)?,
+        None => prompt_parsed("How many nodes?", 3)?,
     };
     let client = match args.client {
         Some(client) => client,
-        None => typed(
+        None => prompt_parsed(
             "What do clients speak? (http, or program: one in any language)",
             InitClient::Http,
         )?,
@@ -126,24 +126,27 @@ fn ask(args: &InitArgs) -> std::io::Result<Answers> {
     })
 }
 
-/// Prompts for a line. Returns `usual` if the line is empty or there is no terminal.
-fn question(text: &str, usual: &str) -> std::io::Result<String> {
+/// Prompts for a line. Returns `default` if the line is empty or there is no terminal.
+fn prompt(text: &str, default: &str) -> std::io::Result<String> {
     if !std::io::stdin().is_terminal() {
-        return Ok(usual.to_owned());
+        return Ok(default.to_owned());
     }
-    say(format_args!("{text} [{usual}]"));
+    say(format_args!("{text} [{default}]"));
     let mut line = String::new();
     std::io::stdin().lock().read_line(&mut line)?;
     Ok(match line.trim() {
-        "" => usual.to_owned(),
+        "" => default.to_owned(),
         line => line.to_owned(),
     })
 }
 
 /// Prompts until the answer parses as `T`.
-fn typed<T: std::str::FromStr + ToString + Copy>(text: &str, usual: T) -> std::io::Result<T> {
+fn prompt_parsed<T: std::str::FromStr + ToString + Copy>(
+    text: &str,
+    default: T,
+) -> std::io::Result<T> {
     loop {
-        match question(text, &usual.to_string())?.parse() {
+        match prompt(text, &default.to_string())?.parse() {
             Ok(answer) => return Ok(answer),
             Err(_) => say(format_args!("invalid answer")),
         }
@@ -151,12 +154,12 @@ fn typed<T: std::str::FromStr + ToString + Copy>(text: &str, usual: T) -> std::i
 }
 
 fn definition(answers: &Answers, words: &[String], dir: &Path) -> String {
-    let alone = if answers.nodes == 1 { ALONE } else { "" };
+    let single_node = if answers.nodes == 1 { SINGLE_NODE } else { "" };
     let client = match answers.client {
         InitClient::Http => HTTP,
         InitClient::Program => PROGRAM,
     };
-    let text = format!("{HEAD}{alone}{client}").replace("MORE_PORTS", &more_ports(answers));
+    let text = format!("{HEAD}{single_node}{client}").replace("MORE_PORTS", &more_ports(answers));
     filled(&text, answers)
         .replace("PROGRAM", &quoted(words[..1].iter(), dir))
         .replace("ARGS", &quoted(words[1..].iter(), dir))
@@ -187,15 +190,15 @@ fn filled(text: &str, answers: &Answers) -> String {
 
 /// Formats words as comma-separated TOML strings.
 fn quoted<'a>(words: impl Iterator<Item = &'a String>, dir: &Path) -> String {
-    let quoted = words.map(|word| toml::Value::String(placed(word, dir)).to_string());
+    let quoted = words.map(|word| toml::Value::String(with_here_prefix(word, dir)).to_string());
     quoted.collect::<Vec<_>>().join(", ")
 }
 
 /// Prefixes a file next to the definition with `{here}`, so that any working directory works.
-fn placed(word: &str, dir: &Path) -> String {
+fn with_here_prefix(word: &str, dir: &Path) -> String {
     let path = word.strip_prefix("./").unwrap_or(word);
-    let is_beside = !word.starts_with(['/', '-', '{']) && dir.join(path).is_file();
-    match is_beside || word.starts_with("./") {
+    let is_local_file = !word.starts_with(['/', '-', '{']) && dir.join(path).is_file();
+    match is_local_file || word.starts_with("./") {
         true => format!("{{here}}/{path}"),
         false => word.to_owned(),
     }

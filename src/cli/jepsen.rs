@@ -71,7 +71,7 @@ pub fn criteria(file: &Path, history: &History) -> Result<(Criteria, String), St
     let (operations, fitting) = fitting(history);
     match fitting[..] {
         [judge] if !named(&OTHER_TESTS) => {
-            let mut criteria = of(judge);
+            let mut criteria = criteria_for(judge);
             let mut options = judge.to_string();
             if criteria.has_transactions()
                 && let Some(model) = consistency(&test)
@@ -79,8 +79,9 @@ pub fn criteria(file: &Path, history: &History) -> Result<(Criteria, String), St
                 criteria.consistency = vec![model];
                 options += &format!(" --consistency-model {model}");
             }
-            let said = format!("judged by {options}, as {operations} and the name {test:?} tell");
-            Ok((criteria, said))
+            let explanation =
+                format!("judged by {options}, as {operations} and the name {test:?} tell");
+            Ok((criteria, explanation))
         }
         [] => Err(format!(
             "{}: nothing here is known to judge {operations} (hint: --model, --check or --workload)",
@@ -97,7 +98,7 @@ pub fn criteria(file: &Path, history: &History) -> Result<(Criteria, String), St
     }
 }
 
-fn of(judge: Judge) -> Criteria {
+fn criteria_for(judge: Judge) -> Criteria {
     match judge {
         Judge::Model(kind) => Criteria::of_model(ModelOptions::new(kind)),
         Judge::Check(check) => Criteria {

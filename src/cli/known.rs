@@ -93,7 +93,7 @@ pub fn known(args: &KnownArgs) -> Exit {
         time_ms: args.time,
         folder: &args.store.store,
     };
-    let rows = match known::run(&search, &interrupt, &mut tell) {
+    let rows = match known::run(&search, &interrupt, &mut report_row) {
         Ok(rows) => rows,
         Err(error) => return fail(Exit::NotRun, error),
     };
@@ -123,7 +123,7 @@ fn fetch(behaviours: &[&Behaviour]) -> Exit {
     exit
 }
 
-fn tell(row: &Row) {
+fn report_row(row: &Row) {
     inform(format_args!(
         "{}: {} after {}, {:.0} s: {}",
         row.known.name,

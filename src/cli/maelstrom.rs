@@ -85,7 +85,7 @@ fn workload(name: &str) -> Result<&'static Challenge, PlanError> {
             known.join(", ")
         ));
         match nearest(name, known) {
-            Some(meant) => error.with_hint(format!("did you mean {meant}?")),
+            Some(suggestion) => error.with_hint(format!("did you mean {suggestion}?")),
             None => error,
         }
     })
@@ -95,20 +95,24 @@ fn workload(name: &str) -> Result<&'static Challenge, PlanError> {
 /// because course scripts pass the same options to every workload.
 fn remarks(args: &MaelstromArgs) -> Vec<String> {
     let name = args.workload.as_str();
-    let of_txns = ["txn-list-append", "txn-rw-register"];
+    let txn_workloads = ["txn-list-append", "txn-rw-register"];
     let rows = [
         ("--topology", args.topology.is_some(), &["broadcast"][..]),
         (
             "--consistency-models",
             !args.consistency_models.is_empty(),
-            &of_txns,
+            &txn_workloads,
         ),
         (
             "--key-count",
             args.key_count.is_some(),
             &["lin-kv", "txn-list-append", "txn-rw-register", "kafka"],
         ),
-        ("--max-txn-length", args.max_txn_length.is_some(), &of_txns),
+        (
+            "--max-txn-length",
+            args.max_txn_length.is_some(),
+            &txn_workloads,
+        ),
         (
             "--max-writes-per-key",
             args.max_writes_per_key.is_some(),
@@ -129,23 +133,26 @@ fn remarks(args: &MaelstromArgs) -> Vec<String> {
         remarks.push("--node-count overrides --nodes".to_owned());
     }
     if nodes(args).is_ok_and(|nodes| nodes.len() == 1) {
-        let moot = args.nemesis.iter().filter(|name| is_of_links(name.trim()));
+        let moot = args
+            .nemesis
+            .iter()
+            .filter(|name| is_link_fault(name.trim()));
         remarks.extend(
             moot.map(|name| {
                 format!("--nemesis {name} does nothing with one node, and is left out")
             }),
         );
     }
-    if !args.loose_words().is_empty() {
+    if !args.positional_args().is_empty() {
         remarks.push(format!(
             "arguments for the nodes' program: {}",
-            args.loose_words().join(" ")
+            args.positional_args().join(" ")
         ));
     }
     remarks
 }
 
-fn is_of_links(fault: &str) -> bool {
+fn is_link_fault(fault: &str) -> bool {
     fault == "one-way" || LINK_KINDS.map(Kind::name).contains(&fault)
 }
 
@@ -206,7 +213,7 @@ fn faults(args: &MaelstromArgs, plan: &mut Plan) -> Result<Partitions, PlanError
     for name in args.nemesis.iter().map(|name| name.trim()) {
         let kind = match name {
             "" | "none" => continue,
-            _ if plan.system.nodes.len() == 1 && is_of_links(name) => continue,
+            _ if plan.system.nodes.len() == 1 && is_link_fault(name) => continue,
             "one-way" => {
                 one_way = true;
                 Kind::Partition
@@ -246,7 +253,7 @@ fn fault(name: &str) -> Result<Kind, PlanError> {
             list.join(", ")
         ));
         match nearest(name, known) {
-            Some(meant) => error.with_hint(format!("did you mean {meant}?")),
+            Some(suggestion) => error.with_hint(format!("did you mean {suggestion}?")),
             None => error,
         }
     })
@@ -272,7 +279,7 @@ fn options(args: &MaelstromArgs, partitions: Partitions) -> Result<MaelstromOpti
         PlanError::new(format!("--p-loss is {found:?}, expected 0 to 1"))
     })?;
     Ok(MaelstromOptions {
-        args: [args.loose_words(), args.args.clone()].concat(),
+        args: [args.positional_args(), args.args.clone()].concat(),
         loss_ppm,
         topology: topology.unwrap_or_default(),
         consistency_models: args
@@ -319,7 +326,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_typed_is_what_is_meant() {
+    fn options_reach_the_plan() {
         let plan = plan(
             "test -w lin-kv --bin sh --node-count 3 --time-limit 20 --rate 100 --concurrency 4n \
              --latency 10 --latency-dist exponential --nemesis partition --nemesis-interval 2 \
@@ -339,7 +346,7 @@ mod tests {
     }
 
     #[test]
-    fn partitions_cut_what_was_asked_for() {
+    fn partitions_have_the_requested_directions() {
         let directions = |nemesis: &str| {
             let words = format!(
                 "-w lin-kv --bin sh --time-limit 60 --nemesis {nemesis} --nemesis-interval 1"
@@ -363,7 +370,7 @@ mod tests {
     }
 
     #[test]
-    fn maelstroms_ways_to_say_it_work() {
+    fn maelstroms_option_syntax_is_accepted() {
         let typed = plan("test --bin sh one -n a -n b --rate 0.5 two -- -c").expect("a plan");
         assert_eq!(typed.workload.name, "lin-kv");
         assert_eq!(typed.system.nodes.join(" "), "a b");
@@ -381,7 +388,7 @@ mod tests {
     }
 
     #[test]
-    fn what_means_nothing_is_refused() {
+    fn invalid_options_are_refused() {
         let rows = [
             ("-w broadcast --bin sh --topology ring", "unknown topology"),
             ("-w lin --bin sh", "did you mean lin-kv"),

@@ -45,7 +45,7 @@ pub fn replay(args: &ReplayArgs) -> Result<Exit, Exit> {
             Err(error) => exit = not_run(error),
         }
     }
-    tell(&runs, args);
+    print_result(&runs, args);
     Ok(runs
         .iter()
         .map(RunSummary::exit)
@@ -64,7 +64,7 @@ pub fn stored_plan(path: &Path) -> Result<Plan, Exit> {
     }
 }
 
-fn tell(runs: &[RunSummary], args: &ReplayArgs) {
+fn print_result(runs: &[RunSummary], args: &ReplayArgs) {
     let mut rate = Rate::default();
     // A run that could not be made says nothing about the rate.
     runs.iter()

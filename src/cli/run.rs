@@ -49,7 +49,7 @@ fn make(plan: &Plan, store: &std::path::Path, output: &OutputArgs, interrupt: &I
     let outcome = crate::run(plan, store, interrupt, &mut |notice| display.show(notice));
     display.finish();
     match outcome {
-        Ok(outcome) => tell(&outcome, output),
+        Ok(outcome) => print_outcome(&outcome, output),
         Err(error) => fail(Exit::NotRun, error),
     }
 }
@@ -97,7 +97,7 @@ fn announce(plan: &Plan) {
     ));
 }
 
-fn tell(outcome: &Outcome, output: &OutputArgs) -> Exit {
+fn print_outcome(outcome: &Outcome, output: &OutputArgs) -> Exit {
     if output.json {
         print(&json::to_text(&Document::of_run(outcome)));
         print("\n");

@@ -1,4 +1,4 @@
-//! What `campaign` and `merge` do with their summary.
+//! Judges and publishes the summary of `campaign` and `merge`.
 
 use std::path::Path;
 

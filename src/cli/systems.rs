@@ -38,7 +38,7 @@ pub fn systems(args: &SystemsArgs) -> Exit {
         [] => BUILTIN.iter().map(|(name, _)| (*name).to_owned()).collect(),
         names => names.to_vec(),
     };
-    let found: Result<Vec<Listed>, PlanError> = names.iter().map(|name| look(name)).collect();
+    let found: Result<Vec<Listed>, PlanError> = names.iter().map(|name| inspect(name)).collect();
     let found = match found {
         Ok(found) => found,
         Err(error) => return fail(Exit::Usage, error),
@@ -49,12 +49,12 @@ pub fn systems(args: &SystemsArgs) -> Exit {
     }
     let width = found.iter().map(|system| system.name.len()).max();
     for system in &found {
-        print(&told(system, width.unwrap_or(0)));
+        print(&describe(system, width.unwrap_or(0)));
     }
     Exit::Valid
 }
 
-fn look(name: &str) -> Result<Listed, PlanError> {
+fn inspect(name: &str) -> Result<Listed, PlanError> {
     let mut system = SystemPlan::default();
     system.choose(name, Path::new(""))?;
     let definition: Arc<Definition> = system.definition()?;
@@ -84,7 +84,7 @@ fn look(name: &str) -> Result<Listed, PlanError> {
     })
 }
 
-fn told(system: &Listed, width: usize) -> String {
+fn describe(system: &Listed, width: usize) -> String {
     let mark = if system.available { "yes" } else { "no " };
     let mut text = format!("{mark}  {:<width$}  {}\n", system.name, system.about);
     let mut detail = |name: &str, value: &str| text.push_str(&format!("     {name}: {value}\n"));

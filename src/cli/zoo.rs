@@ -42,7 +42,7 @@ pub fn zoo(args: &ZooArgs) -> Exit {
         method,
         args.jobs,
         &interrupt,
-        &mut tell,
+        &mut report_row,
     );
     let rows = match made {
         Ok(rows) => rows,
@@ -56,7 +56,7 @@ pub fn zoo(args: &ZooArgs) -> Exit {
     write_junit(args.junit.as_deref(), exit, || junit::render_zoo(&rows))
 }
 
-fn tell(row: &Row) {
+fn report_row(row: &Row) {
     let how = row.reason.as_deref().unwrap_or("every run was valid");
     inform(format_args!(
         "{}: {} after {}, {:.0} s: {how}",

@@ -11,7 +11,7 @@ use super::probe::NodeProbe;
 use super::system::System;
 
 /// How many characters of a command's output are kept.
-const SAID_CHARS_MAX: usize = 200;
+const OUTPUT_CHARS_MAX: usize = 200;
 
 /// The commands, filled in for every node.
 pub(super) struct SystemCommands {
@@ -28,8 +28,8 @@ impl SystemCommands {
         for (name, command) in &system.definition.commands {
             let probe = Probe::Command(command.command.clone());
             let nodes = (0..system.nodes_count()).map(|at| {
-                let asker = NodeProbe::new(&probe, system, at)?.within(command.limit_ms);
-                Ok((system.place(at).name.clone(), asker))
+                let node_probe = NodeProbe::new(&probe, system, at)?.within(command.limit_ms);
+                Ok((system.place(at).name.clone(), node_probe))
             });
             commands.insert(name.clone(), nodes.collect::<Result<_, String>>()?);
         }
@@ -50,13 +50,14 @@ impl Commands for SystemCommands {
                 self.names().join(", ")
             ))
         })?;
-        let asker = nodes.iter().find(|(name, _)| name == node);
-        let (_, asker) = asker.ok_or_else(|| problem("there is no such node".to_owned()))?;
-        let said = self.entrance.run(|| asker.ask_blocking());
-        let said = said
+        let node_probe = nodes.iter().find(|(name, _)| name == node);
+        let (_, node_probe) =
+            node_probe.ok_or_else(|| problem("there is no such node".to_owned()))?;
+        let output = self.entrance.run(|| node_probe.ask_blocking());
+        let output = output
             .map_err(|error| problem(error.to_string()))?
             .map_err(problem)?;
-        let said: String = said.trim().chars().take(SAID_CHARS_MAX).collect();
-        Ok(said.as_str().into())
+        let output: String = output.trim().chars().take(OUTPUT_CHARS_MAX).collect();
+        Ok(output.as_str().into())
     }
 }

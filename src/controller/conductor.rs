@@ -22,10 +22,10 @@ use super::exits::Exits;
 use super::final_reads::{Doubts, FinalReads};
 use super::logs::{Excuses, Keeper};
 use super::notice::{Failure, Notice, Progress};
-use super::setup::{Started, sort_kinds, start_recorder};
+use super::setup::{Started, split_by_availability, start_recorder};
 use super::signal::{Phase, Signal};
 use super::system::System;
-use super::view::{News, RoleProbe, View, Watch};
+use super::view::{Change, RoleProbe, View, Watch};
 use super::walker::{self, Walk};
 use crate::interrupt::STOP_FILE;
 use crate::judge::{DISTURBANCE, LOG_FAILURES};
@@ -34,7 +34,7 @@ use crate::store::RunFolder;
 use crate::units::ms;
 
 /// The polling interval for a stop request.
-const LOOK_MS: u64 = 100;
+const POLL_MS: u64 = 100;
 /// A client startup that takes this long is reported.
 const CLIENTS_SLOW_MS: u64 = 1_000;
 /// The interval between progress notices.
@@ -43,11 +43,11 @@ const PROGRESS_MS: u64 = 500;
 /// Executes the run on its own thread and passes notices to `watch`. The last notice is `Finished`
 /// or `Failed`.
 pub fn conduct(plan: &Plan, folder: &RunFolder, mode: Mode, watch: &mut dyn FnMut(&Notice)) {
-    let (tell, notices) = mpsc::channel();
+    let (sender, notices) = mpsc::channel();
     let failed = thread::scope(|scope| {
         let work = scope.spawn(move || {
-            let last = conduct_run(plan, folder, mode, &tell);
-            let _ = tell.send(last.unwrap_or_else(Notice::Failed));
+            let last = conduct_run(plan, folder, mode, &sender);
+            let _ = sender.send(last.unwrap_or_else(Notice::Failed));
         });
         for notice in notices {
             watch(&notice);
@@ -67,20 +67,20 @@ fn conduct_run(
     plan: &Plan,
     folder: &RunFolder,
     mode: Mode,
-    tell: &mpsc::Sender<Notice>,
+    sender: &mpsc::Sender<Notice>,
 ) -> Result<Notice, Failure> {
     let begun = Instant::now();
     let exits = Exits::default();
     let excuses = Arc::<Excuses>::default();
     let logs = Keeper::start(plan, folder, excuses.clone())?;
     let started = Started::new(plan, folder, mode, &exits)?;
-    let (available, unavailable) = sort_kinds(plan, started.cluster.target())?;
+    let (available, unavailable) = split_by_availability(plan, started.cluster.target())?;
     if let Some(system) = &started.system {
         logs.add_files(system, folder);
-        let _ = tell.send(Notice::Phase {
-            text: system.told(),
+        let _ = sender.send(Notice::Phase {
+            text: system.describe(),
         });
-        let _ = tell.send(Notice::Sandbox {
+        let _ = sender.send(Notice::Sandbox {
             namespaces: mode == Mode::Sandbox,
             hosts: plan.system.hosts.len() as u64,
             image: plan.system.docker.clone(),
@@ -91,9 +91,9 @@ fn conduct_run(
     let (cluster, system) = (started.cluster, started.system);
     let clock = Clock::default();
     let recorder = Arc::new(start_recorder(plan, folder, &available, clock.clone())?);
-    exits.record_from_now(recorder.clone(), clock.clone(), tell.clone());
+    exits.record_from_now(recorder.clone(), clock.clone(), sender.clone());
     let after_ms = ms(begun.elapsed());
-    let _ = tell.send(Notice::Ready { after_ms });
+    let _ = sender.send(Notice::Ready { after_ms });
     let run = Run {
         plan,
         folder,
@@ -101,7 +101,7 @@ fn conduct_run(
         system: system.as_ref(),
         clients: started.clients,
         complaints: started.complaints,
-        askers: started.askers,
+        role_probes: started.role_probes,
         nodes: started.nodes,
         available,
         signal: Signal::default(),
@@ -113,7 +113,7 @@ fn conduct_run(
         recorder,
         start_took_ms: after_ms,
         clock,
-        tell,
+        sender,
     };
     run.note_beginning(leader.as_ref())?;
     let conducted = run.conduct(started.workload);
@@ -151,7 +151,7 @@ struct Run<'a> {
     /// Errors in the clients themselves.
     complaints: Complaints,
     /// The role probe of each node.
-    askers: Vec<RoleProbe>,
+    role_probes: Vec<RoleProbe>,
     nodes: Arc<[Node]>,
     available: Vec<Kind>,
     signal: Signal,
@@ -167,7 +167,7 @@ struct Run<'a> {
     /// How long the cluster took to start.
     start_took_ms: u64,
     clock: Clock,
-    tell: &'a mpsc::Sender<Notice>,
+    sender: &'a mpsc::Sender<Notice>,
 }
 
 impl Run<'_> {
@@ -237,7 +237,7 @@ impl Run<'_> {
                 && let Some(has_recovered) = self.await_recovery(&recoveries)
             {
                 self.await_nodes(has_recovered)?;
-                self.read_finally(&driving, &clients, has_recovered)?;
+                self.run_final_reads(&driving, &clients, has_recovered)?;
             }
             self.signal.advance(Phase::Over);
             clients.join().map_err(|_| bug("a client"))??;
@@ -263,10 +263,10 @@ impl Run<'_> {
         clients: &ScopedJoinHandle<'_, Result<(), String>>,
     ) -> Vec<&'static str> {
         let begun = Instant::now();
-        let look = Duration::from_millis(LOOK_MS);
+        let poll_interval = Duration::from_millis(POLL_MS);
         // If the clients fail to start, joining their thread returns the error.
         let lacking = loop {
-            match ready.recv_timeout(look) {
+            match ready.recv_timeout(poll_interval) {
                 Ok(lacking) => break lacking,
                 Err(_) if clients.is_finished() => break Vec::new(),
                 Err(_) => {}
@@ -357,15 +357,15 @@ impl Run<'_> {
         let run = move || {
             let watch = Watch {
                 nodes: &self.nodes,
-                askers: &self.askers,
+                role_probes: &self.role_probes,
             };
             // If the leader is unknown, the schedule's node order picks the fault targets.
             if entrance.enter().is_ok() {
-                watch.watch(&self.view, &self.signal, self.election_ms(), &|news| {
+                watch.watch(&self.view, &self.signal, self.election_ms(), &|change| {
                     // If the history cannot be written, the clients stop the run.
-                    let _ = match news {
-                        News::Leader(leader) => self.note_leader(leader),
-                        News::Role(node, answer) => self.note_role(node, answer),
+                    let _ = match change {
+                        Change::Leader(leader) => self.note_leader(leader),
+                        Change::Role(node, answer) => self.note_role(node, answer),
                     };
                 });
             }
@@ -445,7 +445,7 @@ impl Run<'_> {
             _ => Some(walker::describe(fault)),
         };
         if let Some(text) = text {
-            let _ = self.tell.send(Notice::Fault {
+            let _ = self.sender.send(Notice::Fault {
                 at_ms: ms(self.clock.elapsed()),
                 text,
             });
@@ -459,11 +459,15 @@ impl Run<'_> {
         let end = start + Duration::from_millis(self.plan.duration_ms);
         let stop = self.folder.path().join(STOP_FILE);
         let mut rate = Rate::since(start);
-        let mut told = Instant::now();
+        let mut last_progress = Instant::now();
         while Instant::now() < end || is_playing() {
-            let look = Instant::now() + Duration::from_millis(LOOK_MS);
-            let look = if is_playing() { look } else { look.min(end) };
-            if !self.signal.wait_until(look, Phase::Drive) {
+            let next_poll = Instant::now() + Duration::from_millis(POLL_MS);
+            let next_poll = if is_playing() {
+                next_poll
+            } else {
+                next_poll.min(end)
+            };
+            if !self.signal.wait_until(next_poll, Phase::Drive) {
                 return false;
             }
             if stop.exists() {
@@ -472,9 +476,9 @@ impl Run<'_> {
             if self.is_broken() {
                 return false;
             }
-            if told.elapsed() >= Duration::from_millis(PROGRESS_MS) {
-                told = Instant::now();
-                let _ = self.tell.send(Notice::Progress(self.progress(&mut rate)));
+            if last_progress.elapsed() >= Duration::from_millis(PROGRESS_MS) {
+                last_progress = Instant::now();
+                let _ = self.sender.send(Notice::Progress(self.progress(&mut rate)));
             }
         }
         false
@@ -504,7 +508,7 @@ impl Run<'_> {
     }
 
     fn phase(&self, text: &str) {
-        let _ = self.tell.send(Notice::Phase {
+        let _ = self.sender.send(Notice::Phase {
             text: text.to_owned(),
         });
     }

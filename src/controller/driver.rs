@@ -17,9 +17,9 @@ use super::final_reads::{ATTEMPTS_MAX, Doubt, Doubts, FinalReads};
 use super::signal::{Phase, Signal};
 
 /// How often a waiting client checks the phase.
-const LOOK_MS: u64 = 50;
+const POLL_MS: u64 = 50;
 /// How often an idle client checks for final reads.
-const REST_LOOK_MS: u64 = 5;
+const IDLE_POLL_MS: u64 = 5;
 
 /// The longest gap between operations during recovery. Without it, a low rate could leave a
 /// recovered cluster without a request until the limit.
@@ -81,7 +81,7 @@ impl Drive {
 
     /// Returns whether every client has completed its last generated operation. An earlier final
     /// read could miss that operation's effect.
-    pub fn is_at_rest(&self) -> bool {
+    pub fn is_quiescent(&self) -> bool {
         self.done_driving.load(Ordering::Relaxed) >= u64::from(self.clients)
     }
 }
@@ -208,10 +208,10 @@ impl ClientLoop {
                 }
                 Phase::Rest => {
                     self.rest(drive);
-                    tokio::time::sleep(Duration::from_millis(REST_LOOK_MS)).await;
+                    tokio::time::sleep(Duration::from_millis(IDLE_POLL_MS)).await;
                 }
                 Phase::FinalReads if !self.is_done_reading => self.read_own(drive).await?,
-                Phase::FinalReads => self.read_finally(drive).await?,
+                Phase::FinalReads => self.read_shared(drive).await?,
                 Phase::Over => return Ok(()),
             }
         }
@@ -240,9 +240,9 @@ impl ClientLoop {
     }
 
     /// Makes the next shared final read, or sleeps briefly if none is queued.
-    async fn read_finally(&mut self, drive: &Drive) -> Result<(), RecordError> {
+    async fn read_shared(&mut self, drive: &Drive) -> Result<(), RecordError> {
         let Some(read) = drive.final_reads.take() else {
-            tokio::time::sleep(Duration::from_millis(REST_LOOK_MS)).await;
+            tokio::time::sleep(Duration::from_millis(IDLE_POLL_MS)).await;
             return Ok(());
         };
         if !read.prepare(&mut *self.client) {
@@ -360,11 +360,11 @@ impl Arrivals {
                 _ => return false,
             }
             client.idle().await;
-            let look = Instant::now() + Duration::from_millis(LOOK_MS);
-            if self.next <= look {
+            let next_poll = Instant::now() + Duration::from_millis(POLL_MS);
+            if self.next <= next_poll {
                 sleep_until(self.next).await
             } else {
-                sleep_until(look).await
+                sleep_until(next_poll).await
             }
         }
         self.next += Duration::from_nanos(self.stream.exponential(self.mean_ns));

@@ -22,7 +22,7 @@ pub(super) struct Exits {
 struct ExitTarget {
     recorder: Arc<Recorder>,
     clock: Clock,
-    tell: Mutex<mpsc::Sender<Notice>>,
+    sender: Mutex<mpsc::Sender<Notice>>,
 }
 
 impl Exits {
@@ -31,14 +31,14 @@ impl Exits {
         &self,
         recorder: Arc<Recorder>,
         clock: Clock,
-        tell: mpsc::Sender<Notice>,
+        sender: mpsc::Sender<Notice>,
     ) {
         self.versions.record_from_now(recorder.clone());
         // The conductor calls this only once.
         let _ = self.target.set(ExitTarget {
             recorder,
             clock,
-            tell: Mutex::new(tell),
+            sender: Mutex::new(sender),
         });
     }
 
@@ -48,17 +48,17 @@ impl Exits {
     }
 
     /// Records and reports a node's exit.
-    pub(super) fn tell(&self, exit: &NodeExit) {
+    pub(super) fn report(&self, exit: &NodeExit) {
         // An exit during startup is reported as a startup failure instead.
         let Some(ExitTarget {
             recorder,
             clock,
-            tell,
+            sender,
         }) = self.target.get()
         else {
             return;
         };
-        let text = match self.versions.told_of(&exit.node) {
+        let text = match self.versions.describe(&exit.node) {
             Some(version) => format!("{version}, {exit}"),
             None => exit.to_string(),
         };
@@ -73,7 +73,7 @@ impl Exits {
             node: exit.node.to_string(),
             text,
         };
-        let _ = tell
+        let _ = sender
             .lock()
             .unwrap_or_else(PoisonError::into_inner)
             .send(notice);

@@ -182,7 +182,7 @@ mod tests {
             }]);
             for _ in 0..attempts {
                 assert!(!reads.are_over());
-                let next = reads.take().expect("it is to be tried again");
+                let next = reads.take().expect("a retry is queued");
                 reads.done(next, workload, &Outcome::Fail);
             }
             assert!(reads.are_over() && reads.take().is_none());

@@ -140,7 +140,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_log_ends_with_its_panic_whatever_the_stack() {
+    fn a_log_tail_starts_at_the_last_panic() {
         let lines = [
             "one",
             "panic: no log",

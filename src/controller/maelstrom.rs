@@ -49,7 +49,7 @@ pub(super) fn start(
         complaints: Default::default(),
         system: None,
         nodes: Arc::default(),
-        askers: Vec::new(),
+        role_probes: Vec::new(),
         _subnet: None,
     })
 }

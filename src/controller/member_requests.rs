@@ -46,11 +46,11 @@ impl Member {
         let scope = system.scope(at)?;
         let changes = |asked: usize| {
             let scope = scope.clone().asking(system.place(asked));
-            let asker = |probe| NodeProbe::about(probe, system, asked, &scope);
+            let build_probe = |probe| NodeProbe::about(probe, system, asked, &scope);
             Ok(Changes {
-                add: asker(&requests.add)?,
-                remove: asker(&requests.remove)?,
-                learner: requests.learner.as_ref().map(asker).transpose()?,
+                add: build_probe(&requests.add)?,
+                remove: build_probe(&requests.remove)?,
+                learner: requests.learner.as_ref().map(build_probe).transpose()?,
             })
         };
         let own = scope.clone().asking(system.place(at));
@@ -121,7 +121,7 @@ impl RequestedMembers {
             )?;
             let limit_ms = left_ms.min((wait_ms / ATTEMPTS_MIN).max(1));
             match request.clone().within(limit_ms).ask().await {
-                Ok(_) => return self.shown(asked, node, part, deadline).await,
+                Ok(_) => return self.await_change(asked, node, part, deadline).await,
                 Err(error) => why = format!("{error} (from {})", self.nodes[asked].name),
             }
             tokio::time::sleep(RETRY_PAUSE).await;
@@ -137,7 +137,7 @@ impl RequestedMembers {
 
     /// Polls the node that accepted the change until its member list shows it or the deadline
     /// passes. Returns that list.
-    async fn shown(
+    async fn await_change(
         &self,
         asked: usize,
         node: &Member,
@@ -146,9 +146,11 @@ impl RequestedMembers {
     ) -> Result<Value, String> {
         loop {
             let answer = self.nodes[asked].list.ask().await;
-            let is_shown = answer.as_ref().is_ok_and(|said| node.part_in(said) == part);
+            let is_shown = answer
+                .as_ref()
+                .is_ok_and(|response| node.part_in(response) == part);
             if is_shown || Instant::now() >= deadline {
-                return answer.map(|said| self.report(asked, &said, None));
+                return answer.map(|response| self.report(asked, &response, None));
             }
             tokio::time::sleep(RETRY_PAUSE).await;
         }

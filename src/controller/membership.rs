@@ -70,7 +70,7 @@ impl RaftKvMembers {
             .position(|node| Some(&*node.name) == leader);
         let mut place = position.unwrap_or(0);
         // The last node that may have accepted the change without confirming agreement.
-        let mut taken_up = None;
+        let mut accepted_by = None;
         loop {
             let left = deadline.saturating_duration_since(Instant::now());
             let left_ms = u64::try_from(left.as_millis()).unwrap_or(u64::MAX);
@@ -86,13 +86,13 @@ impl RaftKvMembers {
                     continue;
                 }
                 ChangeAnswer::Unknown(why) => {
-                    taken_up = Some(place);
+                    accepted_by = Some(place);
                     why
                 }
                 // The leader may be ready soon. Other nodes redirect.
                 ChangeAnswer::Refused(why) => why,
             };
-            if Instant::now() + RETRY_PAUSE >= deadline && taken_up.is_none() {
+            if Instant::now() + RETRY_PAUSE >= deadline && accepted_by.is_none() {
                 return Err(format!("{why} (from {})", node.name));
             }
             if !why.contains("hint: try again") {
@@ -100,7 +100,7 @@ impl RaftKvMembers {
             }
             tokio::time::sleep(RETRY_PAUSE).await;
         }
-        match taken_up {
+        match accepted_by {
             Some(place) => report(&self.nodes[place], false).await,
             None => Err(format!("no node accepted it within {wait_ms} ms")),
         }

@@ -25,17 +25,17 @@ const ANSWER_BYTES_MAX: u64 = 1 << 20;
 /// node.
 #[derive(Debug, Clone)]
 pub(super) struct NodeProbe {
-    question: Question,
+    query: Query,
     limit_ms: u64,
 }
 
 #[derive(Debug, Clone)]
-enum Question {
+enum Query {
     Http(SocketAddr, HttpProbe, Request),
     Tcp(SocketAddr, String),
     Command(Vec<String>),
     /// A command that runs in the node's container.
-    There(Shell, Vec<String>),
+    Remote(Shell, Vec<String>),
 }
 
 impl NodeProbe {
@@ -50,7 +50,7 @@ impl NodeProbe {
             let port = system.definition.port(port);
             SocketAddr::from((system.place(at).ip, port))
         };
-        let question = match probe {
+        let query = match probe {
             Probe::Http(http) => {
                 let method = http.method.parse();
                 let request = Request {
@@ -59,29 +59,29 @@ impl NodeProbe {
                     headers: vec![("content-type".to_owned(), "application/json".to_owned())],
                     body: scope.fill(&http.body)?.into(),
                 };
-                Question::Http(address(&http.port), http.clone(), request)
+                Query::Http(address(&http.port), http.clone(), request)
             }
-            Probe::Tcp(tcp) => Question::Tcp(address(&tcp.port), scope.fill(&tcp.send)?),
+            Probe::Tcp(tcp) => Query::Tcp(address(&tcp.port), scope.fill(&tcp.send)?),
             Probe::Command(words) => {
                 let mut words: Vec<String> = words
                     .iter()
                     .map(|word| scope.fill(word))
                     .collect::<Result<_, _>>()?;
                 if let Some(shell) = system.shell(at) {
-                    Question::There(shell.clone(), words)
+                    Query::Remote(shell.clone(), words)
                 } else {
                     if let Some(program) = words.first_mut() {
                         *program = system.program_named(program).display().to_string();
                     }
-                    Question::Command(words)
+                    Query::Command(words)
                 }
             }
         };
-        let limit_ms = match question {
-            Question::Command(_) | Question::There(..) => COMMAND_LIMIT_MS,
+        let limit_ms = match query {
+            Query::Command(_) | Query::Remote(..) => COMMAND_LIMIT_MS,
             _ => ANSWER_LIMIT_MS,
         };
-        Ok(NodeProbe { question, limit_ms })
+        Ok(NodeProbe { query, limit_ms })
     }
 
     /// Sets the time limit for the response.
@@ -103,8 +103,8 @@ impl NodeProbe {
         let limit_ms = self.limit_ms;
         let until = Instant::now() + Duration::from_millis(limit_ms);
         let late = |_| format!("no answer within {limit_ms} ms");
-        match &self.question {
-            Question::Http(address, http, request) => {
+        match &self.query {
+            Query::Http(address, http, request) => {
                 match Line::default().exchange(*address, request, until).await {
                     Reply::Answer { status, body, .. } if http.accepts(status) => {
                         Ok(String::from_utf8_lossy(&body).into_owned())
@@ -113,15 +113,15 @@ impl NodeProbe {
                     Reply::NotSent(why) | Reply::Lost(why) => Err(why),
                 }
             }
-            Question::Tcp(address, text) => timeout_at(until, exchange(*address, text))
+            Query::Tcp(address, text) => timeout_at(until, exchange(*address, text))
                 .await
                 .map_err(late)?,
-            Question::Command(words) => timeout_at(until, output(words)).await.map_err(late)?,
-            Question::There(shell, words) => {
+            Query::Command(words) => timeout_at(until, output(words)).await.map_err(late)?,
+            Query::Remote(shell, words) => {
                 let (shell, words) = (shell.clone(), words.clone());
                 let run = move || shell.run(&words, limit_ms);
-                let said = tokio::task::spawn_blocking(run).await;
-                said.map_err(|error| format!("failed to ask: {error}"))?
+                let result = tokio::task::spawn_blocking(run).await;
+                result.map_err(|error| format!("failed to ask: {error}"))?
             }
         }
     }
@@ -154,10 +154,10 @@ async fn output(words: &[String]) -> Result<String, String> {
     if output.status.success() {
         return Ok(String::from_utf8_lossy(&output.stdout).into_owned());
     }
-    let said = String::from_utf8_lossy(&output.stderr);
+    let stderr = String::from_utf8_lossy(&output.stderr);
     Err(format!(
         "{program} ended with {}: {}",
         output.status,
-        said.trim()
+        stderr.trim()
     ))
 }

@@ -10,30 +10,30 @@ use super::system::System;
 /// How long a node may take to accept a connection.
 const CONNECT_LIMIT: Duration = Duration::from_millis(300);
 /// How often nodes that do not serve yet are asked.
-const LOOK: Duration = Duration::from_millis(50);
+const POLL_INTERVAL: Duration = Duration::from_millis(50);
 
 /// The readiness check of one node.
-pub(super) struct Served {
+pub(super) struct ReadinessCheck {
     address: SocketAddr,
-    asker: Option<NodeProbe>,
+    probe: Option<NodeProbe>,
 }
 
-impl Served {
+impl ReadinessCheck {
     /// Returns the checks for all nodes of a system.
     pub fn all(system: &System) -> Result<Vec<Self>, String> {
         let ready = &system.definition.ready;
         let port = system.definition.port(&ready.port);
-        let served = (0..system.nodes_count()).map(|at| {
-            let asker = ready
+        let checks = (0..system.nodes_count()).map(|at| {
+            let probe = ready
                 .ask
                 .as_ref()
                 .map(|ask| NodeProbe::new(ask, system, at));
-            Ok(Served {
+            Ok(ReadinessCheck {
                 address: SocketAddr::from((system.place(at).ip, port)),
-                asker: asker.transpose()?,
+                probe: probe.transpose()?,
             })
         });
-        served.collect()
+        checks.collect()
     }
 
     /// Returns the error if the node does not serve.
@@ -41,9 +41,9 @@ impl Served {
         let connected = TcpStream::connect_timeout(&self.address, CONNECT_LIMIT);
         let asked = match connected {
             Ok(_) => self
-                .asker
+                .probe
                 .as_ref()
-                .map_or(Ok(()), |asker| asker.ask_blocking().map(drop)),
+                .map_or(Ok(()), |probe| probe.ask_blocking().map(drop)),
             Err(error) => Err(format!("{}: {error}", self.address)),
         };
         asked.err()
@@ -53,16 +53,16 @@ impl Served {
 /// Polls the nodes until all serve, `limit_ms` passes or `is_over` is true. Returns each node's
 /// error, if any. Call it on a thread whose network reaches the nodes.
 pub(super) fn await_all(
-    nodes: &[Served],
+    nodes: &[ReadinessCheck],
     limit_ms: u64,
     is_over: &dyn Fn() -> bool,
 ) -> Vec<Option<String>> {
     let end = Instant::now() + Duration::from_millis(limit_ms);
     loop {
-        let problems: Vec<Option<String>> = nodes.iter().map(Served::problem).collect();
+        let problems: Vec<Option<String>> = nodes.iter().map(ReadinessCheck::problem).collect();
         if problems.iter().all(Option::is_none) || Instant::now() >= end || is_over() {
             return problems;
         }
-        thread::sleep(LOOK);
+        thread::sleep(POLL_INTERVAL);
     }
 }

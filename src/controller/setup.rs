@@ -36,7 +36,7 @@ pub(super) struct Started {
     pub system: Option<System>,
     pub nodes: Arc<[Node]>,
     /// The role probe of each node.
-    pub askers: Vec<RoleProbe>,
+    pub role_probes: Vec<RoleProbe>,
     /// Held until the run is over.
     pub _subnet: Option<Subnet>,
 }
@@ -76,7 +76,7 @@ impl Started {
         let nodes = system.client_nodes();
         set_membership(&mut cluster, &system, &nodes)?;
         let (clients, complaints) = system.clients(plan, folder)?;
-        let askers = system.role_askers()?;
+        let role_probes = system.role_probes()?;
         Ok(Started {
             cluster,
             workload,
@@ -84,7 +84,7 @@ impl Started {
             complaints,
             system: Some(system),
             nodes,
-            askers,
+            role_probes,
             _subnet: subnet,
         })
     }
@@ -98,7 +98,7 @@ impl Started {
         };
         let watch = Watch {
             nodes: &self.nodes,
-            askers: &self.askers,
+            role_probes: &self.role_probes,
         };
         let led = self
             .cluster
@@ -146,7 +146,7 @@ fn start_cluster(
     let system = System::new(plan, folder, &addresses)?;
     let nodes = system.nodes()?;
     system.write_files()?;
-    let told = exits.clone();
+    let exit_reporter = exits.clone();
     let capture = plan.network.pcap.then(|| CaptureSpec {
         path: folder.capture_path(),
         frame_bytes_max: plan.network.pcap_frame_bytes_max,
@@ -169,7 +169,7 @@ fn start_cluster(
         disk_faults: plan.disk_faults,
         one_by_one: system.definition.start.one_by_one,
         ready_limit_ms: system.definition.ready.limit_ms,
-        on_exit: Arc::new(move |exit| told.tell(&exit)),
+        on_exit: Arc::new(move |exit| exit_reporter.report(&exit)),
     };
     let cluster = Cluster::start_with_teardown(spec, system.teardown()?);
     let mut cluster = cluster.map_err(|error| format!("failed to start the cluster: {error}"))?;
@@ -219,7 +219,7 @@ fn start_remote(
         user: system.definition.node.user.clone(),
         one_by_one: system.definition.start.one_by_one,
         ready_limit_ms: system.definition.ready.limit_ms,
-        on_exit: Arc::new(move |exit| exits.tell(&exit)),
+        on_exit: Arc::new(move |exit| exits.report(&exit)),
     };
     let mut options = HostOptions::default();
     options.teardown = system.teardown()?;
@@ -248,7 +248,7 @@ pub(super) const RECOVERY_LIMIT_MIN_MS: u64 = 10_000;
 /// # Errors
 /// Fails if a fault requested by name, by profile or by enabling disk faults is unavailable.
 /// Skipping it would suggest that it had been tested.
-pub(super) fn sort_kinds(
+pub(super) fn split_by_availability(
     plan: &Plan,
     target: &dyn Target,
 ) -> Result<(Vec<Kind>, Vec<UnavailableFault>), Failure> {

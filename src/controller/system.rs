@@ -103,15 +103,15 @@ impl System {
     }
 
     /// Describes the system and its program for the user.
-    pub fn told(&self) -> String {
+    pub fn describe(&self) -> String {
         let mut text = self.definition.name.clone();
-        let told = |Found { path, version, .. }: &Found| {
+        let describe = |Found { path, version, .. }: &Found| {
             let path = path.as_ref().map(|path| format!("({})", path.display()));
             let parts = [version.clone(), path].into_iter().flatten();
             parts.map(|part| format!(" {part}")).collect::<String>()
         };
         match &self.versions[..] {
-            [] => text.push_str(&told(&self.program)),
+            [] => text.push_str(&describe(&self.program)),
             versions => {
                 let versions = versions.iter().map(|(name, found)| match &found.path {
                     Some(path) => format!("{name} ({})", path.display()),
@@ -154,8 +154,8 @@ impl System {
         let readiness = match &self.definition.ready.ask {
             None => Readiness::TcpPort(port),
             Some(ask) => {
-                let asker = NodeProbe::new(ask, self, at)?;
-                Readiness::Answer(port, Arc::new(move |_| asker.ask_blocking().map(drop)))
+                let probe = NodeProbe::new(ask, self, at)?;
+                Readiness::Answer(port, Arc::new(move |_| probe.ask_blocking().map(drop)))
             }
         };
         Ok(NodeSpec {
@@ -332,8 +332,8 @@ impl System {
     /// Runs the bootstrap commands. Call it on a thread whose network reaches every node.
     pub fn bootstrap(&self) -> Result<(), String> {
         for words in &self.definition.start.bootstrap {
-            let asker = NodeProbe::new(&Probe::Command(words.clone()), self, 0)?;
-            let done = asker.within(BOOTSTRAP_LIMIT_MS).ask_blocking();
+            let probe = NodeProbe::new(&Probe::Command(words.clone()), self, 0)?;
+            let done = probe.within(BOOTSTRAP_LIMIT_MS).ask_blocking();
             done.map_err(|why| format!("failed to start the cluster as a whole: {why}"))?;
         }
         Ok(())
@@ -403,18 +403,18 @@ impl System {
     }
 
     /// Returns each node's role probe. Empty for a leaderless system.
-    pub fn role_askers(&self) -> Result<Vec<RoleProbe>, String> {
+    pub fn role_probes(&self) -> Result<Vec<RoleProbe>, String> {
         let Some(roles) = &self.definition.roles else {
             return Ok(Vec::new());
         };
         let numbers = 0..self.places.len();
         numbers
             .map(|at| {
-                let asker = NodeProbe::new(&roles.ask, self, at);
+                let probe = NodeProbe::new(&roles.ask, self, at);
                 let filled = self.scope(at).and_then(|scope| roles.filled(&scope));
-                let one = asker.and_then(|asker| {
+                let one = probe.and_then(|probe| {
                     Ok(RoleProbe {
-                        asker,
+                        probe,
                         roles: filled?,
                     })
                 });

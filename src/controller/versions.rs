@@ -17,14 +17,14 @@ pub(super) struct Versions(Arc<Mutex<State>>);
 struct State {
     /// Their names, the oldest first.
     names: Vec<String>,
-    nodes: BTreeMap<Name, Runs>,
+    nodes: BTreeMap<Name, NodeVersion>,
     /// Set once the history exists.
     recorder: Option<Arc<Recorder>>,
 }
 
 /// A node's version, as an index into the names.
 #[derive(Clone, Copy, Default)]
-struct Runs {
+struct NodeVersion {
     version: usize,
     /// The newest that it has run.
     newest: usize,
@@ -36,7 +36,9 @@ impl Versions {
         let mut state = self.lock();
         state.names = versions.iter().map(|one| one.name.clone()).collect();
         let nodes = versions.iter().flat_map(|one| one.commands.keys());
-        state.nodes = nodes.map(|node| (node.clone(), Runs::default())).collect();
+        state.nodes = nodes
+            .map(|node| (node.clone(), NodeVersion::default()))
+            .collect();
         drop(state);
         let versions = self.clone();
         Arc::new(move |node, version| versions.note(node, version))
@@ -45,8 +47,8 @@ impl Versions {
     /// Starts recording, beginning with every node's current version.
     pub fn record_from_now(&self, recorder: Arc<Recorder>) {
         let mut state = self.lock();
-        for (node, runs) in &state.nodes {
-            record(&recorder, node, &state.names[runs.version]);
+        for (node, current) in &state.nodes {
+            record(&recorder, node, &state.names[current.version]);
         }
         state.recorder = Some(recorder);
     }
@@ -59,25 +61,25 @@ impl Versions {
             recorder,
         } = &mut *state;
         let at = names.iter().position(|name| name == version);
-        let (Some(at), Some(runs)) = (at, nodes.get_mut(node)) else {
+        let (Some(at), Some(current)) = (at, nodes.get_mut(node)) else {
             return;
         };
-        if runs.version == at {
+        if current.version == at {
             return;
         }
-        runs.version = at;
-        runs.newest = runs.newest.max(at);
+        current.version = at;
+        current.newest = current.newest.max(at);
         if let Some(recorder) = recorder {
             record(recorder, node, version);
         }
     }
 
     /// Describes a node's version for a message. Returns `None` if the plan names no versions.
-    pub fn told_of(&self, node: &str) -> Option<String> {
+    pub fn describe(&self, node: &str) -> Option<String> {
         let state = self.lock();
-        let runs = state.nodes.get(node)?;
-        let name = &state.names[runs.version];
-        Some(match runs.version < runs.newest {
+        let current = state.nodes.get(node)?;
+        let name = &state.names[current.version];
+        Some(match current.version < current.newest {
             true => format!("after its rollback to version {name}"),
             false => format!("in version {name}"),
         })

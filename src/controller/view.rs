@@ -19,9 +19,9 @@ const POLL_MS_MIN: u64 = 20;
 /// elections take time.
 const LEADERLESS_AFTER: Duration = Duration::from_secs(1);
 /// How many polls a claim to lead must last to be accepted if its term is not new.
-const LOOKS_TO_BELIEVE: u64 = 5;
+const CLAIM_POLLS_MIN: u64 = 5;
 /// The minimum interval between reports that only a node's commit index changed.
-const COMMIT_TOLD_EVERY: Duration = Duration::from_secs(1);
+const COMMIT_REPORT_INTERVAL: Duration = Duration::from_secs(1);
 
 /// The role that a node reports, or why it does not answer.
 pub(super) type Answer = Result<Standing, String>;
@@ -45,7 +45,7 @@ struct Seen {
     /// Whether all nodes answered the last poll and agreed on one leader.
     all_follow: bool,
     /// The number of polls so far.
-    looks: u64,
+    polls: u64,
     /// For each node, the poll since which it has claimed to lead, or 0 if it does not.
     claims: Vec<u64>,
 }
@@ -107,13 +107,13 @@ impl View {
 
 impl Seen {
     /// Applies the answers of one poll. Returns whether the leader changed or was lost.
-    fn take_in(&mut self, nodes: &[Node], answers: &[Answer], now: Instant) -> bool {
-        self.looks += 1;
+    fn apply_poll(&mut self, nodes: &[Node], answers: &[Answer], now: Instant) -> bool {
+        self.polls += 1;
         self.claims.resize(nodes.len(), 0);
         for (claim, answer) in self.claims.iter_mut().zip(answers) {
             match answer {
                 Ok(standing) if !standing.leads => *claim = 0,
-                Ok(_) if *claim == 0 => *claim = self.looks,
+                Ok(_) if *claim == 0 => *claim = self.polls,
                 // An unresponsive node may still lead.
                 _ => {}
             }
@@ -168,13 +168,13 @@ impl Seen {
             term.is_some_and(|term| term < before)
         };
         let are_forgotten = answers.iter().filter(forgotten).count() > answers.len() / 2;
-        let has_lasted = self.looks - claim >= LOOKS_TO_BELIEVE;
+        let has_lasted = self.polls - claim >= CLAIM_POLLS_MIN;
         (has_lasted && (has_resigned || are_forgotten)).then_some(leader)
     }
 }
 
 /// A change found by polling the nodes.
-pub(super) enum News<'a> {
+pub(super) enum Change<'a> {
     /// The leader changed or was lost.
     Leader(Option<&'a Leader>),
     /// A node's answer changed, or it stopped answering.
@@ -182,28 +182,29 @@ pub(super) enum News<'a> {
 }
 
 /// The last reported answer of each node, with its time.
-struct Told(Vec<Option<(Answer, Instant)>>);
+struct Reported(Vec<Option<(Answer, Instant)>>);
 
-impl Told {
+impl Reported {
     /// Returns whether this answer should be reported, and if so remembers it.
-    fn is_news(&mut self, at: usize, answer: &Answer, now: Instant) -> bool {
-        let told = &mut self.0[at];
-        let is_news = match (&*told, answer) {
+    fn should_report(&mut self, at: usize, answer: &Answer, now: Instant) -> bool {
+        let last = &mut self.0[at];
+        let should_report = match (&*last, answer) {
             (Some((Err(_), _)), Err(_)) => false,
             (Some((Ok(before), since)), Ok(standing)) => {
-                let apart = |standing: &Standing| Standing {
+                let without_commit = |standing: &Standing| Standing {
                     commit: None,
                     ..standing.clone()
                 };
-                let is_due = now - *since >= COMMIT_TOLD_EVERY;
-                apart(before) != apart(standing) || is_due && before.commit != standing.commit
+                let is_due = now - *since >= COMMIT_REPORT_INTERVAL;
+                without_commit(before) != without_commit(standing)
+                    || is_due && before.commit != standing.commit
             }
             _ => true,
         };
-        if is_news {
-            *told = Some((answer.clone(), now));
+        if should_report {
+            *last = Some((answer.clone(), now));
         }
-        is_news
+        should_report
     }
 }
 
@@ -212,26 +213,26 @@ pub struct Watch<'a> {
     /// The nodes.
     pub nodes: &'a [Node],
     /// The role probe of each node.
-    pub(super) askers: &'a [RoleProbe],
+    pub(super) role_probes: &'a [RoleProbe],
 }
 
 /// The role probe of one node.
 #[derive(Debug, Clone)]
 pub(super) struct RoleProbe {
     /// The request.
-    pub asker: NodeProbe,
+    pub probe: NodeProbe,
     /// How to interpret the response.
     pub roles: Roles,
 }
 
 impl Watch<'_> {
-    /// Polls every node on the calling thread until the run is over. Calls `tell` for each change.
+    /// Polls every node on the calling thread until the run is over. Calls `on_change` for each change.
     pub(super) fn watch(
         &self,
         view: &View,
         signal: &Signal,
         election_ms: Option<u64>,
-        tell: &dyn Fn(News<'_>),
+        on_change: &dyn Fn(Change<'_>),
     ) {
         let poll_ms = election_ms.map_or(POLL_MS, |time_ms| {
             (time_ms / POLLS_PER_ELECTION).clamp(POLL_MS_MIN, POLL_MS)
@@ -239,18 +240,18 @@ impl Watch<'_> {
         let Ok(runtime) = runtime() else {
             return;
         };
-        let mut told = Told(vec![None; self.nodes.len()]);
+        let mut reported = Reported(vec![None; self.nodes.len()]);
         while signal.phase() != Phase::Over {
             let answers = runtime.block_on(self.ask());
             let now = Instant::now();
             for (at, (node, answer)) in self.nodes.iter().zip(&answers).enumerate() {
-                if told.is_news(at, answer, now) {
-                    tell(News::Role(node, answer));
+                if reported.should_report(at, answer, now) {
+                    on_change(Change::Role(node, answer));
                 }
             }
-            let is_led_anew = view.seen().take_in(self.nodes, &answers, now);
-            if is_led_anew {
-                tell(News::Leader(view.leader().as_ref()));
+            let has_leader_changed = view.seen().apply_poll(self.nodes, &answers, now);
+            if has_leader_changed {
+                on_change(Change::Leader(view.leader().as_ref()));
             }
             runtime.block_on(async { tokio::time::sleep(Duration::from_millis(poll_ms)).await });
         }
@@ -266,7 +267,7 @@ impl Watch<'_> {
         loop {
             let answers = runtime.block_on(self.ask());
             let mut seen = Seen::default();
-            seen.take_in(self.nodes, &answers, Instant::now());
+            seen.apply_poll(self.nodes, &answers, Instant::now());
             if let Some(leader) = seen.leader
                 && self.is_followed(&leader, &answers)
             {
@@ -274,13 +275,13 @@ impl Watch<'_> {
             }
             if Instant::now() >= deadline {
                 let named = self.nodes.iter().zip(&answers);
-                let told: Vec<String> = named
-                    .map(|(node, answer)| format!("{} {}", node.name, told(answer)))
+                let descriptions: Vec<String> = named
+                    .map(|(node, answer)| format!("{} {}", node.name, describe(answer)))
                     .collect();
                 return Err(format!(
                     "no leader within {limit_ms} ms of the start: {} (hint: the nodes' logs are in \
                      the run folder)",
-                    told.join(", ")
+                    descriptions.join(", ")
                 ));
             }
             let pause = Duration::from_millis(POLL_MS / 4);
@@ -289,8 +290,8 @@ impl Watch<'_> {
     }
 
     async fn ask(&self) -> Vec<Answer> {
-        let asked = self.askers.iter().map(|one| async {
-            let answer = one.asker.ask().await?;
+        let asked = self.role_probes.iter().map(|one| async {
+            let answer = one.probe.ask().await?;
             Ok(one.roles.judge(&answer))
         });
         futures_util::future::join_all(asked).await
@@ -298,7 +299,11 @@ impl Watch<'_> {
 
     /// Returns whether a majority reports the same leader and term as the leader itself.
     fn is_followed(&self, leader: &Leader, answers: &[Answer]) -> bool {
-        if self.askers.iter().all(|one| one.roles.follows.is_none()) {
+        if self
+            .role_probes
+            .iter()
+            .all(|one| one.roles.follows.is_none())
+        {
             return true;
         }
         let place = self.nodes.iter().position(|node| node.name == leader.node);
@@ -314,7 +319,7 @@ impl Watch<'_> {
 }
 
 /// Describes a node's answer for the user.
-fn told(answer: &Answer) -> String {
+fn describe(answer: &Answer) -> String {
     match answer {
         Err(why) => format!("does not answer ({why})"),
         Ok(standing) => {
@@ -349,36 +354,36 @@ mod tests {
 
     /// Checks polls 100 ms apart. Each has the nodes' terms and the expected leader. `*` marks a
     /// claim to lead, and `-` a silent node.
-    fn check(looks: &[(&str, &str)]) {
+    fn check(polls: &[(&str, &str)]) {
         let (mut seen, begun) = (Seen::default(), Instant::now());
-        for (number, (said, expected)) in looks.iter().enumerate() {
-            let answers: Vec<Answer> = said.split(' ').map(answer).collect();
+        for (number, (text, expected)) in polls.iter().enumerate() {
+            let answers: Vec<Answer> = text.split(' ').map(answer).collect();
             let node = |number| Node {
                 name: format!("n{number}").into(),
                 address: ([127, 0, 0, 1], 1).into(),
             };
             let nodes: Vec<Node> = (1..=answers.len()).map(node).collect();
             let now = begun + Duration::from_millis(POLL_MS) * number as u32;
-            seen.take_in(&nodes, &answers, now);
+            seen.apply_poll(&nodes, &answers, now);
             let leader = seen.leader.as_ref();
             let leader = leader.map_or_else(|| "none".to_owned(), Leader::to_string);
-            assert_eq!(leader, *expected, "look {number} of {looks:?}");
+            assert_eq!(leader, *expected, "poll {number} of {polls:?}");
         }
     }
 
-    fn answer(said: &str) -> Answer {
-        match said {
+    fn answer(text: &str) -> Answer {
+        match text {
             "-" => Err("no answer".to_owned()),
-            said => Ok(Standing {
-                leads: said.ends_with('*'),
-                term: said.trim_end_matches('*').parse().ok(),
+            text => Ok(Standing {
+                leads: text.ends_with('*'),
+                term: text.trim_end_matches('*').parse().ok(),
                 ..Standing::default()
             }),
         }
     }
 
     #[test]
-    fn a_newer_term_has_the_newer_leader() {
+    fn the_leader_of_the_highest_term_wins() {
         check(&[
             ("4* 4 4", "n1 (term 4)"),
             // n1 is partitioned and does not know that it was deposed.
@@ -390,23 +395,23 @@ mod tests {
 
     #[test]
     fn without_a_leader_none_is_known_after_a_second() {
-        let mut looks = vec![("4* 4 4", "n1 (term 4)")];
-        looks.extend([("- 4 4", "n1 (term 4)"); 9]);
-        looks.extend([("- 5 5", "none"); 2]);
-        looks.push(("- 6* 6", "n2 (term 6)"));
-        check(&looks);
+        let mut polls = vec![("4* 4 4", "n1 (term 4)")];
+        polls.extend([("- 4 4", "n1 (term 4)"); 9]);
+        polls.extend([("- 5 5", "none"); 2]);
+        polls.push(("- 6* 6", "n2 (term 6)"));
+        check(&polls);
     }
 
     #[test]
     fn terms_that_all_nodes_forgot_do_not_hide_the_leader() {
-        let mut looks = vec![("9* 9 9", "n1 (term 9)"), ("- - -", "n1 (term 9)")];
-        looks.extend([("1 1* 1", "n1 (term 9)"); 5]);
-        looks.push(("1 1* 1", "n2 (term 1)"));
-        check(&looks);
+        let mut polls = vec![("9* 9 9", "n1 (term 9)"), ("- - -", "n1 (term 9)")];
+        polls.extend([("1 1* 1", "n1 (term 9)"); 5]);
+        polls.push(("1 1* 1", "n2 (term 1)"));
+        check(&polls);
     }
 
     #[test]
-    fn without_terms_the_last_to_say_so_leads() {
+    fn without_terms_the_latest_claim_wins() {
         let x = [("x* x x", "n1"), ("x* x x*", "n3"), ("x* x x*", "n3")];
         check(&x);
         check(&[x[0], x[1], ("- x x*", "n3"), ("x* x x*", "n3")]);

@@ -11,7 +11,7 @@ use crate::units::ms;
 /// The maximum number of attempts to heal a fault at the end of a run.
 const HEAL_ATTEMPTS_MAX: u32 = 3;
 /// The polling interval for the conditions that faults wait for.
-const LOOK_MS: u64 = 5;
+const POLL_MS: u64 = 5;
 
 /// The walker's inputs and callbacks.
 pub struct Walk<'a> {
@@ -68,17 +68,17 @@ pub fn walk(walk: &Walk<'_>, injector: &mut Injector) -> Vec<Fault> {
             }
             Next::Over => break,
             next => {
-                let look = Instant::now() + Duration::from_millis(LOOK_MS);
+                let next_poll = Instant::now() + Duration::from_millis(POLL_MS);
                 let until = match next {
                     Next::At(at_ms) => {
                         let at = walk.start + Duration::from_millis(at_ms);
                         if agenda.is_waiting() {
-                            at.min(look)
+                            at.min(next_poll)
                         } else {
                             at
                         }
                     }
-                    _ => look,
+                    _ => next_poll,
                 };
                 if !walk.signal.wait_until(until, Phase::Drive) {
                     break;

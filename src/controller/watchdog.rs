@@ -5,7 +5,7 @@ use std::time::Duration;
 use crate::plan::Plan;
 
 /// The interval of the controller's heartbeats and the watchdog's checks.
-pub(super) const PULSE: Duration = Duration::from_secs(1);
+pub(super) const HEARTBEAT_INTERVAL: Duration = Duration::from_secs(1);
 const SILENCE_MAX: Duration = Duration::from_secs(20);
 /// The allowance for steps with no limit in the plan: preparing nodes, healing and final reads.
 const GRACE_MS: u64 = 300_000;
@@ -63,7 +63,7 @@ impl Watchdog {
     /// Accounts for one wait for the controller. Returns the reason if the run must be killed.
     pub fn waited(&mut self, time: Duration, has_heard: bool) -> Option<String> {
         // A longer wait means that this process was suspended too, as after Ctrl-Z.
-        let time = time.min(PULSE);
+        let time = time.min(HEARTBEAT_INTERVAL);
         self.age += time;
         self.silence = if has_heard {
             Duration::ZERO
@@ -94,15 +94,15 @@ mod tests {
                 .expect("an end")
         };
         assert_eq!(
-            first(PULSE, false),
+            first(HEARTBEAT_INTERVAL, false),
             (
                 20,
                 "the controller gave no sign of life for 20 s".to_owned()
             )
         );
-        assert_eq!(first(PULSE * 3_600, false).0, 20);
+        assert_eq!(first(HEARTBEAT_INTERVAL * 3_600, false).0, 20);
         assert_eq!(
-            first(PULSE, true),
+            first(HEARTBEAT_INTERVAL, true),
             (638, "the run did not end within 637 s".to_owned())
         );
     }

@@ -33,8 +33,8 @@ pub(super) fn logs(nemesis: &[Event]) -> Option<Check> {
         }
         (_, None, _) => Check::unknown(NAME, "the results of the log search are missing"),
     };
-    let told = failures.iter().map(Failure::to_string);
-    let details = told.chain(unread.iter().map(|unread| unread.to_string()));
+    let descriptions = failures.iter().map(Failure::to_string);
+    let details = descriptions.chain(unread.iter().map(|unread| unread.to_string()));
     Some(check.with_details(details.collect()))
 }
 
@@ -95,7 +95,7 @@ mod tests {
     }
 
     #[test]
-    fn what_a_fault_explains_is_told_and_not_held_against_the_system() {
+    fn a_failure_explained_by_a_fault_is_listed_but_no_violation() {
         let failure = |count: i64, under: Option<&str>| {
             let mut fields = vec![
                 ("text".into(), "n1: panic".into()),

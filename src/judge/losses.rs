@@ -67,14 +67,14 @@ pub(crate) fn of_fault(fault: &FaultSpan) -> Vec<String> {
         }
     }
     let at = seconds(fault.inject.map_or(0, |inject| inject.time_ns));
-    let told = losses.into_iter().map(|(what, nodes)| {
+    let sentences = losses.into_iter().map(|(what, nodes)| {
         let nodes = nodes.join(", ");
         format!(
             "lost with the power of {nodes} (fault {}, {at}): {what}",
             fault.id
         )
     });
-    told.collect()
+    sentences.collect()
 }
 
 /// Returns each node of a fault with the evidence of any power loss.
@@ -120,9 +120,9 @@ fn unsynced_names(loss: &Value) -> Option<String> {
         .copied()
         .filter(|name| !is_below(name))
         .collect();
-    let told = listed(top.iter().map(|name| format!("`{name}`")))?;
+    let list = listed(top.iter().map(|name| format!("`{name}`")))?;
     Some(format!(
-        "{told}, made or renamed, but the parent folder was not synced"
+        "{list}, made or renamed, but the parent folder was not synced"
     ))
 }
 
@@ -131,11 +131,11 @@ fn unsynced_bytes(loss: &Value) -> Option<String> {
     let Value::Map(files) = loss.get("files")? else {
         return None;
     };
-    let told = listed(files.iter().map(|(file, bytes)| {
+    let list = listed(files.iter().map(|(file, bytes)| {
         let file = file.as_text().unwrap_or_default();
         format!("{bytes} bytes of `{file}`")
     }))?;
-    Some(format!("{told}, written and never synced"))
+    Some(format!("{list}, written and never synced"))
 }
 
 /// Lists the first few items and counts the rest.

@@ -27,13 +27,13 @@ pub(super) fn nodes(
         return Some(Check::unknown(NAME, "the nodes' reports are missing"));
     };
     let logs = event.value.get("logs");
-    let strangers = strangers(&Roles::among(nemesis));
+    let unjoined = unjoined(&Roles::among(nemesis));
     let refused = refused(operations);
     let (mut dead, mut details, mut cause) = (Vec::new(), Vec::new(), None);
     for (node, why) in problems {
         let node = node.as_text().unwrap_or_default();
         let Some(why) = why.as_text() else {
-            let but = match (strangers.contains(&node.to_owned()), refused.get(node)) {
+            let but = match (unjoined.contains(&node.to_owned()), refused.get(node)) {
                 (true, _) => ", and never led or followed a leader".to_owned(),
                 (_, Some(count)) => {
                     format!(", and acknowledged none of {}", amount(*count, "operation"))
@@ -63,12 +63,12 @@ pub(super) fn nodes(
             dead.push(node);
         }
     }
-    let check = match (&dead[..], &strangers[..]) {
+    let check = match (&dead[..], &unjoined[..]) {
         ([], []) => Check::valid(NAME),
-        ([], strangers) => {
+        ([], unjoined) => {
             let reason = format!(
                 "{} never led or followed a leader: the cluster may have been smaller than it seems",
-                strangers.join(", ")
+                unjoined.join(", ")
             );
             Check::unknown(NAME, reason)
                 .with_hint("see in the nodes' logs whether they have joined")
@@ -116,7 +116,7 @@ fn refused(operations: &Operations<'_>) -> BTreeMap<String, u64> {
 }
 
 /// Returns the responsive nodes that never led or followed. Empty if no node reports its leader.
-fn strangers(roles: &Roles) -> Vec<String> {
+fn unjoined(roles: &Roles) -> Vec<String> {
     let mut belongs: BTreeMap<&str, bool> = BTreeMap::new();
     for role in roles.said.iter().filter(|role| role.answers) {
         *belongs.entry(&role.node).or_default() |= role.leads || role.follows.is_some();
@@ -124,12 +124,12 @@ fn strangers(roles: &Roles) -> Vec<String> {
     if roles.said.iter().all(|role| role.follows.is_none()) {
         return Vec::new();
     }
-    let strangers = belongs.into_iter().filter(|(_, belongs)| !belongs);
-    strangers.map(|(node, _)| node.to_owned()).collect()
+    let unjoined = belongs.into_iter().filter(|(_, belongs)| !belongs);
+    unjoined.map(|(node, _)| node.to_owned()).collect()
 }
 
 /// Returns each node's last error and log tail, to help explain a failed recovery.
-pub(super) fn last_words(operations: &Operations<'_>, nemesis: &[Event]) -> Vec<String> {
+pub(super) fn last_errors(operations: &Operations<'_>, nemesis: &[Event]) -> Vec<String> {
     let mut answers: BTreeMap<String, String> = BTreeMap::new();
     for operation in operations.iter().filter(|it| it.outcome != Outcome::Ok) {
         if let (Some(node), Some(error)) = (operation.node, operation.error) {
@@ -167,7 +167,7 @@ mod tests {
         nodes(&History::default().operations(), events, &[])
     }
 
-    fn told(why: Value) -> Event {
+    fn nodes_event(why: Value) -> Event {
         let problems = vec![("n1".into(), Value::Nil), ("n2".into(), why)];
         event(
             NODES,
@@ -184,10 +184,10 @@ mod tests {
 
     #[test]
     fn a_node_that_does_not_come_back_is_a_violation() {
-        let check = judged(&[told(Value::Nil)]).expect("told");
+        let check = judged(&[nodes_event(Value::Nil)]).expect("a check");
         assert_eq!(check.verdict, Verdict::Valid);
         assert_eq!(check.details, ["n1 serves", "n2 serves"]);
-        let check = judged(&[told("connection refused".into())]).expect("told");
+        let check = judged(&[nodes_event("connection refused".into())]).expect("a check");
         assert_eq!(check.verdict, Verdict::Invalid);
         let reason = "n2 does not serve 10000 ms after every fault was healed: panic: gone";
         assert_eq!(check.reason.as_deref(), Some(reason));
@@ -210,17 +210,17 @@ mod tests {
         };
         let verdict = |follows| {
             let events = [
-                told(Value::Nil),
+                nodes_event(Value::Nil),
                 role("n1", Some("n3")),
                 role("n2", None),
                 role("n2", follows),
             ];
-            judged(&events).expect("told").verdict
+            judged(&events).expect("a check").verdict
         };
         assert_eq!(verdict(None), Verdict::Unknown);
         assert_eq!(verdict(Some("n3")), Verdict::Valid);
         // The check does not apply if no node reports its leader.
-        let silent = [told(Value::Nil), role("n1", None), role("n2", None)];
-        assert_eq!(judged(&silent).expect("told").verdict, Verdict::Valid);
+        let silent = [nodes_event(Value::Nil), role("n1", None), role("n2", None)];
+        assert_eq!(judged(&silent).expect("a check").verdict, Verdict::Valid);
     }
 }

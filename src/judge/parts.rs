@@ -54,7 +54,12 @@ pub fn judge_parts(
         parts.acknowledged(),
         parts.operations(),
     ));
-    checks.push(account(number, &parts, &checks, last.report.operations));
+    checks.push(describe_split(
+        number,
+        &parts,
+        &checks,
+        last.report.operations,
+    ));
     let judged = Judged {
         report: Report::new(
             parts.operations(),
@@ -83,7 +88,7 @@ fn shows_operations(report: &Report) -> bool {
 }
 
 /// Reports how the history was split and how that limits the results.
-fn account(judged: usize, parts: &Parts, checks: &[Check], operations: u64) -> Check {
+fn describe_split(judged: usize, parts: &Parts, checks: &[Check], operations: u64) -> Check {
     let count = parts.count();
     let mut details = vec![
         format!("the history was split by key into {count} parts, to fit into memory"),

@@ -15,7 +15,7 @@ const NAME: &str = "terms";
 const LISTED_MAX: usize = 5;
 
 /// A node may report a term before persisting it. After this long, the term counts as persisted.
-const KEPT_AFTER_NS: u64 = 200_000_000;
+const PERSISTED_AFTER_NS: u64 = 200_000_000;
 
 /// Checks for forgotten terms and for two leaders in one term. Returns `None` if no node reports a
 /// term.
@@ -39,8 +39,8 @@ pub(super) fn terms(nemesis: &[Event], faults: &[FaultSpan], recovered: bool) ->
     if recovered && findings.is_empty() {
         findings.extend(went_back(&roles.said));
     }
-    let taken = faults.iter().find(|fault| takes_what_was_synced(fault));
-    let check = match (findings.first(), taken) {
+    let lossy_fault = faults.iter().find(|fault| can_lose_synced_data(fault));
+    let check = match (findings.first(), lossy_fault) {
         (Some(_), None) => Check::invalid(NAME, findings.remove(0)).with_hint(
             "a node that forgets its term or its vote can elect a second leader; the histories of such \
              clusters need not show it",
@@ -65,7 +65,7 @@ pub(super) fn terms(nemesis: &[Event], faults: &[FaultSpan], recovered: bool) ->
 }
 
 /// Returns whether this fault can make a correct node lose synced data.
-fn takes_what_was_synced(fault: &FaultSpan) -> bool {
+fn can_lose_synced_data(fault: &FaultSpan) -> bool {
     let kind: Option<Kind> = fault.kind.parse().ok();
     matches!(kind, Some(Kind::BitFlip | Kind::LyingFsync)) && fault.inject.is_some()
 }
@@ -84,7 +84,7 @@ pub(crate) fn forgotten(said: &[Role]) -> Vec<Breach> {
     let mut findings = Vec::new();
     for role in said {
         let (kept, last, since_ns) = known.entry(&role.node).or_default();
-        if role.at_ns - *since_ns >= KEPT_AFTER_NS {
+        if role.at_ns - *since_ns >= PERSISTED_AFTER_NS {
             *kept = *last;
         }
         let Some(term) = role.term else { continue };
@@ -160,7 +160,7 @@ fn rivals(roles: &Roles) -> Vec<String> {
     let mut rivals = roles.rivals();
     rivals.sort_by_key(|it| std::cmp::Reverse(it.to_ns - it.from_ns));
     let count = rivals.len();
-    let told = rivals.iter().take(LISTED_MAX).map(|it| {
+    let lines = rivals.iter().take(LISTED_MAX).map(|it| {
         format!(
             "{} claimed leadership at the same time, from {} to {}",
             it.nodes.join(" and "),
@@ -168,11 +168,11 @@ fn rivals(roles: &Roles) -> Vec<String> {
             seconds(it.to_ns)
         )
     });
-    let mut told: Vec<String> = told.collect();
+    let mut lines: Vec<String> = lines.collect();
     if count > LISTED_MAX {
-        told.push(format!("and {} more times", count - LISTED_MAX));
+        lines.push(format!("and {} more times", count - LISTED_MAX));
     }
-    told
+    lines
 }
 
 #[cfg(test)]
@@ -183,13 +183,13 @@ mod tests {
     use crate::roles::tests::events;
 
     fn check(rows: &str, are_kept: bool, expected: Option<&str>) {
-        let found = terms(&events(rows, are_kept), &[], true).expect("terms are said");
+        let found = terms(&events(rows, are_kept), &[], true).expect("terms are reported");
         assert_eq!(found.reason.as_deref(), expected, "{rows}");
         assert_eq!(found.verdict == Verdict::Valid, expected.is_none());
     }
 
     #[test]
-    fn a_term_that_is_kept_never_goes_back_and_has_one_leader() {
+    fn a_persistent_term_never_decreases_and_has_one_leader() {
         let forgot = "n2 forgot its term: it was in term 7, and in term 3 at 0.30 s";
         check("n1 7*; n2 7; n3 7; n2 3; n2 7", true, Some(forgot));
         // Killed before it persisted the term.

@@ -7,7 +7,7 @@ use super::*;
 use crate::criteria::Criteria;
 
 #[test]
-fn every_behaviour_is_a_run_of_a_system_that_comes_along() {
+fn every_behaviour_has_a_valid_plan_and_known_checks() {
     let table = Table::builtin().unwrap_or_else(|error| panic!("{error}"));
     let names: BTreeSet<&str> = table.behaviours.iter().map(|one| &*one.name).collect();
     assert_eq!(names.len(), table.behaviours.len(), "each has its own name");
@@ -68,7 +68,7 @@ fn counts_of(check: &str) -> Vec<String> {
 
 /// The status depends on the counters, not on the text of the reason.
 #[test]
-fn a_behaviour_is_judged_by_the_numbers_it_names() {
+fn a_behaviour_is_judged_by_its_counters() {
     let check = |counts: &[(&'static str, u64)], check: Check| {
         let counts = counts.to_vec();
         let findings = Findings {
@@ -123,7 +123,7 @@ fn a_behaviour_is_judged_by_the_numbers_it_names() {
 }
 
 #[test]
-fn every_schedule_is_of_a_behaviour() {
+fn every_schedule_is_used() {
     let table = Table::builtin().unwrap_or_else(|error| panic!("{error}"));
     for schedule in &table.schedules {
         let is_used = |known: &Behaviour| known.schedule == schedule.name;
@@ -132,7 +132,7 @@ fn every_schedule_is_of_a_behaviour() {
 }
 
 #[test]
-fn the_command_ends_well_only_when_all_is_as_known() {
+fn success_requires_every_expected_result() {
     use Status::{AsKnown, Failed, NotAsKnown, Stopped, Unavailable, Undecided};
     for (statuses, expected) in [
         (&[AsKnown, AsKnown][..], Exit::Valid),
@@ -149,12 +149,12 @@ fn the_command_ends_well_only_when_all_is_as_known() {
 }
 
 #[test]
-fn each_line_of_versions_was_mended_in_a_version_of_its_own() {
+fn fix_versions_are_compared_per_release_line() {
     let table = Table::builtin().expect("sound");
     let known = table.by_name("etcd-watch-replays-after-a-snapshot");
     let mut known = known.expect("it is there").clone();
-    let is_mended = |known: &Behaviour, version: &str| {
-        known.is_mended_in(&Found {
+    let is_fixed = |known: &Behaviour, version: &str| {
+        known.is_fixed_in(&Found {
             version: Some(version.to_owned()),
             ..Found::default()
         })
@@ -168,8 +168,8 @@ fn each_line_of_versions_was_mended_in_a_version_of_its_own() {
         ("3.5.12", true),
         ("3.6.0", true),
     ] {
-        assert_eq!(is_mended(&known, version), expected, "{version}");
+        assert_eq!(is_fixed(&known, version), expected, "{version}");
     }
     known.before = String::new();
-    assert!(!is_mended(&known, "3.4.25"));
+    assert!(!is_fixed(&known, "3.4.25"));
 }

@@ -42,7 +42,7 @@ fn shard(name: &str, runs: &str) -> Summary {
 }
 
 #[test]
-fn a_night_is_valid_only_if_it_is_whole() {
+fn a_merge_is_valid_only_if_complete() {
     let (first, second) = (shard("1/2", "a."), shard("2/2", "b."));
     let killed = Summary {
         unfinished: true,

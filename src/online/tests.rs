@@ -32,20 +32,20 @@ fn follow(plan: &Plan, text: &str) -> (Findings, bool, Vec<Notice>) {
     let mut live_check = LiveCheck::start(plan, &folder);
     let mut file = File::create(folder.history_path(plan.history_format.into())).expect("writable");
     file.write_all(text.as_bytes()).expect("writable");
-    let mut told = Vec::new();
+    let mut notices = Vec::new();
     let finished = Notice::Finished {
         stopped: false,
         events: 4,
     };
-    live_check.pass_on(&finished, &mut |notice| told.push(notice.clone()));
+    live_check.pass_on(&finished, &mut |notice| notices.push(notice.clone()));
     let stops = folder.path().join(STOP_FILE).exists();
-    (live_check.finish(), stops, told)
+    (live_check.finish(), stops, notices)
 }
 
 #[test]
-fn a_violation_is_told_once_and_ends_the_run_unless_it_keeps_going() {
+fn a_violation_is_reported_once_and_stops_the_run_by_default() {
     for keep_going in [false, true] {
-        let (findings, stops, told) = follow(&plan(keep_going), &lines(7));
+        let (findings, stops, notices) = follow(&plan(keep_going), &lines(7));
         let text = "key \"k\": read → 7 by process 12, which ended at t = 4.000 s, fits into no \
                     order of the operations before it";
         let violation = findings.violation.map(|violation| violation.text);
@@ -53,7 +53,7 @@ fn a_violation_is_told_once_and_ends_the_run_unless_it_keeps_going() {
         assert_eq!((findings.violations, findings.undecided_keys), (1, 0));
         assert_eq!(stops, !keep_going);
         assert_eq!(findings.stopped, !keep_going);
-        let violations = told
+        let violations = notices
             .iter()
             .filter(|notice| matches!(notice, Notice::Violation { .. }));
         assert_eq!(violations.count(), 1);
@@ -61,22 +61,22 @@ fn a_violation_is_told_once_and_ends_the_run_unless_it_keeps_going() {
 }
 
 #[test]
-fn what_is_right_is_checked_through_to_its_end() {
-    let (findings, stops, told) = follow(&plan(false), &lines(1));
+fn a_valid_history_is_checked_to_its_end() {
+    let (findings, stops, notices) = follow(&plan(false), &lines(1));
     assert_eq!(
         (findings.violation, findings.ended, stops),
         (None, None, false)
     );
     let through = findings.checked_through.map(|through| through.time_ns);
     assert_eq!(through, Some(4_000_000_000));
-    let Some(Notice::Online(online)) = told.first() else {
-        panic!("{told:?}")
+    let Some(Notice::Online(online)) = notices.first() else {
+        panic!("{notices:?}")
     };
     assert_eq!((online.through_ms, online.is_behind), (Some(4_000), false));
 }
 
 #[test]
-fn what_cannot_be_read_is_said() {
+fn an_unreadable_history_ends_the_check_with_a_reason() {
     for (text, expected) in [
         ("no history\n", "history:1"),
         (
@@ -120,7 +120,7 @@ fn a_violation_by_transactions_ends_the_run() {
 
 /// A live violation is never ignored, whichever verdict the final check gives.
 #[test]
-fn a_violation_that_is_not_confirmed_leaves_the_verdict_open() {
+fn an_unconfirmed_violation_gives_unknown() {
     let judged = |check: Check| Judged {
         messages: None,
         report: Report::new(4, 1, vec![Check::valid("assumptions"), check], None),
@@ -147,9 +147,9 @@ fn a_violation_that_is_not_confirmed_leaves_the_verdict_open() {
         let report = confirm(judged(check.clone()), &found).report;
         assert_eq!(report.verdict, verdict);
         let online = report.checks.iter().find(|check| check.name == "online");
-        let said = online.and_then(|check| check.hint.as_deref());
-        assert_eq!(said.is_some(), hint.is_some());
-        assert!(said.is_none_or(|said| said.contains(hint.unwrap_or_default())));
+        let actual = online.and_then(|check| check.hint.as_deref());
+        assert_eq!(actual.is_some(), hint.is_some());
+        assert!(actual.is_none_or(|actual| actual.contains(hint.unwrap_or_default())));
         // Without a violation nothing changes.
         let report = confirm(judged(check.clone()), &Findings::default()).report;
         assert_eq!(report.verdict, check.verdict);

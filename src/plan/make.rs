@@ -31,7 +31,7 @@ pub fn make(args: &PlanArgs, time_ms: Option<u64>, fresh_seed: u64) -> Result<Pl
     let from_file = args.plan.is_some();
     plan.disk_faults |= args.disk_faults;
     set(&mut plan.disk, args.disk);
-    let drawn_for = drawn_for(&plan);
+    let schedule_inputs = schedule_inputs(&plan);
     overlay_system(&mut plan, args)?;
     overlay_workload(&mut plan, args)?;
     overlay_faults(&mut plan, args)?;
@@ -64,13 +64,13 @@ pub fn make(args: &PlanArgs, time_ms: Option<u64>, fresh_seed: u64) -> Result<Pl
         complete(&mut plan);
     }
     versions::settle(&mut plan)?;
-    let written_by_hand = plan.faults.explicit && !plan.schedule.faults.is_empty();
-    if written_by_hand {
+    let is_explicit = plan.faults.explicit && !plan.schedule.faults.is_empty();
+    if is_explicit {
         refuse_rhythm(args)?;
     } else {
         scenarios::overlay(&mut plan, args)?;
     }
-    if !written_by_hand && (!from_file || drawn_for != self::drawn_for(&plan)) {
+    if !is_explicit && (!from_file || schedule_inputs != self::schedule_inputs(&plan)) {
         // Discard the stale schedule and validate the rest before generating a new one.
         plan.schedule = Schedule::default();
         plan.validate()?;
@@ -240,7 +240,7 @@ pub fn reseed(plan: &Plan, seed: u64) -> Result<Plan, PlanError> {
 }
 
 /// Returns the inputs of schedule generation.
-fn drawn_for(plan: &Plan) -> impl PartialEq + use<> {
+fn schedule_inputs(plan: &Plan) -> impl PartialEq + use<> {
     (
         plan.seed,
         plan.duration_ms,

@@ -50,8 +50,8 @@ pub(super) fn validate(plan: &Plan, options: &MaelstromOptions) -> Result<(), Pl
         let known = CHALLENGES.iter().map(Challenge::name);
         return Err(PlanError::unknown("workload", &plan.workload.name, known));
     }
-    let strange = plan.faults.kinds.keys().find(|kind| !KINDS.contains(kind));
-    if let Some(kind) = strange {
+    let unsupported = plan.faults.kinds.keys().find(|kind| !KINDS.contains(kind));
+    if let Some(kind) = unsupported {
         let known = KINDS.map(Kind::name).join(", ");
         return Err(PlanError::new(format!(
             "the fault {kind} needs more than messages (these do not: {known})"
@@ -63,7 +63,7 @@ pub(super) fn validate(plan: &Plan, options: &MaelstromOptions) -> Result<(), Pl
             return Err(PlanError::unknown("consistency model", model, known));
         }
     }
-    if let Some(node) = plan.system.nodes.iter().find(|node| is_taken(node)) {
+    if let Some(node) = plan.system.nodes.iter().find(|node| is_reserved(node)) {
         return Err(PlanError::new(format!(
             "`system.nodes` has the name {node:?}, and names that begin with c are those of \
              clients, {} those of services",
@@ -91,7 +91,7 @@ pub(super) fn validate(plan: &Plan, options: &MaelstromOptions) -> Result<(), Pl
     Ok(())
 }
 
-fn is_taken(name: &str) -> bool {
+fn is_reserved(name: &str) -> bool {
     name.starts_with('c') || maelstrom::SERVICES.contains(&name)
 }
 

@@ -4,7 +4,7 @@ use super::*;
 use crate::cli::args::{PlanArgs, TransactionArgs};
 
 #[test]
-fn a_plan_written_and_read_is_the_same_and_draws_nothing() {
+fn a_plan_round_trips_through_toml() {
     let plan = make(&PlanArgs::default(), None, 42).expect("the defaults are a plan");
     assert!(!plan.schedule.faults.is_empty());
     assert_eq!(Plan::parse(&plan.to_toml()).expect("own output"), plan);
@@ -45,7 +45,7 @@ fn mistakes_in_a_plan_are_named_with_their_line() {
 }
 
 #[test]
-fn options_that_make_no_run_are_refused_by_name() {
+fn invalid_options_are_refused_by_name() {
     let default = PlanArgs::default;
     for (args, expected) in [
         (

@@ -241,7 +241,7 @@ mod tests {
     }
 
     #[test]
-    fn what_nodes_write_stays_text() {
+    fn message_bodies_are_escaped() {
         let svg = Diagram::around(log(2).as_bytes(), None)
             .expect("messages")
             .svg()

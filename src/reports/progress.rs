@@ -232,7 +232,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_line_says_where_the_run_stands() {
+    fn the_line_shows_counts_leader_and_faults() {
         let progress = Progress {
             at_ms: 12_500,
             ok: 98,
@@ -266,7 +266,7 @@ mod tests {
         assert!(nothing.contains("leader unknown  no fault"), "{nothing}");
     }
     #[test]
-    fn how_far_the_check_came_says_what_is_left_out() {
+    fn live_check_progress_names_its_exceptions() {
         let online = |violations, undecided_keys, is_behind| OnlineProgress {
             through_ms: Some(900),
             is_behind,

@@ -48,11 +48,11 @@ fn shown(text: &str, escape: impl Fn(char) -> String) -> Cow<'_, str> {
 
 /// Returns whether a terminal interprets this character. All such characters are below U+10000.
 fn is_terminal_control(character: char) -> bool {
-    let turns = matches!(
+    let is_bidi_control = matches!(
         character,
         '\u{200e}' | '\u{200f}' | '\u{2028}'..='\u{202e}' | '\u{2066}'..='\u{2069}'
     );
-    turns || character.is_control() && character != '\n'
+    is_bidi_control || character.is_control() && character != '\n'
 }
 
 /// Returns the display width in columns.
@@ -104,7 +104,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn nothing_is_left_that_a_terminal_obeys() {
+    fn control_characters_are_escaped() {
         let rows = [
             ("plain, äöü 日本\nnext", "plain, äöü 日本\nnext"),
             ("\u{1b}[2J", "\\u{1b}[2J"),
@@ -124,7 +124,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_too_wide_loses_its_middle() {
+    fn wide_text_loses_its_middle() {
         let rows = [
             ("short", 5, "short"),
             ("longer", 5, "lo…er"),
@@ -150,7 +150,7 @@ mod tests {
     }
 
     #[test]
-    fn sentences_hang_below_their_beginning() {
+    fn wrapped_lines_have_a_hanging_indent() {
         let text = "a few words ".repeat(20) + &"x".repeat(120);
         let lines = hanging("  - ", &text);
         assert!(lines.starts_with("  - a few"), "{lines}");

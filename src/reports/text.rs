@@ -151,8 +151,8 @@ pub fn not_tried(unavailable: &[UnavailableFault]) -> Option<String> {
 fn idle(judged: &Judged) -> Option<String> {
     let idle = judged.coverage.iter().filter(|kind| !kind.is_exercised());
     let idle: Vec<&str> = idle.map(|kind| kind.kind.as_str()).collect();
-    let is_told = judged.report.verdict == Verdict::Valid && !idle.is_empty();
-    is_told.then(|| {
+    let is_shown = judged.report.verdict == Verdict::Valid && !idle.is_empty();
+    is_shown.then(|| {
         format!(
             "not exercised, as nothing triggered them: {}",
             idle.join(", ")
@@ -493,7 +493,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn of_a_large_counterexample_the_rows_around_the_culprit_are_shown() {
+    fn a_large_counterexample_shows_the_rows_around_the_culprit() {
         for (count, culprit, expected) in [
             (1, 0, 0..1),
             (40, 39, 0..40),
@@ -509,7 +509,7 @@ mod tests {
     }
 
     #[test]
-    fn a_kind_that_could_not_be_had_stands_beside_those_that_could() {
+    fn unavailable_kinds_are_listed_in_the_coverage_table() {
         let missing = UnavailableFault {
             kind: "partition".to_owned(),
             cause: "no network".to_owned(),

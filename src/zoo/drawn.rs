@@ -20,7 +20,7 @@ pub(super) fn look_for(
     // Give each bug its own seed, so that the results are not correlated.
     let seed = (zoo.first_seed % 1_000_000_000) * 100 + bug as u64;
     match campaign_for(zoo, bug, seed, is_fixed, interrupt) {
-        Ok(summary) => take_in(&mut row, summary, zoo.correct, interrupt),
+        Ok(summary) => apply_summary(&mut row, summary, zoo.correct, interrupt),
         Err(CampaignError::Plan(error)) => {
             (row.status, row.reason) = (Status::Failed, Some(error.to_string()))
         }
@@ -53,7 +53,7 @@ fn campaign_for(
     error.map_or(Ok(summary), Err)
 }
 
-fn take_in(row: &mut Row, mut summary: Summary, is_correct: bool, interrupt: &Interrupt) {
+fn apply_summary(row: &mut Row, mut summary: Summary, is_correct: bool, interrupt: &Interrupt) {
     (row.runs, row.elapsed_ms) = (summary.runs.len() as u64, summary.elapsed_ms);
     row.reason = summary.reason.filter(|_| summary.verdict != Verdict::Valid);
     if let Some(run) = summary.runs.pop_if(|run| run.verdict == Verdict::Invalid) {

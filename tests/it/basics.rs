@@ -10,7 +10,7 @@ use whitewater::cli::args::Cli;
 use crate::support::{store, text, whitewater};
 
 #[test]
-fn help_and_version_are_no_mistakes() {
+fn help_and_version_succeed() {
     for args in [
         &["--help"][..],
         &["--version"],
@@ -45,7 +45,7 @@ fn history(read: i32) -> String {
     )
 }
 
-/// Every exit code but 4, which takes a run, and in each case the JSON document says the same.
+/// Covers every exit code except 4, which needs a run. The JSON verdict must agree.
 #[test]
 fn exit_codes_of_check_are_the_documented_ones() {
     let folder = store();
@@ -102,7 +102,7 @@ fn a_violation_names_its_operations_by_index() {
 }
 
 #[test]
-fn a_store_without_runs_is_no_mistake() {
+fn listing_an_empty_store_succeeds() {
     let store = store();
     let nowhere = store.path().join("nowhere");
     for folder in [store.path(), &nowhere] {
@@ -151,7 +151,7 @@ fn runs_without_a_readable_verdict_or_plan_are_listed_as_such() {
 }
 
 #[test]
-fn doctor_says_what_there_is_for_people_and_programs() {
+fn doctor_reports_as_text_and_json() {
     let output = whitewater(&["doctor"]).expect(0);
     assert!(output.stdout.contains("Runs here are "), "{output}");
     let output = whitewater(&["doctor", "--json"]).expect(0);
@@ -187,13 +187,13 @@ fn commands(document: &str) -> Vec<String> {
                 .or_else(|| command.strip_prefix("cargo run --release -- "))
                 .map(str::to_owned)
         })
-        // Any command's help is meant, as tried above.
+        // `COMMAND` is a placeholder. Help output is tested above.
         .filter(|command| !command.starts_with("COMMAND"))
         .collect()
 }
 
 #[test]
-fn every_command_that_the_documents_show_is_understood() {
+fn every_documented_command_parses() {
     let root = Path::new(env!("CARGO_MANIFEST_DIR"));
     let documents = fs::read_dir(root.join("docs")).unwrap();
     let documents = documents.map(|entry| entry.unwrap().path());

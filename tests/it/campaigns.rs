@@ -1,4 +1,4 @@
-//! Campaigns: what a nightly job gets.
+//! Campaigns: summaries, JUnit XML, evidence and time budgets.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -41,7 +41,7 @@ fn names(folder: &Path) -> Vec<String> {
 
 #[test]
 #[ignore = "slow"]
-fn valid_runs_leave_summary_and_junit_alone() {
+fn valid_runs_leave_only_the_summary_and_junit() {
     let (_lock, store) = (cluster_lock(), store());
     let args = ["--runs", "2", "--time", "60s", "--run-time", "3s", "--json"];
     let output = campaign(store.path(), &args).expect(0);
@@ -132,7 +132,7 @@ fn the_evidence_of_a_violation_is_kept() {
 }
 
 #[test]
-fn too_little_time_is_no_campaign() {
+fn a_campaign_without_time_for_a_run_fails() {
     let (_lock, store) = (cluster_lock(), store());
     campaign(store.path(), &["--time", "3s", "--run-time", "3s"])
         .expect(4)
@@ -166,7 +166,7 @@ fn no_run_begins_that_does_not_fit_into_the_time() {
 
 #[test]
 #[ignore = "slow"]
-fn runs_that_cannot_be_made_are_errors_and_no_success() {
+fn runs_that_fail_to_start_are_errors() {
     let (_lock, store) = (cluster_lock(), store());
     let args = [
         "--runs",

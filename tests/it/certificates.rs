@@ -55,13 +55,13 @@ fn a_valid_verdict_has_a_certificate_that_is_verified() {
             "accepted": true, "reason": null, "line": null, "placed": 40, "keys": 2
         })
     );
-    // In place of an older one, and with nothing left beside it.
+    // It replaces an existing certificate and leaves no temporary file.
     check(&file, "--certificate", &certificate, &["--json"]).expect(0);
     assert_eq!(fs::read_dir(folder.path()).unwrap().count(), 2);
 }
 
 #[test]
-fn a_certificate_that_does_not_fit_is_refused_with_its_place() {
+fn a_wrong_certificate_is_refused_with_its_line() {
     let folder = store();
     let (file, certificate) = (folder.path().join("h.jsonl"), folder.path().join("cert"));
     fs::write(&file, history(7)).unwrap();
@@ -119,7 +119,7 @@ fn a_certificate_that_does_not_fit_is_refused_with_its_place() {
 }
 
 #[test]
-fn what_is_no_certificate_is_unreadable() {
+fn a_malformed_certificate_is_a_usage_error() {
     let folder = store();
     let (file, certificate) = (folder.path().join("h.jsonl"), folder.path().join("cert"));
     fs::write(&file, history(7)).unwrap();

@@ -9,7 +9,7 @@ use crate::support::{
     there_is,
 };
 
-/// What a check of this JSON output counted.
+/// Returns the counters of a check in a JSON verdict.
 fn counts<'a>(document: &'a Value, check: &str) -> &'a Value {
     let checks = document["checks"].as_array().unwrap();
     let found = checks.iter().find(|one| one["name"] == check);
@@ -17,10 +17,10 @@ fn counts<'a>(document: &'a Value, check: &str) -> &'a Value {
     &found["findings"]["counts"]
 }
 
-/// Goal: watches of etcd go on across operations and partitions, and show everything once.
+/// Goal: etcd watches continue across operations and partitions, and deliver each event once.
 #[test]
 #[ignore = "slow"]
-fn what_changes_in_etcd_is_watched() {
+fn etcd_watches_deliver_changes_across_partitions() {
     if !there_is("etcd", "--version") || !has_namespaces() {
         return;
     }
@@ -30,7 +30,7 @@ fn what_changes_in_etcd_is_watched() {
         "etcd",
         "--workload",
         "watch",
-        // A watch from the start, at the end, must have the time to show everything.
+        // The final watch replays all events, which takes time.
         "--timeout",
         "5s",
         "--time",
@@ -59,7 +59,7 @@ fn what_changes_in_etcd_is_watched() {
 /// Goal: if tokens are checked, a stalled lock holder's writes are refused and the run reports it.
 #[test]
 #[ignore = "slow"]
-fn writes_with_a_token_that_is_old_are_refused_by_etcd() {
+fn etcd_refuses_writes_with_a_stale_token() {
     if !there_is("etcd", "--version") || !has_namespaces() {
         return;
     }
@@ -95,7 +95,7 @@ fn writes_with_a_token_that_is_old_are_refused_by_etcd() {
 /// Goal: the leader of Redis comes from its Sentinels, as soon as one of them knows it.
 #[test]
 #[ignore = "slow"]
-fn the_sentinels_of_redis_say_who_leads() {
+fn redis_sentinels_report_the_leader() {
     if !there_is("redis-server", "--version") || !has_namespaces() {
         return;
     }
@@ -127,7 +127,7 @@ fn the_sentinels_of_redis_say_who_leads() {
         text(&schedule),
         "--json",
     ];
-    // Whether anything vanished that was not acknowledged is chance.
+    // Unacknowledged elements may or may not vanish, so the exit code is not checked.
     let document = run_in(&runs, &args).json();
     assert_eq!(counts(&document, "set")["lost"], 0, "{document:#}");
     let history = fs::read_to_string(only_run(&runs).join("history.jsonl")).unwrap();
@@ -135,7 +135,7 @@ fn the_sentinels_of_redis_say_who_leads() {
         .lines()
         .filter(|line| line.contains("\"f\":\"leader\""))
         .map(|line| serde_json::from_str::<Value>(line).unwrap()["value"].clone())
-        // Between the two none leads.
+        // Skip the leaderless period between the two.
         .filter(|value| !value["leader"].is_null())
         .collect();
     let [first, second, ..] = &leaders[..] else {
@@ -150,7 +150,7 @@ fn the_sentinels_of_redis_say_who_leads() {
     assert!(second["term"].as_u64() >= Some(1), "{leaders:?}");
 }
 
-/// Goal: PostgreSQL keeps what it promises for an isolation level, and what it does not promise is found.
+/// Goal: PostgreSQL meets the guarantee of its isolation level and violates a stricter model.
 #[test]
 #[ignore = "slow"]
 fn transactions_are_as_isolated_as_postgresql_promises() {

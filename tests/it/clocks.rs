@@ -1,4 +1,4 @@
-//! Faults of clocks through the real binary: each takes effect, says so, and leaves nothing.
+//! Clock faults, end to end: each takes effect, records evidence and leaves nothing behind.
 
 use std::fs;
 use std::path::Path;
@@ -10,7 +10,7 @@ use crate::support::{
     Running, assert_nothing_left, cluster_lock, command, only_run, run_in, skip, store, text,
 };
 
-/// One of each kind, on both clocks, some together, and a node that is started again meanwhile.
+/// One fault of each kind, on both clocks. Some overlap, and a node restarts during them.
 const SCHEDULE: &str = r#"
 [[schedule]]
 at = "500ms"
@@ -59,7 +59,7 @@ fn events_of(run: &Path, id: u64) -> Vec<Value> {
         .collect()
 }
 
-/// Of every node's processes in evidence, this number, in microseconds.
+/// Returns this field, in microseconds, of each process in the evidence.
 fn numbers(event: &Value, list: &str, name: &str) -> Vec<i64> {
     let nodes = event["value"]["evidence"].as_object().unwrap();
     let processes = nodes
@@ -72,7 +72,7 @@ fn numbers(event: &Value, list: &str, name: &str) -> Vec<i64> {
 }
 
 #[test]
-fn every_fault_of_clocks_takes_effect_and_says_so() {
+fn every_clock_fault_takes_effect_and_records_evidence() {
     let (_lock, store) = (cluster_lock(), store());
     let file = store.path().join("schedule.toml");
     fs::write(&file, SCHEDULE).unwrap();
@@ -135,7 +135,7 @@ fn every_fault_of_clocks_takes_effect_and_says_so() {
 }
 
 #[test]
-fn what_no_clock_can_do_is_refused_before_the_run() {
+fn invalid_clock_faults_are_refused_before_the_run() {
     let store = store();
     let file = store.path().join("schedule.toml");
     let rows = [
@@ -174,7 +174,7 @@ fn what_no_clock_can_do_is_refused_before_the_run() {
 /// Bug found: a node whose only thread waited for its disk had "no thread to be used".
 #[test]
 #[ignore = "slow"]
-fn a_clock_is_changed_of_a_node_that_waits_for_its_disk() {
+fn a_clock_fault_works_on_a_node_blocked_on_its_disk() {
     if fs::File::options()
         .read(true)
         .write(true)
@@ -196,9 +196,9 @@ fn a_clock_is_changed_of_a_node_that_waits_for_its_disk() {
     assert!(!history.contains("\"phase\":\"error\""), "{history}");
 }
 
-/// While one clock fault follows the other.
+/// The kill comes while clock faults follow each other closely.
 #[test]
-fn a_controller_killed_amid_faults_of_clocks_leaves_nothing() {
+fn a_controller_killed_during_clock_faults_leaves_nothing() {
     let (_lock, store) = (cluster_lock(), store());
     let kinds = "clock-jump,clock-drift,clock-freeze,clock-strobe";
     let mut run = Running::start(command(&[

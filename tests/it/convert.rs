@@ -17,7 +17,7 @@ const REGISTER: &str = "{\"index\":0,\"time\":0,\"process\":0,\"type\":\"invoke\
     {\"index\":2,\"time\":2,\"process\":0,\"type\":\"invoke\",\"f\":\"read\"}\n\
     {\"index\":3,\"time\":3,\"process\":0,\"type\":\"info\",\"f\":\"read\",\"error\":\"timed out\"}\n";
 
-/// Format, the ending that tells it or an empty text.
+/// Each format with its file extension, which is empty if it has none.
 const FORMATS: [(&str, &str); 6] = [
     ("jsonl", ".jsonl"),
     ("binary", ".bin"),
@@ -27,7 +27,7 @@ const FORMATS: [(&str, &str); 6] = [
     ("porcupine-kv", ""),
 ];
 
-/// Converts, with `--to` only where the ending does not tell.
+/// Converts a file. Passes `--to` only for a format without an extension.
 #[track_caller]
 fn convert(input: &Path, output: &Path, (format, ending): (&str, &str)) {
     let mut args = vec!["convert", text(input), text(output)];
@@ -39,7 +39,7 @@ fn convert(input: &Path, output: &Path, (format, ending): (&str, &str)) {
 }
 
 #[test]
-fn every_pair_of_formats_goes_there_and_back() {
+fn every_pair_of_formats_round_trips() {
     let folder = store();
     for (history, cannot) in [(KV, "jepsen-log"), (REGISTER, "porcupine-kv")] {
         let start = folder.path().join("start.jsonl");
@@ -76,7 +76,7 @@ fn every_pair_of_formats_goes_there_and_back() {
 }
 
 #[test]
-fn nothing_is_written_over_and_what_cannot_be_said_is_refused() {
+fn overwrites_and_inexpressible_histories_are_refused() {
     let folder = store();
     let (input, output) = (
         folder.path().join("in.jsonl"),
@@ -147,10 +147,10 @@ fn a_binary_history_torn_or_damaged() {
         .says(&[text(&output), "chunk 0, events 0 to 3, is damaged"]);
 }
 
-/// A pipe is read once, and is recognised all the same: in Porcupine's histories a missing key reads
-/// as the empty text.
+/// Format detection works on a pipe, which can be read only once. This history is valid only in
+/// Porcupine's format, where a missing key reads as the empty string.
 #[test]
-fn a_pipe() {
+fn a_history_is_read_from_a_pipe() {
     let folder = store();
     let pipe = folder.path().join("pipe");
     nix::unistd::mkfifo(&pipe, nix::sys::stat::Mode::S_IRWXU).unwrap();
@@ -166,8 +166,8 @@ fn a_pipe() {
     writer.join().unwrap().unwrap();
 }
 
-/// Values that can only be tuples of key and value are taken for that, and it is said; where they
-/// can be something else, the option is named.
+/// Unambiguous `[key value]` tuples are split, with a note. For ambiguous values, the note names
+/// the option.
 #[test]
 fn keys_in_tuples() {
     let folder = store();
@@ -188,7 +188,7 @@ fn keys_in_tuples() {
         .expect(0)
         .says(&["tuples [key value]", "--keys field", "on 2 keys"]);
     whitewater(&[&check[..], &["--keys", "tuple"]].concat()).expect(0);
-    // One that asks for [1 nil] and is answered [1 5] is no read of a register of lists.
+    // A read with the argument [1 nil] and the result [1 5] does not fit a register of lists.
     whitewater(&[&check[..], &["--keys", "field"]].concat())
         .expect(2)
         .says(&[

@@ -12,7 +12,7 @@ use crate::support::{
 use crate::systems::example;
 
 #[test]
-fn definitions_are_as_their_schema_says() {
+fn definitions_match_their_schema() {
     let folder = store();
     let root = Path::new(env!("CARGO_MANIFEST_DIR"));
     let mut files: Vec<PathBuf> = Vec::new();
@@ -40,7 +40,7 @@ fn definitions_are_as_their_schema_says() {
             toml::from_str(&fs::read_to_string(&file).unwrap()).unwrap();
         assert_fits(&definition, "system.schema.json");
     }
-    // All fields there are, as the page shows them.
+    // The manual's example with every field.
     let page = fs::read_to_string(root.join("docs/systems.md")).unwrap();
     let whole = page
         .split("```toml")
@@ -83,7 +83,7 @@ fn check(definition: &str, args: &[&str], code: i32, said: &[&str]) -> Output {
 }
 
 #[test]
-fn what_cannot_run_says_why_and_leaves_nothing() {
+fn a_failed_start_says_why_and_leaves_nothing() {
     let _lock = cluster_lock();
     let missing =
         "program = { candidates = [\"no-such-server\"], install = \"apt-get install it\" }";

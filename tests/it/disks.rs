@@ -1,5 +1,5 @@
-//! Disks that fail: each kind of fault shows its effect in the history, the bug that only a power
-//! loss shows is found, the correct server is not blamed, and nothing is left behind.
+//! Disk faults: each records its effect in the history, a power loss exposes a missing fsync, the
+//! correct server passes, and nothing is left behind.
 
 use std::fs::{self, OpenOptions};
 use std::path::Path;
@@ -12,7 +12,7 @@ use crate::support::{
     interfaces, mounts, only_run, run_in, skip, store, text,
 };
 
-/// Whether nodes can have disks of their own here; says so where they cannot.
+/// Returns whether fault-injecting disks are available. Reports a skip if not.
 #[track_caller]
 pub fn has_disks() -> bool {
     if !has_namespaces() {
@@ -45,7 +45,7 @@ fn schedule(entries: &[(u64, &str)]) -> String {
     entries.iter().map(entry).collect()
 }
 
-/// One of each kind, each on a node of its own or after the one before has come to its end.
+/// One fault of each kind, without overlaps.
 const EACH: [(u64, &str); 9] = [
     (500, "fault = \"power-loss\"; target = \"leader\""),
     (
@@ -111,12 +111,12 @@ fn each_kind_of_fault_shows_its_effect() {
             "disk-full" | "slow-fsync" | "lying-fsync" => {
                 assert!(evidence["hits"].as_u64().unwrap() > 0, "{kind}: {value}");
             }
-            // Those show it when they are injected.
+            // These record their evidence at injection.
             "power-loss" | "bit-flip" => {}
             other => panic!("{other}"),
         }
     }
-    // The data folders are there to be looked at.
+    // The data folders remain for inspection.
     let nodes = only_run(&runs).join("nodes");
     for node in ["n1", "n2", "n3", "n4", "n5"] {
         assert!(nodes.join(node).join("data/log").is_file(), "{node}");
@@ -157,7 +157,7 @@ fn a_power_loss_finds_a_server_that_does_not_sync() {
     }
 }
 
-/// Drawn faults of all kinds that a correct server must stand.
+/// Random faults of all kinds that a correct server must survive.
 #[test]
 #[ignore = "slow"]
 fn a_correct_server_is_never_blamed_for_its_disks() {
@@ -176,7 +176,7 @@ fn a_correct_server_is_never_blamed_for_its_disks() {
             "--json",
         ];
         let output = run_in(store.path(), &[&args[..], &["--seed", seed]].concat());
-        // A crash point that never came leaves its kind untried, and the verdict open.
+        // A crash point that is never reached leaves its kind unexercised and the verdict unknown.
         let verdict = output.json()["verdict"].clone();
         assert!(
             verdict == json!("valid") || verdict == json!("unknown"),
@@ -195,7 +195,7 @@ fn a_correct_server_is_never_blamed_for_its_disks() {
 /// and refused to start after a power loss.
 #[test]
 #[ignore = "slow"]
-fn after_syncs_that_failed_a_power_loss_takes_nothing_from_the_correct_server() {
+fn the_correct_server_survives_a_power_loss_after_failed_syncs() {
     if !has_disks() {
         return;
     }
@@ -205,8 +205,8 @@ fn after_syncs_that_failed_a_power_loss_takes_nothing_from_the_correct_server() 
     run_in(store.path(), &args).expect(0);
 }
 
-/// Each kind, in force on some node for as long as the run takes; the slow fsyncs are stuck, so that
-/// processes wait in the kernel.
+/// Each kind, active for the whole run. The slow fsyncs never return, so processes block in the
+/// kernel.
 const IN_FORCE: [&str; 8] = [
     "fault = \"power-loss\"; target = \"minority\"",
     "fault = \"crash-point\"; target = \"minority\"",
@@ -344,7 +344,7 @@ fn an_ordered_disk_keeps_the_names_of_synced_files() {
 
 #[test]
 #[ignore = "slow"]
-fn what_a_fault_explains_is_excused_in_logs_as_in_exits() {
+fn a_logged_failure_explained_by_a_fault_is_excused() {
     if !has_disks() {
         return;
     }

@@ -1,4 +1,4 @@
-//! Runs in containers: on a Docker engine of the test's own, or one that is there.
+//! Runs in containers, on a private Docker engine or on the machine's.
 
 use std::fs;
 use std::path::Path;
@@ -12,7 +12,7 @@ use crate::support::{
     ONE_OF_EACH, Output, Running, cluster_lock, eventually, only_run, store, text, whitewater,
 };
 
-/// `run` in containers of this image, with a store, and whatever else.
+/// Builds a `run` command for containers of this image.
 fn in_containers(engine: &Engine, image: &str, store: &Path, args: &[&str]) -> Command {
     let common = ["run", "--docker", image, "--store", text(store)];
     engine.command(&[&common, args].concat())
@@ -23,7 +23,7 @@ fn run_in_containers(engine: &Engine, image: &str, store: &Path, args: &[&str]) 
     Running::start(in_containers(engine, image, store, args)).finish()
 }
 
-/// A run of three nodes with a fault of this kind in force, which stays.
+/// Starts three nodes and waits until a long fault of this kind is active.
 fn with_fault(engine: &Engine, store: &Path, kind: &str) -> Running {
     let args = [
         "--nodes",
@@ -94,8 +94,8 @@ fn a_run_in_containers_is_valid_with_each_fault_and_a_bug_is_found() {
     engine.assert_nothing_left();
 }
 
-/// Seen from outside of the containers; and each time the controller is killed, once with what guards
-/// its run.
+/// Observes each fault from outside the containers, then stops the controller. The last case also
+/// kills the guardian.
 #[test]
 #[ignore = "slow"]
 fn each_fault_shows_from_outside_and_nothing_outlives_the_controller() {
@@ -209,7 +209,7 @@ fn etcd_runs_from_an_image_that_has_nothing_else() {
     Running::start(without).finish().expect(4).says(&says);
 }
 
-/// Files, a program beside, the image's user, and questions that are asked by commands of the image.
+/// Covers files, a companion program, the image's user, and probes that run in the container.
 #[test]
 #[ignore = "slow"]
 fn redis_runs_with_its_sentinels_and_is_asked_in_its_container() {
@@ -247,7 +247,7 @@ fn redis_runs_with_its_sentinels_and_is_asked_in_its_container() {
 
 #[test]
 #[ignore = "slow"]
-fn the_engine_is_tried_and_what_is_asked_for_in_vain_is_refused() {
+fn doctor_checks_the_engine_and_unsupported_options_are_refused() {
     let Some(engine) = Engine::start() else {
         return;
     };

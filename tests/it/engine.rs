@@ -1,5 +1,5 @@
-//! A Docker engine to run containers on: one of the test's own in namespaces, with everything that it
-//! makes in a temporary folder; or else one that is there.
+//! A Docker engine for tests: a private one in namespaces, with its data in a temporary folder, or
+//! else the machine's.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -13,10 +13,10 @@ use crate::support::{BINARY, Output, Running, eventually, processes_with, skip, 
 /// Programs that an engine of our own needs.
 const PROGRAMS: [&str; 4] = ["dockerd", "docker", "unshare", "nsenter"];
 
-/// What images of ours are called before they have names.
+/// The repository name of the test images.
 const IMAGE: &str = "whitewater-test";
 
-/// An engine, ended and gone when it is dropped.
+/// An engine. Dropping it stops a private engine, or removes the test images from the machine's.
 pub struct Engine {
     folder: TempDir,
     /// Holds the namespaces in which our own engine runs, until its input ends.
@@ -26,7 +26,7 @@ pub struct Engine {
 }
 
 impl Engine {
-    /// An engine, or why there is none here.
+    /// Starts or finds an engine. Reports a skip and returns `None` if there is none.
     #[track_caller]
     pub fn start() -> Option<Self> {
         let has = |program: &&str| in_path(program).is_some();
@@ -88,13 +88,13 @@ impl Engine {
             return Some(engine);
         }
         let said = fs::read_to_string(&log).unwrap_or_default();
-        // That everything needed is installed does not mean that this machine lets an engine run.
+        // The machine may forbid an engine even though all programs are installed.
         let last = said.lines().last().unwrap_or_default();
         eprintln!("skipped: an engine of the test's own does not start here: {last}");
         None
     }
 
-    /// A command where containers are reached, with our engine as the one that it asks.
+    /// Builds a command that uses our engine and can reach its containers.
     fn inside(&self, program: &str, args: &[&str]) -> Command {
         let Some(own) = &self.own else {
             let mut command = Command::new(program);
@@ -149,8 +149,8 @@ impl Engine {
         self.import("empty", &[&nothing])
     }
 
-    /// An image with nothing but these programs and their libraries; none where one of them is not
-    /// here, with the package that has it.
+    /// Builds an image with only these programs and their libraries. If one is missing, reports a
+    /// skip that names its package.
     #[track_caller]
     pub fn image_of(&self, name: &str, programs: &[&str], package: &str) -> Option<String> {
         let missing = programs.iter().find(|program| !Path::new(program).exists());
@@ -282,7 +282,7 @@ impl Drop for Engine {
     fn drop(&mut self) {
         match &mut self.own {
             Some(own) => {
-                // The end of its input ends it, and the engine with it.
+                // Closing its input stops it and the engine.
                 drop(own.stdin.take());
                 let _ = own.wait();
             }
@@ -297,7 +297,7 @@ impl Drop for Engine {
     }
 }
 
-/// Where a program is.
+/// Finds a program in `PATH` or the system folders.
 fn in_path(name: &str) -> Option<PathBuf> {
     let path = std::env::var_os("PATH").unwrap_or_default();
     let folders = std::env::split_paths(&path).chain(["/usr/sbin".into(), "/sbin".into()]);

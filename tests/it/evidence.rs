@@ -8,7 +8,7 @@ use crate::support::{
 };
 use crate::systems::example;
 
-/// The tutorial's definition with this changed, beside its server.
+/// Copies the tutorial's server and definition, with one replacement in the definition.
 fn changed(folder: &Path, from: &str, to: &str) -> PathBuf {
     let definition = fs::read_to_string(example("python-kv/single.toml")).unwrap();
     assert!(definition.contains(from), "{definition}");
@@ -95,7 +95,7 @@ fn a_node_that_does_not_start_again_is_a_violation() {
 }
 
 #[test]
-fn faults_that_the_machine_does_not_allow_stand_in_the_first_lines() {
+fn unavailable_faults_are_listed_below_the_verdict() {
     let (_lock, store) = (cluster_lock(), store());
     let args = ["--plain", "--nodes", "3", "--time", "3s", "--seed", "3"];
     let run = run_in(store.path(), &args);

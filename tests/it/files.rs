@@ -1,4 +1,4 @@
-//! Histories as people and other tools save them: read as they are meant, and said.
+//! Untidy and foreign history files are read as intended, and each repair is reported.
 
 use std::fs;
 use std::path::Path;
@@ -13,7 +13,7 @@ fn check(file: &Path, history: &str, args: &[&str]) -> Output {
 /// Goal: untidy files get the right verdict, and each repair is reported. A case has the content,
 /// arguments, exit code and expected output.
 #[test]
-fn files_as_people_save_them() {
+fn untidy_files_are_read_and_repairs_are_reported() {
     let folder = store();
     let file = folder.path().join("history");
     let op = |process: u32, kind: &str, f: &str, value: &str| {
@@ -81,7 +81,7 @@ fn files_as_people_save_them() {
             0,
             "each drain is judged as the dequeues",
         ),
-        // How a bank began, by its first read.
+        // A bank's initial balances come from its first read.
         (
             done(0, "read", "nil", accounts)
                 + &done(0, "transfer", transfer, transfer)
@@ -111,7 +111,7 @@ fn files_as_people_save_them() {
             0,
             "VALID",
         ),
-        // What is added up has to be a number.
+        // Summed values must be integers.
         (
             done(0, "add", "\"5\"", "\"5\"") + &done(0, "read", "nil", "\"5\""),
             "--check counter",

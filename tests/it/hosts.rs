@@ -15,7 +15,7 @@ use crate::support::{
 
 #[test]
 #[ignore = "slow"]
-fn hosts_are_tried_and_healed_and_nothing_is_left() {
+fn doctor_and_heal_leave_nothing_on_hosts() {
     let Some(lab) = Lab::new(2) else {
         return;
     };
@@ -65,7 +65,7 @@ fn a_host_that_cannot_be_used_says_why() {
     whitewater(&["heal", "--hosts", "-oProxyCommand=x"]).expect(2);
 }
 
-/// `run` on the lab's three hosts, with a store, and whatever else.
+/// Builds a `run` command for the lab's three hosts.
 pub fn on_three(lab: &Lab, store: &Path, args: &[&str]) -> Command {
     let common = ["run", "--hosts", "h1,h2,h3", "--store", text(store)];
     lab.command(&[&common, args].concat())
@@ -118,8 +118,8 @@ fn a_run_on_hosts_is_valid_with_a_kill_a_pause_and_a_partition_in_force() {
     whitewater(&["check", text(&run)]).expect(0);
 }
 
-/// Systems whose definitions have files, programs beside, preparation, a user of their own, or an order of
-/// the start; and one that has none of that.
+/// Covers definitions with files, companion programs, preparation steps, a user or a start order,
+/// and one without any.
 #[test]
 #[ignore = "slow"]
 fn real_systems_run_on_hosts() {
@@ -127,7 +127,7 @@ fn real_systems_run_on_hosts() {
         return;
     };
     let _lock = cluster_lock();
-    // What must be here, what runs, and on which hosts.
+    // Each row has a required path, a system, hosts and options.
     let rows: [(&str, &str, &str, &[&str]); 4] = [
         (
             "/usr/bin/etcd",
@@ -170,8 +170,8 @@ fn real_systems_run_on_hosts() {
     }
 }
 
-/// What a definition can have beside a node's program.
-const BESIDE: &str = r#"
+/// The optional parts of a definition.
+const EXTRAS: &str = r#"
 [[files]]
 path = "{folder}/etc/greeting"
 text = "I am {node.name}"
@@ -189,7 +189,7 @@ failures = ["^I am n1"]
 
 #[test]
 #[ignore = "slow"]
-fn what_a_definition_has_beside_its_program_is_there_on_hosts() {
+fn files_steps_and_companion_programs_work_on_hosts() {
     let Some(lab) = Lab::new(1) else {
         return;
     };
@@ -197,7 +197,7 @@ fn what_a_definition_has_beside_its_program_is_there_on_hosts() {
     let (_lock, store) = (cluster_lock(), store());
     fs::copy(example.join("server.py"), lab.path("server.py")).unwrap();
     let single = fs::read_to_string(example.join("single.toml")).unwrap();
-    let furnished = single.replace("[node]", "[node]\nuser = \"1234\"") + BESIDE;
+    let extended = single.replace("[node]", "[node]\nuser = \"1234\"") + EXTRAS;
     let run = |definition: &str| {
         let file = lab.path("mine.toml");
         fs::write(&file, definition).unwrap();
@@ -206,7 +206,7 @@ fn what_a_definition_has_beside_its_program_is_there_on_hosts() {
         lab.whitewater(&[&args[..], &system].concat())
     };
     // The companion program's log was fetched and searched for failures.
-    run(&furnished).expect(1).says(&["n1/own.log:1: I am n1"]);
+    run(&extended).expect(1).says(&["n1/own.log:1: I am n1"]);
     let own = only_run(store.path()).join("nodes/n1/own.log");
     assert_eq!(fs::read_to_string(own).unwrap(), "I am n11234\n");
     assert!(lab.path("bootstrapped-10.99.0.1").exists());
@@ -235,8 +235,8 @@ fn what_a_definition_has_beside_its_program_is_there_on_hosts() {
         ),
     ];
     for (from, to, says) in rows {
-        assert!(furnished.contains(from), "{from}");
-        run(&furnished.replace(from, to))
+        assert!(extended.contains(from), "{from}");
+        run(&extended.replace(from, to))
             .expect(4)
             .says(&[says, "could not be made"]);
         lab.assert_nothing_left();
@@ -256,7 +256,7 @@ fn when_the_controller_is_killed_nothing_is_left_on_any_host() {
     lab.assert_nothing_left();
 }
 
-/// The agent on one host is killed, and the guardian does its work; on another both are.
+/// On h2 the agent is killed and the guardian cleans up. On h1 both are killed.
 #[test]
 #[ignore = "slow"]
 fn when_agents_are_killed_the_run_is_unknown_and_everything_is_healed() {
@@ -301,7 +301,7 @@ fn when_agents_are_killed_the_run_is_unknown_and_everything_is_healed() {
 
 #[test]
 #[ignore = "slow"]
-fn a_run_with_a_host_that_cannot_be_used_is_not_made_and_leaves_nothing() {
+fn a_run_with_an_unusable_host_fails_and_leaves_nothing() {
     let Some(lab) = Lab::new(3) else {
         return;
     };

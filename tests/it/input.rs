@@ -1,4 +1,4 @@
-//! Bad input: each kind a message that names the thing, the right exit code, and no panic.
+//! Bad input gives a specific message and the right exit code, and never a panic.
 
 use std::fs;
 use std::path::Path;
@@ -6,8 +6,7 @@ use std::process::Command;
 
 use crate::support::{Output, Running, command, runs, skip, store, text, whitewater};
 
-/// A small linearizable history in each format, its model, and the smallest number of operations
-/// that is judged in a beginning of it.
+/// A format, a model and a small linearizable history in that format.
 const HISTORIES: [(&str, &str, &str); 6] = [
     (
         "jsonl",
@@ -77,8 +76,8 @@ fn good_histories_are_recognised_and_valid() {
     }
 }
 
-/// However much of a linearizable history is there, it is judged linearizable, undecided, or refused
-/// with the file's name: never a violation, never a panic.
+/// A prefix of a linearizable history is valid, undecided, or refused with the file's name. It
+/// never causes a violation or a panic.
 #[test]
 fn truncated_histories_are_judged_or_refused() {
     let folder = store();
@@ -103,7 +102,7 @@ fn truncated_histories_are_judged_or_refused() {
     }
 }
 
-/// A history with one byte changed is judged as what it says, or refused with the file's name.
+/// A history with one byte changed gets a verdict, or is refused with the file's name.
 #[test]
 fn garbled_histories_are_judged_or_refused() {
     let folder = store();
@@ -131,7 +130,7 @@ fn garbled_histories_are_judged_or_refused() {
 }
 
 #[test]
-fn what_contradicts_itself_is_refused_with_its_line() {
+fn a_malformed_history_is_refused_with_its_line() {
     let folder = store();
     let file = folder.path().join("history.jsonl");
     let line = |index: u32, time: u32, kind: &str, f: &str| {
@@ -150,7 +149,7 @@ fn what_contradicts_itself_is_refused_with_its_line() {
             line(0, 1, "invoke", "write") + &line(1, 2, "invoke", "write"),
             2,
         ),
-        // The end of another operation than the one that began.
+        // A completion that does not match its invocation.
         (line(0, 1, "invoke", "write") + &line(1, 2, "ok", "read"), 2),
         // Nonsense in the middle.
         (
@@ -166,7 +165,7 @@ fn what_contradicts_itself_is_refused_with_its_line() {
 }
 
 #[test]
-fn what_no_file_can_be_made_of_is_named() {
+fn unusable_inputs_are_named() {
     let folder = store();
     let nowhere = folder.path().join("nowhere");
     for path in [&nowhere, folder.path()] {
@@ -181,7 +180,7 @@ fn what_no_file_can_be_made_of_is_named() {
     check(&file, &[0xfe, 0xed, 0, 1, 2, 3], &["--model", "register"])
         .expect(2)
         .says(&[text(&file)]);
-    // Which model is meant is nowhere said.
+    // No model is given.
     check(&file, HISTORIES[0].2.as_bytes(), &[])
         .expect(2)
         .says(&["--model with one of", "cas-register"]);
@@ -314,7 +313,7 @@ fn mistakes_in_a_plan_are_named_with_line_and_suggestion() {
         whitewater(&["run", "--plan", text(&plan), "--store", text(&run)])
             .expect(2)
             .says(&said);
-        // The same file as that of a run made earlier.
+        // The same file as a run folder's plan.
         whitewater(&["replay", text(folder.path()), "--store", text(&run)])
             .expect(2)
             .says(&said);
@@ -359,7 +358,7 @@ fn recorded_cases_are_judged_as_expected_even_cut_off() {
 /// With overlong values, keys, nodes and processes, the picture stays within 100 columns. Control
 /// sequences never reach the terminal.
 #[test]
-fn whatever_a_history_holds_its_counterexample_fits_the_terminal() {
+fn a_counterexample_always_fits_the_terminal() {
     let folder = store();
     let file = folder.path().join("history.jsonl");
     let wide = "日本".repeat(40);
@@ -432,7 +431,7 @@ fn whatever_a_history_holds_its_counterexample_fits_the_terminal() {
 }
 
 #[test]
-fn a_map_is_the_same_in_whatever_order_it_is_written() {
+fn maps_and_sets_ignore_element_order() {
     let folder = store();
     let file = folder.path().join("history.edn");
     for (written, found, code) in [
@@ -453,7 +452,7 @@ fn a_map_is_the_same_in_whatever_order_it_is_written() {
 
 /// Goal: a misspelt field is reported, and errors about unreadable input have a hint.
 #[test]
-fn what_is_passed_over_or_cannot_be_read_is_said() {
+fn ignored_fields_and_unreadable_input_are_reported() {
     let folder = store();
     let file = folder.path().join("history");
     let register = ["--model", "register"];

@@ -12,7 +12,7 @@ use crate::support::{
 
 /// Writes a definition of raft-kv with a program of `kernel.py` beside it, and a schedule whose
 /// faults are given as `key = value; …`. Returns the options for them.
-fn beside(folder: &Path, program: &str, faults: &[&str]) -> String {
+fn write_setup(folder: &Path, program: &str, faults: &[&str]) -> String {
     let words: Vec<&str> = ["/usr/bin/python3", "{here}/kernel.py"]
         .into_iter()
         .chain(program.split(' '))
@@ -47,10 +47,10 @@ fn beside(folder: &Path, program: &str, faults: &[&str]) -> String {
     )
 }
 
-/// Makes the run, and requires that the program on n1 saw its promise kept.
+/// Runs the cluster and asserts that the program on n1 saw no broken guarantee.
 #[track_caller]
 fn assert_kept(mut command: Command, folder: &Path, program: &str, faults: &[&str]) -> Output {
-    command.args(beside(folder, program, faults).split(' '));
+    command.args(write_setup(folder, program, faults).split(' '));
     let output = Running::start(command).finish();
     // A run this short need not prove anything about the server.
     assert!(matches!(output.status.code(), Some(0 | 3)), "{output}");
@@ -139,7 +139,7 @@ fn a_long_log_keeps_both_ends_and_its_middle_is_searched() {
         return;
     }
     let (_lock, store) = (cluster_lock(), store());
-    let options = beside(store.path(), "chatter", &[]) + " --log-limit 4";
+    let options = write_setup(store.path(), "chatter", &[]) + " --log-limit 4";
     let options: Vec<&str> = options.split(' ').skip(3).collect();
     run_in(store.path(), &options)
         .expect(1)
@@ -197,7 +197,7 @@ fn a_power_loss_keeps_what_was_prepared() {
         return;
     }
     let (_lock, store) = (cluster_lock(), store());
-    let options = beside(store.path(), "", &["fault = 'power-loss'"]);
+    let options = write_setup(store.path(), "", &["fault = 'power-loss'"]);
     let prepare = "[[prepare]]\ncommand = ['sh', '-c', 'echo installed > {data}/version']";
     fs::write(
         store.path().join("system.toml"),

@@ -1,5 +1,5 @@
-//! What is known of real systems is found in short runs of them. The whole table is
-//! `whitewater known --all`, which takes minutes.
+//! Short runs reproduce known behaviours of real systems. The whole table is `whitewater known
+//! --all`, which takes minutes.
 
 use std::fs;
 use std::os::unix::fs::PermissionsExt;
@@ -10,7 +10,7 @@ use crate::support::{
 };
 
 #[test]
-fn what_is_known_is_listed_and_one_unknown_is_refused() {
+fn behaviours_are_listed_and_an_unknown_name_is_refused() {
     let output = whitewater(&["known"]).expect(0);
     let output = output.says(&["etcd-serializable-reads", "apt-get install etcd-server"]);
     assert!(output.stderr.is_empty(), "{output}");
@@ -33,8 +33,8 @@ fn what_is_known_is_listed_and_one_unknown_is_refused() {
         .says(&["did you mean `etcd-serializable-reads`?"]);
 }
 
-/// Runs one behaviour, and requires that it is as known.
-fn is_as_known(name: &str) {
+/// Runs one behaviour and asserts the expected result.
+fn assert_as_known(name: &str) {
     if !has_namespaces() {
         return;
     }
@@ -65,30 +65,30 @@ fn is_as_known(name: &str) {
 
 #[test]
 #[ignore = "slow"]
-fn serializable_reads_of_etcd_are_old() {
-    is_as_known("etcd-serializable-reads");
+fn etcd_serializable_reads_are_stale() {
+    assert_as_known("etcd-serializable-reads");
 }
 
 #[test]
 #[ignore = "slow"]
-fn reads_of_zookeeper_without_sync_are_old() {
-    is_as_known("zookeeper-reads-without-sync");
+fn zookeeper_reads_without_sync_are_stale() {
+    assert_as_known("zookeeper-reads-without-sync");
 }
 
 #[test]
 #[ignore = "slow"]
-fn reads_of_a_replica_of_postgresql_are_old() {
-    is_as_known("postgresql-reads-on-the-replica");
+fn postgresql_replica_reads_are_stale() {
+    assert_as_known("postgresql-reads-on-the-replica");
 }
 
-/// Goal: a program is kept only if it is the one that the table was made with. Method: in the place of
-/// micromamba a script that makes a package without any network, once as it should be and once another one.
+/// Goal: a download is kept only if its hash matches. Method: a script replaces micromamba and
+/// creates the package offline, once with the right hash and once with a wrong one.
 #[test]
 #[cfg(target_arch = "x86_64")]
 fn programs_are_fetched_by_the_client_of_their_registry_and_checked() {
     const NAME: &str = "postgresql-12.3-misses-a-conflict";
     const SHA256: &str = "8e147a8bd8107caa762503f310dd894dd0ec2d91d9d1d63bfb64354297a155a5";
-    for (sha256, code, told) in [
+    for (sha256, code, expected) in [
         (SHA256, 0, "/bin/postgres\n"),
         ("00ff", 4, "its SHA-256 is 00ff"),
     ] {
@@ -106,7 +106,10 @@ echo '{{"sha256":"{sha256}"}}' >"$2/conda-meta/$(echo "$3" | tr = -).json"
         let mut fetch = command(&["known", "--fetch", NAME]);
         let path = format!("{}:/usr/bin:/bin", text(home.path()));
         fetch.env("HOME", home.path()).env("PATH", path);
-        let output = Running::start(fetch).finish().expect(code).says(&[told]);
+        let output = Running::start(fetch)
+            .finish()
+            .expect(code)
+            .says(&[expected]);
         let kept = fs::read_dir(home.path().join(".cache/whitewater")).unwrap();
         assert_eq!(kept.count(), usize::from(code == 0), "{output}");
     }

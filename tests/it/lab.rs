@@ -25,7 +25,7 @@ const PROGRAMS: [&str; 6] = [
     "/usr/sbin/nft",
 ];
 
-/// Hosts `h1`, `h2`… as an ssh of the test's own knows them.
+/// Hosts `h1`, `h2`…, reachable through the test's own ssh configuration.
 pub struct Lab {
     folder: TempDir,
     /// The controller's namespace, then those of the hosts.
@@ -64,7 +64,7 @@ impl Holder {
 
 impl Drop for Holder {
     fn drop(&mut self) {
-        // The end of its input ends it.
+        // Closing its input stops it.
         drop(self.0.stdin.take());
         let _ = self.0.wait();
     }
@@ -77,7 +77,7 @@ fn run(mut command: Command) -> String {
 }
 
 impl Lab {
-    /// A lab of so many hosts, or why there can be none here.
+    /// Creates a lab of `count` hosts. Reports a skip and returns `None` if that is impossible.
     #[track_caller]
     pub fn new(count: u8) -> Option<Self> {
         if !nix::unistd::geteuid().is_root() {
@@ -113,7 +113,7 @@ impl Lab {
                 "Host h{number}\n    HostName 10.99.0.{number}\n    Port {SSH_PORT}\n"
             );
         }
-        // One that is on the network and has no sshd.
+        // A reachable host without an sshd.
         config.push_str("Host nobody\n    HostName 10.99.0.254\n    Port 9\n");
         let key = lab.path("key");
         let key = text(&key);
@@ -140,7 +140,7 @@ impl Lab {
             run(command);
         }
         fs::copy(self.path("key.pub"), self.path("authorized_keys")).unwrap();
-        // Where sshd keeps the part of it that has no rights.
+        // The privilege separation directory of sshd.
         fs::create_dir_all("/run/sshd").unwrap();
     }
 
@@ -185,7 +185,7 @@ impl Lab {
         });
     }
 
-    /// Something in the lab's folder.
+    /// Returns a path in the lab's folder.
     pub fn path(&self, name: &str) -> PathBuf {
         self.folder.path().join(name)
     }

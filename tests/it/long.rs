@@ -1,4 +1,4 @@
-//! A history that is larger than its memory limit gets the verdict that it gets as a whole.
+//! A history that exceeds the memory limit gets the same verdict in parts as it does whole.
 
 use serde_json::Value;
 

@@ -31,7 +31,7 @@ fn a_missing_program_is_named() {
 }
 
 #[test]
-fn a_program_that_is_none_is_named() {
+fn a_file_that_is_not_executable_is_named() {
     let (_lock, store) = (cluster_lock(), store());
     let file = store.path().join("node.txt");
     fs::write(&file, "no program").unwrap();
@@ -41,7 +41,7 @@ fn a_program_that_is_none_is_named() {
 }
 
 #[test]
-fn a_node_that_ends_at_once_is_told_with_its_last_words() {
+fn a_node_that_exits_at_startup_is_reported_with_its_output() {
     let (_lock, store) = (cluster_lock(), store());
     let node = script(store.path(), "echo 'I lack a licence' >&2; exit 7");
     let output = run_in(
@@ -67,7 +67,7 @@ fn a_node_that_ends_at_once_is_told_with_its_last_words() {
 /// A run in which a node exits by itself is not valid.
 #[test]
 #[ignore = "slow"]
-fn a_node_that_ends_by_itself_leaves_the_verdict_open() {
+fn an_unexpected_node_exit_gives_unknown() {
     for mode in [&[][..], &["--plain"]] {
         let (_lock, store) = (cluster_lock(), store());
         // Ends when the file `die` is there, and only once.
@@ -117,7 +117,7 @@ fn a_port_in_use_is_named() {
 }
 
 #[test]
-fn a_store_that_cannot_be_is_named() {
+fn an_unusable_store_is_named() {
     let folder = store();
     let file = folder.path().join("file");
     fs::write(&file, "mine").unwrap();

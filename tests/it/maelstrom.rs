@@ -14,7 +14,7 @@ use crate::support::{
     skip, store, text, whitewater,
 };
 
-/// Whether there is a Python that the examples run with; says so where there is none.
+/// Returns whether Python can run the examples. Reports a skip if not.
 #[track_caller]
 pub fn has_python() -> bool {
     let tried = Command::new("python3")
@@ -51,7 +51,7 @@ pub fn check(rows: &[(&str, &str, i32, &[&str])]) {
         let output = run(store.path(), &example(program), options)
             .expect(*code)
             .says(said);
-        // The folder alone says the same; of a run that stopped early, that it is undecided.
+        // Checking the folder gives the same verdict, or undecided if the run stopped early.
         let checked = whitewater(&["check", text(&only_run(store.path()))]);
         assert_eq!(
             checked.status.code(),
@@ -63,7 +63,7 @@ pub fn check(rows: &[(&str, &str, i32, &[&str])]) {
 
 #[test]
 #[ignore = "slow"]
-fn what_works_is_not_blamed() {
+fn correct_nodes_are_valid() {
     check(&[
         (
             "echo.py",
@@ -134,7 +134,7 @@ fn what_works_is_not_blamed() {
 
 #[test]
 #[ignore = "slow"]
-fn what_is_broken_is_found() {
+fn broken_nodes_are_invalid() {
     check(&[
         (
             "echo.py",
@@ -219,7 +219,7 @@ fn runs_are_repeated_up_to_the_first_that_is_not_valid() {
 
 #[test]
 #[ignore = "slow"]
-fn nodes_are_under_every_fault() {
+fn each_requested_fault_is_injected() {
     if !has_python() {
         return;
     }
@@ -241,7 +241,7 @@ fn nodes_are_under_every_fault() {
         kinds.join(",")
     );
     let output = run(store.path(), &example("lin_kv.py"), &options);
-    // Whether the node that has everything was killed, and every fault had an effect, is chance.
+    // The verdict depends on whether the node with the data was killed and every fault took effect.
     assert!(matches!(output.status.code(), Some(0 | 1 | 3)), "{output}");
     let folder = only_run(store.path());
     let verdict = read_json(&folder.join("verdict.json"));
@@ -267,7 +267,7 @@ fn nodes_are_under_every_fault() {
 
 #[test]
 #[ignore = "slow"]
-fn what_a_kill_takes_from_memory_is_missed() {
+fn state_lost_in_a_kill_is_a_violation() {
     check(&[(
         "lin_kv.py",
         "-w lin-kv --node-count 1 --time-limit 20 --rate 200 --concurrency 4n --nemesis kill \
@@ -277,7 +277,7 @@ fn what_a_kill_takes_from_memory_is_missed() {
     )]);
 }
 
-/// A program of one's own for a test.
+/// Writes an executable script.
 fn program(folder: &Path, name: &str, lines: &str) -> PathBuf {
     let path = folder.join(name);
     fs::write(&path, lines).unwrap();
@@ -285,7 +285,7 @@ fn program(folder: &Path, name: &str, lines: &str) -> PathBuf {
     path
 }
 
-/// Answers `init`, and everything else by what stands there.
+/// The start of a script: answers `init` and reads the next request.
 const AFTER_INIT: &str = r#"#!/bin/sh
 read -r init
 echo '{"src": "n0", "dest": "c0", "body": {"type": "init_ok", "in_reply_to": 1}}'
@@ -389,7 +389,7 @@ fn nothing_outlives_a_command_that_is_killed() {
     });
 }
 
-/// Of each link between nodes, what became of its messages, in the order in which they were sent.
+/// Returns whether each message was lost, per link between nodes and in send order.
 fn fates(run: &Path) -> BTreeMap<(String, String), Vec<bool>> {
     let log = fs::read_to_string(run.join("messages.jsonl")).unwrap();
     let lines: Vec<Value> = log
@@ -398,7 +398,7 @@ fn fates(run: &Path) -> BTreeMap<(String, String), Vec<bool>> {
         .collect();
     let lost: Vec<u64> = lines
         .iter()
-        // Not those whose node had ended already when the run was over.
+        // Ignore messages dropped because their node had stopped at the end of the run.
         .filter(|line| line["event"] == "drop" && line["why"] == "lost")
         .filter_map(|line| line["id"].as_u64())
         .collect();

@@ -1,4 +1,4 @@
-//! Faults of the network through the real binary: each takes effect, says so, and leaves nothing.
+//! Network faults, end to end: each takes effect, records evidence and leaves nothing behind.
 
 use std::fmt::Write;
 use std::fs;
@@ -12,7 +12,7 @@ use crate::support::{
     only_run, processes_with, run_in, skip, store, text, whitewater,
 };
 
-/// Every kind, its parameters, and what in its evidence must not be 0.
+/// Every kind, its parameters, and the evidence field that must be nonzero.
 const KINDS: [(&str, &str, &str); 12] = [
     ("partition", "shape = \"leader-alone\"", "dropped_packets"),
     (
@@ -89,7 +89,7 @@ fn number(value: &Value, name: &str) -> Option<i64> {
 
 #[test]
 #[ignore = "slow"]
-fn every_fault_of_the_network_takes_effect_and_says_so() {
+fn every_network_fault_takes_effect_and_records_evidence() {
     if !has_namespaces() {
         return skip("no namespaces here");
     }
@@ -193,7 +193,7 @@ fn without_a_network_its_faults_are_unavailable() {
 
 #[test]
 #[ignore = "slow"]
-fn whatever_is_in_force_nothing_is_left_of_a_killed_run() {
+fn a_run_killed_during_any_network_fault_leaves_nothing() {
     if !has_namespaces() {
         return skip("no namespaces here");
     }
@@ -204,7 +204,7 @@ fn whatever_is_in_force_nothing_is_left_of_a_killed_run() {
     kill_in_the_middle(kind, parameters, "bridge");
 }
 
-/// Kills a run while this fault is in force. Where there is no such network there is no run either.
+/// Kills a run while this fault is active. If the backend is unavailable, the run must be refused.
 fn kill_in_the_middle(kind: &str, parameters: &str, network: &str) {
     let (_lock, store) = (cluster_lock(), store());
     let (interfaces_before, mounts_before) = (interfaces(), mounts());

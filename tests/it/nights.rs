@@ -123,7 +123,7 @@ fn retention_deletes_only_idle_campaigns() {
 
 #[test]
 #[ignore = "slow"]
-fn a_killed_campaign_goes_on_where_it_was() {
+fn a_killed_campaign_resumes() {
     let (_lock, store) = (cluster_lock(), store());
     let line = "exec whitewater campaign --runs 3 --jobs 1 --fixed --nodes 1 --faults none --run-time 1s --json";
     let mut running = start(store.path(), line);
@@ -141,7 +141,7 @@ fn a_killed_campaign_goes_on_where_it_was() {
 
 #[test]
 #[ignore = "slow"]
-fn a_failure_goes_from_the_night_to_its_commit() {
+fn a_nightly_failure_is_merged_shrunk_and_bisected() {
     if !there_is("parallel", "--version") || !there_is("git", "--version") {
         return;
     }

@@ -1,4 +1,4 @@
-//! The check while a run goes on: it ends the run at a violation, and says how far it came.
+//! The live check: it stops the run at a violation and reports its progress.
 
 use std::path::Path;
 
@@ -33,7 +33,7 @@ fn buggy(store: &Path, args: &[&str]) -> Output {
 }
 
 /// Goal: a violation ends the run long before its time, and the verdict is that of the check of the
-/// whole history. Method: what was recorded, not how long it took.
+/// whole history. Method: measures the recorded history, not the elapsed time.
 #[test]
 fn a_violation_ends_the_run_early() {
     let (_lock, store) = (cluster_lock(), store());
@@ -59,7 +59,7 @@ fn a_violation_ends_the_run_early() {
         invalid.any(|check| check["name"] == "linearizability" || check["name"] == "positions"),
         "{document:#}"
     );
-    // Healed, recovered, read once more: as a run that ends in its own time.
+    // The run still heals, recovers and makes its final reads.
     let recovery = document["checks"].as_array().unwrap().iter();
     let recovery = recovery.filter(|check| check["name"] == "recovery");
     assert_eq!(
@@ -71,7 +71,7 @@ fn a_violation_ends_the_run_early() {
 
 #[test]
 #[ignore = "slow"]
-fn a_run_that_is_to_keep_going_goes_on_to_its_end_and_so_does_its_replay() {
+fn keep_going_applies_to_a_run_and_its_replay() {
     let (_lock, store) = (exclusive_lock(), store());
     let args = ["--time", "4s", "--plain", "--keep-going", "--keys", "1"];
     let output = buggy(store.path(), &args).says(&["violation: ", "in violation", "INVALID"]);

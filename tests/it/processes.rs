@@ -1,5 +1,5 @@
-//! Faults of processes and of what they may use, by the real binary on real nodes: each shows its
-//! effect in the history, does not make a correct server look wrong, and leaves nothing behind.
+//! Process and resource faults, end to end: each records its effect in the history, causes no false
+//! violation and leaves nothing behind.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -27,15 +27,15 @@ const KINDS: [Row; 7] = [
     ("kill-at-start", "after_ms = 20", |inject, heal| {
         has_pids(inject) && has_pids(heal)
     }),
-    ("cpu-quota", "percent = 2", |_, heal| was_held_up(heal)),
+    ("cpu-quota", "percent = 2", |_, heal| was_throttled(heal)),
     ("slow-start", "percent = 2", |inject, heal| {
-        has_pids(inject) && was_held_up(heal)
+        has_pids(inject) && was_throttled(heal)
     }),
     ("memory-limit", "headroom_kib = 0", |inject, heal| {
         let by = inject.get("by").and_then(Value::as_text).unwrap_or("");
         match heal.get("ended") {
             Some(Value::Bool(true)) => true,
-            // What a node has already is not taken from it.
+            // An rlimit does not reclaim memory that the node already has.
             _ => by == "rlimit" || number(heal, "times_reached") > 0,
         }
     }),
@@ -68,7 +68,7 @@ fn has_pids(evidence: &Value) -> bool {
 }
 
 /// It used some CPU time, and less than it would have.
-fn was_held_up(heal: &Value) -> bool {
+fn was_throttled(heal: &Value) -> bool {
     number(heal, "times_held_up") > 0
         && number(heal, "cpu_ms") >= 0
         && number(heal, "cpu_ms") * 5 < number(heal, "wall_ms")

@@ -1,4 +1,4 @@
-//! The reports of failing runs, as a reader uses them in a browser.
+//! The HTML reports of failing runs, tested in a browser.
 
 use std::fmt::Write;
 use std::fs;

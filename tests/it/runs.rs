@@ -21,7 +21,7 @@ fn events(run: &Path) -> Vec<Value> {
         .collect()
 }
 
-/// The faults of a run at one phase of their lives, as number and kind.
+/// Returns the ID and kind of each fault event in this phase.
 fn faults(run: &Path, phase: &str) -> Vec<(u64, String)> {
     let events = events(run).into_iter();
     events
@@ -93,7 +93,7 @@ fn each_workload_ends_valid_with_everything_in_its_folder() {
         assert!(output.stdout.contains(text(&run)), "{output}");
         assert_whole(&run, 3);
         assert!(driven(&run, 5_000) >= 100);
-        // Everything that was injected was healed, and noted first.
+        // Every injected fault was healed and has a ledger entry.
         let healed: BTreeSet<_> = faults(&run, "heal").into_iter().collect();
         let injected: BTreeSet<_> = faults(&run, "inject").into_iter().collect();
         assert_eq!((injected.len(), &healed), (3, &injected));
@@ -119,7 +119,7 @@ fn json_is_one_document_on_standard_output_and_the_stored_one() {
     assert_eq!(document, read_json(&run.join("verdict.json")));
     assert_eq!(document["run"]["folder"], text(&run));
     assert_eq!(document["run"]["stopped"], false);
-    // No fault was asked for and none came, on a single node.
+    // A single node, without faults.
     assert_whole(&run, 1);
     assert!(faults(&run, "begin").is_empty());
 }
@@ -190,7 +190,7 @@ fn plain_mode_kills_and_pauses_and_says_that_it_cannot_partition() {
 }
 
 #[test]
-fn a_fault_asked_for_by_name_that_cannot_be_is_no_run() {
+fn an_unavailable_requested_fault_fails_the_run() {
     let (_lock, store) = (cluster_lock(), store());
     run_in(
         store.path(),
@@ -245,7 +245,7 @@ fn an_ordinary_user_runs_sandboxed_and_cannot_write_elsewhere() {
         output.json()["run"]["unavailable"],
         Value::Array(Vec::new())
     );
-    // Where nothing is said, runs are kept in the working directory.
+    // The default store is in the working directory.
     let run = only_run(&user.folder().join("runs"));
     assert_whole(&run, 3);
     let kinds: BTreeSet<String> = faults(&run, "heal")

@@ -1,19 +1,19 @@
 //! Checks the documented schemas of the JSON output and of system definitions.
 //!
-//! Understands the part of JSON Schema that the document uses; any other word in it fails.
+//! Supports the subset of JSON Schema that those schemas use. Any other keyword is an error.
 
 use std::fs;
 use std::path::Path;
 
 use serde_json::Value;
 
-/// Requires that a document is as `docs/verdict.schema.json` says, and has no field besides.
+/// Asserts that a document matches `docs/verdict.schema.json` and has no other fields.
 #[track_caller]
 pub fn assert_documented(document: &Value) {
     assert_fits(document, "verdict.schema.json");
 }
 
-/// Requires that a document is as this schema in `docs` says, and has no field besides.
+/// Asserts that a document matches this schema in `docs` and has no other fields.
 #[track_caller]
 pub fn assert_fits(document: &Value, schema: &str) {
     let file = Path::new(env!("CARGO_MANIFEST_DIR"))
@@ -86,7 +86,7 @@ fn validate(value: &Value, schema: &Value, root: &Value, path: &str) -> Result<(
             }
             // `properties` refuses others in any case.
             "additionalProperties" if rule.as_bool() == Some(false) => true,
-            // Of an object whose fields all have names of their own.
+            // A map with arbitrary keys.
             "additionalProperties" => {
                 for (name, field) in value.as_object().into_iter().flatten() {
                     validate(field, rule, root, &format!("{path}/{name}"))?;
@@ -116,7 +116,7 @@ fn is_of_type(value: &Value, name: &Value) -> bool {
 }
 
 #[test]
-fn what_is_not_documented_is_noticed() {
+fn the_validator_rejects_undocumented_fields_and_values() {
     let schema: Value = serde_json::from_str(
         r##"{"required": ["a"], "properties": {"a": {"$ref": "#/$defs/a"}},
              "$defs": {"a": {"oneOf": [{"type": "null"}, {"enum": [1, 2]}]}}}"##,

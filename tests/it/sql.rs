@@ -1,4 +1,4 @@
-//! Transactions against SQL databases: what the verdict shows of them, and where they go.
+//! SQL transactions: how reports show them, and which nodes serve them.
 
 use std::fs;
 use std::path::Path;

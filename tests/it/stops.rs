@@ -32,8 +32,8 @@ const LONG: [&str; 13] = [
     "4",
 ];
 
-/// That run under way, after its first fault.
-fn under_way(store: &Path, mode: &[&str]) -> Running {
+/// Starts that run and waits for its first fault.
+fn start_long_run(store: &Path, mode: &[&str]) -> Running {
     let args = [&LONG[..], &["--store", text(store)], mode].concat();
     started(command(&args))
 }
@@ -46,7 +46,7 @@ fn started(command: Command) -> Running {
 
 #[test]
 #[ignore = "slow"]
-fn a_run_asked_to_end_heals_and_is_judged() {
+fn an_interrupted_run_heals_and_is_judged() {
     type Stop = (&'static str, fn(&Running));
     let stops: [Stop; 4] = [
         ("Ctrl-C", |run| run.signal_group(Signal::SIGINT)),
@@ -60,7 +60,7 @@ fn a_run_asked_to_end_heals_and_is_judged() {
     for mode in [&[][..], &["--plain"]] {
         for (name, stop) in stops {
             let (_lock, store) = (cluster_lock(), store());
-            let running = under_way(store.path(), mode);
+            let running = start_long_run(store.path(), mode);
             stop(&running);
             let output = running.finish();
             let run = only_run(store.path());
@@ -83,7 +83,7 @@ fn a_run_asked_to_end_heals_and_is_judged() {
 fn a_second_signal_ends_everything_at_once() {
     for mode in [&[][..], &["--plain"]] {
         let (_lock, store) = (cluster_lock(), store());
-        let running = under_way(store.path(), &[mode, &["--settle", "10m"]].concat());
+        let running = start_long_run(store.path(), &[mode, &["--settle", "10m"]].concat());
         // Signals close together count as one.
         eventually("the end", || {
             running.signal(Signal::SIGINT);
@@ -96,7 +96,7 @@ fn a_second_signal_ends_everything_at_once() {
 
 #[test]
 #[ignore = "slow"]
-fn a_campaign_asked_to_end_sums_up_what_there_is() {
+fn an_interrupted_campaign_writes_its_summary() {
     let (_lock, store) = (cluster_lock(), store());
     let mut running = Running::start(command(&[
         "campaign",
@@ -126,7 +126,7 @@ fn a_campaign_asked_to_end_sums_up_what_there_is() {
     assert_nothing_left(store.path());
 }
 
-/// The processes of a run that were started as its conductor: the one in the sandbox.
+/// Returns the conductor processes in a run's sandbox.
 fn conductors(store: &Path) -> Vec<Pid> {
     let processes = processes_with(store).into_iter();
     processes
@@ -137,7 +137,7 @@ fn conductors(store: &Path) -> Vec<Pid> {
 
 #[test]
 #[ignore = "slow"]
-fn a_campaign_goes_on_past_a_controller_that_stands_still_and_loses_no_run_to_a_kill() {
+fn a_campaign_survives_a_hung_controller_and_keeps_its_runs_when_killed() {
     if !has_namespaces() {
         return;
     }
@@ -177,7 +177,7 @@ fn a_campaign_goes_on_past_a_controller_that_stands_still_and_loses_no_run_to_a_
 #[test]
 fn plain_runs_side_by_side_have_addresses_of_their_own() {
     let (_lock, store) = (cluster_lock(), store());
-    let first = under_way(store.path(), &["--plain", "--rate", "50"]);
+    let first = start_long_run(store.path(), &["--plain", "--rate", "50"]);
     let args = [
         "run",
         "--plain",
@@ -246,16 +246,16 @@ fn kill_in_the_middle(victim: Victim) {
     let before = (interfaces(), mounts());
     let running = match victim {
         Victim::UsersCommand => started(user.command(&LONG)),
-        Victim::PlainCommand => under_way(&store, &["--plain"]),
-        Victim::Command | Victim::Conductor => under_way(&store, &[]),
+        Victim::PlainCommand => start_long_run(&store, &["--plain"]),
+        Victim::Command | Victim::Conductor => start_long_run(&store, &[]),
     };
-    // Nodes are there, so that their end shows.
+    // The nodes must be running, or the check for leftovers proves nothing.
     assert!(processes_with(&store).len() > 3);
     if victim == Victim::Conductor {
         let pids = conductors(&store);
         assert!(!pids.is_empty());
         for pid in pids {
-            // The end of the first may have been that of the others.
+            // Killing the first may have ended the others.
             let _ = kill(pid, Signal::SIGKILL);
         }
         let output = running.finish().expect(4);
@@ -291,8 +291,8 @@ fn kill_in_the_middle(victim: Victim) {
         .says(&[listed]);
 }
 
-/// While the leader is told of a change that it cannot make alone, again and again; faults of the
-/// other kinds stand beside their own tests.
+/// The kill comes while a membership change is retried on a leader without a quorum. Other kinds
+/// are covered in their own modules.
 #[test]
 fn nothing_is_left_when_members_are_changed_and_the_command_is_killed() {
     let (_lock, store) = (cluster_lock(), store());
@@ -317,7 +317,7 @@ fn nothing_is_left_when_members_are_changed_and_the_command_is_killed() {
     assert_eq!((interfaces(), mounts()), before);
 }
 
-/// While a command of the system, and one that it started, take their time.
+/// The kill comes while a system command and its child are running.
 #[test]
 fn nothing_is_left_when_a_command_of_the_system_hangs_and_the_run_is_killed() {
     if !there_is("python3", "--version") {
@@ -376,7 +376,7 @@ fn a_run_continues_when_its_output_is_not_read() {
 /// Each has its own network with the same addresses, and its own folder with the same name.
 #[test]
 #[ignore = "slow"]
-fn sandboxed_runs_side_by_side_do_not_meet() {
+fn concurrent_sandboxed_runs_are_isolated() {
     if !has_namespaces() {
         return;
     }

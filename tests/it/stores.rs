@@ -1,4 +1,4 @@
-//! Transactions of key-value stores, and of a server of one's own by a client program and by plain HTTP.
+//! Transactions on key-value stores, and on a custom server through a client program or HTTP.
 
 use std::fs;
 
@@ -20,7 +20,7 @@ fn transactions(system: &str, workload: &str, more: &[&str]) -> Output {
 /// Goal: etcd and one master of Redis keep what their documentation promises for transactions.
 #[test]
 #[ignore = "slow"]
-fn stores_do_transactions_one_after_another() {
+fn etcd_and_redis_transactions_are_strictly_serializable() {
     for (system, program, workload) in [
         ("etcd", "etcd", "list-append"),
         ("redis", "redis-server", "rw-register"),
@@ -33,10 +33,10 @@ fn stores_do_transactions_one_after_another() {
     }
 }
 
-/// Goal: the examples of a client program and of plain HTTP find what their server does wrong, and nothing else.
+/// Goal: the example client program and HTTP client find their server's anomalies, and no others.
 #[test]
 #[ignore = "slow"]
-fn a_server_of_ones_own_is_asked_for_transactions() {
+fn a_custom_server_runs_transactions() {
     if !there_is("python3", "--version") {
         return;
     }
@@ -47,8 +47,8 @@ fn a_server_of_ones_own_is_asked_for_transactions() {
     let options = ["isolation=snapshot", "work-ms=5"];
     let snapshot = options.map(|option| ["--system-option", option]).concat();
     // Ten interpreters may take long to start.
-    let patient = ["--client-option", "open_timeout_ms=60000"];
-    for (name, more) in [("http.toml", &[][..]), ("program.toml", &patient)] {
+    let long_timeout = ["--client-option", "open_timeout_ms=60000"];
+    for (name, more) in [("http.toml", &[][..]), ("program.toml", &long_timeout)] {
         let more = [&snapshot[..], more].concat();
         transactions(text(&definition(name)), "list-append", &more)
             .expect(1)
@@ -56,10 +56,10 @@ fn a_server_of_ones_own_is_asked_for_transactions() {
     }
 }
 
-/// Goal: answers of another form than the definition says are refused, and the run says why.
+/// Goal: responses that do not match the definition are refused with a reason.
 #[test]
 #[ignore = "slow"]
-fn results_of_another_form_are_not_taken_for_reads() {
+fn malformed_results_are_not_taken_for_reads() {
     if !there_is("python3", "--version") {
         return;
     }

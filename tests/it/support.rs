@@ -18,11 +18,11 @@ use tempfile::TempDir;
 /// The binary under test.
 pub const BINARY: &str = env!("CARGO_BIN_EXE_whitewater");
 
-/// Nothing that is waited for takes nearly as long, unless it never comes.
+/// The timeout of every wait. It is far above any normal duration.
 pub const LIMIT: Duration = Duration::from_secs(180);
 
-/// A run with one kill, one pause and one partition, none while another is in force: what is dead
-/// already cannot be paused, and a fault without effect leaves a verdict open.
+/// A run with one kill, one pause and one partition. They must not overlap: a dead node cannot be
+/// paused, and a fault without effect makes the verdict unknown.
 pub const ONE_OF_EACH: [&str; 10] = [
     "--nodes",
     "3",
@@ -36,7 +36,7 @@ pub const ONE_OF_EACH: [&str; 10] = [
     "300ms",
 ];
 
-/// How often something waited for is looked at.
+/// The polling interval.
 const LOOK: Duration = Duration::from_millis(10);
 
 static CLUSTERS: RwLock<()> = RwLock::new(());
@@ -74,7 +74,7 @@ pub fn command(args: &[&str]) -> Command {
     command
 }
 
-/// `run` with a store, and whatever else.
+/// Executes `run` with this store and further arguments.
 #[track_caller]
 pub fn run_in(store: &Path, args: &[&str]) -> Output {
     whitewater(&[&["run", "--store", text(store)], args].concat())
@@ -102,7 +102,7 @@ impl Output {
         self
     }
 
-    /// Requires that each of these was said, on whichever stream.
+    /// Asserts that each text appears on standard output or standard error.
     #[track_caller]
     pub fn says(self, texts: &[&str]) -> Self {
         // Long lines are wrapped.
@@ -116,7 +116,7 @@ impl Output {
         self
     }
 
-    /// The one JSON document that standard output is.
+    /// Parses standard output as one JSON document.
     #[track_caller]
     pub fn json(&self) -> Value {
         serde_json::from_str(&self.stdout)
@@ -139,7 +139,7 @@ impl std::fmt::Display for Output {
     }
 }
 
-/// A command under way, in a process group of its own. Dropped, it is killed.
+/// A running command in its own process group. Dropping it kills the command.
 pub struct Running {
     child: Child,
     command: String,
@@ -189,7 +189,7 @@ impl Running {
         self.stderr.so_far().contains(text)
     }
 
-    /// Waits until something is said on standard error.
+    /// Waits until this text appears on standard error.
     #[track_caller]
     pub fn await_said(&mut self, text: &str) {
         while !self.has_said(text) {
@@ -268,7 +268,7 @@ impl Stream {
             .is_some_and(|reader| !reader.is_finished())
     }
 
-    /// Everything, once every process that holds the other end has let go of it.
+    /// Waits until every writer has closed the pipe, and returns all output.
     fn read_to_end(&mut self) -> String {
         eventually("the end of the output", || {
             !self.is_open_for(Duration::ZERO)
@@ -285,13 +285,13 @@ impl Stream {
 pub fn eventually(what: &str, mut is_true: impl FnMut() -> bool) {
     let start = Instant::now();
     while !is_true() {
-        assert!(start.elapsed() < LIMIT, "in vain: {what}");
+        assert!(start.elapsed() < LIMIT, "timed out waiting for: {what}");
         // Some conditions start a process, which takes time from what is awaited.
         thread::sleep((start.elapsed() / 10).clamp(LOOK, 10 * LOOK));
     }
 }
 
-/// Says why a test is not made here. Where everything must be tested, that is a failure.
+/// Reports why a test is skipped. Fails instead if `CI` is set.
 #[track_caller]
 pub fn skip(why: &str) {
     let name = thread::current().name().unwrap_or("a test").to_owned();
@@ -309,7 +309,7 @@ pub fn there_is(program: &str, arg: &str) -> bool {
     there
 }
 
-/// Whether runs are sandboxed on this machine; says so where they are not.
+/// Returns whether runs are sandboxed on this machine. Reports a skip if not.
 #[track_caller]
 pub fn has_namespaces() -> bool {
     // Asked of the binary: a test cannot serve as a stage of a sandbox itself.

@@ -9,7 +9,7 @@ use crate::support::{
     whitewater,
 };
 
-/// What is in the folder of examples.
+/// Returns a path in the examples folder.
 pub fn example(name: &str) -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR"))
         .join("examples")
@@ -18,7 +18,7 @@ pub fn example(name: &str) -> PathBuf {
 
 #[test]
 #[ignore = "slow"]
-fn the_tutorials_server_is_correct_alone_though_it_is_killed_and_paused() {
+fn the_tutorials_single_server_is_valid_under_kills_and_pauses() {
     if !there_is("python3", "--version") {
         return;
     }
@@ -38,12 +38,12 @@ fn the_tutorials_server_is_correct_alone_though_it_is_killed_and_paused() {
 }
 
 #[test]
-fn the_tutorials_replication_loses_freshness_and_the_replay_needs_no_definition() {
+fn the_tutorials_replication_is_invalid_and_replays_without_its_definition() {
     if !there_is("python3", "--version") {
         return;
     }
     let (_lock, folder) = (cluster_lock(), store());
-    // Somewhere else, so that it can be gone when the run is made again.
+    // Use a copy, so that the definition can be deleted before the replay.
     let here = folder.path().join("mine");
     fs::create_dir(&here).unwrap();
     for file in ["replicated.toml", "server.py"] {
@@ -289,7 +289,7 @@ fn the_program_that_init_writes_is_a_client_of_the_tutorials_server() {
     let wrote = ["my-kv.toml", "my-kv-client.py"];
     whitewater(&init).expect(0).says(&wrote);
     let (definition, client) = (here.join(wrote[0]), here.join(wrote[1]));
-    // Neither is written where one is there.
+    // If one of the files exists, neither is written.
     fs::remove_file(&definition).unwrap();
     whitewater(&init)
         .expect(2)
@@ -318,7 +318,8 @@ fn the_program_that_init_writes_is_a_client_of_the_tutorials_server() {
     run_in(&folder.path().join("broken"), &run)
         .expect(4)
         .says(&cannot);
-    // Nor is one that hangs evidence against it, be it found out when the driving is over.
+    // A hanging client is no evidence against the system either, even if its timeout outlasts the
+    // workload.
     fs::write(&client, "import time\ntime.sleep(1000)\n").unwrap();
     let waits = fs::read_to_string(&definition).unwrap();
     let waits = waits.replace("# open_timeout_ms = 10000", "open_timeout_ms = 3000");
@@ -336,7 +337,7 @@ fn the_program_that_init_writes_is_a_client_of_the_tutorials_server() {
 
 #[test]
 #[ignore = "slow"]
-fn members_come_and_go_by_the_requests_of_a_definition() {
+fn membership_changes_use_the_requests_of_a_definition() {
     if !there_is("python3", "--version") {
         return;
     }
@@ -399,22 +400,22 @@ is_learner = '"learners":\[[^]]*"{node.name}"'
 
 #[test]
 #[ignore = "slow"]
-fn etcd_is_told_to_compact_and_to_move_its_leader_meanwhile() {
+fn etcd_commands_run_during_the_workload() {
     if !there_is("etcd", "--version") || !there_is("etcdctl", "version") {
         return;
     }
     let (_lock, folder) = (cluster_lock(), store());
     let schedule = folder.path().join("schedule.toml");
-    let told = |at: &str, name: &str| {
+    let entry = |at: &str, name: &str| {
         format!(
             "[[schedule]]\nat = \"{at}\"\nfor = \"100ms\"\nfault = \"command\"\n\
              name = \"{name}\"\ntarget = \"follower\"\n"
         )
     };
     let all = [
-        told("1s", "compact"),
-        told("2s", "move-leader"),
-        told("3s", "defrag"),
+        entry("1s", "compact"),
+        entry("2s", "move-leader"),
+        entry("3s", "defrag"),
     ];
     fs::write(&schedule, all.concat()).unwrap();
     let runs = folder.path().join("runs");
@@ -443,7 +444,7 @@ fn etcd_is_told_to_compact_and_to_move_its_leader_meanwhile() {
 }
 
 /// The tutorial's definition with these pieces replaced, in a folder with its server and this program.
-fn beside_server(folder: &Path, program: (&str, &str), changes: &[(&str, &str)]) -> PathBuf {
+fn changed_definition(folder: &Path, program: (&str, &str), changes: &[(&str, &str)]) -> PathBuf {
     let mut definition = fs::read_to_string(example("python-kv/single.toml")).unwrap();
     for (from, to) in changes {
         assert!(definition.contains(from), "{from}");
@@ -469,7 +470,7 @@ fn the_first_node_makes_the_cluster_at_its_first_start_only() {
                 server = os.path.join(os.path.dirname(__file__), 'server.py')\n\
                 os.execv(sys.executable, [sys.executable, server, *(a for a in args if a != '--new')])\n";
     let args = "args_of_new_cluster = [\"--new\"]\nargs = [\"{here}/note.py\",";
-    let definition = beside_server(
+    let definition = changed_definition(
         store.path(),
         ("note.py", note),
         &[("args = [\"{here}/server.py\",", args)],

@@ -47,11 +47,11 @@ fn assert_effective(run: &Path) {
     }
 }
 
-/// Goal: nodes go to the new version one by one, some long before the others, while others are killed,
-/// cut off and started again, and nothing acknowledged is lost. Method: by hand, and once more by replay.
+/// Goal: a rolling upgrade with a long mixed-version period loses no acknowledged write under kills
+/// and partitions. Method: an explicit schedule, then its replay.
 #[test]
 #[ignore = "slow"]
-fn a_cluster_is_upgraded_under_kills_and_partitions_and_the_verdict_tells_who_ran_what() {
+fn an_upgrade_under_kills_and_partitions_reports_each_nodes_versions() {
     let (_lock, store) = (cluster_lock(), store());
     let schedule = write(
         store.path(),
@@ -140,7 +140,7 @@ fn a_node_that_refuses_the_older_version_is_named() {
     assert_eq!(ran(&run), ["n1 1 2", "n2 1 2", "n3 1 2 1 2"]);
 }
 
-/// Two versions that go on from each other's data: the same program with another option.
+/// Two versions with compatible data: the same program with different options.
 const EITHER_WAY: &str = r#"
 [versions.1]
 args = ["--reads", "read-index"]

@@ -129,7 +129,7 @@ fn recorded_histories_are_checked_without_a_model() {
     }
 }
 
-/// Goal: a bank's start is given; its check and its model agree on what is wrong.
+/// Goal: the bank check uses the given initial balances, and unknown names are refused.
 #[test]
 fn a_workload_brings_its_model_and_its_checks() {
     let folder = store();
@@ -165,7 +165,7 @@ fn a_workload_brings_its_model_and_its_checks() {
     whitewater(&args).expect(2).says(&["unknown workload"]);
 }
 
-/// A short run in which one node stands still for a while.
+/// A short run with pauses.
 const SHORT: [&str; 12] = [
     "--nodes",
     "3",
@@ -181,8 +181,8 @@ const SHORT: [&str; 12] = [
     "300ms",
 ];
 
-/// Goal: a correct server passes every workload that is made of keys and values, and each check has
-/// had something to look at.
+/// Goal: a correct server passes every workload that is made of keys and values, and each check
+/// sees enough operations.
 #[test]
 #[ignore = "slow"]
 fn every_workload_over_keys_and_values_ends_valid() {

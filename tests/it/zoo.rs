@@ -4,10 +4,9 @@
 //! environment, which takes some minutes. That each bug breaks what it says is shown for all of
 //! them, every time, by the simulator (`raft-kv/tests/sim`).
 //!
-//! What a run meets depends on how processes interleave, so a bug is found with a probability, not
-//! for certain. The recipes bring about what their bugs need by what they see of the run, not by
-//! the clock: those of [`ALWAYS`] find theirs in nearly every run, so that [`RUNS_MAX`] runs without
-//! it mean that something is wrong.
+//! Detection is probabilistic, because it depends on how processes interleave. Recipes trigger
+//! their faults on observed events instead of fixed times. Those of [`ALWAYS`] find their bug in
+//! nearly every run, so [`RUNS_MAX`] misses in a row indicate a regression.
 
 use std::fs;
 use std::io::Write;
@@ -18,10 +17,10 @@ use serde_json::Value;
 
 use crate::support::{cluster_lock, has_namespaces, only_run, run_in, store, text, whitewater};
 
-/// How often a bug is looked for.
+/// The maximum number of runs per bug.
 const RUNS_MAX: &str = "10";
 
-/// The bugs that every test run looks for: of each sort, those that show soon and surely.
+/// The bugs that every test run looks for: those of each category that show quickly and reliably.
 const ALWAYS: [Bug; 17] = [
     Bug::ForgetVote,
     Bug::QuorumMinusOne,
@@ -111,7 +110,7 @@ fn bugs_are_found_by_their_recipes() {
     assert!(missed.is_empty(), "not found: {missed:?}");
 }
 
-/// Whether the bug is found, or cannot be looked for; says which, and how long it took.
+/// Returns whether the bug is found or cannot be tested here. Prints the result and its duration.
 fn is_found_or_unavailable(bug: Bug) -> bool {
     let store = store();
     let output = whitewater(&[
@@ -139,7 +138,7 @@ fn is_found_or_unavailable(bug: Bug) -> bool {
 
 #[test]
 #[ignore = "slow"]
-fn a_bug_that_is_found_is_kept_with_its_run_and_one_unknown_is_refused() {
+fn a_found_bug_keeps_its_run_and_an_unknown_name_is_refused() {
     if !has_namespaces() {
         return;
     }
@@ -196,7 +195,7 @@ fn contradictions_between_replicas_and_between_positions_are_named() {
 
 #[test]
 #[ignore = "slow"]
-fn members_come_and_go_as_the_leader_reports_it() {
+fn membership_changes_show_in_the_leaders_report() {
     let (_lock, store) = (cluster_lock(), store());
     let schedule = store.path().join("schedule.toml");
     let faults = r#"

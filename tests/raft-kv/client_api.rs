@@ -86,7 +86,7 @@ fn an_answer_names_the_entry_of_its_change_and_the_last_one_applied() {
         answer.indexes
     };
     let [None, Some(start)] = indexes("GET", "/kv/k", None) else {
-        panic!("a missing key stands somewhere, or the state nowhere");
+        panic!("expected an applied index and no change index");
     };
     let put = || Some(json!({ "value": "a" }));
     let cas = |old: &str| Some(json!({ "old": old, "new": "c" }));
@@ -109,7 +109,7 @@ fn an_answer_names_the_entry_of_its_change_and_the_last_one_applied() {
 }
 
 #[test]
-fn what_makes_no_sense_is_refused_with_what_was_expected() {
+fn invalid_requests_are_refused_with_a_reason() {
     let cluster = Cluster::start(1, &[]);
     let mut client = Client::connect(cluster.address(&cluster.leader())).unwrap();
     let session = |id: &str| ("session-id", id.to_owned());

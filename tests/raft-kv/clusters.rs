@@ -45,7 +45,7 @@ fn followers_redirect_and_the_data_outlives_kills_and_restarts() {
 }
 
 #[test]
-fn every_node_has_the_same_state_in_the_end_and_knows_where_it_stands() {
+fn nodes_agree_on_state_and_indexes_after_restarts() {
     let mut cluster = Cluster::start(3, &["--snapshot-entries", "5"]);
     cluster.put("k", "a");
     // Write enough entries for snapshots to cover the first write.
@@ -162,7 +162,7 @@ fn a_node_whose_disk_was_emptied_is_sent_the_snapshot() {
 }
 
 #[test]
-fn members_come_and_go_one_at_a_time_even_the_leader() {
+fn a_node_is_added_and_the_leader_removed() {
     let mut cluster = Cluster::start(3, &[]);
     cluster.put("k", "v");
     cluster.start_node("n4", &["--join"]);

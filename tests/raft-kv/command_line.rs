@@ -41,7 +41,7 @@ fn the_list_of_bugs_has_them_all() {
 }
 
 #[test]
-fn what_is_wrong_is_said_with_the_right_exit_code() {
+fn errors_have_a_message_and_the_right_exit_code() {
     let folder = tempfile::tempdir().unwrap();
     let data = folder.path().to_str().unwrap();
     let taken = TcpListener::bind("127.0.0.1:0").unwrap();

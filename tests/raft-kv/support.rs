@@ -11,8 +11,8 @@ use std::time::{Duration, Instant};
 use serde_json::Value;
 use tempfile::TempDir;
 
-/// How long anything may take before a test gives up.
-const PATIENCE: Duration = Duration::from_secs(20);
+/// The timeout of every wait.
+const TIMEOUT: Duration = Duration::from_secs(20);
 const POLL: Duration = Duration::from_millis(10);
 
 /// Each cluster of one test process gets its own addresses in 127.0.0.0/8.
@@ -142,13 +142,13 @@ impl Cluster {
             if let Some(found) = holds() {
                 return found;
             }
-            if started.elapsed() > PATIENCE {
+            if started.elapsed() > TIMEOUT {
                 let logs: Vec<_> = self
                     .running
                     .keys()
                     .map(|node| format!("{node}:\n{}", self.log(node)))
                     .collect();
-                panic!("waited in vain for {what}; {}", logs.join("\n"));
+                panic!("timed out waiting for {what}; {}", logs.join("\n"));
             }
             std::thread::sleep(POLL);
         }
@@ -186,7 +186,7 @@ impl Client {
     pub fn connect(address: SocketAddr) -> io::Result<Client> {
         let stream = TcpStream::connect_timeout(&address, Duration::from_secs(1))?;
         stream.set_nodelay(true)?;
-        stream.set_read_timeout(Some(PATIENCE))?;
+        stream.set_read_timeout(Some(TIMEOUT))?;
         Ok(Client {
             stream: BufReader::new(stream),
         })

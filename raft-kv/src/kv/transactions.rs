@@ -219,7 +219,7 @@ mod tests {
     }
 
     #[test]
-    fn a_change_of_any_key_aborts_unless_a_bug_looks_away() {
+    fn a_conflict_aborts_cleanly_unless_a_bug_is_on() {
         let skew = [
             &[get("y"), append("x", "1")][..],
             &[get("x"), append("y", "2")],

@@ -14,7 +14,7 @@ impl Raft {
     /// Handles a timeout after a silent leader or a failed election.
     pub(super) fn election_timeout(&mut self) {
         let due_ms = self.election_due_ms;
-        self.wait_for_election();
+        self.reset_election_timer();
         self.leader = None;
         if !self.votes(&self.config.name) {
             self.role = Role::Follower;
@@ -22,8 +22,8 @@ impl Raft {
         }
         // `FixedElectionTimeout` needs split votes. Nodes therefore skip the pre-vote, and count
         // the next timeout from the previous deadline even if they noticed it late.
-        if self.waits_as_long_as_others() {
-            self.stand();
+        if self.has_fixed_timeout() {
+            self.become_candidate();
             let next_ms = due_ms + self.config.election_ms;
             self.election_due_ms = match next_ms > self.now_ms {
                 true => next_ms,
@@ -38,12 +38,12 @@ impl Raft {
             proposed: self.term() + 1,
             last: self.log.last(),
         };
-        self.ask_all(&body);
+        self.broadcast(&body);
         self.count_votes();
     }
 
-    fn stand(&mut self) {
-        self.wait_for_election();
+    fn become_candidate(&mut self) {
+        self.reset_election_timer();
         self.role = Role::Candidate;
         self.hard_state.term += 1;
         self.hard_state.vote = None;
@@ -53,8 +53,8 @@ impl Raft {
         self.votes = BTreeSet::from([Arc::clone(&self.config.name)]);
         self.note("stands for election".to_owned());
         // `FixedElectionTimeout` delays vote requests, like a slow disk, until all are candidates.
-        match self.waits_as_long_as_others() {
-            true => self.asks_late_ms = Some(self.now_ms + self.config.election_ms / 3),
+        match self.has_fixed_timeout() {
+            true => self.vote_requests_due_ms = Some(self.now_ms + self.config.election_ms / 3),
             false => self.ask_for_votes(),
         }
         self.count_votes();
@@ -62,18 +62,18 @@ impl Raft {
 
     /// Returns whether `FixedElectionTimeout` applies. It starts only after the first leader, so
     /// that the cluster has a leader to lose.
-    fn waits_as_long_as_others(&self) -> bool {
+    fn has_fixed_timeout(&self) -> bool {
         self.config.bugs.has(Bug::FixedElectionTimeout) && self.log.last_index() > 0
     }
 
     pub(super) fn ask_for_votes(&mut self) {
-        self.asks_late_ms = None;
-        self.ask_all(&Body::Vote {
+        self.vote_requests_due_ms = None;
+        self.broadcast(&Body::Vote {
             last: self.log.last(),
         });
     }
 
-    fn lead(&mut self) {
+    fn become_leader(&mut self) {
         self.role = Role::Leader;
         self.leader = Some(Arc::clone(&self.config.name));
         self.peers.clear();
@@ -103,7 +103,7 @@ impl Raft {
             self.hard_state_changed = true;
         }
         if self.role != Role::Follower {
-            self.wait_for_election();
+            self.reset_election_timer();
         }
         if self.role == Role::Leader {
             self.note("no longer leads".to_owned());
@@ -125,10 +125,10 @@ impl Raft {
             self.become_follower(self.term(), Some(Arc::clone(leader)));
         }
         self.heard_leader_ms = self.now_ms;
-        self.wait_for_election();
+        self.reset_election_timer();
     }
 
-    pub(super) fn wait_for_election(&mut self) {
+    pub(super) fn reset_election_timer(&mut self) {
         let shortest_ms = self.config.election_ms;
         // Two bugs need simultaneous candidates, so they narrow the timeout range.
         let bugs = self.config.bugs;
@@ -136,7 +136,7 @@ impl Raft {
             () if bugs.has(Bug::ForgetVote) => shortest_ms / 20,
             () if bugs.has(Bug::CountVoteTwice) => shortest_ms / 2,
             // Bug: nodes that lose their leader time out together and split the vote every time.
-            () if self.waits_as_long_as_others() => 0,
+            () if self.has_fixed_timeout() => 0,
             () => shortest_ms,
         };
         self.election_due_ms = self.now_ms + shortest_ms + self.chance.below(spread_ms + 1);
@@ -144,20 +144,23 @@ impl Raft {
 
     /// Whether this node leads, or has heard from the leader within the shortest timeout.
     pub(super) fn has_live_leader(&self) -> bool {
-        let patience_ms = self.config.election_ms;
+        let timeout_ms = self.config.election_ms;
         // Bug: `VoteWhileLed` grants votes while a leader still relies on its lease. The other two
         // bugs need a lagging candidate to get votes, so they also disable leader stickiness.
-        let hearing = [
+        let without_stickiness = [
             Bug::VoteWhileLed,
             Bug::VoteWithoutLogCheck,
             Bug::VoteLogLengthOnly,
         ];
-        if hearing.iter().any(|bug| self.config.bugs.has(*bug)) {
+        if without_stickiness
+            .iter()
+            .any(|bug| self.config.bugs.has(*bug))
+        {
             return false;
         }
         // With leases, a node must assume that it heard from a leader just before it restarted.
         let heard = self.leader.is_some() || self.config.reads == Reads::Lease;
-        self.role == Role::Leader || (heard && self.now_ms < self.heard_leader_ms + patience_ms)
+        self.role == Role::Leader || (heard && self.now_ms < self.heard_leader_ms + timeout_ms)
     }
 
     pub(super) fn on_pre_vote(&mut self, from: Name, proposed: u64, last: (u64, u64)) {
@@ -180,7 +183,7 @@ impl Raft {
         let granted = current && free && self.is_up_to_date(last);
         if granted {
             self.record_vote(Arc::clone(&from));
-            self.wait_for_election();
+            self.reset_election_timer();
         }
         self.send(from, Body::VoteReply { granted });
     }
@@ -231,13 +234,13 @@ impl Raft {
             return;
         }
         match self.role {
-            Role::PreCandidate => self.stand(),
-            Role::Candidate => self.lead(),
+            Role::PreCandidate => self.become_candidate(),
+            Role::Candidate => self.become_leader(),
             Role::Follower | Role::Leader => {}
         }
     }
 
-    fn ask_all(&mut self, body: &Body) {
+    fn broadcast(&mut self, body: &Body) {
         for name in self.other_members() {
             self.send(name, body.clone());
         }

@@ -56,8 +56,8 @@ impl Raft {
             return Err(ChangeRefused::TooEarly);
         }
         // Bug: two uncommitted changes amount to changing two servers at once.
-        let hasty = self.config.bugs.has(Bug::OverlappingChanges);
-        if self.members_index > self.commit && !hasty {
+        let allows_overlap = self.config.bugs.has(Bug::OverlappingChanges);
+        if self.members_index > self.commit && !allows_overlap {
             return Err(ChangeRefused::UnderWay);
         }
         let mut members = self.members.clone();

@@ -93,7 +93,7 @@ pub struct Raft {
     /// The number of duplicate votes. Only `CountVoteTwice` counts them.
     votes_repeated: usize,
     /// When to send the vote requests that `FixedElectionTimeout` delays.
-    asks_late_ms: Option<u64>,
+    vote_requests_due_ms: Option<u64>,
     /// The cluster time and the local time at which this node became leader.
     led_since_ms: (u64, u64),
     peers: BTreeMap<Name, Progress>,
@@ -139,7 +139,7 @@ impl Raft {
             heartbeat_due_ms: 0,
             votes: BTreeSet::new(),
             votes_repeated: 0,
-            asks_late_ms: None,
+            vote_requests_due_ms: None,
             led_since_ms: (0, 0),
             peers: BTreeMap::new(),
             round: 0,
@@ -161,7 +161,7 @@ impl Raft {
             raft.handed_out = raft.commit;
         }
         raft.durable = raft.log.last_index();
-        raft.wait_for_election();
+        raft.reset_election_timer();
         raft
     }
 
@@ -199,7 +199,11 @@ impl Raft {
         match self.role {
             Role::Leader => self.tick_leader(),
             _ if self.now_ms >= self.election_due_ms => self.election_timeout(),
-            Role::Candidate if self.asks_late_ms.is_some_and(|at| self.now_ms >= at) => {
+            Role::Candidate
+                if self
+                    .vote_requests_due_ms
+                    .is_some_and(|at| self.now_ms >= at) =>
+            {
                 self.ask_for_votes();
             }
             _ => {}

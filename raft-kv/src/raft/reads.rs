@@ -51,9 +51,9 @@ impl Raft {
         }
         // Bug: another leader may have been elected, and may have committed writes that this one
         // does not know of.
-        let believes = self.config.bugs.has(Bug::StaleRead)
+        let skips_confirmation = self.config.bugs.has(Bug::StaleRead)
             || (self.config.reads == Reads::Lease && self.has_lease());
-        if believes && self.has_committed_in_term() {
+        if skips_confirmation && self.has_committed_in_term() {
             self.reads_ready.push((token, self.commit));
         } else {
             self.reads_waiting.push(token);

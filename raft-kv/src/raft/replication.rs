@@ -8,7 +8,7 @@ use super::{Raft, Role};
 use crate::bugs::Bug;
 
 /// The maximum number of entries in flight to a follower without recent rejections.
-const ENTRIES_ON_THE_WAY_MAX: u64 = 4096;
+const ENTRIES_IN_FLIGHT_MAX: u64 = 4096;
 /// How many entries go into one message.
 const ENTRIES_PER_MESSAGE_MAX: usize = 1024;
 
@@ -54,7 +54,7 @@ impl Progress {
         Progress {
             matched: 0,
             next,
-            window: ENTRIES_ON_THE_WAY_MAX,
+            window: ENTRIES_IN_FLIGHT_MAX,
             probing: Some(Probe::Due),
             matched_at_heartbeat: 0,
             heard_ms: now_ms,
@@ -71,7 +71,7 @@ impl Progress {
 
     fn accepted(&mut self, matched: u64) {
         let more = matched.saturating_sub(self.matched);
-        self.window = (self.window + more.min(self.window)).min(ENTRIES_ON_THE_WAY_MAX);
+        self.window = (self.window + more.min(self.window)).min(ENTRIES_IN_FLIGHT_MAX);
         self.matched = self.matched.max(matched);
         if matched + 1 >= self.next {
             self.probing = None;
@@ -102,7 +102,7 @@ impl Progress {
     }
 
     /// Prepares to resend unanswered messages, which may be lost. Runs at each heartbeat.
-    fn doubt(&mut self) {
+    fn prepare_resend(&mut self) {
         let stuck = self.matched == self.matched_at_heartbeat;
         if self.probing.is_some() {
             self.probing = Some(Probe::Due);
@@ -116,14 +116,14 @@ impl Progress {
 
 impl Raft {
     pub(super) fn tick_leader(&mut self) {
-        if !self.hears_quorum() {
+        if !self.has_active_quorum() {
             self.note("hears from no majority".to_owned());
             return self.become_follower(self.term(), None);
         }
         if self.now_ms >= self.heartbeat_due_ms {
             self.heartbeat_due_ms = self.now_ms + self.config.heartbeat_ms;
             let late = self.late_heartbeats();
-            self.peers.values_mut().for_each(Progress::doubt);
+            self.peers.values_mut().for_each(Progress::prepare_resend);
             self.start_round();
             if self.config.reads == Reads::Lease {
                 self.round += 1;
@@ -137,11 +137,11 @@ impl Raft {
     }
 
     /// Whether a majority has answered within the longest election timeout (check-quorum).
-    fn hears_quorum(&self) -> bool {
+    fn has_active_quorum(&self) -> bool {
         // Bug: without check-quorum, an isolated leader keeps serving reads. The bugs about
         // forgotten terms, a deposed leader's entries and overlong leases also disable it. They
         // need the old leader to remain, with clients waiting.
-        let doubtless = [
+        let without_check_quorum = [
             Bug::StaleRead,
             Bug::ForgetTerm,
             Bug::CommitPastMatch,
@@ -152,17 +152,20 @@ impl Raft {
             Bug::LeaseTooLong,
             Bug::LeaseByWallClock,
         ];
-        if doubtless.iter().any(|bug| self.config.bugs.has(*bug)) {
+        if without_check_quorum
+            .iter()
+            .any(|bug| self.config.bugs.has(*bug))
+        {
             return true;
         }
-        let patience_ms = 2 * self.config.election_ms;
+        let timeout_ms = 2 * self.config.election_ms;
         // Bug: learners also count towards check-quorum.
         let learners = self.config.bugs.has(Bug::LeaseCountsLearners);
         let heard = self.reached_by_quorum(learners, |name| match self.peers.get(name) {
             Some(peer) => peer.heard_ms,
             None => self.now_ms,
         });
-        self.now_ms <= heard + patience_ms
+        self.now_ms <= heard + timeout_ms
     }
 
     /// Sends each follower its missing entries. With `heartbeat`, always sends a message.

@@ -20,13 +20,13 @@ const STEPS_MAX: usize = 1000;
 
 /// A parsed request.
 #[derive(Debug, PartialEq, Eq)]
-pub(super) enum Asked {
+pub(super) enum ApiRequest {
     Status,
     Members,
     /// A digest of the node's state.
     Digest,
     /// The value of a key in the node's own state.
-    Look(String),
+    StaleGet(String),
     Call(Call),
 }
 
@@ -70,33 +70,33 @@ enum MembersBody {
 }
 
 /// Parses a request, or returns the error reply.
-pub(super) fn read_request(head: &Parts, body: &[u8]) -> Result<Asked, Reply> {
+pub(super) fn read_request(head: &Parts, body: &[u8]) -> Result<ApiRequest, Reply> {
     let path = head.uri.path();
     let segments: Vec<&str> = path.split('/').skip(1).collect();
     match (&head.method, segments.as_slice()) {
-        (&Method::GET, ["status"]) => Ok(Asked::Status),
-        (&Method::GET, ["members"]) => Ok(Asked::Members),
-        (&Method::POST, ["members"]) => {
-            Ok(Asked::Call(Call::ChangeMembers(read_member_change(body)?)))
-        }
-        (&Method::GET, ["digest"]) => Ok(Asked::Digest),
+        (&Method::GET, ["status"]) => Ok(ApiRequest::Status),
+        (&Method::GET, ["members"]) => Ok(ApiRequest::Members),
+        (&Method::POST, ["members"]) => Ok(ApiRequest::Call(Call::ChangeMembers(
+            read_member_change(body)?,
+        ))),
+        (&Method::GET, ["digest"]) => Ok(ApiRequest::Digest),
         (&Method::GET, ["kv", key]) => {
             let key = read_key(key)?;
             let query = head.uri.query().unwrap_or_default();
             // Other query parameters have always been ignored.
             Ok(match query.split('&').any(|part| part == "stale=true") {
-                true => Asked::Look(key),
-                false => Asked::Call(Call::Get(key)),
+                true => ApiRequest::StaleGet(key),
+                false => ApiRequest::Call(Call::Get(key)),
             })
         }
         (&Method::POST, ["txn"]) => {
             let steps = read_steps(body)?;
-            Ok(Asked::Call(Call::Transact(steps, read_session(head)?)))
+            Ok(ApiRequest::Call(Call::Transact(steps, read_session(head)?)))
         }
         (method, ["kv", key, rest @ ..]) => {
             let command = read_command(method, read_key(key)?, rest, body)?;
             let session = read_session(head)?;
-            Ok(Asked::Call(Call::Change(Request { session, command })))
+            Ok(ApiRequest::Call(Call::Change(Request { session, command })))
         }
         (_, ["status" | "members" | "digest" | "txn"]) => Err(wrong_method()),
         _ => Err(unknown_path()),

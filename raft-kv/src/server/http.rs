@@ -16,7 +16,7 @@ use tokio::sync::oneshot;
 use tokio::time::{sleep, timeout};
 
 use super::Node;
-use super::api::{self, Asked, Reply};
+use super::api::{self, ApiRequest, Reply};
 use crate::replica::{Call, Indexes};
 
 /// The largest body of a request.
@@ -79,14 +79,14 @@ async fn answer(node: &Node, request: Request<Incoming>) -> Response<Full<Bytes>
         )),
     };
     let reply = match asked {
-        Ok(Asked::Status) => Reply::ok(api::status(node)),
-        Ok(Asked::Members) => Reply::ok(api::members(node)),
-        Ok(Asked::Digest) => api::digest(node),
-        Ok(Asked::Look(key)) => {
+        Ok(ApiRequest::Status) => Reply::ok(api::status(node)),
+        Ok(ApiRequest::Members) => Reply::ok(api::members(node)),
+        Ok(ApiRequest::Digest) => api::digest(node),
+        Ok(ApiRequest::StaleGet(key)) => {
             let (answer, indexes) = node.replica.borrow().look(&key);
             api::reply(node, answer, &path).at(indexes)
         }
-        Ok(Asked::Call(call)) => call_replica(node, call, &path).await,
+        Ok(ApiRequest::Call(call)) => call_replica(node, call, &path).await,
         Err(reply) => reply,
     };
     response(reply)

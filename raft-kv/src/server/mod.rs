@@ -94,9 +94,9 @@ pub enum ServerError {
 }
 
 /// A call and the channel for its answer.
-type Waiting = (Call, oneshot::Sender<Told>);
+type Waiting = (Call, oneshot::Sender<IndexedAnswer>);
 /// An answer and its log indexes.
-type Told = (Answer, Indexes);
+type IndexedAnswer = (Answer, Indexes);
 
 /// The state shared by the node's tasks, which all run on one thread.
 struct Node {
@@ -252,7 +252,7 @@ struct Driver<R> {
     transport: Box<dyn Transport>,
     report: R,
     started: Instant,
-    waiting: HashMap<u64, oneshot::Sender<Told>>,
+    waiting: HashMap<u64, oneshot::Sender<IndexedAnswer>>,
     next_token: u64,
 }
 
@@ -292,7 +292,7 @@ impl<R: FnMut(&str)> Driver<R> {
                     break;
                 }
             }
-            self.carry_out()?;
+            self.process_output()?;
         }
     }
 
@@ -313,7 +313,7 @@ impl<R: FnMut(&str)> Driver<R> {
     }
 
     /// Performs the replica's output until none is left.
-    fn carry_out(&mut self) -> Result<(), ServerError> {
+    fn process_output(&mut self) -> Result<(), ServerError> {
         loop {
             let (output, indexes) = self.node.replica.borrow_mut().output_with_indexes()?;
             if output.is_empty() {

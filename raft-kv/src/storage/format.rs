@@ -35,7 +35,7 @@ impl LogFormat {
     ///
     /// # Errors
     /// Fails if a node that writes format `self` cannot read the log.
-    pub(super) fn of_readable(self, log: &[u8]) -> io::Result<LogFormat> {
+    pub(super) fn detect(self, log: &[u8]) -> io::Result<LogFormat> {
         let found = match number_of(log) {
             None => return Ok(LogFormat::One),
             Some(2) if self == LogFormat::Two => return Ok(LogFormat::Two),

@@ -108,10 +108,10 @@ impl Client {
     }
 
     /// Completes the pending operation, with its answer if there is one.
-    pub fn complete(&mut self, told: Option<(Answer, Indexes)>, now: u64) -> Option<Operation> {
+    pub fn complete(&mut self, reply: Option<(Answer, Indexes)>, now: u64) -> Option<Operation> {
         self.token = None;
         let mut operation = self.operation.take()?;
-        let (answer, indexes) = told.unzip();
+        let (answer, indexes) = reply.unzip();
         operation.indexes = indexes.unwrap_or_default();
         operation.fate = match answer {
             None | Some(Answer::Outcome(Outcome::Superseded)) => Fate::Open,

@@ -8,7 +8,7 @@ use crate::disk::Disk;
 use crate::lab::members;
 
 /// The number of random power-loss outcomes to try.
-const CHANCES: u64 = 50;
+const SEEDS: u64 = 50;
 
 fn old_disk(members: &Members) -> (Disk, HardState) {
     let vote = HardState {
@@ -27,7 +27,7 @@ fn a_conversion_that_is_cut_short_anywhere_loses_nothing() {
     let members = members(3, 0);
     let newer = |disk| Storage::on_as(LogFormat::Two, disk, &members, Bugs::default()).unwrap();
     let mut converted = [0, 0];
-    for seed in 0..CHANCES {
+    for seed in 0..SEEDS {
         let mut chance = Chance::new(seed);
         // The four operations are create, sync, rename and directory sync.
         for changes in 0..=4 {
@@ -45,7 +45,7 @@ fn a_conversion_that_is_cut_short_anywhere_loses_nothing() {
         }
     }
     assert!(
-        converted.iter().all(|times| *times > CHANCES),
+        converted.iter().all(|times| *times > SEEDS),
         "{converted:?}"
     );
 }

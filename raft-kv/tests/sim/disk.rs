@@ -18,7 +18,7 @@ struct Content {
     bytes: Vec<u8>,
     synced: Vec<u8>,
     /// A sync failed up to this offset. No later sync writes the missing bytes before it.
-    given_up: usize,
+    failed_up_to: usize,
 }
 
 impl Content {
@@ -26,10 +26,10 @@ impl Content {
         let Content {
             bytes,
             synced,
-            given_up,
+            failed_up_to,
         } = self;
         // Copy only the new bytes, because a log is synced often.
-        let from = synced.len().max(*given_up);
+        let from = synced.len().max(*failed_up_to);
         if let Some(more) = bytes.get(from..).filter(|more| !more.is_empty()) {
             synced.resize(from, 0);
             synced.extend_from_slice(more);
@@ -60,14 +60,14 @@ impl Disk {
             let Content {
                 bytes,
                 synced,
-                given_up,
+                failed_up_to,
             } = content;
             // A prefix of the appended data may have reached the disk.
             let more = bytes.len() - synced.len();
             let kept = [0, more, chance.below(more as u64 + 1) as usize][chance.below(3) as usize];
             synced.extend_from_slice(&bytes[synced.len()..][..kept]);
             *bytes = synced.clone();
-            *given_up = 0;
+            *failed_up_to = 0;
         }
     }
 
@@ -144,7 +144,7 @@ impl Files for Disk {
         let fails = self.sync_fails;
         let content = self.content(name)?;
         if fails {
-            content.given_up = content.bytes.len();
+            content.failed_up_to = content.bytes.len();
             return Err(io::Error::other("the disk is broken"));
         }
         content.sync();

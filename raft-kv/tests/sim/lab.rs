@@ -17,7 +17,7 @@ pub struct Lab {
     pub nodes: Vec<Raft>,
     pub now_ms: u64,
     /// Whether replies are delivered twice.
-    pub doubles: bool,
+    pub duplicates_replies: bool,
 }
 
 pub fn name(node: usize) -> Name {
@@ -58,7 +58,7 @@ impl Lab {
         Lab {
             nodes: (0..nodes).map(&mut node).collect(),
             now_ms: 0,
-            doubles: false,
+            duplicates_replies: false,
         }
     }
 
@@ -75,7 +75,7 @@ impl Lab {
 
     /// Delivers messages from `node` to `others`, and their replies, until none are left. Each
     /// append is cut to one entry.
-    fn carry(&mut self, node: usize, others: &[usize]) {
+    fn deliver(&mut self, node: usize, others: &[usize]) {
         loop {
             let messages = self.sent(node);
             if messages.is_empty() {
@@ -90,7 +90,7 @@ impl Lab {
                 }
                 self.nodes[to].receive(message);
                 for answer in self.sent(to) {
-                    if self.doubles {
+                    if self.duplicates_replies {
                         self.nodes[node].receive(answer.clone());
                     }
                     self.nodes[node].receive(answer);
@@ -102,32 +102,32 @@ impl Lab {
     /// Delivers messages between `leader` and `other` in random order until `other` has caught up.
     /// Returns the number of messages, or `None` if it exceeds `messages_max`.
     pub fn catch_up(&mut self, leader: usize, other: usize, messages_max: usize) -> Option<usize> {
-        let (mut chance, mut under_way, mut carried) = (Chance::new(8), Vec::new(), 0);
-        while carried <= messages_max {
+        let (mut chance, mut in_flight, mut delivered) = (Chance::new(8), Vec::new(), 0);
+        while delivered <= messages_max {
             let last = |node: usize| self.nodes[node].log().last_index();
             if last(leader) == last(other) {
-                return Some(carried);
+                return Some(delivered);
             }
             for node in [leader, other] {
                 self.nodes[node].flush();
                 let sent = self.sent(node).into_iter();
                 let between = [name(leader), name(other)];
-                under_way.extend(sent.filter(|message| between.contains(&message.to)));
+                in_flight.extend(sent.filter(|message| between.contains(&message.to)));
             }
-            if under_way.is_empty() {
+            if in_flight.is_empty() {
                 self.now_ms += TICK_MS;
                 self.tick(leader);
                 self.tick(other);
                 continue;
             }
-            let message = under_way.swap_remove(chance.below(under_way.len() as u64) as usize);
+            let message = in_flight.swap_remove(chance.below(in_flight.len() as u64) as usize);
             let to = if message.to == name(leader) {
                 leader
             } else {
                 other
             };
             self.nodes[to].receive(message);
-            carried += 1;
+            delivered += 1;
         }
         None
     }
@@ -150,7 +150,7 @@ impl Lab {
                 self.sent(voter);
             }
             self.tick(node);
-            self.carry(node, voters);
+            self.deliver(node, voters);
             if self.nodes[node].role() == Role::Leader {
                 return true;
             }
@@ -161,7 +161,7 @@ impl Lab {
     /// Delivers one message from the leader to each node in `to`, and their replies.
     pub fn replicate(&mut self, leader: usize, to: &[usize]) {
         self.nodes[leader].flush();
-        self.carry(leader, to);
+        self.deliver(leader, to);
     }
 
     /// Runs for some heartbeat intervals, in which the leader reaches only the nodes in `to`.

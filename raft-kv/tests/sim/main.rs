@@ -72,11 +72,11 @@ mod tests {
             torn,
         } = total;
         assert!(acknowledged > 100 * count, "{total:?}");
-        let trouble = [
+        let faults = [
             retried, leaders, crashes, pauses, cuts, installs, changes, jumps, torn,
         ];
         assert!(
-            trouble.into_iter().all(|times| times > count / 2),
+            faults.into_iter().all(|times| times > count / 2),
             "{total:?}"
         );
         assert!(broken_disks > count / 10, "{total:?}");

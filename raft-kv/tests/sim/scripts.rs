@@ -17,23 +17,23 @@ fn remove(node: usize) -> MemberChange {
 
 /// A leader that reaches only one of its four followers is asked to remove the other three.
 #[test]
-fn a_change_on_top_of_one_that_is_not_committed_divides_the_cluster() {
+fn overlapping_member_changes_split_the_cluster() {
     check(Bug::OverlappingChanges, |bugs| {
         let mut lab = Lab::new(5, &members(5, 0), Reads::ReadIndex, bugs);
         lab.elect(0, &[1, 2, 3, 4]);
         lab.reach(0, &[1, 2, 3, 4], 2);
         assert!(lab.change(0, remove(2)));
-        let goes_on = lab.change(0, remove(3)) && lab.change(0, remove(4));
+        let is_accepted = lab.change(0, remove(3)) && lab.change(0, remove(4));
         lab.reach(0, &[1], 2);
         lab.elect(2, &[3, 4]);
         lab.reach(2, &[3, 4], 2);
-        goes_on && lab.differ_below_commit(0, 2)
+        is_accepted && lab.differ_below_commit(0, 2)
     });
 }
 
 /// The example of Ongaro's correction of 2015, with S5 joining and S1 leaving.
 #[test]
-fn a_change_before_an_entry_of_the_term_is_committed_divides_the_cluster() {
+fn a_member_change_before_the_noop_splits_the_cluster() {
     check(Bug::ChangeWithoutNoop, |bugs| {
         let mut lab = Lab::new(5, &members(4, 0), Reads::ReadIndex, bugs);
         lab.elect(0, &[1, 2, 3]);
@@ -56,7 +56,7 @@ fn a_change_before_an_entry_of_the_term_is_committed_divides_the_cluster() {
 /// A follower catches up under reordering without excessive retransmission. The entries are so
 /// large that each needs its own message.
 #[test]
-fn entries_out_of_order_are_not_sent_over_and_over() {
+fn reordering_causes_no_excessive_retransmission() {
     const ENTRIES: usize = 500;
     let mut lab = Lab::new(3, &members(3, 0), Reads::ReadIndex, Bugs::default());
     lab.elect(0, &[1]);
@@ -64,10 +64,10 @@ fn entries_out_of_order_are_not_sent_over_and_over() {
         lab.propose_text(0, &"x".repeat(1024));
     }
     lab.reach(0, &[1], 2);
-    let carried = lab.catch_up(0, 2, 10 * ENTRIES);
+    let delivered = lab.catch_up(0, 2, 10 * ENTRIES);
     let has = lab.nodes[2].log().last_index();
     assert!(
-        carried.is_some(),
+        delivered.is_some(),
         "after {} messages it has {has}",
         10 * ENTRIES
     );
@@ -75,10 +75,10 @@ fn entries_out_of_order_are_not_sent_over_and_over() {
 
 /// Two candidates in one term each receive a duplicated vote from one voter.
 #[test]
-fn an_answer_that_comes_twice_is_one_vote() {
+fn a_duplicated_vote_counts_once() {
     check(Bug::CountVoteTwice, |bugs| {
         let mut lab = Lab::new(5, &members(5, 0), Reads::ReadIndex, bugs);
-        lab.doubles = true;
+        lab.duplicates_replies = true;
         let both = lab.is_elected(0, &[1]) && lab.is_elected(4, &[3]);
         both && lab.nodes[0].term() == lab.nodes[4].term()
     });
@@ -132,7 +132,7 @@ fn learners_do_not_confirm_a_lease() {
 
 /// A node that cannot hear the leader requests votes from nodes that just heard it.
 #[test]
-fn who_hears_from_a_leader_elects_no_other() {
+fn a_follower_with_a_live_leader_grants_no_vote() {
     check(Bug::VoteWhileLed, |bugs| {
         let mut lab = Lab::new(5, &members(5, 0), Reads::Lease, bugs);
         lab.elect(0, &[1, 2, 3, 4]);

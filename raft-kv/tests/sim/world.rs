@@ -21,7 +21,7 @@ use crate::{positions, transactions};
 /// All times are in microseconds.
 const MS: u64 = 1_000;
 const TICK: u64 = 10 * MS;
-const TROUBLE_ENDS: u64 = 8_000 * MS;
+const FAULTS_END: u64 = 8_000 * MS;
 const CLIENTS_END: u64 = 9_000 * MS;
 const END: u64 = 16_000 * MS;
 const NODES: usize = 5;
@@ -84,7 +84,7 @@ enum Event {
     Deliver(Message),
     Act(usize),
     TimeOut(usize, u64),
-    Trouble,
+    Fault,
     Restart(usize),
     Resume(usize),
     Heal,
@@ -212,7 +212,7 @@ impl World {
         for client in 0..self.clients.len() {
             self.schedule(500 * MS, Event::Act(client));
         }
-        self.schedule(1_000 * MS, Event::Trouble);
+        self.schedule(1_000 * MS, Event::Fault);
         self.schedule(1_000 * MS, Event::Compare);
         if self.changes_members {
             self.schedule(1_500 * MS, Event::ChangeMembers);
@@ -230,7 +230,7 @@ impl World {
             self.now = at;
             let event = self.by_sequence.remove(&sequence);
             if let Some(event) = event {
-                self.happen(event)?;
+                self.handle(event)?;
             }
         }
         self.compare()?;
@@ -256,7 +256,7 @@ impl World {
         self.by_sequence.insert(self.sequence, event);
     }
 
-    fn happen(&mut self, event: Event) -> Result<(), String> {
+    fn handle(&mut self, event: Event) -> Result<(), String> {
         match event {
             Event::Tick(index) => {
                 self.schedule(TICK, Event::Tick(index));
@@ -269,7 +269,7 @@ impl World {
                     self.try_again(client, None);
                 }
             }
-            Event::Trouble => self.trouble()?,
+            Event::Fault => self.inject_fault()?,
             Event::Restart(index) => self.start(index)?,
             Event::Resume(index) => self.resume(index)?,
             Event::Heal => self.cut.clear(),
@@ -440,17 +440,17 @@ impl World {
     }
 
     fn dies_now(&mut self) -> bool {
-        self.now < TROUBLE_ENDS && self.chance.below(10_000) < self.crashes_while_writing
+        self.now < FAULTS_END && self.chance.below(10_000) < self.crashes_while_writing
     }
 
     fn send_all(&mut self, messages: Vec<Message>) {
         for message in messages {
-            let trouble = self.now < TROUBLE_ENDS;
+            let has_faults = self.now < FAULTS_END;
             let link = (message.from.clone(), message.to.clone());
-            if self.cut.contains(&link) || (trouble && self.chance.below(1000) < self.lost) {
+            if self.cut.contains(&link) || (has_faults && self.chance.below(1000) < self.lost) {
                 continue;
             }
-            if trouble && self.chance.below(1000) < self.doubled {
+            if has_faults && self.chance.below(1000) < self.doubled {
                 let delay = self.delay();
                 self.schedule(delay, Event::Deliver(message.clone()));
             }
@@ -463,7 +463,7 @@ impl World {
         if self.setting.slow {
             return 20 * MS + self.chance.below(3 * MS);
         }
-        let late = self.now < TROUBLE_ENDS && self.chance.below(1000) < self.late;
+        let late = self.now < FAULTS_END && self.chance.below(1000) < self.late;
         200 + self.chance.below(if late { 400 * MS } else { 3 * MS })
     }
 

@@ -10,7 +10,7 @@ fn plans(options: &str, count: u64) -> Vec<Plan> {
     let mut experiments = experiments(options).expect(options);
     let run = |seed| {
         let plan = experiments.next(seed, u64::MAX).expect(options);
-        experiments.measurings += 1;
+        experiments.measurements += 1;
         experiments.exercised.extend(kinds(&plan));
         plan
     };
@@ -30,7 +30,7 @@ fn values<T: Ord>(plans: &[Plan], of: impl Fn(&Plan) -> T) -> Vec<T> {
 }
 
 #[test]
-fn what_is_not_typed_varies_and_every_scenario_gets_its_turn() {
+fn unset_options_vary_and_scenarios_rotate() {
     let made = plans("--workload kv", 32);
     assert_eq!(made, plans("--workload kv", 32));
     assert_eq!(values(&made, |plan| plan.system.nodes.len()), [3, 4, 5]);
@@ -69,7 +69,7 @@ fn what_is_not_typed_varies_and_every_scenario_gets_its_turn() {
 }
 
 #[test]
-fn what_is_typed_stays() {
+fn explicit_options_do_not_vary() {
     let load = "--nodes 7 --clients 3 --rate 77 --keys 9 --ops-per-key 11 --reads 5 --values few:2 --timeout 123ms";
     for plan in plans(&format!("{load} --system-option heartbeat-ms=100"), 12) {
         assert!(settings::as_options(&plan).starts_with(load));
@@ -82,7 +82,7 @@ fn what_is_typed_stays() {
 }
 
 #[test]
-fn named_kinds_all_come_first_and_are_left_out_later_unless_required() {
+fn the_first_run_has_all_named_kinds_and_later_runs_drop_optional_ones() {
     let made = plans("--faults kill,pause,loss --require loss", 30);
     assert_eq!(
         kinds(&made[0]),
@@ -126,11 +126,11 @@ fn every_system_workload_and_profile_makes_plans() {
 }
 
 #[test]
-fn a_system_without_timing_is_measured_and_else_gets_single_faults() {
+fn a_failed_timing_measurement_falls_back_to_single_faults() {
     let mut experiments = experiments("--system zookeeper").expect("experiments");
     let mut scenes = || {
         let plan = experiments.next(1, u64::MAX).expect("a plan");
-        experiments.measurings += 1;
+        experiments.measurements += 1;
         plan.scenes().to_vec()
     };
     assert_eq!(

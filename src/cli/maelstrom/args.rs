@@ -131,7 +131,7 @@ pub struct MaelstromArgs {
 
 impl MaelstromArgs {
     /// Returns the node program's arguments that precede `--`.
-    pub(super) fn loose_words(&self) -> Vec<String> {
+    pub(super) fn positional_args(&self) -> Vec<String> {
         let first = self.command.iter().filter(|word| *word != "test");
         first.chain(&self.words).cloned().collect()
     }

@@ -12,11 +12,11 @@ use super::super::driver::Drive;
 use super::super::final_reads::FinalRead;
 use super::super::logs;
 use super::super::replicas::Digests;
-use super::super::serving::{self, Served};
+use super::super::serving::{self, ReadinessCheck};
 use super::super::setup::RECOVERY_LIMIT_MIN_MS;
 use super::super::signal::Phase;
 use super::super::walker;
-use super::{LOOK_MS, Run};
+use super::{POLL_MS, Run};
 use crate::judge::of_maelstrom::SETTLED;
 use crate::judge::{NODES, RECOVERY, REPLICAS};
 use crate::stall::Stall;
@@ -31,7 +31,7 @@ const REPLICA_READS_LIMIT_MS: u64 = 800;
 /// The limit for those reads if the digests differ, to find a key that shows the difference.
 const DIFFERENCE_LIMIT_MS: u64 = 5_000;
 /// The polling interval while waiting for the clients.
-const CLIENTS_LOOK_MS: u64 = 5;
+const CLIENTS_POLL_MS: u64 = 5;
 
 impl Run<'_> {
     /// Heals every fault and restarts the nodes that exited.
@@ -75,21 +75,21 @@ impl Run<'_> {
         let limit_ms = self.recovery_limit_ms();
         let healed = Instant::now();
         let limit = Duration::from_millis(limit_ms);
-        let (came, stall) = Stall::during(|| {
+        let (has_recovered, stall) = Stall::during(|| {
             loop {
                 let left = limit.saturating_sub(healed.elapsed());
-                let look = left.min(Duration::from_millis(LOOK_MS));
-                match recoveries.recv_timeout(look) {
+                let poll_interval = left.min(Duration::from_millis(POLL_MS));
+                match recoveries.recv_timeout(poll_interval) {
                     Ok(()) => return Some(true),
                     // Broken clients cannot observe a recovery.
                     Err(_) if self.is_broken() => return None,
-                    Err(mpsc::RecvTimeoutError::Timeout) if look < left => {}
+                    Err(mpsc::RecvTimeoutError::Timeout) if poll_interval < left => {}
                     Err(_) => return Some(false),
                 }
             }
         });
-        let (came, took_ms) = (came?, ms(healed.elapsed()));
-        let took = if came {
+        let (has_recovered, took_ms) = (has_recovered?, ms(healed.elapsed()));
+        let took = if has_recovered {
             Value::Int(took_ms.cast_signed())
         } else {
             Value::Nil
@@ -104,12 +104,12 @@ impl Run<'_> {
             fields.push(("decides".into(), false.into()));
         }
         let _ = self.recorder.note(RECOVERY, Value::Map(fields));
-        self.phase(&if came {
+        self.phase(&if has_recovered {
             format!("serving again after {took_ms} ms")
         } else {
             format!("not serving again within {limit_ms} ms")
         });
-        Some(came)
+        Some(has_recovered)
     }
 
     /// Waits until every node serves, since one update shows only that a majority does. Records the
@@ -118,7 +118,7 @@ impl Run<'_> {
         let Some(system) = self.system else {
             return Ok(());
         };
-        let nodes = Served::all(system)?;
+        let nodes = ReadinessCheck::all(system)?;
         let limit_ms = self.recovery_limit_ms();
         let limit_ms = limit_ms.max(system.definition.ready.limit_ms);
         let is_over = || self.signal.phase() >= Phase::Over || self.is_broken();
@@ -154,7 +154,7 @@ impl Run<'_> {
 
     /// Quiesces the clients, compares the nodes' digests and reads every key once more. While time
     /// remains, reads the keys through every node, starting with those most likely to differ.
-    pub(super) fn read_finally(
+    pub(super) fn run_final_reads(
         &self,
         driving: &Drive,
         clients: &ScopedJoinHandle<'_, Result<(), String>>,
@@ -166,14 +166,14 @@ impl Run<'_> {
                 if is_done() {
                     return true;
                 }
-                thread::sleep(Duration::from_millis(CLIENTS_LOOK_MS));
+                thread::sleep(Duration::from_millis(CLIENTS_POLL_MS));
             }
             false
         };
         self.signal.advance(Phase::Rest);
         if !wait(
             FINAL_READS_LIMIT_MS + self.plan.workload.timeout_ms,
-            &|| driving.is_at_rest(),
+            &|| driving.is_quiescent(),
         ) {
             return Ok(());
         }
@@ -186,7 +186,7 @@ impl Run<'_> {
         let (digests, stall) = Stall::during(|| self.compare_digests());
         let digests = digests?;
         if self.system.is_some() {
-            self.note_rest(reads.len(), digests.as_ref(), stall);
+            self.note_quiescence(reads.len(), digests.as_ref(), stall);
         }
         self.phase(&match reads.len() as u64 {
             0 => "last reads".to_owned(),
@@ -237,7 +237,7 @@ impl Run<'_> {
     }
 
     /// Records that the cluster is quiescent, along with the digests.
-    fn note_rest(&self, keys: usize, digests: Option<&Digests>, stall: Stall) {
+    fn note_quiescence(&self, keys: usize, digests: Option<&Digests>, stall: Stall) {
         let nodes = self.nodes.iter().map(|node| Value::Text(node.name.clone()));
         let mut fields = vec![
             ("keys".into(), Value::Int(keys as i64)),

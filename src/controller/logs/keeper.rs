@@ -81,7 +81,7 @@ impl Keeper {
         };
         let watch = move || {
             while stopped.recv_timeout(PERIOD) == Err(RecvTimeoutError::Timeout) {
-                locked(&logs).iter_mut().for_each(|log| log.look(&excuses));
+                locked(&logs).iter_mut().for_each(|log| log.poll(&excuses));
             }
         };
         let started = thread::Builder::new().name("logs".to_owned()).spawn(watch);
@@ -110,7 +110,7 @@ impl Keeper {
         logs.sort_by(|one, other| one.path.cmp(&other.path));
         let mut cuts = Vec::new();
         for log in &mut logs {
-            log.look(&self.excuses);
+            log.poll(&self.excuses);
             // A program need not write its own log file.
             if log.end_bytes.is_some() || log.path.exists() {
                 log.search.read(&log.path, u64::MAX, &self.excuses);
@@ -149,7 +149,7 @@ impl Drop for Keeper {
             .drain(..)
             .filter(|log| !log.dropped.is_empty())
         {
-            log.look(&self.excuses);
+            log.poll(&self.excuses);
             let _ = log.close_hole();
         }
     }
@@ -166,7 +166,7 @@ impl Log {
         }
     }
 
-    fn look(&mut self, excuses: &Excuses) {
+    fn poll(&mut self, excuses: &Excuses) {
         let length = fs::metadata(&self.path).map_or(0, |it| it.len());
         let known = self.lengths.last().map_or(0, |(length, _)| *length);
         if length == known {

@@ -86,8 +86,8 @@ impl Search {
                 self.count += u64::from(under.is_none());
                 self.failures
                     .add(&format!("{}:{}", self.name, self.lines + 1), &text(), under);
-            } else if self.failures.goes_on {
-                self.failures.pass(&text());
+            } else if self.failures.awaits_context {
+                self.failures.add_context(&text());
             }
             self.offset += bytes.len() as u64;
             self.lines += u64::from(bytes.ends_with(b"\n"));
@@ -121,7 +121,7 @@ struct Failure {
     /// The first one's location, its line, and the next line, which often has a panic's message.
     text: String,
     /// The grouping key: the line without digits, and the fault that explains it.
-    common: (String, Option<String>),
+    key: (String, Option<String>),
     count: u64,
 }
 
@@ -131,7 +131,7 @@ impl Failure {
             ("text".into(), self.text.as_str().into()),
             ("count".into(), Value::Int(self.count.cast_signed())),
         ];
-        let under = self.common.1.as_deref();
+        let under = self.key.1.as_deref();
         fields.extend(under.map(|fault| ("under".into(), fault.into())));
         Value::Map(fields)
     }
@@ -142,33 +142,33 @@ impl Failure {
 struct Failures {
     all: Vec<Failure>,
     /// Whether the previous line started a new group.
-    goes_on: bool,
+    awaits_context: bool,
 }
 
 impl Failures {
     /// Adds a line that matches a failure pattern.
     fn add(&mut self, place: &str, line: &str, under: Option<String>) {
-        let common = (line.replace(|c: char| c.is_ascii_digit(), ""), under);
-        let like = self.all.iter().position(|failure| failure.common == common);
-        self.goes_on = like.is_none() && self.all.len() < LISTED_MAX;
-        if let Some(at) = like {
+        let key = (line.replace(|c: char| c.is_ascii_digit(), ""), under);
+        let group = self.all.iter().position(|failure| failure.key == key);
+        self.awaits_context = group.is_none() && self.all.len() < LISTED_MAX;
+        if let Some(at) = group {
             self.all[at].count += 1;
-        } else if self.goes_on {
+        } else if self.awaits_context {
             self.all.push(Failure {
                 text: format!("{place}: {line}"),
-                common,
+                key,
                 count: 1,
             });
         }
     }
 
     /// Appends a non-matching line to the group that the previous line started, if any.
-    fn pass(&mut self, line: &str) {
-        if let (true, Some(last)) = (self.goes_on && !line.is_empty(), self.all.last_mut()) {
+    fn add_context(&mut self, line: &str) {
+        if let (true, Some(last)) = (self.awaits_context && !line.is_empty(), self.all.last_mut()) {
             last.text.push_str(" | ");
             last.text.push_str(line);
         }
-        self.goes_on = false;
+        self.awaits_context = false;
     }
 }
 
@@ -177,25 +177,25 @@ mod tests {
     use super::*;
 
     #[test]
-    fn failures_that_are_alike_are_told_once_with_the_line_after() {
+    fn similar_failures_are_grouped_with_their_next_line() {
         let mut failures = Failures::default();
         failures.add("log:1", "thread 7 panicked", None);
-        failures.pass("the log has a gap");
-        failures.pass("stack backtrace:");
+        failures.add_context("the log has a gap");
+        failures.add_context("stack backtrace:");
         failures.add("log:9", "thread 8 panicked", None);
-        failures.pass("the log has a gap");
+        failures.add_context("the log has a gap");
         failures.add(
             "log:12",
             "thread 9 panicked",
             Some("fault 1 (io-error)".to_owned()),
         );
-        let told: Vec<(&str, u64)> = failures
+        let groups: Vec<(&str, u64)> = failures
             .all
             .iter()
             .map(|it| (&*it.text, it.count))
             .collect();
         assert_eq!(
-            told,
+            groups,
             [
                 ("log:1: thread 7 panicked | the log has a gap", 2),
                 ("log:12: thread 9 panicked", 1)
@@ -204,7 +204,7 @@ mod tests {
     }
 
     #[test]
-    fn a_search_goes_on_where_it_stopped_and_counts_a_long_line_once() {
+    fn a_search_resumes_and_counts_a_long_line_once() {
         let file = tempfile::NamedTempFile::new().unwrap();
         let long = "x".repeat(LINE_BYTES_MAX as usize + 5);
         std::fs::write(&file, format!("one\n{long}\npanic: a gap\nwhy")).unwrap();

@@ -150,12 +150,12 @@ impl TimeAxis {
             .iter()
             .map(|span| (self.x(span.end) - self.x(span.start)).min(COMFORTABLE_PX))
             .sum();
-        let apart: f64 = self
+        let spacing: f64 = self
             .knots
             .windows(2)
             .map(|knots| (knots[1].1 - knots[0].1).min(12.0))
             .sum();
-        seen + apart - BREAK_COST_PX * self.broken.len() as f64
+        seen + spacing - BREAK_COST_PX * self.broken.len() as f64
     }
 
     pub(super) fn begin_ns(&self) -> u64 {

@@ -258,7 +258,7 @@ fn faults_in_force_are_named_and_shaded() {
 }
 
 #[test]
-fn a_fault_that_failed_is_told_but_not_shaded() {
+fn a_failed_fault_is_listed_but_not_shaded() {
     let mut story = stale();
     story.fault(
         1,
@@ -281,7 +281,7 @@ fn a_fault_that_was_never_healed_lasts_to_the_end() {
 }
 
 #[test]
-fn whatever_a_history_says_is_only_text() {
+fn all_input_text_is_escaped() {
     const EVIL: &str = "</title></style><script>alert('1')</script>\"><img src=x onerror=y>&";
     let mut story = stale();
     story.fault(
@@ -427,7 +427,7 @@ fn an_unknown_verdict_says_why_and_what_to_do() {
 }
 
 #[test]
-fn a_culprit_beyond_all_operations_is_survived() {
+fn a_culprit_out_of_range_does_not_panic() {
     let history = stale().history();
     for culprit in [3, 100, usize::MAX] {
         let counterexample = Counterexample {
@@ -439,7 +439,7 @@ fn a_culprit_beyond_all_operations_is_survived() {
 }
 
 #[test]
-fn of_a_large_counterexample_the_operations_before_the_culprit_are_drawn() {
+fn a_large_counterexample_is_drawn_up_to_the_culprit() {
     let mut story = Story::default();
     for i in 0..200 {
         let from = i * 3 * MS;

@@ -20,7 +20,7 @@ impl World {
                     true => client.next_transaction(&mut self.chance, self.now),
                     false => client.next_operation(&mut self.chance, self.now),
                 }
-            } else if self.finals_wanted(index) {
+            } else if self.wants_final_read(index) {
                 self.clients[index].read(index as u64, self.now);
             } else {
                 return Ok(());
@@ -40,7 +40,7 @@ impl World {
     }
 
     /// Returns whether this client should do a final read. Each key is read by one client.
-    fn finals_wanted(&self, client: usize) -> bool {
+    fn wants_final_read(&self, client: usize) -> bool {
         (client as u64) < KEYS && self.now < END - 1_000 * MS
     }
 
@@ -78,9 +78,9 @@ impl World {
         }
     }
 
-    fn complete(&mut self, index: usize, told: Option<(Answer, Indexes)>) {
+    fn complete(&mut self, index: usize, reply: Option<(Answer, Indexes)>) {
         self.history
-            .extend(self.clients[index].complete(told, self.now));
+            .extend(self.clients[index].complete(reply, self.now));
         let pause = match self.now < CLIENTS_END {
             true => self.chance.below(20 * MS),
             false => 1_000 * MS,

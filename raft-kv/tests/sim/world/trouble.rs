@@ -3,11 +3,11 @@
 use raft_kv::raft::{MemberChange, Name, Role};
 use raft_kv::replica::Call;
 
-use super::{Event, MS, Node, TROUBLE_ENDS, World, address};
+use super::{Event, FAULTS_END, MS, Node, World, address};
 
 impl World {
-    pub(super) fn trouble(&mut self) -> Result<(), String> {
-        if self.now >= TROUBLE_ENDS {
+    pub(super) fn inject_fault(&mut self) -> Result<(), String> {
+        if self.now >= FAULTS_END {
             self.cut.clear();
             for index in 0..self.nodes.len() {
                 self.resume(index)?;
@@ -15,7 +15,7 @@ impl World {
             return Ok(());
         }
         let next = 100 * MS + self.chance.below(1_200 * MS);
-        self.schedule(next, Event::Trouble);
+        self.schedule(next, Event::Fault);
         let lasts = 100 * MS + self.chance.below(1_500 * MS);
         let victim = self.victim();
         let kind = match self.setting.slow {
@@ -88,14 +88,14 @@ impl World {
         self.cut.clear();
         for (i, from) in names.iter().enumerate() {
             for (j, to) in names.iter().enumerate() {
-                let apart = match kind {
+                let is_cut = match kind {
                     0 => i == victim || j == victim,
                     1 => i == victim,
                     2 => (halves >> i) & 1 != (halves >> j) & 1,
                     // Cut each directed link independently.
                     _ => (halves >> (i * 7 + j)) & 1 == 0,
                 };
-                if apart && i != j {
+                if is_cut && i != j {
                     self.cut.insert((from.clone(), to.clone()));
                 }
             }
@@ -104,7 +104,7 @@ impl World {
 
     /// Asks the leader to add or remove a random node.
     pub(super) fn change_members(&mut self) -> Result<(), String> {
-        if self.now >= TROUBLE_ENDS {
+        if self.now >= FAULTS_END {
             return Ok(());
         }
         let next = 50 * MS + self.chance.below(1_000 * MS);

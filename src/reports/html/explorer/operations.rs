@@ -16,8 +16,8 @@ const OPERATIONS_MAX: usize = 100_000;
 /// The descriptions of all operations share this many characters.
 const CHARACTERS: usize = 1_800_000;
 /// The number of operations on the violated key that get a long description.
-const AT_LENGTH_MAX: usize = 2_000;
-const AT_LENGTH_CHARACTERS: usize = 200;
+const LONG_DESCRIPTIONS_MAX: usize = 2_000;
+const LONG_DESCRIPTION_CHARACTERS: usize = 200;
 const BUCKETS: u64 = 600;
 
 /// Operations in invocation order. `index` and `from` are delta-encoded.
@@ -70,14 +70,15 @@ impl Columns {
             ..Columns::default()
         };
         columns.name("");
-        let characters = (CHARACTERS / window.len().max(1)).min(AT_LENGTH_CHARACTERS);
-        let (mut before, mut at_length) = ((0, 0), 0);
+        let characters = (CHARACTERS / window.len().max(1)).min(LONG_DESCRIPTION_CHARACTERS);
+        let (mut before, mut long_count) = ((0, 0), 0);
         for (at, operation) in all.iter().enumerate() {
-            let is_of_key =
-                key.is_some() && operation.key.as_ref() == key && at_length < AT_LENGTH_MAX;
-            at_length += usize::from(is_of_key);
+            let is_of_key = key.is_some()
+                && operation.key.as_ref() == key
+                && long_count < LONG_DESCRIPTIONS_MAX;
+            long_count += usize::from(is_of_key);
             if is_of_key || marked.contains(&operation.invoked.index) {
-                columns.push(operation, AT_LENGTH_CHARACTERS, &mut before);
+                columns.push(operation, LONG_DESCRIPTION_CHARACTERS, &mut before);
             } else if window.contains(&at) {
                 columns.push(operation, characters, &mut before);
             }

@@ -30,7 +30,7 @@ fn a_long_empty_stretch_is_compressed() {
 }
 
 #[test]
-fn an_axis_without_empty_stretches_is_whole() {
+fn an_axis_without_gaps_has_no_breaks() {
     let spans = [0..2 * MS, MS..3 * MS, 4 * MS..6 * MS];
     let moments = spans
         .iter()
@@ -42,7 +42,7 @@ fn an_axis_without_empty_stretches_is_whole() {
 
 /// Random axes are monotonic, stay within the plot and have no overlapping labels.
 #[test]
-fn time_axes_are_monotone_and_their_labels_apart() {
+fn time_axes_are_monotonic_and_labels_do_not_overlap() {
     for seed in 1..=200_u64 {
         let mut state = seed.wrapping_mul(0x9E37_79B9_7F4A_7C15);
         let mut draw = || {
@@ -80,13 +80,13 @@ fn time_axes_are_monotone_and_their_labels_apart() {
             distinct.windows(2).all(|pair| pair[1] - pair[0] > 1.0),
             "seed {seed}"
         );
-        check_apart(&axis, seed);
+        assert_labels_disjoint(&axis, seed);
         let linear = TimeAxis::linear(sorted[0]..sorted[1], 0.0..800.0);
-        check_apart(&linear, seed);
+        assert_labels_disjoint(&linear, seed);
     }
 }
 
-fn check_apart(axis: &TimeAxis, seed: u64) {
+fn assert_labels_disjoint(axis: &TimeAxis, seed: u64) {
     let half = |label: &str| label.chars().count() as f64 * CHARACTER_PX / 2.0;
     let ticks = axis.ticks();
     assert!(!ticks.is_empty(), "seed {seed}");
