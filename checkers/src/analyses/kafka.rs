@@ -9,18 +9,20 @@
 use std::collections::BTreeMap;
 
 use histories::{Operation, Value};
-use rustc_hash::FxHashMap;
+use rustc_hash::{FxHashMap, FxHashSet};
 
 use super::tally::Tally;
 use super::{is_before, is_ok, may_have_happened, name_of};
 use crate::Check;
+use crate::words::amount;
 
-const COUNTS: [&str; 14] = [
+const COUNTS: [&str; 15] = [
     "sends",
     "acknowledged",
     "polls",
     "last polls",
     "polled",
+    "never polled",
     "lost",
     "gaps",
     "reordered",
@@ -66,12 +68,16 @@ pub(super) fn check(operations: &[Operation], settled_index: Option<u64>) -> Che
         log.judge_sends(key, &mut tally);
         log.judge_commits(key, &mut tally);
         log.judge_end(key, settled_index, &mut tally);
+        tally.add("never polled", log.never_polled());
     }
     if tally.count("acknowledged") == 0 {
         tally.unknown("no send was acknowledged");
     }
     if tally.count("last polls") == 0 {
         tally.unknown("nothing was polled from the beginning after the last send");
+    } else if let count @ 1.. = tally.count("never polled") {
+        let messages = amount(count, "acknowledged message");
+        tally.unknown(format!("no poll returned {messages}"));
     }
     tally.unknown_if_strange("logs");
     tally.finish()
@@ -264,6 +270,15 @@ impl<'a> Log<'a> {
         }
     }
 
+    /// Counts the acknowledged messages that no poll returned.
+    fn never_polled(&self) -> usize {
+        let pairs = self.polls.iter().flat_map(|(_, pairs, _)| pairs);
+        let polled: FxHashSet<&Value> = pairs.map(|(_, message)| *message).collect();
+        let sent = self.acknowledged.iter();
+        sent.filter(|(_, message, _)| !polled.contains(message))
+            .count()
+    }
+
     /// Checks that a final poll is empty only if no message is known at or after its offset.
     fn judge_end(&self, key: &Value, settled_index: Option<u64>, tally: &mut Tally) {
         let settled = settled_index.unwrap_or_else(|| {
@@ -387,6 +402,12 @@ mod tests {
                 "",
                 Unknown,
                 "nothing was polled",
+            ),
+            (
+                "0-1 send 7@0; 2-3 send 8@1",
+                "; 80-81 poll 2:",
+                Unknown,
+                "no poll returned 2 acknowledged messages",
             ),
             (
                 "0-1 send 7@0; 2-3 send 8@1",

@@ -20,10 +20,8 @@ use crate::session::{Session, json_of, list};
 
 /// The maximum number of logs in one poll or commit.
 const POLLED_MAX: usize = 5;
-/// The maximum number of logs read at the end of a run.
-const FINAL_LOGS_MAX: usize = 200;
-/// The maximum number of final polls per client.
-const FINAL_POLLS_MAX: usize = 2_000;
+/// The maximum number of final polls per client. Their time limit usually comes first.
+const FINAL_POLLS_MAX: usize = 100_000;
 
 pub(super) fn perform(session: &mut Session, operation: &Invocation) -> Result<Value, CallError> {
     let value = json_of(&operation.value);
@@ -171,7 +169,7 @@ impl Generator for Consumer {
             self.positions.clear();
             self.open = context
                 .keys
-                .used(FINAL_LOGS_MAX)
+                .used(FINAL_POLLS_MAX)
                 .iter()
                 .map(Value::to_string)
                 .collect();
@@ -222,7 +220,8 @@ impl Generator for Consumer {
                 .as_list()
                 .and_then(|pairs| pairs.last()?.as_list()?.first()?.as_int());
             if let (Some(log), Some(last)) = (log.as_text(), last) {
-                self.positions.insert(log.to_owned(), last + 1);
+                self.positions
+                    .insert(log.to_owned(), last.saturating_add(1));
             }
         }
     }
