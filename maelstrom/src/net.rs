@@ -177,6 +177,8 @@ impl Net {
     pub(crate) fn close(&self) {
         let mut state = self.state();
         state.is_over = true;
+        // This ends the threads that wait for messages.
+        state.clients.clear();
         state.journal.flush();
         self.0.changed.notify_all();
     }
