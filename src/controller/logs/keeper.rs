@@ -178,15 +178,16 @@ impl Log {
             self.search.rewind();
         }
         self.lengths.push((length, Instant::now()));
-        let Some(end_bytes) = self.end_bytes.filter(|end_bytes| length > *end_bytes) else {
-            return;
+        let search_end = self.search.offset() + SEARCH_BYTES_MAX;
+        let Some(end_bytes) = self.end_bytes else {
+            // The system may rotate or truncate it before the run ends.
+            return self.search.try_read(&self.path, search_end, excuses);
         };
-        // The search stays ahead of the hole, and behind the line that is being written.
-        self.search.read(
-            &self.path,
-            (self.search.offset() + SEARCH_BYTES_MAX).min(length - end_bytes / 2),
-            excuses,
-        );
+        if length <= end_bytes {
+            return;
+        }
+        // The search stays ahead of the hole.
+        self.search.read(&self.path, search_end, excuses);
         if length > 2 * end_bytes {
             self.dropped = end_bytes..length - end_bytes;
             self.search.skip_to(self.dropped.end);
@@ -234,4 +235,25 @@ impl Log {
 
 fn locked(logs: &Mutex<Vec<Log>>) -> MutexGuard<'_, Vec<Log>> {
     logs.lock().unwrap_or_else(PoisonError::into_inner)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_failure_survives_the_rotation_of_its_log() {
+        let file = tempfile::NamedTempFile::new().unwrap();
+        let definition = include_str!("../../../systems/raft-kv.toml").to_owned()
+            + "[logs]\nfailures = ['^panic: ']\nexcept = ['harmless']";
+        let search = Search::new("log".to_owned(), Some(toml::from_str(&definition).unwrap()));
+        let mut log = Log::new(search, file.path().to_owned(), None);
+        for text in ["panic: ", "panic: harmless\npanic: a gap\n", "started\n"] {
+            fs::write(&file, text).unwrap();
+            log.poll(&Excuses::default());
+        }
+        let found = Search::to_value([&log.search].into_iter()).unwrap();
+        assert_eq!(found.get("count"), Some(&Value::Int(1)));
+        assert!(found.to_string().contains("log:2: panic: a gap"), "{found}");
+    }
 }

@@ -60,7 +60,12 @@ impl Search {
         }
     }
 
-    /// Searches the lines that begin before `end`.
+    /// Searches ahead in a log that may vanish. A lasting error shows in the last [`Search::read`].
+    pub fn try_read(&mut self, path: &Path, end: u64, excuses: &Excuses) {
+        let _ = self.read_lines(path, end, excuses);
+    }
+
+    /// Searches the lines that begin before `end`. An unfinished line waits for `u64::MAX`.
     pub fn read(&mut self, path: &Path, end: u64, excuses: &Excuses) {
         if let Err(error) = self.read_lines(path, end, excuses) {
             self.unread = Some(error.to_string());
@@ -79,6 +84,10 @@ impl Search {
                 .read_until(b'\n', &mut bytes)?
                 > 0
         {
+            let is_whole = bytes.ends_with(b"\n") || bytes.len() as u64 == LINE_BYTES_MAX;
+            if !is_whole && end < u64::MAX {
+                break;
+            }
             let line = String::from_utf8_lossy(&bytes);
             let text = || line.trim().chars().take(LINE_CHARS_MAX).collect::<String>();
             if definition.logs.is_failure(&line) {
