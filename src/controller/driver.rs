@@ -196,6 +196,9 @@ impl ClientLoop {
                         continue;
                     }
                     let Some(invocation) = self.draw(drive) else {
+                        // The final reads must not wait for this client.
+                        self.rest(drive);
+                        drive.done_reading.fetch_add(1, Ordering::Relaxed);
                         return Ok(());
                     };
                     let recovering = drive.signal.phase() == Phase::Recover;

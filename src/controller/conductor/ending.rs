@@ -18,7 +18,7 @@ use super::super::signal::Phase;
 use super::super::walker;
 use super::{POLL_MS, Run};
 use crate::judge::of_maelstrom::SETTLED;
-use crate::judge::{NODES, RECOVERY, REPLICAS};
+use crate::judge::{DISTURBANCE, NODES, RECOVERY, REPLICAS};
 use crate::stall::Stall;
 use crate::units::{amount, ms};
 
@@ -175,6 +175,7 @@ impl Run<'_> {
             FINAL_READS_LIMIT_MS + self.plan.workload.timeout_ms,
             &|| driving.is_quiescent(),
         ) {
+            self.note_skip("an operation never ended, so there were no final reads or digests");
             return Ok(());
         }
         if let Some(settle_ms) = self.plan.settle_ms() {
@@ -195,8 +196,11 @@ impl Run<'_> {
         let final_reads = &driving.final_reads;
         final_reads.add(reads.iter().cloned().map(FinalRead::anywhere));
         self.signal.advance(Phase::FinalReads);
-        if !wait(FINAL_READS_LIMIT_MS, &|| driving.has_read()) || !driving.workload.has_pure_reads()
-        {
+        if !wait(FINAL_READS_LIMIT_MS, &|| driving.has_read()) {
+            self.note_skip("the final reads ran out of time, so some keys were not read");
+            return Ok(());
+        }
+        if !driving.workload.has_pure_reads() {
             return Ok(());
         }
         driving.doubts.sort(&mut reads);
@@ -222,6 +226,13 @@ impl Run<'_> {
         final_reads.give_up();
         wait(FINAL_READS_LIMIT_MS, &|| final_reads.are_over());
         Ok(())
+    }
+
+    /// Puts a skipped step into the verdict. A broken run has its own reason.
+    fn note_skip(&self, text: &str) {
+        if !self.is_broken() {
+            let _ = self.recorder.note(DISTURBANCE, text.into());
+        }
     }
 
     /// Returns the nodes' state digests once they agree or the settle time is over. Returns `None`
