@@ -27,34 +27,32 @@ const PERSISTED_AFTER_NS: u64 = 200_000_000;
 pub(super) fn terms(nemesis: &[Event], faults: &[FaultSpan], recovered: bool) -> Option<Check> {
     let roles = Roles::among(nemesis);
     roles.said.iter().find(|role| role.term.is_some())?;
-    let mut findings = Vec::new();
+    let mut breaches = Vec::new();
     if roles.terms_are_kept {
-        findings.extend(
-            forgotten(&roles.said)
-                .into_iter()
-                .chain(shared(&roles.said))
-                .map(|it| it.text),
-        );
+        breaches.extend(forgotten(&roles.said));
+        breaches.extend(shared(&roles.said));
     }
-    if recovered && findings.is_empty() {
-        findings.extend(went_back(&roles.said));
+    if recovered && breaches.is_empty() {
+        breaches.extend(went_back(&roles.said));
     }
-    let lossy_fault = faults.iter().find(|fault| can_lose_synced_data(fault));
-    let check = match (findings.first(), lossy_fault) {
-        (Some(_), None) => Check::invalid(NAME, findings.remove(0)).with_hint(
+    let (mut findings, mut excused) = (Vec::new(), Vec::new());
+    for breach in breaches {
+        match faults.iter().find(|fault| explains(fault, &breach)) {
+            Some(fault) => excused.push(format!(
+                "{}, after fault {} ({}) destroyed synced data",
+                breach.text, fault.id, fault.kind
+            )),
+            None => findings.push(breach.text),
+        }
+    }
+    let check = match findings.is_empty() {
+        true => Check::valid(NAME),
+        false => Check::invalid(NAME, findings.remove(0)).with_hint(
             "a node that forgets its term or its vote can elect a second leader; the histories of such \
              clusters need not show it",
         ),
-        (Some(_), Some(fault)) => {
-            let why = format!(
-                "fault {} ({}) took what was synced, which explains this:",
-                fault.id, fault.kind
-            );
-            findings.insert(0, why);
-            Check::valid(NAME)
-        }
-        (None, _) => Check::valid(NAME),
     };
+    findings.extend(excused);
     let count = findings.len();
     findings.truncate(LISTED_MAX);
     if count > LISTED_MAX {
@@ -64,16 +62,22 @@ pub(super) fn terms(nemesis: &[Event], faults: &[FaultSpan], recovered: bool) ->
     Some(check.with_details(findings))
 }
 
-/// Returns whether this fault can make a correct node lose synced data.
-fn can_lose_synced_data(fault: &FaultSpan) -> bool {
+/// Returns whether this fault can have made a correct node lose synced data before the breach.
+fn explains(fault: &FaultSpan, breach: &Breach) -> bool {
     let kind: Option<Kind> = fault.kind.parse().ok();
-    matches!(kind, Some(Kind::BitFlip | Kind::LyingFsync)) && fault.inject.is_some()
+    let began = fault.inject.map(|inject| fault.begin.unwrap_or(inject));
+    let hits = |node: &String| fault.targets.iter().any(|it| **it == **node);
+    matches!(kind, Some(Kind::BitFlip | Kind::LyingFsync))
+        && began.is_some_and(|it| it.time_ns <= breach.at_ns)
+        && breach.node.as_ref().is_none_or(hits)
 }
 
 /// A report of a node that contradicts an earlier one.
 pub(crate) struct Breach {
     pub at_ns: u64,
     pub term: u64,
+    /// The node that lost its state. `None` if it may be any voter.
+    node: Option<String>,
     pub text: String,
 }
 
@@ -97,6 +101,7 @@ pub(crate) fn forgotten(said: &[Role]) -> Vec<Breach> {
             findings.push(Breach {
                 at_ns: role.at_ns,
                 term,
+                node: Some(role.node.clone()),
                 text,
             });
             *kept = term;
@@ -125,6 +130,7 @@ pub(crate) fn shared(said: &[Role]) -> Vec<Breach> {
         Breach {
             at_ns: nodes[1].at_ns,
             term,
+            node: None,
             text: format!("{count} in term {term}: {}", names.join(", ")),
         }
     });
@@ -132,7 +138,7 @@ pub(crate) fn shared(said: &[Role]) -> Vec<Breach> {
 }
 
 /// Finds an earlier leader with a higher term than the final leader of a majority.
-fn went_back(said: &[Role]) -> Option<String> {
+fn went_back(said: &[Role]) -> Option<Breach> {
     let mut last: BTreeMap<&str, &Role> = BTreeMap::new();
     for role in said {
         last.insert(&role.node, role);
@@ -146,11 +152,14 @@ fn went_back(said: &[Role]) -> Option<String> {
     }
     let earlier = said.iter().filter(|role| role.leads);
     let latest = earlier.max_by_key(|role| role.term)?;
-    (latest.term > Some(term)).then(|| {
-        format!(
+    (latest.term > Some(term)).then(|| Breach {
+        at_ns: leader.at_ns,
+        term,
+        node: None,
+        text: format!(
             "the terms went back: {latest} led at {}, and {leader} in the end",
             seconds(latest.at_ns)
-        )
+        ),
     })
 }
 
@@ -203,6 +212,28 @@ mod tests {
         // A lagging term proves neither violation.
         check("n1 7*; n2 7; n2 3; n2 7", false, None);
         check("n1 7*; n2 7*; n1 8; n2 8*", false, None);
+    }
+
+    #[test]
+    fn only_earlier_damage_to_the_same_node_excuses_a_forgotten_term() {
+        // n2 forgets its term at 0.3 s.
+        let roles = events("n1 7*; n2 7; n3 7; n2 3; n2 7", true);
+        for (kind, node, at_ms, verdict) in [
+            ("bit-flip", "n2", 200, Verdict::Valid),
+            ("lying-fsync", "n2", 200, Verdict::Valid),
+            ("bit-flip", "n3", 200, Verdict::Invalid),
+            ("bit-flip", "n2", 400, Verdict::Invalid),
+            ("power-loss", "n2", 200, Verdict::Invalid),
+        ] {
+            let fault = format!(
+                r#"{{"index":0,"time":{at_ms}000000,"process":"nemesis","type":"info","f":"{kind}","value":{{"id":1,"phase":"inject","targets":["{node}"]}}}}"#
+            );
+            let faults = histories::read("fault", fault.as_bytes(), None)
+                .unwrap()
+                .faults();
+            let found = terms(&roles, &faults, true).unwrap();
+            assert_eq!(found.verdict, verdict, "{kind} of {node} at {at_ms} ms");
+        }
     }
 
     #[test]
