@@ -140,8 +140,7 @@ pub fn run(
                 .complaints
                 .extend(outcome.online.violation.iter().map(|violation| {
                     format!(
-                        "the live check found a violation ({}), but the history cannot be judged",
-                        violation.text
+                        "the live check found a violation ({violation}), but the history cannot be judged"
                     )
                 }));
         }

@@ -47,8 +47,10 @@ const BEHIND_MS: u64 = 3_000;
 pub struct Findings {
     /// The history is decided up to this point, except for violated and abandoned keys.
     pub checked_through: Option<Point>,
-    /// The first violation.
-    pub violation: Option<Violation>,
+    /// The first violation, in one line.
+    pub violation: Option<String>,
+    /// The name of the check that found it. `None` stands for `linearizability`.
+    pub violated_check: Option<&'static str>,
     /// How many keys are in violation.
     pub violations: u64,
     /// The number of keys that the check abandoned.
@@ -59,15 +61,6 @@ pub struct Findings {
     pub stopped: bool,
     /// Why the live check stopped, if it did.
     pub ended: Option<String>,
-}
-
-/// A violation found by the live check.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Violation {
-    /// The name of the check that found it.
-    pub check: &'static str,
-    /// A one-line description.
-    pub text: String,
 }
 
 /// A handle to a running live check.
@@ -160,9 +153,8 @@ impl LiveCheck {
 
     fn report_violation(&mut self, watch: &mut dyn FnMut(&Notice)) {
         let violation = locked(&self.findings).violation.clone();
-        if let (Some(violation), false) = (violation, self.is_reported) {
+        if let (Some(text), false) = (violation, self.is_reported) {
             self.is_reported = true;
-            let text = violation.text;
             watch(&Notice::Violation { text });
         }
     }
@@ -329,9 +321,11 @@ impl Follower {
             findings.checked_through = transactions.checked_through();
             findings.violations = u64::from(transactions.violation().is_some());
         }
-        if findings.violation.is_none() {
-            findings.violation = self.violation();
-            if let (Some(_), Some(stop)) = (&findings.violation, &self.stop) {
+        if findings.violation.is_none()
+            && let Some((check, text)) = self.violation()
+        {
+            (findings.violated_check, findings.violation) = (check, Some(text));
+            if let Some(stop) = &self.stop {
                 // If the stop file cannot be written, the run continues to its end.
                 findings.stopped = std::fs::write(stop, "").is_ok();
             }
@@ -347,14 +341,11 @@ impl Follower {
         }
     }
 
-    /// Returns a violation from any of the checks.
-    fn violation(&self) -> Option<Violation> {
+    /// Returns a violation from any of the checks, as [`Findings`] holds it.
+    fn violation(&self) -> Option<(Option<&'static str>, String)> {
         let by_model = self.online.as_ref().and_then(Online::violation);
         if let Some(violation) = by_model {
-            return Some(Violation {
-                check: "linearizability",
-                text: describe(violation),
-            });
+            return Some((None, describe(violation)));
         }
         let transactions = self.transactions.as_ref();
         let of_transactions =
@@ -362,10 +353,7 @@ impl Follower {
         let positions = self.positions.as_ref();
         let of_positions = || Some((Analysis::Positions.as_str(), positions?.violation()?));
         let (check, why) = of_transactions.or_else(of_positions)?;
-        Some(Violation {
-            check,
-            text: format!("{check}: {why}"),
-        })
+        Some((Some(check), format!("{check}: {why}")))
     }
 }
 
@@ -396,9 +384,9 @@ pub fn confirm(judged: Judged, findings: &Findings) -> Judged {
         .report
         .checks
         .iter()
-        .find(|check| check.name == violation.check)
+        .find(|check| check.name == findings.violated_check.unwrap_or("linearizability"))
         .map_or(Verdict::Unknown, |check| check.verdict);
-    let found = format!("the live check found a violation ({})", violation.text);
+    let found = format!("the live check found a violation ({violation})");
     let check = match whole {
         Verdict::Invalid => return judged,
         Verdict::Valid => Check::unknown(

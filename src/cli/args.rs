@@ -8,6 +8,7 @@ use std::path::PathBuf;
 
 use clap::{Args, Parser, Subcommand, ValueEnum};
 
+pub use super::known::KnownArgs;
 pub use super::runs::RunFilter;
 use crate::plan::{DiskKind, HistoryFormat, NetworkBackend};
 use crate::store::DEFAULT_STORE;
@@ -65,7 +66,7 @@ pub enum Command {
     /// Search for every raft-kv bug, and report which were found and how quickly
     Zoo(ZooArgs),
     /// List or reproduce known behaviours of real systems (docs/known.md)
-    Known(super::known::KnownArgs),
+    Known(KnownArgs),
     /// List the defined systems and whether they can run here
     Systems(SystemsArgs),
     /// Create a commented definition for a new system
@@ -264,7 +265,7 @@ pub struct PlanArgs {
     /// Run on loopback addresses without namespaces; supports process faults only
     #[arg(long)]
     pub plain: bool,
-    /// History format: readable JSON lines, or binary at a tenth of the size [default: jsonl]
+    /// History format: readable JSON lines, or binary at an eighth of the size [default: jsonl]
     #[arg(long, value_name = "FORMAT")]
     pub history_format: Option<HistoryFormat>,
     /// Packet forwarding: `switch` is Whitewater's and supports every fault; `bridge` is the

@@ -48,8 +48,7 @@ fn a_violation_is_reported_once_and_stops_the_run_by_default() {
         let (findings, stops, notices) = follow(&plan(keep_going), &lines(7));
         let text = "key \"k\": read → 7 by process 12, which ended at t = 4.000 s, fits into no \
                     order of the operations before it";
-        let violation = findings.violation.map(|violation| violation.text);
-        assert_eq!(violation.as_deref(), Some(text));
+        assert_eq!(findings.violation.as_deref(), Some(text));
         assert_eq!((findings.violations, findings.undecided_keys), (1, 0));
         assert_eq!(stops, !keep_going);
         assert_eq!(findings.stopped, !keep_going);
@@ -109,8 +108,11 @@ fn a_violation_by_transactions_ends_the_run() {
     };
     let (findings, stops, _) = follow(&plan, &text("[1]"));
     let violation = findings.violation.expect("each reads the other's append");
-    assert_eq!((violation.check, stops), ("list-append", true));
-    assert!(violation.text.contains("G1c"), "{}", violation.text);
+    assert_eq!(
+        (findings.violated_check, stops),
+        (Some("list-append"), true)
+    );
+    assert!(violation.contains("G1c"), "{violation}");
 
     let (findings, stops, _) = follow(&plan, &text("[]"));
     assert_eq!((findings.violation, stops), (None, false));
@@ -128,10 +130,7 @@ fn an_unconfirmed_violation_gives_unknown() {
         elapsed_ms: 5,
     };
     let found = Findings {
-        violation: Some(Violation {
-            check: "linearizability",
-            text: "a read".to_owned(),
-        }),
+        violation: Some("a read".to_owned()),
         ..Findings::default()
     };
     let name = "linearizability";

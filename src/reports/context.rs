@@ -53,3 +53,19 @@ pub fn describe_operation(operation: &Operation) -> String {
     };
     format!("{}{input}{output}", operation.f)
 }
+
+#[doc(hidden)]
+#[deprecated(note = "use `roles::Roles::of`")]
+pub fn leaders(history: &histories::History) -> Vec<(u64, String, i64)> {
+    let leaders = crate::roles::Roles::of(history).leaders.into_iter();
+    leaders
+        .filter_map(|it| Some((it.at_ns, it.node?, it.term?.cast_signed())))
+        .collect()
+}
+
+#[doc(hidden)]
+#[deprecated(note = "use `roles::Roles::leader_at`")]
+pub fn leader_at(leaders: &[(u64, String, i64)], time_ns: u64) -> Option<(&str, i64)> {
+    let (_, leader, term) = leaders.iter().rfind(|it| it.0 <= time_ns)?;
+    Some((leader, *term))
+}

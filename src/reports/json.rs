@@ -120,7 +120,7 @@ impl<'a> Document<'a> {
             replay: outcome.replay_command(),
             failure: outcome.why_not_made(),
             stopped: outcome.stopped,
-            online_violation: outcome.online.violation.as_ref().map(|found| &*found.text),
+            online_violation: outcome.online.violation.as_deref(),
             unavailable: &outcome.unavailable,
         };
         let judged = match &outcome.judged {
