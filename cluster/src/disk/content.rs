@@ -74,15 +74,17 @@ impl Files {
             false => 0,
         };
         let old = match cleared {
-            0 => Vec::new(),
-            _ => self.before(ino, offset, cleared)?.1,
+            1..=HELD_BYTES_MAX => self.before(ino, offset, cleared)?.1,
+            _ => Vec::new(),
         };
         let signed = |number: u64| i64::try_from(number).map_err(|_| Errno::EFBIG);
         let (from, signed_length) = (signed(offset)?, signed(length)?);
         self.with_file(ino, |file| {
             fallocate(file, flags, from, signed_length).map_err(io::Error::from)
         })?;
-        if cleared > 0 {
+        if cleared > HELD_BYTES_MAX {
+            self.write_back()?;
+        } else if cleared > 0 {
             self.record_change(ino, size, |unsynced| {
                 unsynced.wrote(size, offset, cleared, old);
             });

@@ -305,6 +305,7 @@ fn remove_kind(
 ) -> Result<(), String> {
     let deadline = Instant::now() + REMOVE_LIMIT;
     let list = [list, &["--quiet", "--filter", label]].concat();
+    let mut problem = None;
     loop {
         let listed = docker(&format!("list each {kind}"), &list);
         let listed = listed.map_err(|error| error.to_string())?;
@@ -312,6 +313,9 @@ fn remove_kind(
         let all: Vec<&str> = listed.lines().collect();
         if all.is_empty() {
             return Ok(());
+        }
+        if let Some(problem) = problem {
+            return Err(problem);
         }
         for one in all {
             match docker(
@@ -322,11 +326,11 @@ fn remove_kind(
                 Err(error) => last = Some(error.to_string()),
             }
         }
-        match last {
-            // Retry until the deadline: the engine may already be removing it.
-            Some(problem) if Instant::now() >= deadline => return Err(problem),
-            _ => thread::sleep(REMOVE_POLL),
+        // Retry until the deadline: the engine may already be removing it.
+        if Instant::now() >= deadline {
+            problem = Some(last.unwrap_or_else(|| format!("a removed {kind} is still listed")));
         }
+        thread::sleep(REMOVE_POLL);
     }
 }
 
