@@ -331,12 +331,15 @@ fn a_node_that_never_serves_is_named() {
     );
     let port = PORT.to_string();
     let command = |_| NodeCommand::own(args(&["program", "echo", "10.77.0.1", &port]));
-    let limit = Duration::from_millis(50);
-    let error = Started::with(Mode::Sandbox, &["n1"], command, &never, limit).error();
-    assert!(
-        error.contains("node n1 was not ready within 50 ms: it thinks"),
-        "{error}"
-    );
+    // The node is asked only once it listens, which takes longer on a busy machine.
+    let mut errors = [50, 500, 5_000, 50_000].into_iter().map(|limit_ms| {
+        let limit = Duration::from_millis(limit_ms);
+        let error = Started::with(Mode::Sandbox, &["n1"], command, &never, limit).error();
+        let late = format!("node n1 was not ready within {limit_ms} ms: ");
+        assert!(error.contains(&late), "{error}");
+        error
+    });
+    let error = errors.find(|it| it.contains("ms: it thinks")).unwrap();
     assert!(error.contains("it wrote nothing"), "{error}");
 }
 

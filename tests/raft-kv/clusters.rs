@@ -8,18 +8,16 @@ use crate::support::{Client, Cluster};
 fn followers_redirect_and_the_data_outlives_kills_and_restarts() {
     let mut cluster = Cluster::start(3, &[]);
     cluster.put("k", "v");
-    let leader = cluster.leader();
-    let follower = cluster
-        .nodes
-        .iter()
-        .find(|node| **node != leader)
-        .unwrap()
-        .clone();
-    let mut client = Client::connect(cluster.address(&follower)).unwrap();
-    let answer = client.send("GET", "/kv/k", None, &[]).unwrap();
+    // The follower may not know the leader yet.
+    let (leader, answer) = cluster.eventually("a redirect to the leader", || {
+        let leader = cluster.leader();
+        let follower = cluster.nodes.iter().find(|node| **node != leader).unwrap();
+        let mut client = Client::connect(cluster.address(follower)).unwrap();
+        let answer = client.send("GET", "/kv/k", None, &[]).unwrap();
+        (answer.body["leader"] == json!(leader)).then_some((leader, answer))
+    });
     let location = format!("http://{}/kv/k", cluster.address(&leader));
     assert_eq!((answer.status, answer.location), (307, Some(location)));
-    assert_eq!(answer.body["leader"], json!(leader));
     assert_eq!(answer.body["definite"], json!(true));
 
     cluster.kill(&leader);
@@ -121,11 +119,14 @@ fn a_request_repeated_under_its_number_is_applied_once_by_any_leader() {
     assert_eq!(cluster.get("k"), json!("x"));
     append(&cluster, 2);
     assert_eq!(cluster.get("k"), json!("xx"));
-    let mut client = Client::connect(cluster.address(&cluster.leader())).unwrap();
     let body = json!({ "value": "x" });
-    let late = client
-        .send("POST", "/kv/k/append", Some(&body), &session(1))
-        .unwrap();
+    let late = cluster.eventually("an answer between elections", || {
+        let mut client = Client::connect(cluster.address(&cluster.leader())).unwrap();
+        let answer = client.send("POST", "/kv/k/append", Some(&body), &session(1));
+        answer
+            .ok()
+            .filter(|it| ![307, 500, 503].contains(&it.status))
+    });
     assert_eq!((late.status, &late.body["definite"]), (409, &json!(false)));
     assert_eq!(cluster.get("k"), json!("xx"));
 }

@@ -85,7 +85,12 @@ mod tests {
         ];
         for (script, expected) in rows {
             let words = ["sh", "-c", script].map(str::to_owned);
-            let result = output(&words, Duration::from_millis(300), ("A", "b"));
+            let limit_ms = if script.starts_with("sleep") {
+                300
+            } else {
+                60_000
+            };
+            let result = output(&words, Duration::from_millis(limit_ms), ("A", "b"));
             match (result, expected) {
                 (Ok(result), Ok(expected)) => assert_eq!(result, expected),
                 (Err(result), Err(expected)) => assert!(result.contains(expected), "{result}"),

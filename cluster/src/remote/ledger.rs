@@ -353,7 +353,12 @@ mod tests {
 
     fn child(token: &str) -> std::process::Child {
         let mut command = std::process::Command::new("sleep");
-        command.arg("1000").env(TOKEN, token).spawn().unwrap()
+        let child = command.arg("1000").env(TOKEN, token).spawn().unwrap();
+        // `spawn` may return before the new environment is readable.
+        while token_of(Pid::from_raw(child.id().cast_signed())).is_none() {
+            std::thread::yield_now();
+        }
+        child
     }
 
     #[test]

@@ -26,12 +26,19 @@ static long long true_us(clockid_t id) {
 
 static void report(const char *name) {
     struct timeval tv;
-    long long day = us(CLOCK_REALTIME), mono = us(CLOCK_MONOTONIC);
-    long long true_day = true_us(CLOCK_REALTIME), true_mono = true_us(CLOCK_MONOTONIC);
-    gettimeofday(&tv, NULL);
+    long long day, mono, true_day, true_mono, seconds, coarse;
+    /* The readings must be of one moment, so a preemption between them starts them over. */
+    do {
+        true_mono = true_us(CLOCK_MONOTONIC);
+        true_day = true_us(CLOCK_REALTIME);
+        day = us(CLOCK_REALTIME);
+        mono = us(CLOCK_MONOTONIC);
+        gettimeofday(&tv, NULL);
+        seconds = time(NULL);
+        coarse = us(CLOCK_REALTIME_COARSE);
+    } while (true_us(CLOCK_MONOTONIC) - true_mono > 500);
     printf("%s %lld %lld %lld %lld %lld %lld %lld\n", name, day, mono, true_day, true_mono,
-           tv.tv_sec * 1000000LL + tv.tv_usec, (long long)time(NULL) * 1000000LL,
-           us(CLOCK_REALTIME_COARSE));
+           tv.tv_sec * 1000000LL + tv.tv_usec, seconds * 1000000LL, coarse);
     fflush(stdout);
 }
 

@@ -6,6 +6,7 @@ use std::thread;
 use std::time::{Duration, Instant};
 
 use cluster::Cluster;
+use nix::sys::socket::{setsockopt, sockopt};
 
 use crate::inside::udp;
 use crate::support::LIMIT;
@@ -21,6 +22,8 @@ pub struct Probe {
 impl Probe {
     pub fn new(cluster: &Cluster, from: &str, to: &str) -> Self {
         let socket = udp(cluster, to);
+        // The default buffer holds under 300 datagrams, too few if the receiver is not scheduled.
+        setsockopt(&socket, sockopt::RcvBuf, &(4 << 20)).unwrap();
         let address = socket.local_addr().unwrap();
         let (sender, received) = channel();
         thread::spawn(move || {

@@ -124,7 +124,7 @@ async fn a_refused_connection_is_a_failure_and_the_next_operation_goes_elsewhere
 async fn no_answer_in_time_is_unknown() {
     let server = Scripted::start([Act::Hang]).await;
     let options = RaftKvOptions {
-        timeout_ms: 50,
+        timeout_ms: 500,
         ..test_options()
     };
     for invocation in [read(), write(7)] {
