@@ -3,6 +3,7 @@
 //! A plan fails with a probability, so each step is decided by a sequential test over repeated
 //! runs. The search starts from guesses that the failing run suggests, and then takes single steps.
 
+mod goal;
 mod original;
 mod steps;
 #[cfg(test)]
@@ -10,6 +11,7 @@ mod tests;
 
 use crate::plan::Plan;
 use crate::rate::Rate;
+pub(crate) use goal::Goal;
 pub(crate) use original::Original;
 
 /// The failure rates to aim for. The first guess to reach one sets it for all steps.
@@ -17,6 +19,21 @@ const TARGETS: [f64; 3] = [0.7, 0.3, 0.1];
 
 /// About what a run takes besides its workload.
 const OVERHEAD_MS: u64 = 3_000;
+/// A guess with this many faults counts as twice as expensive.
+const DOUBLING_FAULTS: u64 = 10;
+/// About how many election timeouts each fault of a scenario takes.
+const ELECTIONS_PER_FAULT: u64 = 3;
+
+/// Estimates how long the workload runs. Scenarios are played to their end, whatever the duration.
+pub(crate) fn length_ms(plan: &Plan) -> u64 {
+    let election_ms = plan
+        .faults
+        .scenarios
+        .as_ref()
+        .map_or(0, |it| it.timing.election_ms);
+    plan.duration_ms
+        .max(plan.schedule.faults.len() as u64 * ELECTIONS_PER_FAULT * election_ms)
+}
 
 /// Runs a plan once or more and says which runs failed. `None` ends the search.
 pub(crate) type Trial<'a> = dyn FnMut(&Plan) -> Option<Vec<bool>> + 'a;
@@ -45,7 +62,8 @@ impl Shrunk {
             && let Some(runs) = trial(&self.plan, times - rate.runs)
         {
             runs.into_iter().for_each(|has_failed| rate.add(has_failed));
-            if rate.reaches(self.target / 2.0) == Some(false)
+            let never_failed = rate.failed == 0 && rate.runs >= times;
+            if (never_failed || rate.reaches(self.target / 2.0) == Some(false))
                 && let Some(plan) = self.earlier.pop()
             {
                 (self.plan, rate) = (plan, Rate::default());
@@ -66,14 +84,25 @@ pub(crate) fn shrink(
         tried: Vec::new(),
         is_over: false,
     };
-    let (mut plan, rate, target) = search.start(steps::guesses(original))?;
+    let (mut plan, rate, mut target) = search.start(steps::guesses(original))?;
     accepted(&plan, rate);
     let mut earlier = Vec::new();
-    for step in steps::ALL {
+    // Returns the number of faults that are left.
+    let mut repeat = |step: steps::Step, target| {
         while let Some((smaller, rate)) = search.first(step(&plan, original), target) {
             earlier.push(std::mem::replace(&mut plan, smaller));
             accepted(&plan, rate);
         }
+        plan.schedule.faults.len()
+    };
+    // A long schedule may fail more often only because it repeats itself.
+    let left = repeat(steps::fewer_faults, target);
+    if left > steps::WINDOW && target > TARGETS[1] && repeat(steps::fewer_faults, TARGETS[1]) < left
+    {
+        target = TARGETS[1];
+    }
+    for step in steps::ALL {
+        repeat(step, target);
     }
     Some(Shrunk {
         plan,
@@ -104,7 +133,10 @@ impl Search<'_, '_> {
         loop {
             let cost = |plan: &&Plan| {
                 let rate = self.rate(plan);
-                (plan.duration_ms + OVERHEAD_MS) * (rate.runs + 1) / (4 * rate.failed + 1)
+                // Every fault takes further runs to remove.
+                let faults = plan.schedule.faults.len() as u64;
+                (length_ms(plan) + OVERHEAD_MS) * (faults + DOUBLING_FAULTS) * (rate.runs + 1)
+                    / (4 * rate.failed + 1)
             };
             let plan = guesses
                 .iter()

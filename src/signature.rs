@@ -55,11 +55,6 @@ impl Signature {
             cause: UNKNOWN.to_owned(),
         }
     }
-
-    /// Returns whether both may come from one bug, which often shows in more than one way.
-    pub fn resembles(&self, other: &Self) -> bool {
-        self.pattern == other.pattern || self.cause == other.cause
-    }
 }
 
 fn pattern(report: &Report) -> Option<String> {

@@ -10,10 +10,9 @@ use super::exit::Exit;
 use super::run::listen;
 use super::{fail, not_run, print, usage};
 use crate::plan::Plan;
-use crate::rate::Rate;
 use crate::reports::progress::inform;
 use crate::reports::{json, terminal::one_line};
-use crate::shrink::{self, Original};
+use crate::shrink::{self, Goal, Original};
 use crate::signature::Signature;
 use crate::store::{self, RunFolder};
 use crate::trials::Trials;
@@ -35,9 +34,8 @@ pub fn shrink(args: &ShrinkArgs) -> Result<Exit, Exit> {
     };
     let mut bench = Bench {
         trials,
-        signature: &signature,
+        goal: Goal::new(signature.clone(), args.any),
         start,
-        all: Rate::default(),
         overhead_ms: 0,
         error: None,
     };
@@ -68,10 +66,7 @@ pub fn shrink(args: &ShrinkArgs) -> Result<Exit, Exit> {
         },
     );
     let Some(mut shrunk) = shrunk else {
-        let why = format!(
-            "the failure reproduces too rarely: {} runs (hint: a longer --time, or more --jobs)",
-            bench.all
-        );
+        let why = bench.goal.why_not_reached();
         return Err(bench.error.unwrap_or_else(|| fail(Exit::Undecided, why)));
     };
     let rate = shrunk.confirm(args.times, &mut |plan, wanted| {
@@ -85,7 +80,7 @@ pub fn shrink(args: &ShrinkArgs) -> Result<Exit, Exit> {
         true => {
             json::to_text(&serde_json::json!({
                 "plan": out.to_string_lossy(), "signature": signature, "before": sizes(&original.plan), "after": sizes(&shrunk.plan),
-                "rate": rate, "complete": shrunk.is_complete, "runs": bench.all.runs, "elapsed_ms": ms(start.elapsed()),
+                "rate": rate, "complete": shrunk.is_complete, "runs": bench.goal.all.runs, "elapsed_ms": ms(start.elapsed()),
             })) + "\n"
         }
         false => format!(
@@ -123,17 +118,16 @@ fn read(run: &Path) -> Result<(Original, Signature), Exit> {
 /// Tries plans while the time lasts.
 struct Bench<'a> {
     trials: Trials<'a>,
-    signature: &'a Signature,
+    goal: Goal,
     start: Instant,
-    all: Rate,
-    /// The most that a run took beyond its plan's duration.
+    /// The most that a run took beyond its plan's estimated length.
     overhead_ms: u64,
     error: Option<Exit>,
 }
 
 impl Bench<'_> {
     fn run(&mut self, plan: &Plan, wanted: u64, until_ms: u64) -> Option<Vec<bool>> {
-        let end_ms = ms(self.start.elapsed()) + plan.duration_ms + self.overhead_ms;
+        let end_ms = ms(self.start.elapsed()) + shrink::length_ms(plan) + self.overhead_ms;
         if end_ms > until_ms || self.trials.interrupt.asked() || self.error.is_some() {
             return None;
         }
@@ -143,7 +137,7 @@ impl Bench<'_> {
             .map_err(|error| self.error = Some(not_run(error)))
             .ok()?;
         // Later, a cluster that does not start only rules out its step.
-        if self.all.runs == 0
+        if self.goal.all.runs == 0
             && let Some(run) = runs
                 .iter()
                 .find(|run| run.exit() == Exit::NotRun && run.operations == 0)
@@ -152,15 +146,10 @@ impl Bench<'_> {
             return None;
         }
         let failed = runs.iter().map(|run| {
-            let has_failed = run
-                .signature
-                .as_ref()
-                .is_some_and(|it| it.resembles(self.signature));
             self.overhead_ms = self
                 .overhead_ms
-                .max(run.elapsed_ms.saturating_sub(plan.duration_ms));
-            self.all.add(has_failed);
-            has_failed
+                .max(run.elapsed_ms.saturating_sub(shrink::length_ms(plan)));
+            self.goal.count(run.signature.as_ref())
         });
         Some(failed.collect())
     }

@@ -10,14 +10,13 @@ const MARGIN_MS: u64 = 1_500;
 /// Shorter times are not worth the runs that it takes to halve them.
 const GRAIN_MS: u64 = 500;
 /// A guess keeps at most this many timed faults in a row.
-const WINDOW: usize = 3;
+pub(super) const WINDOW: usize = 3;
 const WINDOWS_MAX: usize = 8;
 
-type Step = fn(&Plan, &Original) -> Vec<Plan>;
+pub(super) type Step = fn(&Plan, &Original) -> Vec<Plan>;
 
-/// The steps in order. Time comes early, since it makes all later runs cheaper.
-pub(super) const ALL: [Step; 7] = [
-    fewer_faults,
+/// The steps after `fewer_faults`, in order. Time comes early, since it makes all later runs cheaper.
+pub(super) const ALL: [Step; 6] = [
     less_time,
     fewer_nodes,
     fewer_clients,
@@ -30,66 +29,79 @@ pub(super) const ALL: [Step; 7] = [
 pub(super) fn guesses(original: &Original) -> Vec<Plan> {
     let mut ids: Vec<u64> = original.played.keys().copied().collect();
     ids.sort_by_key(|id| original.played[id].begin_ms);
-    let scenes = original.plan.scenes();
-    let mut starts: Vec<usize> = match scenes {
-        [] => [1, 2, WINDOW]
-            .map(|count| ids.len().saturating_sub(count))
-            .to_vec(),
-        _ => scenes
-            .iter()
-            .rev()
-            .filter_map(|scene| ids.iter().position(|id| *id == scene.first_fault))
-            .take(2)
-            .collect(),
+    let mut guesses = match original.plan.scenes() {
+        [] => timed_guesses(original, &ids),
+        _ => scene_guesses(original, &ids),
     };
-    starts.dedup();
-    let with = |kept: &[u64], skipped_ms: u64| {
-        let mut plan = keep(&original.plan, original, |id| kept.contains(&id));
-        pin_roles(
-            &mut plan,
-            kept.first()
-                .and_then(|id| original.played[id].leader.as_deref()),
-        );
-        plan.duration_ms = MARGIN_MS
-            + match kept.last() == ids.last() {
-                true => original.shown_ms,
-                false => plan.schedule.faults.iter().map(end_ms).max().unwrap_or(0),
-            };
-        if scenes.is_empty() {
-            let ends = plan.schedule.faults.iter().map(end_ms);
-            plan.duration_ms = ends
-                .fold(plan.duration_ms, u64::max)
-                .min(original.plan.duration_ms);
-        }
-        cut_time(plan, 0, skipped_ms)
-    };
-    let lead_ms = |start: usize| {
-        ids.get(start).map_or(0, |id| {
-            original.played[id].begin_ms.saturating_sub(MARGIN_MS)
-        })
-    };
-    let mut guesses: Vec<Plan> = starts
-        .into_iter()
-        .map(|start| with(&ids[start..], lead_ms(start)))
-        .collect();
-    if scenes.is_empty() {
-        // Damage may show long after its cause, e.g. only in the final reads.
-        let earlier = (0..ids.len().saturating_sub(WINDOW))
-            .rev()
-            .step_by(2)
-            .take(WINDOWS_MAX);
-        guesses.extend(earlier.map(|start| with(&ids[start..start + WINDOW], lead_ms(start))));
-    }
-    // Most bugs need an election, which the original faults may have caused only by luck.
-    let harsher: Vec<Plan> = guesses
-        .iter()
-        .filter(|_| scenes.is_empty())
-        .map(at_leaders)
-        .collect();
-    guesses.extend(harsher);
     // A race shows at a random time, so only the whole run may be long enough.
-    guesses.extend([with(&ids, 0), keep(&original.plan, original, |_| true)]);
+    guesses.push(keep(&original.plan, original, |_| true));
     guesses
+}
+
+/// Returns each scenario alone, since damage may show long after its cause. Then the last two, and all.
+fn scene_guesses(original: &Original, ids: &[u64]) -> Vec<Plan> {
+    let scenes = original.plan.scenes().iter();
+    let mut bounds: Vec<usize> = scenes
+        .filter_map(|scene| ids.iter().position(|id| *id == scene.first_fault))
+        .collect();
+    bounds.push(ids.len());
+    bounds.sort_unstable();
+    let alone = bounds
+        .windows(2)
+        .rev()
+        .take(WINDOWS_MAX)
+        .map(|it| it[0]..it[1]);
+    let last_two = bounds[bounds.len().saturating_sub(3)]..ids.len();
+    let time_ms = |at: usize| {
+        ids.get(at)
+            .map_or(original.shown_ms, |id| original.played[id].begin_ms)
+    };
+    alone
+        .chain([last_two, 0..ids.len()])
+        .map(|range| Plan {
+            duration_ms: MARGIN_MS + time_ms(range.end) - time_ms(range.start),
+            ..excerpt(original, &ids[range])
+        })
+        .collect()
+}
+
+/// Returns the last few timed faults, earlier windows of them, and all.
+fn timed_guesses(original: &Original, ids: &[u64]) -> Vec<Plan> {
+    let with = |kept: &[u64]| {
+        let mut plan = excerpt(original, kept);
+        let last_ms = plan.schedule.faults.iter().map(end_ms).max().unwrap_or(0);
+        let shown_ms = if kept.last() == ids.last() {
+            original.shown_ms
+        } else {
+            last_ms
+        };
+        plan.duration_ms = last_ms
+            .max(shown_ms + MARGIN_MS)
+            .min(original.plan.duration_ms);
+        let begin_ms = kept.first().map_or(0, |id| original.played[id].begin_ms);
+        cut_time(plan, 0, begin_ms.saturating_sub(MARGIN_MS))
+    };
+    let last = (1..=WINDOW).map(|count| &ids[ids.len().saturating_sub(count)..]);
+    let earlier = ids
+        .windows(WINDOW)
+        .rev()
+        .skip(1)
+        .step_by(2)
+        .take(WINDOWS_MAX);
+    let windows: Vec<Plan> = last.chain(earlier).map(with).collect();
+    // Most bugs need an election, which the original faults may have caused only by luck.
+    let harsher = windows.iter().map(at_leaders).collect();
+    [windows, harsher, vec![with(ids)]].concat()
+}
+
+/// Returns the failing plan with only these faults, aimed at the roles that their targets had.
+fn excerpt(original: &Original, kept: &[u64]) -> Plan {
+    let mut plan = keep(&original.plan, original, |id| kept.contains(&id));
+    let leader = kept
+        .first()
+        .and_then(|id| original.played[id].leader.as_deref());
+    pin_roles(&mut plan, leader);
+    plan
 }
 
 /// Aims each fault at the leader of its moment.
@@ -216,7 +228,7 @@ fn cut_time(mut plan: Plan, from_ms: u64, length_ms: u64) -> Plan {
 }
 
 /// Leaves out all faults, then halves, quarters and so on, as delta debugging does.
-fn fewer_faults(plan: &Plan, original: &Original) -> Vec<Plan> {
+pub(super) fn fewer_faults(plan: &Plan, original: &Original) -> Vec<Plan> {
     let ids: Vec<u64> = plan.schedule.faults.iter().map(|it| it.id).collect();
     let sizes = std::iter::successors(Some(ids.len().max(1)), |size| {
         (*size > 1).then(|| size.div_ceil(2))

@@ -97,3 +97,18 @@ fn a_lucky_step_is_undone() {
         (3, "20 of 20".to_owned())
     );
 }
+
+#[test]
+fn an_early_scenario_is_tried_alone() {
+    let original = original(&["--scenarios", "all", "--time", "6s"], 1);
+    let (scenes, mut first) = (original.plan.scenes(), None);
+    assert!(scenes.len() > 2);
+    shrink(
+        &original,
+        &mut |plan| Some(vec![ids(plan).contains(&1)]),
+        &mut |plan, _| {
+            first.get_or_insert(ids(plan));
+        },
+    );
+    assert_eq!(first, Some((1..scenes[1].first_fault).collect()));
+}

@@ -113,6 +113,9 @@ pub struct ShrinkArgs {
     /// Number of runs that measure the result, as far as the time allows
     #[arg(long, value_name = "N", default_value_t = 20, value_parser = value_parser!(u64).range(1..))]
     pub times: u64,
+    /// Count every invalid run as the failure, whatever its pattern and cause
+    #[arg(long)]
+    pub any: bool,
     /// Where to write the smaller plan [default: shrunk.toml in the run folder]
     #[arg(long, value_name = "FILE")]
     pub out: Option<PathBuf>,
