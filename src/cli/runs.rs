@@ -6,7 +6,7 @@ use super::args::RunsArgs;
 use super::exit::Exit;
 use super::{fail, print};
 use crate::catalog::{self, Entry, FIELDS};
-use crate::reports::terminal::{one_line, width};
+use crate::reports::terminal::{one_line, shortened, width};
 use crate::store::RunFolder;
 
 /// A longer cell shifts its own row, not all.
@@ -93,10 +93,13 @@ pub fn runs(args: &RunsArgs) -> Exit {
     };
     print_row(FIELDS, "run");
     for entry in &entries {
-        print_row(
-            entry.fields.each_ref().map(String::as_str),
-            &entry.path.to_string_lossy(),
-        );
+        // A campaign's run has up to twenty kinds of faults.
+        let faults = shortened(entry.field("faults"), COLUMN_MAX);
+        let cells = FIELDS.map(|name| match name {
+            "faults" => &*faults,
+            _ => entry.field(name),
+        });
+        print_row(cells, &entry.path.to_string_lossy());
         entry
             .reason
             .iter()
