@@ -1,5 +1,7 @@
 //! `whitewater runs`: lists the stored runs with their verdicts.
 
+use std::io::IsTerminal;
+
 use clap::Args;
 
 use super::args::RunsArgs;
@@ -91,10 +93,14 @@ pub fn runs(args: &RunsArgs) -> Exit {
             .map(|(cell, width)| format!("{cell:<width$}  "));
         print(&(one_line(&(cells.collect::<String>() + run)) + "\n"));
     };
+    // A campaign's run has up to twenty kinds of faults. A script needs them all.
+    let faults_max = match std::io::stdout().is_terminal() {
+        true => COLUMN_MAX,
+        false => usize::MAX,
+    };
     print_row(FIELDS, "run");
     for entry in &entries {
-        // A campaign's run has up to twenty kinds of faults.
-        let faults = shortened(entry.field("faults"), COLUMN_MAX);
+        let faults = shortened(entry.field("faults"), faults_max);
         let cells = FIELDS.map(|name| match name {
             "faults" => &*faults,
             _ => entry.field(name),
