@@ -29,7 +29,7 @@ impl History {
 
     /// Finds an integer written as a string or decimal. Returns it with its canonical form.
     pub fn odd_number(&self) -> Option<(Value, Value)> {
-        let events = &self.events;
+        let events = self.has_numeric_text().then_some(&self.events)?;
         let clients = (0..events.len()).filter(|at| events.process(*at) != Process::Nemesis);
         let mut found = None;
         for at in clients {
@@ -49,7 +49,7 @@ impl History {
     /// Finds a number that was read in a form that no client wrote, but was written in another.
     /// Returns the form read and the form written.
     pub fn other_form(&self) -> Option<(Value, Value)> {
-        let events = &self.events;
+        let events = self.has_numeric_text().then_some(&self.events)?;
         let clients = (0..events.len()).filter(|at| events.process(*at) != Process::Nemesis);
         let (mut written, mut found) = (HashSet::new(), HashSet::new());
         for at in clients {
@@ -79,6 +79,13 @@ impl History {
         }
         // Take the minimum for a deterministic result.
         pairs.into_iter().min()
+    }
+
+    /// Every form of a number but the plain integer is stored as text. Asking this first spares
+    /// most histories a pass over all their values.
+    fn has_numeric_text(&self) -> bool {
+        let mut texts = self.events.table.texts();
+        texts.any(|text| number(text).is_some())
     }
 }
 

@@ -202,6 +202,11 @@ impl Values {
         }
     }
 
+    /// Returns all interned strings.
+    pub fn texts(&self) -> impl Iterator<Item = &str> {
+        self.texts.iter().map(|text| &**text)
+    }
+
     /// Returns the number of interned values.
     pub fn len(&self) -> usize {
         self.stored.len()
