@@ -11,6 +11,7 @@
 //!    supply the edges of the [`graph`].
 //! 3. A model holds if its view of the graph is acyclic. The strongly connected [`components`] show
 //!    this in linear time. If the order of writes is unknown, [`commit_order`] searches for one.
+//!    The weak models that no view captures are decided by [`guarantees`].
 //! 4. [`cycles`] explains a violated model with a short cycle.
 //!
 //! A transaction with an unknown outcome took effect if any of its writes was read. Reaching a
@@ -21,14 +22,17 @@ mod components;
 mod cycles;
 mod decide;
 mod graph;
+mod groups;
 mod guarantees;
 mod initial;
 mod lists;
 mod models;
 mod parse;
+mod reads_from;
 mod registers;
 mod report;
 mod topological_order;
+mod versions;
 mod writes;
 
 use histories::Operations;
@@ -36,14 +40,14 @@ use histories::Operations;
 use super::AnalysisContext;
 use crate::Check;
 use crate::limits::Budget;
-use decide::{Decisions, LazyReadsFrom};
+use decide::Decisions;
 use graph::Graph;
-use guarantees::ReadsFrom;
 use initial::Initial;
 use lists::Lists;
 pub use models::{Consistency, UnknownConsistency};
 use registers::Registers;
 use report::Report;
+use versions::Versions;
 
 /// The data type that transactions operate on.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -76,32 +80,12 @@ pub(super) fn check(
             .tally
             .unknown("no acknowledged transaction read anything");
     }
-    let (graph, open, reads_from): (_, _, Box<dyn FnOnce() -> ReadsFrom>) = match objects {
-        Objects::Lists => {
-            let lists = Lists::new(&txns, &initial, &mut report);
-            let graph = Graph::new(&txns, lists.hubs(), |add| lists.each_edge(add));
-            (graph, lists.open(), Box::new(move || lists.reads_from()))
-        }
-        Objects::Registers => {
-            let registers = Registers::new(&txns, &initial, &mut report);
-            let graph = Graph::new(&txns, registers.hubs(), |add| registers.each_edge(add));
-            (
-                graph,
-                registers.open(),
-                Box::new(move || registers.reads_from()),
-            )
-        }
+    let versions: Box<dyn Versions> = match objects {
+        Objects::Lists => Box::new(Lists::new(&txns, &initial, &mut report)),
+        Objects::Registers => Box::new(Registers::new(&txns, &initial, &mut report)),
     };
-    let reads_from = LazyReadsFrom::new(reads_from);
-    let decisions = Decisions::new(
-        &txns,
-        &graph,
-        &open,
-        &reads_from,
-        objects,
-        &budget,
-        &mut report,
-    );
+    let graph = Graph::new(&txns, versions.hubs(), |add| versions.each_edge(add));
+    let decisions = Decisions::new(&txns, &graph, &*versions, objects, &budget, &mut report);
     report.finish(|demand| decisions.standing(demand))
 }
 

@@ -14,35 +14,11 @@
 //! Under snapshot isolation a transaction has two places in the order: its start and its commit.
 //! Transactions that write the same key must not overlap.
 
-use rustc_hash::FxHashMap;
-
-use super::graph::{Edge, Kind, Node, View};
-use super::parse::Txns;
+use super::graph::{Derived, Edge, Kind, Node, View};
+use super::parse::{NEVER, Txns};
 use super::topological_order::{Deps, TopologicalOrder, union};
+use super::versions::Open;
 use crate::limits::{Budget, Exhausted};
-
-/// Stands for the writer of the initial values.
-pub(super) const START: u32 = u32::MAX;
-
-/// The reads and writes to be ordered.
-pub(super) struct Open {
-    /// Each key with a transaction that wrote it, sorted.
-    pub writers: Vec<(u32, u32)>,
-    /// The reads, sorted by key.
-    pub reads: Vec<Read>,
-}
-
-/// A read of a value that another transaction wrote.
-#[derive(Debug, Clone, Copy)]
-pub(super) struct Read {
-    pub key: u32,
-    pub txn: u32,
-    /// The writing transaction, or [`START`].
-    pub source: u32,
-}
-
-/// Derived dependencies, keyed by source transaction.
-pub(super) type Derived = FxHashMap<u32, Vec<Edge>>;
 
 /// The result of the search.
 pub(super) enum Ordered {
@@ -177,11 +153,10 @@ impl Search<'_, '_> {
     /// source, and overlapping writers under snapshot isolation.
     fn conflicts(&mut self, key: u32) -> Vec<Choice> {
         let (view, order, writer_ranks) = (self.view, &self.order, &mut self.writer_ranks);
-        let writers = of_key(&self.open.writers, key, |(key, _)| *key);
-        let reads = of_key(&self.open.reads, key, |read| read.key);
+        let (writers, reads) = (self.open.writers.get(key), self.open.reads.get(key));
         let mut by_rank: Vec<(u32, u32)> = writers
             .iter()
-            .map(|(_, txn)| (order.rank(view.commit(*txn)), *txn))
+            .map(|txn| (order.rank(view.commit(*txn)), *txn))
             .collect();
         by_rank.sort_unstable();
         for (writer_rank, (_, txn)) in (1..).zip(&by_rank) {
@@ -209,7 +184,7 @@ impl Search<'_, '_> {
             let begins = order.rank(view.begin(read.txn));
             let seen = by_rank.partition_point(|(rank, _)| *rank < begins);
             let source = match read.source {
-                START => 0,
+                NEVER => 0,
                 source => writer_ranks[source as usize] as usize,
             };
             let Some(between) = by_rank.get(source..seen) else {
@@ -221,7 +196,7 @@ impl Search<'_, '_> {
             ];
             choices.extend(ends.into_iter().flatten().map(|(_, writer)| Choice {
                 key,
-                one: (read.source != START).then(|| ww(*writer, read.source)),
+                one: (read.source != NEVER).then(|| ww(*writer, read.source)),
                 other: Dependency {
                     from: read.txn,
                     to: *writer,
@@ -343,11 +318,4 @@ impl Search<'_, '_> {
         }
         derived
     }
-}
-
-/// Returns the rows with this key. `rows` must be sorted by key.
-pub(super) fn of_key<T>(rows: &[T], key: u32, of: impl Fn(&T) -> u32) -> &[T] {
-    let from = rows.partition_point(|row| of(row) < key);
-    let count = rows[from..].partition_point(|row| of(row) == key);
-    &rows[from..from + count]
 }

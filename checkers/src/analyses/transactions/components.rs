@@ -7,13 +7,40 @@ use crate::limits::{Budget, Exhausted};
 const BUDGET_CHECK_NODES: u32 = 1 << 16;
 
 /// Returns the components with more than one node. Each contains a cycle.
-///
-/// Takes linear time (Pearce, "A space-efficient algorithm for finding strongly connected
-/// components", 2016).
 pub(super) fn cyclic_components(
     view: &View<'_>,
     budget: &Budget,
 ) -> Result<Vec<Vec<u32>>, Exhausted> {
+    let mut cyclic = Vec::new();
+    each_component(view, budget, |nodes| {
+        cyclic.extend((nodes.len() > 1).then(|| nodes.to_vec()));
+    })?;
+    Ok(cyclic)
+}
+
+/// Returns a position for each node that never decreases along an edge. The nodes of a component
+/// share one. The last position is the number of nodes minus one.
+pub(super) fn positions(view: &View<'_>, budget: &Budget) -> Result<Vec<u32>, Exhausted> {
+    let mut positions = vec![0; view.len() as usize];
+    let mut position = view.len();
+    each_component(view, budget, |nodes| {
+        position -= 1;
+        for node in nodes {
+            positions[*node as usize] = position;
+        }
+    })?;
+    Ok(positions)
+}
+
+/// Calls `each` for every component, after those that it leads to.
+///
+/// Takes linear time (Pearce, "A space-efficient algorithm for finding strongly connected
+/// components", 2016).
+fn each_component(
+    view: &View<'_>,
+    budget: &Budget,
+    mut each: impl FnMut(&[u32]),
+) -> Result<(), Exhausted> {
     let count = view.len();
     // A node's rank starts as its 1-based discovery index and drops to the lowest reachable rank.
     // It becomes `DONE` once the node's component is known.
@@ -23,7 +50,6 @@ pub(super) fn cyclic_components(
     // The depth-first stack: node, successor cursor and discovery index.
     let mut path: Vec<(u32, u32, u32)> = Vec::new();
     let mut waiting: Vec<u32> = Vec::new();
-    let mut components = Vec::new();
     for root in 0..count {
         if root % BUDGET_CHECK_NODES == 0 {
             budget.check()?;
@@ -66,17 +92,12 @@ pub(super) fn cyclic_components(
                 .iter()
                 .rposition(|waits| ranks[*waits as usize] < own)
                 .map_or(0, |before| before + 1);
-            if begin < waiting.len() {
-                let mut component = waiting.split_off(begin);
-                component.push(node);
-                for member in &component {
-                    ranks[*member as usize] = DONE;
-                }
-                components.push(component);
-            } else {
-                ranks[node as usize] = DONE;
+            waiting.push(node);
+            each(&waiting[begin..]);
+            for member in waiting.drain(begin..) {
+                ranks[member as usize] = DONE;
             }
         }
     }
-    Ok(components)
+    Ok(())
 }

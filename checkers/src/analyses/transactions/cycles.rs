@@ -5,8 +5,7 @@ use std::collections::VecDeque;
 use histories::Packed;
 use rustc_hash::FxHashSet;
 
-use super::commit_order::Derived;
-use super::graph::{Graph, Kind, Node, View};
+use super::graph::{Derived, Graph, Kind, Node, View};
 use super::models::{Demand, Level, Order};
 use super::parse::{StepKind, Txns};
 use super::report::Report;
@@ -27,6 +26,17 @@ pub(super) struct Link {
     pub to: u32,
     pub kind: Kind,
     pub key: u32,
+}
+
+impl Link {
+    pub fn new(from: u32, to: u32, kind: Kind, key: u32) -> Self {
+        Link {
+            from,
+            to,
+            kind,
+            key,
+        }
+    }
 }
 
 /// A broken model, and the components that have its cycles.
@@ -222,12 +232,7 @@ impl<'g> Search<'g> {
                     Some(Link {
                         to, kind: before, ..
                     }) if (*before, kind) == (Kind::Process, Kind::Process) => *to = to_txn,
-                    _ => links.push(Link {
-                        from,
-                        to: to_txn,
-                        kind,
-                        key,
-                    }),
+                    _ => links.push(Link::new(from, to_txn, kind, key)),
                 }
             }
         }
@@ -263,35 +268,30 @@ fn kind(demand: Demand, cycle: &[Link]) -> &'static str {
 
 fn describe_link(txns: &Txns<'_>, link: &Link, from: &str, to: &str) -> String {
     let key = || txns.key(link.key);
-    let writes = |txn: u32| {
-        let steps = txns.steps(txn).iter();
-        steps.filter(|step| step.kind == StepKind::Write && step.key == link.key)
-    };
+    let values = |txn: u32, kind: StepKind| txns.values(txn, kind, link.key);
     // With several writes to the key, the edge does not identify the one that came later.
-    let wrote = || match (writes(link.to).next(), writes(link.to).count()) {
-        (Some(step), 1) => format!("{to} wrote {} there", txns.value(step.value)),
+    let wrote = || match values(link.to, StepKind::Write)[..] {
+        [value] => format!("{to} wrote {} there", txns.value(value)),
         _ => format!("{to} wrote there"),
     };
     match link.kind {
         Kind::Ww => format!("{from} wrote key {} before {}", key(), wrote()),
         Kind::Rw => format!("{from} read key {} before {}", key(), wrote()),
         Kind::Wr => {
-            let was_read = |value: Packed| {
-                let steps = txns.steps(link.to).iter();
-                let mut reads =
-                    steps.filter(|step| step.kind == StepKind::Read && step.key == link.key);
-                reads.any(|read| read.value == value || txns.list(read.value).contains(value))
+            let reads = values(link.to, StepKind::Read);
+            let was_read = |value: &Packed| {
+                let mut reads = reads.iter();
+                reads.any(|read| read == value || txns.list(*read).contains(*value))
             };
-            let value = writes(link.from).rev().find(|step| was_read(step.value));
-            let value = value.map_or(Packed::NIL, |step| step.value);
-            let value = txns.value(value);
+            let value = values(link.from, StepKind::Write)
+                .into_iter()
+                .rfind(was_read);
+            let value = txns.value(value.unwrap_or(Packed::NIL));
             format!("{to} read {value} of key {}, which {from} wrote", key())
         }
         Kind::Found => {
-            let read = txns.steps(link.from).iter();
-            let mut read = read.filter(|step| step.kind == StepKind::Read && step.key == link.key);
-            let value = read.next().map_or(Packed::NIL, |step| step.value);
-            let value = txns.value(value);
+            let value = values(link.from, StepKind::Read).first().copied();
+            let value = txns.value(value.unwrap_or(Packed::NIL));
             format!(
                 "{from} read {value} of key {}, so {to} must have written it later",
                 key()

@@ -1,30 +1,28 @@
 //! Decides which consistency models hold.
 
-use std::cell::LazyCell;
-
 use super::Objects;
-use super::commit_order::{self, Derived, Open, Ordered};
+use super::commit_order::{self, Ordered};
 use super::components::cyclic_components;
 use super::cycles::{self, Broken};
-use super::graph::{Graph, View};
-use super::guarantees::{self, Evidence, ReadsFrom};
+use super::graph::{Derived, Graph, View};
+use super::guarantees::{self, Evidence};
 use super::models::{Consistency, Demand, Level, Order, Standing};
 use super::parse::Txns;
+use super::reads_from::ReadsFrom;
 use super::report::Report;
+use super::versions::Versions;
 use crate::limits::{Budget, Exhausted};
 
 /// Time limit for the models that were not requested, in milliseconds.
 const OTHERS_MS: u64 = 2_000;
 
-/// The reads-from relation, computed on first use.
-pub(super) type LazyReadsFrom = LazyCell<ReadsFrom, Box<dyn FnOnce() -> ReadsFrom>>;
-
 /// The result for each model.
 pub(super) struct Decisions<'d, 'a> {
     txns: &'d Txns<'a>,
     graph: &'d Graph,
-    open: &'d Open,
-    reads_from: &'d LazyReadsFrom,
+    versions: &'d dyn Versions,
+    /// Computed when the first guarantee needs it.
+    reads_from: Option<ReadsFrom>,
     objects: Objects,
     /// Models without a cycle of known dependencies.
     without_cycle: Vec<Demand>,
@@ -39,8 +37,7 @@ impl<'d, 'a> Decisions<'d, 'a> {
     pub fn new(
         txns: &'d Txns<'a>,
         graph: &'d Graph,
-        open: &'d Open,
-        reads_from: &'d LazyReadsFrom,
+        versions: &'d dyn Versions,
         objects: Objects,
         budget: &Budget,
         report: &mut Report,
@@ -48,8 +45,8 @@ impl<'d, 'a> Decisions<'d, 'a> {
         let mut decisions = Decisions {
             txns,
             graph,
-            open,
-            reads_from,
+            versions,
+            reads_from: None,
             objects,
             without_cycle: Vec::new(),
             holding: Vec::new(),
@@ -58,9 +55,14 @@ impl<'d, 'a> Decisions<'d, 'a> {
             limit: Exhausted::Time,
         };
         let mut demands = Consistency::ALL.map(Consistency::demand).to_vec();
-        // Strongest first: if a model holds, the weaker ones need no check.
+        // Strongest first: if a model holds, the weaker ones need no check. Strong snapshot
+        // isolation waits, because a violation of a weaker form would explain its own.
         demands.sort_by_key(|demand| {
-            std::cmp::Reverse((demand.level, demand.order, demand.guarantee))
+            let waits = *demand == Demand::new(Level::Snapshot, Order::Realtime);
+            (
+                waits,
+                std::cmp::Reverse((demand.level, demand.order, demand.guarantee)),
+            )
         });
         let is_wanted = |demand: &Demand| {
             let mut wanted = report.wanted().iter();
@@ -151,7 +153,11 @@ impl<'d, 'a> Decisions<'d, 'a> {
             return Ok(());
         }
         let (txns, graph, objects) = (self.txns, self.graph, self.objects);
-        let reads_from: &ReadsFrom = self.reads_from;
+        let reads_from = match self.reads_from.take() {
+            Some(known) => known,
+            None => ReadsFrom::new(self.versions.accesses(), graph, objects, budget)?,
+        };
+        let reads_from = self.reads_from.insert(reads_from);
         let found = guarantees::find(txns, graph, reads_from, objects, guarantee, budget)?;
         match found {
             None => self.holding.push(demand),
@@ -171,6 +177,9 @@ impl<'d, 'a> Decisions<'d, 'a> {
     /// Explains a violated guarantee only if it was requested, or if nothing else explains why a
     /// requested model fails. Other models report the same anomalies under their own names.
     fn explain_guarantees(&mut self, wanted: &[Consistency]) {
+        let Some(reads_from) = &self.reads_from else {
+            return;
+        };
         for (guarantee, evidence) in &self.evidence {
             let wanted = wanted.iter().map(|model| model.demand());
             let is_needed = wanted
@@ -184,7 +193,7 @@ impl<'d, 'a> Decisions<'d, 'a> {
                 });
             let broken = self.broken.iter_mut();
             for broken in broken.filter(|broken| is_needed && broken.demand == *guarantee) {
-                broken.cycles = evidence.cycles(self.txns, self.graph, self.reads_from);
+                broken.cycles = evidence.cycles(self.graph, reads_from);
             }
         }
     }
@@ -192,7 +201,7 @@ impl<'d, 'a> Decisions<'d, 'a> {
     fn look_for_order(&mut self, demand: Demand, budget: &Budget) -> Result<(), Exhausted> {
         let none = Derived::default();
         let view = View::new(self.graph, &none, demand);
-        match commit_order::find(self.txns, &view, self.open, budget)? {
+        match commit_order::find(self.txns, &view, &self.versions.open(), budget)? {
             Ordered::Yes => self.holding.push(demand),
             Ordered::No(derived) => {
                 self.find_components(demand, derived, budget)?;

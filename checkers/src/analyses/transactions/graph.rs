@@ -2,6 +2,7 @@
 
 use rustc_hash::FxHashMap;
 
+use super::groups::Groups;
 use super::models::{Demand, Level, Order};
 use super::parse::{NEVER, Txns};
 
@@ -51,6 +52,9 @@ impl Edge {
     }
 }
 
+/// Derived dependencies, keyed by source transaction.
+pub(super) type Derived = FxHashMap<u32, Vec<Edge>>;
+
 /// The dependencies of all transactions.
 ///
 /// If many transactions read one version and many overwrote it, a *hub* node between them keeps the
@@ -62,8 +66,8 @@ impl Edge {
 pub(super) struct Graph {
     txns: u32,
     hubs: u32,
-    starts: Vec<usize>,
-    edges: Vec<Edge>,
+    edges: Groups<Edge>,
+    previous: Vec<u32>,
     /// For each transaction, the first one that began after it completed, or `txns` if none did.
     later: Vec<u32>,
 }
@@ -71,44 +75,29 @@ pub(super) struct Graph {
 impl Graph {
     /// Builds a graph from the edges that `each` emits. Calls `each` twice.
     pub fn new(txns: &Txns<'_>, hubs: u32, each: impl Fn(&mut dyn FnMut(u32, Edge))) -> Self {
-        let nodes = txns.len() + hubs as usize;
         let previous = previous(txns);
-        let each = |add: &mut dyn FnMut(u32, Edge)| {
-            each(add);
+        let edges = Groups::new(txns.len() + hubs as usize, |add| {
+            each(&mut |from, edge| {
+                if from != edge.to {
+                    add(from, edge);
+                }
+            });
             for (txn, previous) in (0..).zip(&previous).filter(|(_, other)| **other != NEVER) {
                 add(*previous, Edge::new(txn, Kind::Process, 0));
-            }
-        };
-        let mut starts = vec![0_usize; nodes + 1];
-        each(&mut |from, edge| {
-            if from != edge.to {
-                starts[from as usize + 1] += 1;
-            }
-        });
-        for node in 0..nodes {
-            starts[node + 1] += starts[node];
-        }
-        let mut edges = vec![Edge { to: 0, label: 0 }; starts[nodes]];
-        let mut places = starts.clone();
-        each(&mut |from, edge| {
-            if from != edge.to {
-                let place = &mut places[from as usize];
-                edges[*place] = edge;
-                *place += 1;
             }
         });
         Graph {
             txns: txns.len() as u32,
             hubs,
-            starts,
             edges,
+            previous,
             later: later(txns),
         }
     }
 
-    fn edges(&self, node: u32) -> &[Edge] {
-        let node = node as usize;
-        &self.edges[self.starts[node]..self.starts[node + 1]]
+    /// Returns a transaction's last completed predecessor in its process, or [`NEVER`].
+    pub fn previous(&self, txn: u32) -> u32 {
+        self.previous[txn as usize]
     }
 }
 
@@ -132,9 +121,8 @@ fn later(txns: &Txns<'_>) -> Vec<u32> {
     all.iter().enumerate().map(of).collect()
 }
 
-/// Returns each transaction's last completed predecessor in its process, or [`NEVER`]. A
-/// transaction with an unknown outcome precedes nothing, since it may take effect arbitrarily late.
-pub(super) fn previous(txns: &Txns<'_>) -> Vec<u32> {
+/// A transaction with an unknown outcome precedes nothing, since it may take effect arbitrarily late.
+fn previous(txns: &Txns<'_>) -> Vec<u32> {
     let mut last: FxHashMap<u64, u32> = FxHashMap::default();
     let of = |(number, txn): (u32, &super::parse::Txn)| {
         if txn.is_aborted() {
@@ -161,7 +149,7 @@ pub(super) fn previous(txns: &Txns<'_>) -> Vec<u32> {
 pub(super) struct View<'g> {
     graph: &'g Graph,
     /// Derived dependencies, by transaction.
-    derived: &'g FxHashMap<u32, Vec<Edge>>,
+    derived: &'g Derived,
     demand: Demand,
 }
 
@@ -177,7 +165,7 @@ pub(super) enum Node {
 }
 
 impl<'g> View<'g> {
-    pub fn new(graph: &'g Graph, derived: &'g FxHashMap<u32, Vec<Edge>>, demand: Demand) -> Self {
+    pub fn new(graph: &'g Graph, derived: &'g Derived, demand: Demand) -> Self {
         View {
             graph,
             derived,
@@ -250,7 +238,7 @@ impl<'g> View<'g> {
 
     /// Returns the outgoing dependencies of a transaction.
     pub fn dependencies(&self, from: u32) -> impl Iterator<Item = Edge> + use<'g> {
-        let edges = self.graph.edges(from).iter().chain(self.derived(from));
+        let edges = self.graph.edges.get(from).iter().chain(self.derived(from));
         let view = *self;
         edges
             .copied()
@@ -284,7 +272,7 @@ impl<'g> View<'g> {
             true => (node == txn, node != txn),
             false => (true, true),
         };
-        let (edges, derived) = (graph.edges(txn), self.derived(txn));
+        let (edges, derived) = (graph.edges.get(txn), self.derived(txn));
         let total = (edges.len() + derived.len()) as u32;
         while *cursor < total {
             let at = *cursor as usize;

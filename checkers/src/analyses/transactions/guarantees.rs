@@ -6,54 +6,23 @@
 //! holds if some order satisfies all such pairs, that is, if they are acyclic. Each process may see
 //! the writes in its own order. Only read-atomic requires one order for all.
 
-use std::collections::VecDeque;
-
 use rustc_hash::FxHashMap;
 
 use super::Objects;
-use super::commit_order::{Derived, of_key};
 use super::components::cyclic_components;
 use super::cycles::{Link, Search};
-use super::graph::{Edge, Graph, Kind, View, previous};
+use super::graph::{Derived, Edge, Graph, Kind, View};
+use super::groups::Groups;
 use super::models::{Demand, Guarantee, Level, Order};
-use super::parse::{NEVER, Txns};
+use super::parse::{NEVER, Txn, Txns};
+use super::reads_from::ReadsFrom;
+use super::versions::{ObservedRead, Written};
 use crate::limits::{Account, Budget, Exhausted};
 
 /// Maximum number of violations explained.
 const SHOWN_MAX: usize = 10;
 /// The number of transactions between budget checks.
-const BUDGET_CHECK_TXNS: usize = 256;
-
-/// The unambiguous reads and writes of all transactions.
-pub(super) struct ReadsFrom {
-    /// The reads, sorted by transaction.
-    pub reads: Vec<ObservedRead>,
-    /// The writers of the values read, or [`NEVER`] for an unknown writer.
-    pub found: Vec<u32>,
-    pub writes: Vec<Written>,
-}
-
-/// A read of other transactions' writes.
-#[derive(Debug, Clone, Copy)]
-pub(super) struct ObservedRead {
-    pub txn: u32,
-    pub key: u32,
-    /// The range of [`ReadsFrom::found`] that holds the writers of the values read.
-    pub found: (usize, usize),
-    /// The last writer that the read observed, or [`NEVER`] for the initial value.
-    pub source: u32,
-    /// The read excludes writes of this rank or higher.
-    pub shown: u32,
-}
-
-/// A write of a transaction to a key.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) struct Written {
-    pub key: u32,
-    pub txn: u32,
-    /// Its place in a list; 0 for a register.
-    pub rank: u32,
-}
+const BUDGET_CHECK_TXNS: u32 = 256;
 
 /// A write that a transaction must see if it must see this session up to this turn.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -65,81 +34,26 @@ struct Row {
     rank: u32,
 }
 
-impl ReadsFrom {
-    /// Returns the other transactions whose writes a read observed.
-    fn found(&self, read: &ObservedRead) -> impl Iterator<Item = u32> + use<'_> {
-        let (begin, end) = read.found;
-        let reader = read.txn;
-        let found = self.found[begin..end].iter().copied();
-        found.filter(move |txn| *txn != NEVER && *txn != reader)
-    }
-
-    fn reads(&self, txn: u32) -> &[ObservedRead] {
-        of_key(&self.reads, txn, |read| read.txn)
-    }
-
-    /// Returns the shortest chain of reads-from and process-order edges from `from` to `to`.
-    fn path(&self, previous: &[u32], from: u32, to: u32) -> Vec<Link> {
-        let mut next: FxHashMap<u32, Link> = FxHashMap::default();
-        let mut left = VecDeque::from([to]);
-        while let Some(txn) = left.pop_front() {
-            if txn == from {
-                break;
-            }
-            let mut step = |before: u32, kind: Kind, key: u32| {
-                let is_new = before != to && !next.contains_key(&before);
-                if is_new {
-                    let (from, to) = (before, txn);
-                    next.insert(
-                        before,
-                        Link {
-                            from,
-                            to,
-                            kind,
-                            key,
-                        },
-                    );
-                    left.push_back(before);
-                }
-                is_new
-            };
-            for read in self.reads(txn) {
-                for writer in self.found(read) {
-                    step(writer, Kind::Wr, read.key);
-                }
-            }
-            let mut before = previous[txn as usize];
-            while before != NEVER && step(before, Kind::Process, 0) {
-                before = previous[before as usize];
-            }
-        }
-        let mut links = Vec::new();
-        let mut at = from;
-        while let Some(link) = next.get(&at).filter(|_| at != to) {
-            links.push(*link);
-            at = link.to;
-        }
-        links
-    }
+/// What a transaction must see.
+#[derive(Default)]
+struct Past {
+    /// A vector clock: the number of transactions of each session that must be visible.
+    clock: FxHashMap<u32, u32>,
+    /// How far each list has been read, as the end of a range of [`ObservedRead::found`].
+    seen: FxHashMap<u32, u32>,
+    /// Transactions before this position do not matter, and may be left out.
+    horizon: u32,
 }
-
-/// A vector clock: the number of transactions of each session that must be visible.
-type Clock = FxHashMap<u32, u32>;
-
-/// How far each session has read each key, as an index into [`ReadsFrom::found`].
-type Seen = FxHashMap<(u32, u32), usize>;
 
 /// Maps pairs of writers (earlier, later) to the key and the reader that force this order.
 type Pairs = FxHashMap<(u32, u32), (u32, u32)>;
 
 /// Evidence that a guarantee is violated.
-pub(super) struct Evidence {
-    /// The reader, writer and key of each read that missed a required write.
-    missed: Vec<(u32, u32, u32)>,
-    /// If `missed` is empty, the pairs that form a cycle together with the edges of `order`.
-    pairs: Pairs,
-    order: Demand,
-    components: Vec<Vec<u32>>,
+pub(super) enum Evidence {
+    /// Reads that missed a required write, each as an `rw` dependency.
+    Missed(Vec<Link>),
+    /// These pairs and the dependencies of this demand have these cyclic components.
+    Cyclic(Pairs, Demand, Vec<Vec<u32>>),
 }
 
 /// Checks a guarantee and returns the evidence if it is violated.
@@ -151,51 +65,28 @@ pub(super) fn find(
     guarantee: Guarantee,
     budget: &Budget,
 ) -> Result<Option<Evidence>, Exhausted> {
-    let mut search = Sessions::new(txns, reads_from, objects, guarantee, budget)?;
-    search.find_missed_writes(budget)?;
-    let order = order(guarantee, objects);
-    let missed = std::mem::take(&mut search.missed);
+    let sessions = Sessions::new(txns, graph, reads_from, objects, guarantee);
+    let Judged { missed, pairs } = sessions.judge_all(budget)?;
     if !missed.is_empty() {
-        return Ok(Some(Evidence {
-            missed,
-            pairs: Pairs::default(),
-            order,
-            components: Vec::new(),
-        }));
+        return Ok(Some(Evidence::Missed(missed)));
     }
-    let mut all = Pairs::default();
-    for pairs in search.pairs.values() {
-        all.extend(pairs);
-    }
-    let cyclic = |pairs: &Pairs| {
-        let derived = derived(pairs);
-        cyclic_components(&View::new(graph, &derived, order), budget)
-    };
-    // Usually one order satisfies all processes.
-    let components = cyclic(&all)?;
-    if components.is_empty() {
+    // The pairs of lists are all dependencies.
+    if objects == Objects::Lists && !reads_from.is_cyclic {
         return Ok(None);
     }
-    if search.pairs.len() < 2 {
-        return Ok(Some(Evidence {
-            missed,
-            pairs: all,
-            order,
-            components,
-        }));
+    let order = order(guarantee, objects);
+    let cyclic = |pairs: Pairs| {
+        let components = cyclic_components(&View::new(graph, &derived(&pairs), order), budget)?;
+        Ok((!components.is_empty()).then_some(Evidence::Cyclic(pairs, order, components)))
+    };
+    // Usually one order satisfies all processes.
+    let all = pairs.values().flatten().map(|(pair, why)| (*pair, *why));
+    let evidence = cyclic(all.collect())?;
+    if evidence.is_none() || pairs.len() < 2 {
+        return Ok(evidence);
     }
-    for pairs in search.pairs.into_values() {
-        let components = cyclic(&pairs)?;
-        if !components.is_empty() {
-            return Ok(Some(Evidence {
-                missed,
-                pairs,
-                order,
-                components,
-            }));
-        }
-    }
-    Ok(None)
+    let mut of_processes = pairs.into_values().map(cyclic);
+    of_processes.find_map(Result::transpose).transpose()
 }
 
 fn derived(pairs: &Pairs) -> Derived {
@@ -209,42 +100,38 @@ fn derived(pairs: &Pairs) -> Derived {
 
 impl Evidence {
     /// Converts the evidence into cycles for the report.
-    pub fn cycles(&self, txns: &Txns<'_>, graph: &Graph, reads_from: &ReadsFrom) -> Vec<Vec<Link>> {
-        let previous = previous(txns);
-        let why = |from, to| reads_from.path(&previous, from, to);
-        let missed = self.missed.iter().map(|(reader, writer, key)| {
-            let mut cycle = why(*writer, *reader);
-            cycle.push(Link {
-                from: *reader,
-                to: *writer,
-                kind: Kind::Rw,
-                key: *key,
-            });
-            cycle
-        });
-        let mut all: Vec<Vec<Link>> = missed.collect();
-        let derived = derived(&self.pairs);
-        let view = View::new(graph, &derived, self.order);
-        let mut search = Search::new(&view);
-        for component in self.components.iter().take(SHOWN_MAX) {
-            let mut links = Vec::new();
-            for link in search.cycle(component) {
-                match self.pairs.get(&(link.from, link.to)) {
-                    Some((key, reader)) if link.kind == Kind::Ww => {
-                        links.extend(why(link.from, *reader));
-                        links.extend((*reader != link.to).then_some(Link {
-                            from: *reader,
-                            to: link.to,
-                            kind: Kind::Found,
-                            key: *key,
-                        }));
-                    }
-                    _ => links.push(link),
-                }
+    pub fn cycles(&self, graph: &Graph, reads_from: &ReadsFrom) -> Vec<Vec<Link>> {
+        let why = |from, to| reads_from.path(graph, from, to);
+        let (pairs, order, components) = match self {
+            Evidence::Cyclic(pairs, order, components) => (pairs, order, components),
+            Evidence::Missed(missed) => {
+                let cycle = |read: &Link| [why(read.to, read.from), vec![*read]].concat();
+                return missed.iter().map(cycle).collect();
             }
-            all.push(links);
-        }
-        all
+        };
+        let expand = |link: Link| match pairs.get(&(link.from, link.to)) {
+            Some(&(key, reader)) if link.kind == Kind::Ww => {
+                let mut links = why(link.from, reader);
+                links.extend(
+                    (reader != link.to).then(|| Link::new(reader, link.to, Kind::Found, key)),
+                );
+                links
+            }
+            _ => vec![link],
+        };
+        let derived = derived(pairs);
+        let view = View::new(graph, &derived, *order);
+        let mut search = Search::new(&view);
+        let shown = components.iter().take(SHOWN_MAX);
+        shown
+            .map(|component| {
+                search
+                    .cycle(component)
+                    .into_iter()
+                    .flat_map(expand)
+                    .collect()
+            })
+            .collect()
     }
 }
 
@@ -264,248 +151,256 @@ fn order(guarantee: Guarantee, objects: Objects) -> Demand {
     Demand::new(level, order)
 }
 
-/// The transactions of each process in order, with the writes they must see.
+/// What the reads have shown.
+#[derive(Default)]
+struct Judged {
+    missed: Vec<Link>,
+    /// The forced write orders, by process.
+    pairs: FxHashMap<u64, Pairs>,
+}
+
+/// The transactions of each process in order.
 struct Sessions<'s, 'a> {
     txns: &'s Txns<'a>,
+    graph: &'s Graph,
     reads_from: &'s ReadsFrom,
     objects: Objects,
     guarantee: Guarantee,
-    /// Each transaction's predecessor in its process.
-    previous: Vec<u32>,
-    /// Each transaction's session and its turn (index) in it. A transaction with an unknown outcome
-    /// has no successor.
+    /// Each transaction's session, named by its first transaction, and its turn (index) in it.
     places: Vec<(u32, u32)>,
-    /// Sorted by key, session and turn.
-    rows: Vec<Row>,
-    /// The reader, writer and key of each read that missed a required write.
-    missed: Vec<(u32, u32, u32)>,
-    /// The forced write orders, by process.
-    pairs: FxHashMap<u64, Pairs>,
+    /// Each transaction's successor in its session, or [`NEVER`].
+    next: Vec<u32>,
 }
 
 impl<'s, 'a> Sessions<'s, 'a> {
     fn new(
         txns: &'s Txns<'a>,
+        graph: &'s Graph,
         reads_from: &'s ReadsFrom,
         objects: Objects,
         guarantee: Guarantee,
-        budget: &Budget,
-    ) -> Result<Self, Exhausted> {
-        // For read-atomic, each transaction is its own session.
-        let previous = match guarantee {
-            Guarantee::Atomic => vec![NEVER; txns.len()],
-            _ => previous(txns),
-        };
-        let mut places: Vec<(u32, u32)> = Vec::with_capacity(txns.len());
-        for (txn, before) in (0..).zip(&previous) {
-            places.push(match *before {
-                before if before != NEVER && txns.get(txn).is_ok() => {
-                    let (session, turn) = places[before as usize];
-                    (session, turn + 1)
-                }
-                _ => (txn, 0),
-            });
+    ) -> Self {
+        let mut places: Vec<(u32, u32)> = (0..txns.len() as u32).map(|txn| (txn, 0)).collect();
+        let mut next = vec![NEVER; txns.len()];
+        // A transaction with an unknown outcome is its own session. For read-atomic, all are.
+        for (txn, Txn { ended, .. }) in (0..).zip(txns.all()) {
+            let before = graph.previous(txn);
+            if before != NEVER && *ended != NEVER && guarantee != Guarantee::Atomic {
+                let (session, turn) = places[before as usize];
+                places[txn as usize] = (session, turn + 1);
+                next[before as usize] = txn;
+            }
         }
-        let mut sessions = Sessions {
+        Sessions {
             txns,
+            graph,
             reads_from,
             objects,
             guarantee,
-            previous,
             places,
-            rows: Vec::new(),
-            missed: Vec::new(),
-            pairs: FxHashMap::default(),
-        };
-        sessions.rows = sessions.rows(budget)?;
-        Ok(sessions)
+            next,
+        }
     }
 
-    /// Returns the writes that seeing a session makes visible. Depending on the guarantee, these
-    /// are its own writes or those of the transactions it read from.
-    fn rows(&self, budget: &Budget) -> Result<Vec<Row>, Exhausted> {
-        let writes = &self.reads_from.writes;
-        let row = |written: &Written, by: u32| {
-            let (session, turn) = self.places[by as usize];
-            Row {
-                key: written.key,
-                session,
-                turn,
-                txn: written.txn,
-                rank: written.rank,
-            }
+    /// Returns the transactions of each session.
+    fn sessions(&self) -> impl Iterator<Item = impl Iterator<Item = u32> + Clone> {
+        let firsts = (0..).zip(&self.places).filter(|(_, (_, turn))| *turn == 0);
+        let next = |txn: &u32| Some(self.next[*txn as usize]).filter(|next| *next != NEVER);
+        firsts.map(move |(first, _)| std::iter::successors(Some(first), next))
+    }
+
+    /// Returns, by key, the writes that seeing a session makes visible. Depending on the guarantee,
+    /// these are its own writes or those of the transactions it read from.
+    fn rows(&self, budget: &Budget) -> Result<Groups<Row>, Exhausted> {
+        let row = |written: &Written, by: u32| Row {
+            key: written.key,
+            session: self.places[by as usize].0,
+            turn: self.places[by as usize].1,
+            txn: written.txn,
+            rank: written.rank,
         };
+        let writes = || self.reads_from.suspect_writes();
         let mut rows: Vec<Row> = Vec::new();
-        match self.guarantee {
-            Guarantee::MonotonicReads | Guarantee::WritesFollowReads => {
-                let mut writes = writes.clone();
-                writes.sort_unstable_by_key(|written| written.txn);
-                let mut seen = Seen::default();
-                for (count, read) in self.reads_from.reads.iter().enumerate() {
-                    if count % BUDGET_CHECK_TXNS == 0 {
+        if let Guarantee::MonotonicReads | Guarantee::WritesFollowReads = self.guarantee {
+            let writes = Groups::new(self.txns.len(), |add| {
+                writes().for_each(|written| add(written.txn, *written));
+            });
+            for session in self.sessions() {
+                let mut past = Past::default();
+                for txn in session {
+                    if txn % BUDGET_CHECK_TXNS == 0 {
                         budget.check()?;
                     }
-                    let (session, _) = self.places[read.txn as usize];
-                    for txn in self.new_writers(read, &mut seen, session) {
-                        let of_txn = of_key(&writes, txn, |written| written.txn);
-                        rows.extend(of_txn.iter().map(|written| row(written, read.txn)));
-                    }
+                    let position = self.reads_from.position(txn);
+                    self.each_new_writer(txn, &mut past, |writer| {
+                        let missed_later = writes
+                            .get(writer)
+                            .iter()
+                            .filter(|it| position <= it.deadline);
+                        rows.extend(missed_later.map(|written| row(written, txn)));
+                    });
                 }
             }
-            _ => rows.extend(writes.iter().map(|written| row(written, written.txn))),
+        } else {
+            rows.extend(writes().map(|written| row(written, written.txn)));
         }
-        rows.sort_unstable();
-        // One row per key, turn and writer is enough for a session.
-        rows.dedup_by_key(|row| (row.key, row.session, row.turn, row.txn));
-        Ok(rows)
+        let rows = Groups::by(self.txns.keys().len(), &rows, |row| row.key);
+        Ok(rows.sorted_by_key(|row| *row))
     }
 
-    /// Returns the writers that a read observed. A list only grows, so this skips the prefix that
-    /// the session has already read.
-    fn new_writers(
-        &self,
-        read: &ObservedRead,
-        seen: &mut Seen,
-        session: u32,
-    ) -> impl Iterator<Item = u32> + use<'s> {
-        let (mut begin, end) = read.found;
-        if self.objects == Objects::Lists {
-            let seen = seen.entry((session, read.key)).or_default();
-            begin = begin.max(*seen).min(end);
-            *seen = end.max(*seen);
-        }
-        let found = (begin, end);
-        self.reads_from.found(&ObservedRead { found, ..*read })
-    }
-
-    /// Finds the required writes that transactions did not observe.
-    fn find_missed_writes(&mut self, budget: &Budget) -> Result<(), Exhausted> {
-        let mut account = Account::new(budget);
-        let mut order: Vec<u32> = (0..self.txns.len() as u32).collect();
-        order.sort_unstable_by_key(|txn| self.places[*txn as usize]);
-        let (mut clock, mut seen) = (Clock::default(), Seen::default());
-        for (count, txn) in order.into_iter().enumerate() {
-            if count % BUDGET_CHECK_TXNS == 0 {
-                let pairs = self.pairs.values().map(Pairs::len).sum::<usize>();
-                account.set(32 * pairs as u64);
-                budget.check()?;
+    /// Calls `each` for the writers that a transaction read from. A list only grows, so this skips
+    /// the prefix that `past` has already read.
+    fn each_new_writer(&self, txn: u32, past: &mut Past, mut each: impl FnMut(u32)) {
+        for read in self.reads_from.reads().get(txn) {
+            let (mut begin, end) = read.found;
+            if self.objects == Objects::Lists {
+                let seen = past.seen.entry(read.key).or_default();
+                begin = begin.max(*seen).min(end);
+                *seen = end.max(*seen);
             }
-            if self.places[txn as usize].1 == 0 {
-                clock.clear();
-                seen.clear();
-            }
-            self.advance(txn, &mut clock, &mut seen);
-            for read in self.reads_from.reads(txn) {
-                self.judge(read, &clock);
-            }
-            if self.missed.len() >= SHOWN_MAX {
-                return Ok(());
-            }
-        }
-        Ok(())
-    }
-
-    /// Advances `clock` from the previous transaction of the session to `txn`.
-    fn advance(&self, txn: u32, clock: &mut Clock, seen: &mut Seen) {
-        let found = || {
+            let new = ObservedRead {
+                found: (begin, end),
+                ..*read
+            };
             self.reads_from
-                .reads(txn)
-                .iter()
-                .flat_map(|read| self.reads_from.found(read))
-        };
-        let own = self.previous[txn as usize];
-        match self.guarantee {
-            Guarantee::OwnReads => {}
-            Guarantee::OwnWrites | Guarantee::MonotonicReads => {
-                self.see(own, clock);
-            }
-            Guarantee::Atomic => {
-                found().for_each(|other| {
-                    self.see(other, clock);
-                });
-            }
-            Guarantee::MonotonicWrites => {
-                clock.clear();
-                for other in found() {
-                    self.see(self.previous[other as usize], clock);
+                .found(&new, past.horizon)
+                .for_each(&mut each);
+        }
+    }
+
+    /// Compares each read with the writes that it must see.
+    fn judge_all(&self, budget: &Budget) -> Result<Judged, Exhausted> {
+        use Guarantee::{Atomic, MonotonicWrites, WritesFollowReads};
+        // Under these guarantees a transaction inherits nothing from its session.
+        let is_local = matches!(self.guarantee, Atomic | MonotonicWrites | WritesFollowReads);
+        let rows = self.rows(budget)?;
+        let mut account = Account::new(budget);
+        let mut judged = Judged::default();
+        let horizon = |txn: u32| self.reads_from.horizon(txn);
+        for session in self.sessions() {
+            let mut past = Past {
+                horizon: session.clone().map(horizon).min().unwrap_or(NEVER),
+                ..Past::default()
+            };
+            for txn in session {
+                if txn % BUDGET_CHECK_TXNS == 0 {
+                    account.set(32 * judged.pairs.values().map(Pairs::len).sum::<usize>() as u64);
+                    budget.check()?;
+                }
+                if is_local {
+                    past.clock.clear();
+                    past.seen.clear();
+                    past.horizon = horizon(txn);
+                }
+                if past.horizon == NEVER {
+                    continue;
+                }
+                self.advance(txn, &mut past);
+                let reads = self.reads_from.reads().get(txn).iter();
+                for read in reads.filter(|read| read.horizon != NEVER) {
+                    self.judge(read, rows.get(read.key), &past, &mut judged);
+                }
+                if judged.missed.len() >= SHOWN_MAX {
+                    return Ok(judged);
                 }
             }
-            Guarantee::WritesFollowReads => {
-                clock.clear();
-                for other in found() {
-                    self.see(other, clock);
-                    self.see(self.previous[other as usize], clock);
-                }
-            }
-            Guarantee::Pram => {
-                self.see(own, clock);
-                let reads = self.reads_from.reads(txn).iter();
-                for other in reads.flat_map(|read| self.new_writers(read, seen, 0)) {
-                    self.see(other, clock);
-                    self.see(self.previous[other as usize], clock);
-                }
+        }
+        Ok(judged)
+    }
+
+    /// Advances `past` from the previous transaction of the session to `txn`.
+    fn advance(&self, txn: u32, past: &mut Past) {
+        let previous = |txn: u32| self.graph.previous(txn);
+        let mut found = Vec::new();
+        if !matches!(
+            self.guarantee,
+            Guarantee::OwnWrites | Guarantee::MonotonicReads
+        ) {
+            self.each_new_writer(txn, past, |writer| found.push(writer));
+        }
+        let visible = match self.guarantee {
+            Guarantee::OwnReads => Vec::new(),
+            Guarantee::OwnWrites | Guarantee::MonotonicReads => vec![previous(txn)],
+            Guarantee::Atomic => found,
+            Guarantee::MonotonicWrites => found.into_iter().map(previous).collect(),
+            // With an unknown outcome, a writer's predecessor is in another session.
+            Guarantee::WritesFollowReads | Guarantee::Pram => {
+                let own = (self.guarantee == Guarantee::Pram).then(|| previous(txn));
+                let others = found.into_iter().flat_map(|it| [it, previous(it)]);
+                others.chain(own).collect()
             }
             Guarantee::Causal => {
-                let mut left = vec![own];
-                for read in self.reads_from.reads(txn) {
-                    left.extend(self.new_writers(read, seen, 0));
+                found.push(previous(txn));
+                return self.see_causes(found, past);
+            }
+        };
+        for other in visible {
+            self.see(other, past);
+        }
+    }
+
+    /// Adds the transactions in `left` to `past`, and all that may have influenced them.
+    fn see_causes(&self, mut left: Vec<u32>, past: &mut Past) {
+        while let Some(mut other) = left.pop() {
+            let new = self.see(other, past);
+            for _ in 0..new {
+                if self.reads_from.position(other) < past.horizon {
+                    break;
                 }
-                while let Some(mut other) = left.pop() {
-                    // Follow the reads of each transaction that just became visible.
-                    for _ in 0..self.see(other, clock) {
-                        for read in self.reads_from.reads(other) {
-                            left.extend(self.new_writers(read, seen, 0));
-                        }
-                        other = self.previous[other as usize];
-                        // With an unknown outcome, the predecessor is in another session.
-                        left.extend((other != NEVER).then_some(other));
-                    }
-                }
+                self.each_new_writer(other, past, |writer| left.push(writer));
+                let is_first = self.places[other as usize].1 == 0;
+                other = self.graph.previous(other);
+                // With an unknown outcome, the predecessor is in another session.
+                left.extend(is_first.then_some(other));
             }
         }
     }
 
-    /// Adds a transaction and its session predecessors to `clock`. Returns how many are new.
-    fn see(&self, txn: u32, clock: &mut Clock) -> u32 {
-        if txn == NEVER {
+    /// Adds a transaction and its session predecessors to `past`. Returns how many are new.
+    fn see(&self, txn: u32, past: &mut Past) -> u32 {
+        let Some(&(session, turn)) = self.places.get(txn as usize) else {
             return 0;
-        }
-        let (session, turn) = self.places[txn as usize];
-        let turns = clock.entry(session).or_default();
-        let before = *turns;
-        *turns = before.max(turn + 1);
+        };
+        let turns = past.clock.entry(session).or_default();
+        let before = std::mem::replace(turns, (turn + 1).max(*turns));
         *turns - before
     }
 
-    fn judge(&mut self, read: &ObservedRead, clock: &Clock) {
-        let rows = of_key(&self.rows, read.key, |row| row.key);
-        let process = match self.guarantee {
-            Guarantee::Atomic => 0,
-            _ => self.txns.process(read.txn),
+    /// Compares a read with those `rows` of its key that are in its `past`.
+    fn judge(&self, read: &ObservedRead, rows: &[Row], past: &Past, judged: &mut Judged) {
+        let is_register = self.objects == Objects::Registers;
+        let mut force = |earlier: u32, later: u32| {
+            let is_shared = self.guarantee == Guarantee::Atomic;
+            let process = if is_shared {
+                0
+            } else {
+                self.txns.process(read.txn)
+            };
+            let pairs = judged.pairs.entry(process).or_default();
+            pairs
+                .entry((earlier, later))
+                .or_insert((read.key, read.txn));
         };
-        let pairs = self.pairs.entry(process).or_default();
-        if read.source != NEVER {
-            let pair = (read.source, read.txn);
-            pairs.entry(pair).or_insert((read.key, read.txn));
+        if read.source != NEVER && (is_register || self.reads_from.is_cyclic) {
+            force(read.source, read.txn);
         }
         // A process's writes to a register stay in order, so checking the last one is enough.
-        let rows_max = match (self.objects, self.guarantee) {
-            (Objects::Lists, _) => usize::MAX,
-            (_, Guarantee::MonotonicReads | Guarantee::WritesFollowReads) => usize::MAX,
-            _ => 1,
+        let rows_max = match self.guarantee {
+            Guarantee::MonotonicReads | Guarantee::WritesFollowReads => usize::MAX,
+            _ if is_register => 1,
+            _ => usize::MAX,
         };
         for session in rows.chunk_by(|one, other| one.session == other.session) {
-            let turns = clock.get(&session[0].session).copied().unwrap_or(0);
+            let turns = past.clock.get(&session[0].session).copied().unwrap_or(0);
             let count = session.partition_point(|row| row.turn < turns);
             let rows = session[..count].iter().rev();
             for row in rows.filter(|row| row.txn != read.txn).take(rows_max) {
                 if row.rank >= read.shown {
-                    self.missed.push((read.txn, row.txn, read.key));
-                    return;
+                    let missed = Link::new(read.txn, row.txn, Kind::Rw, read.key);
+                    return judged.missed.push(missed);
                 }
-                if self.objects == Objects::Registers && row.txn != read.source {
-                    let pair = (row.txn, read.source);
-                    pairs.entry(pair).or_insert((read.key, read.txn));
+                if is_register && row.txn != read.source {
+                    force(row.txn, read.source);
                 }
             }
         }

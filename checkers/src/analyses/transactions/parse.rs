@@ -73,9 +73,21 @@ impl<'a> Txns<'a> {
         &self.steps[begin as usize..self.all[at].steps_end as usize]
     }
 
-    /// Returns the steps of all transactions.
-    pub fn all_steps(&self) -> &[Step] {
-        &self.steps
+    /// Returns the steps of one kind.
+    pub fn steps_of(&self, number: u32, kind: StepKind) -> impl DoubleEndedIterator<Item = &Step> {
+        let steps = self.steps(number).iter();
+        steps.filter(move |step| step.kind == kind)
+    }
+
+    /// Returns the values that a transaction read from a key, or wrote to it.
+    pub fn values(&self, number: u32, kind: StepKind, key: u32) -> Vec<Packed> {
+        let steps = self.steps_of(number, kind).filter(|step| step.key == key);
+        steps.map(|step| step.value).collect()
+    }
+
+    /// Returns the numbers of the acknowledged transactions.
+    pub fn acknowledged(&self) -> impl Iterator<Item = u32> {
+        (0..self.len() as u32).filter(|txn| self.get(*txn).is_ok())
     }
 
     /// Returns the keys, indexed by key number.

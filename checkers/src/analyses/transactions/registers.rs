@@ -3,20 +3,23 @@
 
 use histories::Packed;
 
-use super::commit_order::{Open, Read, START};
 use super::graph::{Edge, Kind};
-use super::guarantees::{ObservedRead, ReadsFrom, Written};
+use super::groups::Groups;
 use super::initial::Initial;
-use super::parse::{StepKind, Txns};
+use super::parse::{NEVER, StepKind, Txns};
 use super::report::Report;
+use super::versions::{Accesses, ObservedRead, Open, Read, Versions, Written};
 use super::writes::{Writer, Writes};
+
+/// Stands for the writer of the initial values.
+const START: u32 = NEVER;
 
 /// The constraints that reads put on the order of writes.
 pub(super) struct Registers {
     /// The reads, sorted by key and writer.
     reads: Vec<Found>,
-    /// The key and transaction of each committed transaction's final write to a key, sorted.
-    writers: Vec<(u32, u32)>,
+    /// The committed transactions that wrote each key.
+    writers: Groups<u32>,
     /// Keys whose initial value was read only by transactions that did not write them. Each has a
     /// hub that precedes all its writers.
     hubs: Vec<u32>,
@@ -47,13 +50,13 @@ struct Own {
 
 impl Registers {
     pub fn new(txns: &Txns<'_>, initial: &Initial<'_>, report: &mut Report) -> Self {
-        let writes = Writes::of(txns, initial, report);
+        let mut writes = Writes::of(txns, initial, report);
         let mut own = vec![Own::default(); txns.keys().len()];
         let mut took_effect: Vec<bool> = txns.all().iter().map(|txn| txn.is_ok()).collect();
         let mut reads = Vec::new();
-        for txn in (0..txns.len() as u32).filter(|txn| txns.get(*txn).is_ok()) {
+        for txn in txns.acknowledged() {
             let steps = txns.steps(txn);
-            for step in steps.iter().filter(|step| step.kind == StepKind::Write) {
+            for step in txns.steps_of(txn, StepKind::Write) {
                 own[step.key as usize].updates = true;
             }
             for step in steps {
@@ -84,7 +87,7 @@ impl Registers {
                             txn,
                             (key, value),
                             known.writes,
-                            &writes,
+                            &mut writes,
                             initial,
                             report,
                         );
@@ -108,11 +111,7 @@ impl Registers {
                 own[step.key as usize] = Own::default();
             }
         }
-        let writers = writes
-            .each()
-            .filter(|(_, write)| write.is_last && took_effect[write.txn as usize]);
-        let mut writers: Vec<(u32, u32)> = writers.map(|(key, write)| (key, write.txn)).collect();
-        writers.sort_unstable();
+        let writers = writes.writers(|_, write| write.is_last && took_effect[write.txn as usize]);
         reads.sort_unstable();
         let mut registers = Registers {
             reads,
@@ -155,10 +154,8 @@ impl Registers {
                 let value = match source {
                     START => initial.value(txns.keys()[key as usize]).to_string(),
                     writer => {
-                        let steps = txns.steps(writer).iter().rev();
-                        let mut writes = steps.filter(|step| step.kind == StepKind::Write);
-                        let last = writes.find(|step| step.key == key);
-                        last.map_or(String::new(), |step| txns.value(step.value).to_string())
+                        let last = txns.values(writer, StepKind::Write, key).pop();
+                        last.map_or(String::new(), |value| txns.value(value).to_string())
                     }
                 };
                 format!(
@@ -169,20 +166,14 @@ impl Registers {
         }
         self.hubs = hubs;
     }
+}
 
-    /// Returns the number of hubs that [`Registers::each_edge`] needs.
-    pub fn hubs(&self) -> u32 {
+impl Versions for Registers {
+    fn hubs(&self) -> u32 {
         self.hubs.len() as u32
     }
 
-    fn writers(&self, key: u32) -> &[(u32, u32)] {
-        let from = self.writers.partition_point(|(other, _)| *other < key);
-        let count = self.writers[from..].partition_point(|(other, _)| *other == key);
-        &self.writers[from..from + count]
-    }
-
-    /// Calls `add` for every dependency that follows without a search.
-    pub fn each_edge(&self, add: &mut dyn FnMut(u32, Edge)) {
+    fn each_edge(&self, add: &mut dyn FnMut(u32, Edge)) {
         for read in self.reads.iter().filter(|read| read.source != START) {
             add(read.source, Edge::new(read.txn, Kind::Wr, read.key));
         }
@@ -190,7 +181,7 @@ impl Registers {
             let rw = |to: u32| Edge::new(to, Kind::Rw, key);
             let mut updates = reads.clone().filter(|read| read.updates);
             let (first, second) = (updates.next(), updates.next());
-            for read in reads {
+            for read in reads.clone() {
                 let next = [first, second].into_iter().flatten();
                 let next = next.map(|update| update.txn).find(|txn| *txn != read.txn);
                 if let Some(next) = next {
@@ -207,61 +198,54 @@ impl Registers {
                 (None, Err(_)) => continue,
             };
             if first.is_none() {
-                for read in self.reads_of_start(key) {
+                for read in reads {
                     add(read.txn, rw(from));
                 }
             }
-            for (_, writer) in self.writers(key) {
+            for writer in self.writers.get(key) {
                 add(from, rw(*writer));
             }
         }
     }
 
-    fn reads_of_start(&self, key: u32) -> impl Iterator<Item = &Found> {
-        let from = self
-            .reads
-            .partition_point(|read| (read.key, read.source) < (key, START));
-        let reads = self.reads[from..]
-            .iter()
-            .take_while(move |read| read.key == key);
-        reads.filter(|read| read.is_first)
+    fn open(&self) -> Open {
+        let reads = Groups::new(self.writers.len() as usize, |add| {
+            for &Found {
+                key, txn, source, ..
+            } in self.reads.iter().filter(|read| read.is_first)
+            {
+                add(key, Read { txn, source });
+            }
+        });
+        let writers = self.writers.clone();
+        Open { writers, reads }
     }
 
-    /// Returns the reads-from relation.
-    pub fn reads_from(&self) -> ReadsFrom {
-        let mut reads = self.reads.clone();
-        reads.sort_unstable_by_key(|read| read.txn);
-        let observed_read = |(place, read): (usize, &Found)| ObservedRead {
-            txn: read.txn,
-            key: read.key,
-            found: (place, place + 1),
-            source: read.source,
-            shown: u32::from(read.source != START),
-        };
-        let written = |(key, txn): &(u32, u32)| Written {
-            key: *key,
-            txn: *txn,
-            rank: 0,
-        };
-        ReadsFrom {
-            reads: reads.iter().enumerate().map(observed_read).collect(),
-            found: reads.iter().map(|read| read.source).collect(),
-            writes: self.writers.iter().map(written).collect(),
-        }
-    }
-
-    /// Returns the reads and writes for the commit order search.
-    pub fn open(&self) -> Open {
-        let reads = self.reads.iter().filter(|read| read.is_first);
-        Open {
-            writers: self.writers.clone(),
-            reads: reads
-                .map(|read| Read {
-                    key: read.key,
+    fn accesses(&self) -> Accesses {
+        let reads = Groups::new(self.txns as usize, |add| {
+            for (place, read) in (0..).zip(&self.reads) {
+                let observed = ObservedRead {
                     txn: read.txn,
+                    key: read.key,
+                    found: (place, place + 1),
                     source: read.source,
-                })
-                .collect(),
+                    shown: u32::from(read.source != START),
+                    horizon: 0,
+                };
+                add(read.txn, observed);
+            }
+        });
+        let writes = Groups::new(self.writers.len() as usize, |add| {
+            for key in 0..self.writers.len() {
+                for txn in self.writers.get(key) {
+                    add(key, Written::new(key, *txn, 0));
+                }
+            }
+        });
+        Accesses {
+            reads,
+            found: self.reads.iter().map(|read| read.source).collect(),
+            writes,
         }
     }
 }
@@ -273,11 +257,11 @@ fn source(
     reader: u32,
     (key, value): (u32, Packed),
     written: u32,
-    writes: &Writes,
+    writes: &mut Writes,
     initial: &Initial<'_>,
     report: &mut Report,
 ) -> Option<u32> {
-    let write = match writes.writer(key, value) {
+    let write = match writes.find(key, value) {
         Writer::One(write) => write,
         Writer::Several => return None,
         Writer::Missing if initial.has(txns.keys()[key as usize], value) => return Some(START),

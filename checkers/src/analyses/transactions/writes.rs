@@ -1,8 +1,8 @@
 //! The writer of each value.
 
 use histories::Packed;
-use rustc_hash::FxHashMap;
 
+use super::groups::Groups;
 use super::initial::Initial;
 use super::parse::{StepKind, Txns};
 use super::report::Report;
@@ -11,6 +11,7 @@ use crate::words::amount;
 /// The only write of a value to a key.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) struct Write {
+    value: Packed,
     pub txn: u32,
     /// How many values its transaction wrote to the key before.
     pub place: u32,
@@ -18,15 +19,13 @@ pub(super) struct Write {
     pub is_last: bool,
     /// Whether a read has found it.
     pub is_found: bool,
+    /// Whether the value has no other source.
+    is_unique: bool,
 }
 
-/// Stands for more than one writer.
-const SEVERAL: u32 = u32::MAX;
-
-/// All writes, by key and value.
-pub(super) struct Writes {
-    of: FxHashMap<(u32, Packed), Write>,
-}
+/// The writes to each key, sorted by value. Keys are used for a short time, so a lookup stays in
+/// the processor's cache, unlike one in a hash table of all writes.
+pub(super) struct Writes(Groups<Write>);
 
 /// The writer of a value to a key.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -41,43 +40,35 @@ pub(super) enum Writer {
 impl Writes {
     /// Indexes all writes. An initial value counts as one more write of that value.
     pub fn of(txns: &Txns<'_>, initial: &Initial<'_>, report: &mut Report) -> Self {
-        let steps = txns.all_steps().iter();
-        let count = steps.filter(|step| step.kind == StepKind::Write).count();
-        let mut of: FxHashMap<(u32, Packed), Write> = FxHashMap::default();
-        of.reserve(count);
-        let mut several = 0;
-        // Per key, the current transaction's total writes and the number processed so far.
-        let mut counts = vec![(0_u32, 0_u32); txns.keys().len()];
-        for number in 0..txns.len() as u32 {
-            let steps = txns.steps(number).iter();
-            let writes = steps.filter(|step| step.kind == StepKind::Write);
-            for step in writes.clone() {
-                counts[step.key as usize].0 += 1;
-            }
-            for step in writes {
-                let (all, seen) = &mut counts[step.key as usize];
-                let place = *seen;
-                *seen += 1;
-                let is_last = seen == all;
-                if is_last {
-                    (*all, *seen) = (0, 0);
-                }
-                let write = Write {
-                    txn: number,
-                    place,
-                    is_last,
-                    is_found: false,
-                };
-                let begins = initial.has(txns.keys()[step.key as usize], step.value);
-                let before = of.insert((step.key, step.value), write);
-                let is_new = before.is_none_or(|before| before.txn != SEVERAL);
-                if before.is_some() || begins {
-                    several += u64::from(is_new);
-                    let several = Write {
-                        txn: SEVERAL,
-                        ..write
+        let mut by_key = Groups::new(txns.keys().len(), |add| {
+            for txn in 0..txns.len() as u32 {
+                for step in txns.steps_of(txn, StepKind::Write) {
+                    let write = Write {
+                        value: step.value,
+                        txn,
+                        place: 0,
+                        is_last: false,
+                        is_found: false,
+                        is_unique: true,
                     };
-                    of.insert((step.key, step.value), several);
+                    add(step.key, write);
+                }
+            }
+        });
+        let mut several = 0;
+        for (key, name) in (0..).zip(txns.keys()) {
+            let writes = by_key.get_mut(key);
+            for own in writes.chunk_by_mut(|one, other| one.txn == other.txn) {
+                let last = own.len() as u32 - 1;
+                for (place, write) in (0..).zip(own) {
+                    (write.place, write.is_last) = (place, place == last);
+                }
+            }
+            writes.sort_unstable_by_key(|write| write.value);
+            for equal in writes.chunk_by_mut(|one, other| one.value == other.value) {
+                if equal.len() > 1 || initial.has(*name, equal[0].value) {
+                    several += 1;
+                    equal.iter_mut().for_each(|write| write.is_unique = false);
                 }
             }
         }
@@ -88,29 +79,36 @@ impl Writes {
                 amount(several, "value")
             ));
         }
-        Writes { of }
+        Writes(by_key)
     }
 
-    pub fn writer(&self, key: u32, value: Packed) -> Writer {
-        match self.of.get(&(key, value)) {
-            None => Writer::Missing,
-            Some(write) if write.txn == SEVERAL => Writer::Several,
-            Some(write) => Writer::One(*write),
-        }
-    }
-
-    /// Like `writer`, but also marks the value as read.
+    /// Returns the writer of a value that was read, and marks the value as found.
     pub fn find(&mut self, key: u32, value: Packed) -> Writer {
-        let writer = self.writer(key, value);
-        if let Some(write) = self.of.get_mut(&(key, value)) {
-            write.is_found = true;
+        let writes = self.0.get_mut(key);
+        let Ok(at) = writes.binary_search_by_key(&value, |write| write.value) else {
+            return Writer::Missing;
+        };
+        let write = writes[at];
+        writes[at].is_found = true;
+        match write.is_unique {
+            true => Writer::One(write),
+            false => Writer::Several,
         }
-        writer
     }
 
-    /// Yields every unique write with its key, in arbitrary order.
-    pub fn each(&self) -> impl Iterator<Item = (u32, Write)> {
-        let all = self.of.iter().map(|((key, _), write)| (*key, *write));
-        all.filter(|(_, write)| write.txn != SEVERAL)
+    /// Returns, by key, the sorted writers of the unique writes that are `wanted`.
+    pub fn writers(&self, wanted: impl Fn(u32, &Write) -> bool) -> Groups<u32> {
+        let mut writers: Vec<(u32, u32)> = Vec::new();
+        for key in 0..self.0.len() {
+            let writes = self.0.get(key).iter();
+            let writes = writes.filter(|write| write.is_unique && wanted(key, write));
+            let begin = writers.len();
+            writers.extend(writes.map(|write| (key, write.txn)));
+            writers[begin..].sort_unstable();
+        }
+        writers.dedup();
+        Groups::new(self.0.len() as usize, |add| {
+            writers.iter().for_each(|(key, txn)| add(*key, *txn));
+        })
     }
 }

@@ -192,12 +192,8 @@ fn is_legal(all: &[Txn], order: &[&Txn], objects: Objects, model: Consistency) -
     })
 }
 
-/// Returns whether the history satisfies the model.
+/// Returns whether the history satisfies a model that is defined by a commit order.
 fn holds(txns: &[Txn], objects: Objects, model: Consistency) -> bool {
-    if model.demand().guarantee.is_some() {
-        return holds(txns, objects, Consistency::ReadCommitted)
-            && guarantees::hold(txns, objects, model);
-    }
     any_order(txns, &|order| is_legal(txns, order, objects, model))
 }
 
@@ -236,10 +232,10 @@ fn share_processes(txns: &mut [Txn]) {
     }
 }
 
-/// Generates a short history from a store with at most one bug.
+/// Generates a history of three to six transactions from a store with at most one bug.
 fn history(stream: &mut Stream, objects: Objects, has_final_read: bool) -> Vec<Txn> {
     let mut next = 0;
-    let count = 2 + stream.below(3);
+    let count = 3 + stream.below(4) - u64::from(has_final_read);
     let mut txns: Vec<Txn> = (0..count)
         .map(|number| {
             let outcome = ["ok", "ok", "ok", "ok", "ok", "info", "fail"][stream.below(7) as usize];
@@ -373,10 +369,14 @@ fn add(mut one: Blamed, other: Blamed) -> Blamed {
 fn compare(txns: &[Txn], objects: Objects) -> Blamed {
     let row = row(txns, objects);
     let history = History::from_operations(&operations(&row));
+    let is_committed = holds(txns, objects, Consistency::ReadCommitted);
     let is_blamed = |model: &Consistency| {
         let check = judge_history(&history, objects, &[*model]);
         let is_blamed = check.verdict == Verdict::Invalid;
-        let holds = holds(txns, objects, *model);
+        let holds = match model.demand().guarantee {
+            Some(_) => is_committed && guarantees::hold(txns, objects, *model),
+            None => holds(txns, objects, *model),
+        };
         assert_eq!(!is_blamed, holds, "{model}: {row}: {check:?}");
         is_blamed
     };
@@ -384,16 +384,26 @@ fn compare(txns: &[Txn], objects: Objects) -> Blamed {
     blamed.map(|model| (model, 1)).collect()
 }
 
-/// `TRANSACTIONS_HISTORIES=1000000 cargo test --release -p checkers transactions -- --include-ignored` sets the number
-/// of random histories of each kind. It also enables larger sizes in the exhaustive test.
+/// `TRANSACTIONS_HISTORIES` sets the number of random histories of each of the four kinds. It also
+/// enables larger sizes in the exhaustive test.
 fn wanted() -> Option<u64> {
     std::env::var("TRANSACTIONS_HISTORIES").ok()?.parse().ok()
 }
 
 #[test]
+fn a_few_random_histories_agree_with_the_oracle() {
+    for objects in [Objects::Lists, Objects::Registers] {
+        for seed in 0..60 {
+            let mut stream = Stream::new(seed, Purpose::Client, 1);
+            compare(&history(&mut stream, objects, seed % 2 == 0), objects);
+        }
+    }
+}
+
+#[test]
 #[ignore = "slow"]
 fn random_histories_agree_with_the_oracle() {
-    let histories = wanted().unwrap_or(2_000);
+    let histories = wanted().unwrap_or(500);
     for objects in [Objects::Lists, Objects::Registers] {
         for has_final_read in [true, false] {
             let compare = |seed| {

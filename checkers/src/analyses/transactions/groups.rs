@@ -1,0 +1,66 @@
+//! Items grouped by a dense number, such as edges by their source or writes by their key.
+
+/// The items of all groups in one array, group after group.
+#[derive(Debug, Clone)]
+pub(super) struct Groups<T> {
+    starts: Vec<usize>,
+    items: Vec<T>,
+}
+
+impl<T: Copy> Groups<T> {
+    /// Collects the items that `each` emits with their groups, in order. Calls `each` twice.
+    pub fn new(groups: usize, each: impl Fn(&mut dyn FnMut(u32, T))) -> Self {
+        let mut starts = vec![0_usize; groups + 2];
+        let mut any = None;
+        each(&mut |group, item| {
+            starts[group as usize + 2] += 1;
+            any = Some(item);
+        });
+        for group in 2..starts.len() {
+            starts[group] += starts[group - 1];
+        }
+        let mut items = any.map_or_else(Vec::new, |any| vec![any; starts[groups + 1]]);
+        // Filling a group moves its start to its end, which is the start of the next.
+        each(&mut |group, item| {
+            let next = &mut starts[group as usize + 1];
+            items[*next] = item;
+            *next += 1;
+        });
+        starts.pop();
+        Groups { starts, items }
+    }
+
+    /// Groups a list of items.
+    pub fn by(groups: usize, items: &[T], group: impl Fn(&T) -> u32) -> Self {
+        Groups::new(groups, |add| {
+            items.iter().for_each(|item| add(group(item), *item));
+        })
+    }
+
+    /// Returns the number of groups.
+    pub fn len(&self) -> u32 {
+        self.starts.len() as u32 - 1
+    }
+
+    pub fn all(&self) -> &[T] {
+        &self.items
+    }
+
+    #[inline]
+    pub fn get(&self, group: u32) -> &[T] {
+        &self.items[self.starts[group as usize]..self.starts[group as usize + 1]]
+    }
+
+    #[inline]
+    pub fn get_mut(&mut self, group: u32) -> &mut [T] {
+        &mut self.items[self.starts[group as usize]..self.starts[group as usize + 1]]
+    }
+
+    /// Sorts each group.
+    pub fn sorted_by_key<K: Ord>(mut self, key: impl Fn(&T) -> K) -> Self {
+        for group in 0..self.len() {
+            self.get_mut(group).sort_unstable_by_key(&key);
+        }
+        self
+    }
+}

@@ -1,0 +1,152 @@
+//! The reads-from relation, narrowed to the reads that can violate a guarantee.
+//!
+//! A transaction must see a write only if a chain of reads and process order leads from the writer
+//! to it. So the writer comes first in any topological order of these dependencies. In a list, a
+//! read is therefore harmless if all the appends that it missed come later in one such order, and a
+//! chain back from a stale read need not be followed past the first append that it missed.
+
+use std::collections::VecDeque;
+use std::collections::hash_map::Entry;
+
+use rustc_hash::FxHashMap;
+
+use super::Objects;
+use super::components::positions;
+use super::cycles::Link;
+use super::graph::{Derived, Graph, Kind, View};
+use super::groups::Groups;
+use super::models::{Demand, Level, Order};
+use super::parse::NEVER;
+use super::versions::{Accesses, ObservedRead, Written};
+use crate::limits::{Budget, Exhausted};
+
+pub(super) struct ReadsFrom {
+    accesses: Accesses,
+    /// Each transaction's position in a topological order of `ww`, `wr` and process order. The
+    /// members of a cycle share one.
+    positions: Vec<u32>,
+    /// Whether those dependencies have a cycle.
+    pub is_cyclic: bool,
+}
+
+impl ReadsFrom {
+    pub fn new(
+        accesses: Accesses,
+        graph: &Graph,
+        objects: Objects,
+        budget: &Budget,
+    ) -> Result<Self, Exhausted> {
+        let (none, demand) = (
+            Derived::default(),
+            Demand::new(Level::Committed, Order::Process),
+        );
+        let positions = positions(&View::new(graph, &none, demand), budget)?;
+        // Positions count down to 0, unless some are shared.
+        let is_cyclic = !positions.contains(&0);
+        let mut reads_from = ReadsFrom {
+            accesses,
+            positions,
+            is_cyclic,
+        };
+        if objects == Objects::Lists {
+            reads_from.narrow();
+        }
+        Ok(reads_from)
+    }
+
+    /// Sets the horizon of each read and the deadline of each append.
+    fn narrow(&mut self) {
+        let Accesses { reads, writes, .. } = &mut self.accesses;
+        let position = |txn: u32| self.positions[txn as usize];
+        for key in 0..writes.len() {
+            // Unread appends share the last rank. With this order, positions never decrease.
+            let writes = writes.get_mut(key);
+            writes.sort_unstable_by_key(|written| (written.rank, position(written.txn)));
+            writes.iter_mut().for_each(|written| written.deadline = 0);
+        }
+        for txn in 0..reads.len() {
+            for read in reads.get_mut(txn) {
+                let is_on_cycle = read.source != NEVER && position(read.source) == position(txn);
+                read.horizon = if is_on_cycle { position(txn) } else { NEVER };
+                let writes = writes.get_mut(read.key);
+                let shown = writes.partition_point(|written| written.rank < read.shown);
+                if let Some(missed) = writes.get_mut(shown)
+                    && position(missed.txn) <= position(txn)
+                {
+                    read.horizon = position(missed.txn);
+                    missed.deadline = missed.deadline.max(position(txn));
+                }
+            }
+        }
+        // A read that misses an append also misses all later ones.
+        for key in 0..writes.len() {
+            let mut deadline = 0;
+            for written in writes.get_mut(key) {
+                deadline = written.deadline.max(deadline);
+                written.deadline = deadline;
+            }
+        }
+    }
+
+    pub fn position(&self, txn: u32) -> u32 {
+        self.positions[txn as usize]
+    }
+
+    /// Returns the reads, by transaction.
+    pub fn reads(&self) -> &Groups<ObservedRead> {
+        &self.accesses.reads
+    }
+
+    /// Returns the earliest horizon of a transaction's reads.
+    pub fn horizon(&self, txn: u32) -> u32 {
+        let reads = self.reads().get(txn).iter();
+        reads.map(|read| read.horizon).min().unwrap_or(NEVER)
+    }
+
+    /// Returns the writes that a read may have missed wrongly.
+    pub fn suspect_writes(&self) -> impl Iterator<Item = &Written> {
+        let writes = self.accesses.writes.all().iter();
+        writes.filter(|written| self.position(written.txn) <= written.deadline)
+    }
+
+    /// Returns the other transactions whose writes a read observed, from position `horizon` on.
+    pub fn found(&self, read: &ObservedRead, horizon: u32) -> impl Iterator<Item = u32> + use<'_> {
+        let found = &self.accesses.found[read.found.0 as usize..read.found.1 as usize];
+        let is_old = |txn: &u32| *txn != NEVER && self.position(*txn) < horizon;
+        let first = match horizon {
+            0 => None,
+            _ => found.iter().rposition(is_old),
+        };
+        let reader = read.txn;
+        let found = found[first.map_or(0, |old| old + 1)..].iter().copied();
+        found.filter(move |txn| *txn != NEVER && *txn != reader)
+    }
+
+    /// Returns the shortest chain of reads-from and process-order edges from `from` to `to`.
+    pub fn path(&self, graph: &Graph, from: u32, to: u32) -> Vec<Link> {
+        let horizon = self.position(from);
+        let mut next: FxHashMap<u32, Link> = FxHashMap::default();
+        let mut left = VecDeque::from([to]);
+        while let Some(txn) = left.pop_front().filter(|txn| *txn != from) {
+            let mut step = |before: u32, kind: Kind, key: u32| match next.entry(before) {
+                Entry::Vacant(entry) if before != to && self.position(before) >= horizon => {
+                    entry.insert(Link::new(before, txn, kind, key));
+                    left.push_back(before);
+                    true
+                }
+                _ => false,
+            };
+            for read in self.reads().get(txn) {
+                for writer in self.found(read, horizon) {
+                    step(writer, Kind::Wr, read.key);
+                }
+            }
+            let mut before = graph.previous(txn);
+            while before != NEVER && step(before, Kind::Process, 0) {
+                before = graph.previous(before);
+            }
+        }
+        let first = next.get(&from).copied();
+        std::iter::successors(first, |link| next.get(&link.to).copied()).collect()
+    }
+}
