@@ -61,6 +61,7 @@ mod models;
 mod monitors;
 mod moves;
 mod normalise;
+mod numbered;
 mod online;
 pub mod oracle;
 mod recovery;

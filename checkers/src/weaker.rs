@@ -39,21 +39,33 @@ mod facts;
 mod graph;
 mod marks;
 mod regular;
+mod search;
 mod sequential;
 mod sessions;
+mod stale;
 
+use std::cmp::Reverse;
 use std::collections::BTreeMap;
+use std::hash::Hash;
 
-use histories::Operations;
+use histories::{Operations, PackedOperation};
+use rustc_hash::FxHashMap;
 use serde::{Serialize, Serializer};
 
 use crate::limits::{Budget, Limits};
-use crate::subject::{InRegisters, Subject};
+use crate::normalise::Part;
+use crate::registers::RegisterHistory;
+use crate::subject::Subject;
 use crate::words::amount;
 use crate::{Cancel, Model};
+use Guarantee::{
+    ComparableReads, MonotonicReads, ReadYourWrites, RegularRegister, SequentialConsistency,
+    WritesFollowReads,
+};
 use facts::Facts;
 use marks::Marked;
-use sequential::by_model;
+use search::Search;
+use stale::Stale;
 
 /// Total time limit for checking the weaker guarantees.
 const TIME_MS_MAX: u64 = 2_000;
@@ -79,12 +91,12 @@ impl Guarantee {
     /// Returns the guarantee's name.
     pub fn as_str(self) -> &'static str {
         match self {
-            Guarantee::SequentialConsistency => "sequential consistency",
-            Guarantee::RegularRegister => "regular register",
-            Guarantee::ComparableReads => "comparable reads",
-            Guarantee::MonotonicReads => "monotonic reads",
-            Guarantee::ReadYourWrites => "read your writes",
-            Guarantee::WritesFollowReads => "writes follow reads",
+            SequentialConsistency => "sequential consistency",
+            RegularRegister => "regular register",
+            ComparableReads => "comparable reads",
+            MonotonicReads => "monotonic reads",
+            ReadYourWrites => "read your writes",
+            WritesFollowReads => "writes follow reads",
         }
     }
 }
@@ -162,14 +174,8 @@ pub struct Guarantees {
 impl Guarantees {
     /// Formats the results as one sentence per line.
     pub fn lines(&self) -> Vec<String> {
-        let of = |standing| {
-            self.findings
-                .iter()
-                .filter(move |finding| finding.standing == standing)
-        };
-        let holding: Vec<&str> = of(Standing::Holds)
-            .map(|finding| finding.guarantee.as_str())
-            .collect();
+        let of = |standing| self.findings.iter().filter(move |f| f.standing == standing);
+        let holding: Vec<&str> = of(Standing::Holds).map(|f| f.guarantee.as_str()).collect();
         let mut lines = vec![match holding.is_empty() {
             true => "no weaker guarantee is known to hold".to_owned(),
             false => format!("weaker guarantees that still hold: {}", holding.join(", ")),
@@ -178,33 +184,20 @@ impl Guarantees {
             ("broken", Standing::Broken),
             ("not decided", Standing::Undecided),
         ] {
-            let mut left: Vec<&Finding> = of(standing).collect();
-            while let Some(first) = left.first().copied() {
-                // Guarantees with the same reason share a line.
-                let (alike, others): (Vec<&Finding>, Vec<&Finding>) =
-                    left.into_iter().partition(|f| f.reason == first.reason);
-                let names = alike.into_iter().map(|finding| finding.guarantee.as_str());
-                let names: Vec<&str> = names.collect();
-                let reason = first.reason.as_deref().unwrap_or("no reason is known");
+            // Guarantees with the same reason share a line.
+            for alike in grouped(of(standing).map(|finding| (&finding.reason, finding))) {
+                let names: Vec<&str> = alike.iter().map(|f| f.guarantee.as_str()).collect();
+                let reason = alike[0].reason.as_deref().unwrap_or("no reason is known");
                 lines.push(format!("{word}: {}: {reason}", names.join(", ")));
-                left = others;
             }
         }
-        lines.extend(self.staleness.iter().flat_map(Staleness::lines));
+        if let Some(Staleness { by_writes, by_time }) = &self.staleness {
+            lines.push(format!("the stalest read was {}", by_writes.describe()));
+            if let Some(read) = by_time.iter().find(|read| read.index != by_writes.index) {
+                lines.push(format!("the longest out of date was {}", read.describe()));
+            }
+        }
         lines
-    }
-}
-
-impl Staleness {
-    fn lines(&self) -> Vec<String> {
-        let first = &self.by_writes;
-        let other = self
-            .by_time
-            .iter()
-            .filter(|read| read.index != first.index)
-            .map(|read| format!("the longest out of date was {}", read.describe()));
-        let first = format!("the stalest read was {}", first.describe());
-        std::iter::once(first).chain(other).collect()
     }
 }
 
@@ -215,13 +208,9 @@ impl StaleRead {
         let time = self
             .behind_ns
             .map_or_else(String::new, |ns| format!(" and {:.1} ms", ns as f64 / 1e6));
-        let node = self.node.iter().map(|node| format!(" on {node}"));
-        format!(
-            "{writes}{time} behind (operation {} of process {}{})",
-            self.index,
-            self.process,
-            node.collect::<String>()
-        )
+        let node: String = self.node.iter().map(|node| format!(" on {node}")).collect();
+        let (index, process) = (self.index, self.process);
+        format!("{writes}{time} behind (operation {index} of process {process}{node})")
     }
 }
 
@@ -233,55 +222,41 @@ pub(crate) fn guarantees<M: Model>(
     limits: &Limits,
     cancel: &Cancel,
 ) -> Option<Guarantees> {
-    let limits = Limits {
-        time_ms: limits.time_ms.min(TIME_MS_MAX),
-        ..*limits
-    };
-    let budget = Budget::new(&limits, cancel);
-    // A register view built by looking ahead assumes linearizability, so it is rejected below.
-    let registers = subject.registers(model);
-    let reporter = Reporter {
+    let checks = Checks {
         model,
         operations,
         subject,
+        budget: Budget::new(limits, cancel).within_ms(TIME_MS_MAX),
     };
     // A lock has a register view, but no operation reads it.
-    let is_read = match subject {
-        Subject::Part(part) => {
-            let mut ops = part.members.iter().map(|member| &member.op);
-            ops.any(|op| model.observed(op).is_some())
-        }
-        Subject::Register(_) => true,
+    let is_read = (0..subject.operations() as u32).any(|member| checks.has_seen(member));
+    // A view that looks ahead assumes linearizability.
+    let registers = subject.registers(model);
+    let registers = registers.filter(|view| is_read && !view.looks_ahead && !view.allows_more);
+    let (answers, stale) = match (registers, subject) {
+        (Some(registers), _) => checks.of_register(&registers.history),
+        (None, Subject::Part(part)) => checks.of_object(part),
+        (None, Subject::Register(_)) => return None,
     };
-    let is_usable = |seen: &InRegisters<'_>| !seen.looks_ahead && !seen.allows_more && is_read;
-    let Some(InRegisters { history, .. }) = registers.filter(is_usable) else {
-        return reporter.of_marks(&budget);
-    };
-    // A compare-and-set in the view counts as a read only if its client observed the value.
-    let has_seen = |member: u32| match subject {
-        Subject::Part(part) => model.observed(&part.members[member as usize].op).is_some(),
-        Subject::Register(_) => true,
-    };
-    let process = |member: u32| operations.packed(subject.source(member) as usize).process;
-    let facts = Facts::new(&history, process, has_seen);
-    let mut findings = vec![reporter.to_finding(
-        Guarantee::SequentialConsistency,
-        sequential::check(&facts, &budget),
-    )];
-    let (regular, stale) = regular::check(&facts);
-    findings.push(reporter.to_finding(Guarantee::RegularRegister, regular));
-    for guarantee in [
-        Guarantee::MonotonicReads,
-        Guarantee::ReadYourWrites,
-        Guarantee::WritesFollowReads,
-    ] {
-        let answer = sessions::check(&facts, guarantee, &budget);
-        findings.push(reporter.to_finding(guarantee, answer));
-    }
+    let finding = |(guarantee, answer)| checks.finding(guarantee, answer);
     Some(Guarantees {
-        findings,
-        staleness: reporter.staleness(&stale),
+        findings: answers.into_iter().map(finding).collect(),
+        staleness: checks.staleness(&stale),
     })
+}
+
+/// Groups values by key, in order of first appearance.
+fn grouped<K: Eq + Hash, V>(pairs: impl IntoIterator<Item = (K, V)>) -> Vec<Vec<V>> {
+    let mut places = FxHashMap::default();
+    let mut groups = Vec::new();
+    for (key, value) in pairs {
+        let place = *places.entry(key).or_insert_with(|| {
+            groups.push(Vec::new());
+            groups.len() - 1
+        });
+        groups[place].push(value);
+    }
+    groups
 }
 
 /// The result of a check. Operations are identified by their numbers in the part.
@@ -290,6 +265,12 @@ enum Answer {
     Holds,
     Broken(Cause),
     Undecided(String),
+}
+
+impl Answer {
+    fn out_of_time() -> Self {
+        Answer::Undecided("its time limit was reached".to_owned())
+    }
 }
 
 /// The cause of a violation.
@@ -313,161 +294,139 @@ enum Cause {
     Unlocated,
 }
 
-/// Turns answers into findings with messages.
-struct Reporter<'a, M: Model> {
+/// Runs the checks of one part and puts their answers into words.
+///
+/// Sequential consistency is listed first but checked last, because it may use up the time limit.
+struct Checks<'a, M: Model> {
     model: &'a M,
     operations: &'a Operations<'a>,
     subject: &'a Subject<M::Op>,
+    budget: Budget,
 }
 
-impl<M: Model> Reporter<'_, M> {
-    /// Checks an object other than a register, using the model's step function and marks.
-    fn of_marks(&self, budget: &Budget) -> Option<Guarantees> {
-        let Subject::Part(part) = self.subject else {
-            return None;
-        };
-        let mut times = vec![(0, None); part.members.len()];
-        for (position, moment) in (0..).zip(&part.moments) {
-            let (begins, ends) = &mut times[(moment >> 1) as usize];
-            match moment & 1 {
-                0 => *begins = position,
-                _ => *ends = Some(position),
-            }
+impl<M: Model> Checks<'_, M> {
+    fn of_register(&self, history: &RegisterHistory) -> (Vec<(Guarantee, Answer)>, Vec<Stale>) {
+        let process = |member| self.packed(member).process;
+        let facts = Facts::new(history, process, |member| self.has_seen(member));
+        let (regular, stale) = regular::check(&facts);
+        let mut answers = vec![(RegularRegister, regular)];
+        for guarantee in [MonotonicReads, ReadYourWrites, WritesFollowReads] {
+            answers.push((guarantee, sessions::check(&facts, guarantee, &self.budget)));
         }
-        let mut begun: Vec<u32> = (0..part.members.len() as u32).collect();
-        begun.sort_by_key(|member| times[*member as usize].0);
-        let mut processes: BTreeMap<u64, Vec<by_model::Call<'_, M::Op>>> = BTreeMap::new();
-        let mut marked = Vec::new();
-        for member in begun {
-            let op = &part.members[member as usize].op;
-            let process = self.packed(member).process;
-            let (begins, ends) = times[member as usize];
-            let calls = processes.entry(process).or_default();
-            calls.push(by_model::Call { op, ends });
-            marked.extend(self.model.marks(op).map(|(place, marks)| {
-                let call = marks::Call {
-                    process,
-                    begins,
-                    ends,
-                    marks,
-                };
-                (member, place, call)
-            }));
-        }
-        let marked = Marked::all(marked);
-        let processes: Vec<_> = processes.into_values().collect();
-        let initial = self.model.initial(part.key.as_ref());
-        let mut findings = Vec::new();
-        for guarantee in [
-            Guarantee::ComparableReads,
-            Guarantee::MonotonicReads,
-            Guarantee::ReadYourWrites,
-        ] {
-            let answer = marks::check(&marked, guarantee, budget);
-            findings.extend(answer.map(|answer| self.to_finding(guarantee, answer)));
-        }
-        let behind = marked.iter().map(|marked| marked.behind(budget));
-        // The stalest read is unknown unless all reads were measured.
-        let behind = behind.collect::<Option<Vec<_>>>().unwrap_or_default();
-        let stale: Vec<regular::Stale> = behind.into_iter().flatten().collect();
-        // Search last, because it may use up the time limit.
-        let order = by_model::check(self.model, initial, &processes, budget);
-        findings.insert(0, self.to_finding(Guarantee::SequentialConsistency, order));
-        Some(Guarantees {
-            findings,
-            staleness: self.staleness(&stale),
-        })
+        let order = sequential::check(&facts, &self.budget);
+        answers.insert(0, (SequentialConsistency, order));
+        (answers, stale)
     }
 
-    fn to_finding(&self, guarantee: Guarantee, answer: Answer) -> Finding {
+    /// Checks an object other than a register, using the model's step function and marks.
+    fn of_object(&self, part: &Part<M::Op>) -> (Vec<(Guarantee, Answer)>, Vec<Stale>) {
+        let mut processes: BTreeMap<u64, Vec<_>> = BTreeMap::new();
+        let mut marked = Vec::new();
+        for (number, interval) in (0..).zip(part.intervals()) {
+            let process = self.packed(number).process;
+            if let Some((place, marks)) = self.model.marks(&interval.op) {
+                let call = marks::Call {
+                    number,
+                    process,
+                    begins: interval.begins,
+                    ends: interval.ends,
+                    marks,
+                };
+                marked.push((place, call));
+            }
+            processes.entry(process).or_default().push(interval);
+        }
+        let marked = Marked::all(marked);
+        let mut answers = Vec::new();
+        for guarantee in [ComparableReads, MonotonicReads, ReadYourWrites] {
+            let answer = marks::check(&marked, guarantee, &self.budget);
+            answers.extend(answer.map(|answer| (guarantee, answer)));
+        }
+        // The stalest read is unknown unless all reads were measured.
+        let stale: Option<Vec<_>> = marked.iter().map(|one| one.behind(&self.budget)).collect();
+        let search = Search {
+            model: self.model,
+            processes: &processes.into_values().collect::<Vec<_>>(),
+            awaits: |_| None,
+        };
+        let order = search.check(self.model.initial(part.key.as_ref()), &self.budget);
+        answers.insert(0, (SequentialConsistency, order));
+        (answers, stale.unwrap_or_default().concat())
+    }
+
+    /// Returns whether the operation's client observed a value. Otherwise it is no read, even if
+    /// the view has a compare-and-set for it.
+    fn has_seen(&self, member: u32) -> bool {
+        let Subject::Part(part) = self.subject else {
+            return true;
+        };
+        let op = &part.members[member as usize].op;
+        self.model.observed(op).is_some()
+    }
+
+    fn finding(&self, guarantee: Guarantee, answer: Answer) -> Finding {
         let (standing, reason, members) = match answer {
             Answer::Holds => (Standing::Holds, None, Vec::new()),
             Answer::Undecided(reason) => (Standing::Undecided, Some(reason), Vec::new()),
             Answer::Broken(cause) => {
-                let (reason, members) = self.describe_cause(guarantee, cause);
+                let (reason, members) = self.describe(guarantee, cause);
                 (Standing::Broken, Some(reason), members)
             }
         };
+        let index = |member| self.packed(member).invoked.index;
         Finding {
             guarantee,
             standing,
             reason,
-            operations: members
-                .into_iter()
-                .map(|member| self.packed(member).invoked.index)
-                .collect(),
+            operations: members.into_iter().map(index).collect(),
         }
     }
 
-    fn describe_cause(&self, guarantee: Guarantee, cause: Cause) -> (String, Vec<u32>) {
+    /// Returns the reason for a violation, and the operations that it names.
+    fn describe(&self, guarantee: Guarantee, cause: Cause) -> (String, Vec<u32>) {
+        let one = |call, words: &str| (format!("{} {words}", self.name(call)), vec![call]);
+        let two = |first, second, words: &str| {
+            let reason = format!("{} {words} {}", self.name(second), self.name(first));
+            (reason, vec![first, second])
+        };
         match cause {
-            Cause::Unwritten(read) => (
-                format!(
-                    "{} returned a value that had not been written{}",
-                    self.name(read),
-                    match guarantee {
-                        Guarantee::SequentialConsistency => "",
-                        _ => " by then",
-                    }
-                ),
-                vec![read],
+            Cause::Unwritten(read) if guarantee == SequentialConsistency => {
+                one(read, "returned a value that had not been written")
+            }
+            Cause::Unwritten(read) => {
+                one(read, "returned a value that had not been written by then")
+            }
+            Cause::Overwritten(read) => {
+                one(read, "saw neither a latest write nor a concurrent one")
+            }
+            Cause::ImpossibleMismatch(cas) => one(
+                cas,
+                "reported a mismatch, but no latest or concurrent write has another value",
             ),
-            Cause::Overwritten(read) => (
-                format!(
-                    "{} saw neither a latest write nor a concurrent one",
-                    self.name(read)
-                ),
-                vec![read],
-            ),
-            Cause::ImpossibleMismatch(call) => (
-                format!(
-                    "{} reported a mismatch, but no latest or concurrent write has another value",
-                    self.name(call)
-                ),
-                vec![call],
-            ),
+            Cause::Cycle(cas) => one(cas, "found a value that could only come from itself"),
             Cause::Pair(first, second) => {
-                let (first_name, second_name) = (self.name(first), self.name(second));
                 let words = match guarantee {
-                    Guarantee::MonotonicReads => "saw an older write than an earlier read,",
-                    Guarantee::ReadYourWrites => "saw an older write than its process's own,",
-                    Guarantee::WritesFollowReads => "is older than what its process read before,",
+                    MonotonicReads => "saw an older write than an earlier read,",
+                    ReadYourWrites => "saw an older write than its process's own,",
+                    WritesFollowReads => "is older than what its process read before,",
                     _ => "would have to precede an earlier operation of its process,",
                 };
-                (
-                    format!("{second_name} {words} {first_name}"),
-                    vec![first, second],
-                )
+                two(first, second, words)
             }
             Cause::Behind(first, second) => {
-                let (first_name, second_name) = (self.name(first), self.name(second));
                 let words = match guarantee {
-                    Guarantee::ComparableReads => "is neither a subset nor a superset of",
-                    Guarantee::MonotonicReads => "lacks part of its process's earlier read,",
+                    ComparableReads => "is neither a subset nor a superset of",
+                    MonotonicReads => "lacks part of its process's earlier read,",
                     _ => "misses its process's own update,",
                 };
-                let words = format!("{second_name} {words} {first_name}");
-                (words, vec![first, second])
+                two(first, second, words)
             }
-            Cause::Fork(first, second) => (
-                format!(
-                    "{} and {} found the value of one write",
-                    self.name(first),
-                    self.name(second)
-                ),
-                vec![first, second],
-            ),
-            Cause::Cycle(cas) => (
-                format!(
-                    "{} found a value that could only come from itself",
-                    self.name(cas)
-                ),
-                vec![cas],
-            ),
-            Cause::Unlocated => (
-                "no such order explains the operations".to_owned(),
-                Vec::new(),
-            ),
+            Cause::Fork(first, second) => {
+                let both = [first, second].map(|cas| self.name(cas)).join(" and ");
+                let reason = format!("{both} found the value of one write");
+                (reason, vec![first, second])
+            }
+            Cause::Unlocated => ("no such order explains the operations".to_owned(), vec![]),
         }
     }
 
@@ -485,22 +444,22 @@ impl<M: Model> Reporter<'_, M> {
         )
     }
 
-    fn packed(&self, member: u32) -> histories::PackedOperation {
+    fn packed(&self, member: u32) -> PackedOperation {
         let source = self.subject.source(member);
         self.operations.packed(source as usize)
     }
 
-    fn staleness(&self, stale: &[regular::Stale]) -> Option<Staleness> {
+    fn staleness(&self, stale: &[Stale]) -> Option<Staleness> {
         let has_times = (0..self.subject.operations() as u32).any(|member| {
             let invoked = self.packed(member).invoked;
             invoked.time_ns != invoked.index
         });
-        let behind_ns = |stale: &regular::Stale| {
+        let behind_ns = |stale: &Stale| {
             let began = self.packed(stale.read).invoked.time_ns;
             let ended = self.packed(stale.overwriter).ended;
             began.saturating_sub(ended.map_or(began, |ended| ended.time_ns))
         };
-        let read = |stale: &regular::Stale| {
+        let read = |stale: &Stale| {
             let source = self.subject.source(stale.read) as usize;
             let operation = self.operations.get(source);
             StaleRead {
@@ -512,14 +471,9 @@ impl<M: Model> Reporter<'_, M> {
             }
         };
         // The first read wins a tie.
-        let first = |stale: &regular::Stale| std::cmp::Reverse(stale.read);
-        let by_writes = stale
-            .iter()
-            .max_by_key(|stale| (stale.writes, behind_ns(stale), first(stale)))?;
-        let by_time = stale
-            .iter()
-            .filter(|_| has_times)
-            .max_by_key(|stale| (behind_ns(stale), first(stale)));
+        let age = |stale: &&Stale| (behind_ns(stale), Reverse(stale.read));
+        let by_writes = stale.iter().max_by_key(|one| (one.writes, age(one)))?;
+        let by_time = stale.iter().filter(|_| has_times).max_by_key(age);
         Some(Staleness {
             by_writes: read(by_writes),
             by_time: by_time.map(read),

@@ -1,161 +1,104 @@
-//! Detects cycles among ordering constraints.
+//! Finds the first constraint that leaves no order of the writes.
 //!
 //! This uses `kosaraju_scc`, which keeps its own stack. `tarjan_scc` would recurse as deep as the
 //! longest path.
 
 use petgraph::algo::kosaraju_scc;
 use petgraph::graph::{DiGraph, NodeIndex};
+use rustc_hash::FxHashMap;
 
-use super::facts::Write;
+use super::Cause;
+use super::facts::Call;
 use crate::limits::Budget;
-use crate::registers::OPEN;
 
-/// A constraint that `from` precedes `to`.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) struct Edge {
-    pub from: u32,
-    pub to: u32,
+/// One write must precede another because of two operations of one process.
+#[derive(Debug, Clone, Copy)]
+pub(super) struct Constraint {
+    /// The two writes. They differ, unless the constraint is impossible.
+    pub writes: [u32; 2],
+    /// The two operations.
+    pub calls: [u32; 2],
+    /// When the constraint arises.
+    pub since: u32,
+    /// Whether it leaves no order even on its own.
+    pub is_impossible: bool,
+    /// Whether it goes back in time. Most cycles are closed by the first such constraint.
+    pub goes_back: bool,
 }
 
-/// The first edge that closes a cycle.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum Closing {
-    /// The graph is acyclic.
-    Nothing,
-    /// The edge with this index. The edges before it are acyclic.
-    Edge(usize),
-    /// There is a cycle, but the budget ran out before the edge was found.
-    Unknown,
-}
-
-/// Finds the first edge in `edges` that closes a cycle.
-///
-/// If `writes` is given, the nodes are those writes and their real-time order counts too. The first
-/// edge for which `likely` is true is tried before the binary search.
-pub(super) fn first_closing(
-    edges: &[Edge],
-    writes: Option<&[Write]>,
-    likely: impl Fn(usize) -> bool,
+/// Returns when the constraints first leave no order, and why. If `times` is given, the order must
+/// also respect real time.
+pub(super) fn first_broken(
+    mut constraints: Vec<Constraint>,
+    times: Option<&[Call]>,
     budget: &Budget,
-) -> Closing {
-    let edges_on_cycles = edges_on_cycles(edges, 0..edges.len(), writes);
-    if edges_on_cycles.is_empty() {
-        return Closing::Nothing;
+) -> Option<(u32, Cause)> {
+    constraints.sort_unstable_by_key(|one| (one.since, one.calls[1], one.calls[0]));
+    let broken = |one: &Constraint| (one.since, Cause::Pair(one.calls[0], one.calls[1]));
+    let possible = constraints.iter().take_while(|one| !one.is_impossible);
+    let (possible, rest) = constraints.split_at(possible.count());
+    let suspects = on_cycles(possible, times);
+    if suspects.is_empty() {
+        return rest.first().map(broken);
     }
-    // Invariant: the first `open` edges are acyclic, and the first `closed` edges have a cycle.
-    let (mut open, mut closed) = (0, edges_on_cycles.len());
-    let guess = edges_on_cycles.iter().position(|&edge| likely(edge));
+    // Invariant: the first `open` suspects are acyclic, and the first `closed` have a cycle.
+    let (mut open, mut closed) = (0, suspects.len());
+    let guess = suspects.iter().position(|one| one.goes_back);
     let mut guesses = guess.into_iter().flat_map(|guess| [guess + 1, guess]);
     while open + 1 < closed {
         if budget.check().is_err() {
-            return Closing::Unknown;
+            return Some((u32::MAX, Cause::Unlocated));
         }
         let middle = guesses
             .find(|guess| open < *guess && *guess < closed)
             .unwrap_or(open.midpoint(closed));
-        let first = edges_on_cycles[..middle].iter().copied();
-        match self::edges_on_cycles(edges, first, writes).is_empty() {
+        match on_cycles(&suspects[..middle], times).is_empty() {
             true => open = middle,
             false => closed = middle,
         }
     }
-    Closing::Edge(edges_on_cycles[closed - 1])
+    Some(broken(&suspects[closed - 1]))
 }
 
-/// Builds a graph from the edge indexes in `some` and returns those that lie on a cycle.
-fn edges_on_cycles(
-    edges: &[Edge],
-    some: impl IntoIterator<Item = usize>,
-    writes: Option<&[Write]>,
-) -> Vec<usize> {
-    let some: Vec<usize> = some.into_iter().collect();
-    let mut graph: DiGraph<(), ()> = DiGraph::with_capacity(some.len(), 2 * some.len());
-    let mut nodes = Nodes::new(some.iter().map(|&number| edges[number]));
-    for &number in &some {
-        let Edge { from, to } = edges[number];
-        let [from, to] = [from, to].map(|id| nodes.node(id, &mut graph));
+/// Returns the constraints that lie on a cycle.
+fn on_cycles(constraints: &[Constraint], times: Option<&[Call]>) -> Vec<Constraint> {
+    let mut graph: DiGraph<(), ()> = DiGraph::new();
+    let mut nodes: FxHashMap<u32, NodeIndex> = FxHashMap::default();
+    for constraint in constraints {
+        let node = |write| *nodes.entry(write).or_insert_with(|| graph.add_node(()));
+        let [from, to] = constraint.writes.map(node);
         graph.add_edge(from, to, ());
     }
-    if let Some(writes) = writes {
-        add_real_time(&mut graph, nodes.ids, writes);
+    if let Some(times) = times {
+        add_real_time(&mut graph, &nodes, times);
     }
-    let mut component = vec![0_u32; graph.node_count()];
-    let mut sizes = Vec::new();
-    for members in kosaraju_scc(&graph) {
-        for member in &members {
-            component[member.index()] = sizes.len() as u32;
-        }
-        sizes.push(members.len());
-    }
-    some.into_iter()
-        .filter(|&number| {
-            let Edge { from, to } = edges[number];
-            let [from, to] = [from, to].map(|id| component[nodes.places[id as usize]]);
-            from == to && sizes[from as usize] > 1
-        })
-        .collect()
-}
-
-/// Maps the ids used in edges to graph nodes, in insertion order.
-struct Nodes {
-    ids: Vec<u32>,
-    /// Each id's index in `ids`, or `usize::MAX` if it has no node.
-    places: Vec<usize>,
-}
-
-impl Nodes {
-    fn new(edges: impl Iterator<Item = Edge>) -> Self {
-        let last = edges.map(|edge| edge.from.max(edge.to)).max();
-        let count = last.map_or(0, |last| last as usize + 1);
-        Nodes {
-            ids: Vec::new(),
-            places: vec![usize::MAX; count],
+    let mut components = vec![0; graph.node_count()];
+    for (component, members) in (0_u32..).zip(kosaraju_scc(&graph)) {
+        for member in members {
+            components[member.index()] = component;
         }
     }
-
-    /// Returns the node for an id, creating it if necessary.
-    fn node(&mut self, id: u32, graph: &mut DiGraph<(), ()>) -> NodeIndex {
-        let place = &mut self.places[id as usize];
-        if *place == usize::MAX {
-            *place = graph.add_node(()).index();
-            self.ids.push(id);
-        }
-        NodeIndex::new(*place)
-    }
+    let component = |write| components[nodes[&write].index()];
+    let is_on_cycle = |one: &Constraint| component(one.writes[0]) == component(one.writes[1]);
+    constraints.iter().copied().filter(is_on_cycle).collect()
 }
 
 /// Adds the real-time order of the writes through a chain of time nodes. Each write precedes the
-/// time node after its completion and follows the time node before its invocation.
-fn add_real_time(graph: &mut DiGraph<(), ()>, ids: Vec<u32>, writes: &[Write]) {
-    let mut stamped: Vec<(u32, bool, NodeIndex)> = Vec::new();
-    for (place, number) in ids.into_iter().enumerate() {
-        let (write, node) = (writes[number as usize], NodeIndex::new(place));
-        stamped.push((write.begins, false, node));
-        if write.ends != OPEN {
-            stamped.push((write.ends, true, node));
-        }
+/// time node of its completion and follows the last time node before its invocation.
+fn add_real_time(graph: &mut DiGraph<(), ()>, nodes: &FxHashMap<u32, NodeIndex>, times: &[Call]) {
+    let mut moments = Vec::with_capacity(2 * nodes.len());
+    for (&write, &node) in nodes {
+        let write = &times[write as usize];
+        moments.extend([(write.begins, false, node), (write.ends, true, node)]);
     }
-    stamped.sort_unstable();
-    let mut moment: Option<NodeIndex> = None;
-    // Whether no write has begun since the last time node.
-    let mut is_fresh = false;
-    for (_, ends, node) in stamped {
-        if !ends {
-            is_fresh = false;
-            if let Some(moment) = moment {
-                graph.add_edge(moment, node, ());
-            }
-            continue;
-        }
-        if !is_fresh {
-            let next = graph.add_node(());
-            if let Some(before) = moment {
-                graph.add_edge(before, next, ());
-            }
-            (moment, is_fresh) = (Some(next), true);
-        }
-        if let Some(moment) = moment {
-            graph.add_edge(node, moment, ());
+    moments.sort_unstable();
+    let mut now = graph.add_node(());
+    for (_, ends, node) in moments {
+        if ends {
+            let before = std::mem::replace(&mut now, graph.add_node(()));
+            graph.extend_with_edges([(before, now), (node, now)]);
+        } else {
+            graph.add_edge(now, node, ());
         }
     }
 }

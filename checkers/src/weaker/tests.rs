@@ -10,7 +10,7 @@ use seeds::Stream;
 use definitions::{Op, by_process, is_sequential, regular_by_definition, satisfies_session};
 
 use super::facts::Facts;
-use super::graph::{Closing, Edge, first_closing};
+use super::graph::{Constraint, first_broken};
 use super::{Answer, Cause, Guarantee, Guarantees, Standing, regular, sequential, sessions};
 use crate::limits::Budget;
 use crate::oracle::Interval;
@@ -20,7 +20,8 @@ use crate::{Cancel, Limits, ModelKind, ModelOptions, linearizability};
 
 const VALUES: u32 = 4;
 
-fn facts(history: &[Op]) -> (RegisterHistory, Facts) {
+/// Converts a history, which must be in invocation order.
+fn register(history: &[Op], values: u32) -> RegisterHistory {
     let intervals: Vec<Interval<Access<u32>>> = history
         .iter()
         .map(|op| Interval {
@@ -29,10 +30,13 @@ fn facts(history: &[Op]) -> (RegisterHistory, Facts) {
             ends: op.ends,
         })
         .collect();
-    let (register, sources) = RegisterHistory::from_intervals(&intervals, VALUES);
-    let process = |call: u32| history[sources[call as usize] as usize].process as u64;
-    let facts = Facts::new(&register, process, |_| true);
-    (register, facts)
+    assert!(history.is_sorted_by_key(|op| op.begins));
+    RegisterHistory::from_intervals(&intervals, values).0
+}
+
+fn facts<'a>(history: &[Op], register: &'a RegisterHistory) -> Facts<'a> {
+    let process = |call: u32| history[call as usize].process as u64;
+    Facts::new(register, process, |_| true)
 }
 
 fn budget() -> Budget {
@@ -55,7 +59,8 @@ const SESSIONS: [Guarantee; 3] = [
 
 /// Asserts that every answer agrees with the definition.
 fn compare(history: &[Op], seen: &mut Seen) {
-    let (_, facts) = facts(history);
+    let register = register(history, VALUES);
+    let facts = facts(history, &register);
     let truth = is_sequential(&mut by_process(history), 0);
     let answer = sequential::check(&facts, &budget());
     agree(&answer, truth, 0, history, seen);
@@ -441,7 +446,8 @@ fn a_search_reports_its_step_limit() {
     for value in [2, 3, 2, 3, 2] {
         add(12, Access::Read(value));
     }
-    let answer = sequential::check(&facts(&history).1, &budget());
+    let register = register(&history, VALUES);
+    let answer = sequential::check(&facts(&history, &register), &budget());
     let reason = "limit of 100,000 steps reached".to_owned();
     assert_eq!(answer, Answer::Undecided(reason));
 }
@@ -451,17 +457,18 @@ fn a_search_reports_its_step_limit() {
 #[ignore = "slow"]
 fn long_chains_need_no_deep_stack() {
     let done = std::thread::Builder::new().stack_size(256 << 10).spawn(|| {
-        let mut edges: Vec<Edge> = (0..1_000_000)
-            .map(|from| Edge { from, to: from + 1 })
-            .collect();
-        let none = first_closing(&edges, None, |_| false, &budget());
-        assert_eq!(none, Closing::Nothing);
-        edges.push(Edge {
-            from: 1_000_000,
-            to: 0,
-        });
-        let last = first_closing(&edges, None, |edge| edge == 1_000_000, &budget());
-        assert_eq!(last, Closing::Edge(1_000_000));
+        let edge = |from, to| Constraint {
+            writes: [from, to],
+            calls: [from, to],
+            since: from,
+            is_impossible: false,
+            goes_back: to < from,
+        };
+        let mut edges: Vec<Constraint> = (0..1_000_000).map(|from| edge(from, from + 1)).collect();
+        assert_eq!(first_broken(edges.clone(), None, &budget()), None);
+        edges.push(edge(1_000_000, 0));
+        let last = first_broken(edges, None, &budget());
+        assert_eq!(last, Some((1_000_000, Cause::Pair(1_000_000, 0))));
     });
     done.unwrap().join().unwrap();
 }
@@ -498,17 +505,8 @@ fn long_histories_need_no_deep_stack() {
                 ends: Some(last + 2 * history.len() as u64 + 1),
             });
         }
-        let intervals: Vec<Interval<Access<u32>>> = history
-            .iter()
-            .map(|op| Interval {
-                op: op.access,
-                begins: op.begins,
-                ends: op.ends,
-            })
-            .collect();
-        let (register, sources) = RegisterHistory::from_intervals(&intervals, count as u32 + 1);
-        let process = |call: u32| history[sources[call as usize] as usize].process as u64;
-        let facts = Facts::new(&register, process, |_| true);
+        let register = register(&history, count as u32 + 1);
+        let facts = facts(&history, &register);
         let reads = Cause::Pair(2 * count as u32 - 1, 2 * count as u32);
         assert_eq!(sequential::check(&facts, &budget()), Answer::Broken(reads));
         let monotonic = sessions::check(&facts, Guarantee::MonotonicReads, &budget());

@@ -9,9 +9,10 @@ use seeds::Stream;
 
 use crate::limits::{Budget, Limits};
 use crate::models::{AppendList, AppendListOp, Counter, CounterOp};
+use crate::oracle::Interval;
 use crate::testing::chance;
 use crate::weaker::marks::{Call, Marked, check};
-use crate::weaker::sequential::by_model;
+use crate::weaker::search::Search;
 use crate::weaker::{Answer, Cause};
 use crate::{Cancel, Guarantee, Marks, Model, NilReads};
 
@@ -69,6 +70,7 @@ fn random_calls(chance: &mut Stream, kind: Kind) -> Vec<Call> {
             None => {
                 under_way[process as usize] = Some(calls.len());
                 calls.push(Call {
+                    number: calls.len() as u32,
                     process,
                     begins: time,
                     ends: None,
@@ -116,8 +118,7 @@ fn guarantees_are_as_defined() {
             _ => None,
         });
         let removed: FxHashSet<Value> = removes.collect();
-        let numbered = (0..).zip(calls.iter().cloned());
-        let marked = Marked::all(numbered.map(|(number, call)| (number, Value::Nil, call)));
+        let marked = Marked::all(calls.iter().map(|call| (Value::Nil, call.clone())));
         for (place, guarantee) in [
             Guarantee::ComparableReads,
             Guarantee::MonotonicReads,
@@ -180,7 +181,7 @@ fn guarantees_are_as_defined() {
 fn missing(calls: &[Call], read: u32, removed: &FxHashSet<Value>) -> (u64, u32) {
     let reader = &calls[read as usize];
     let mut elements: Vec<&Marks> = Vec::new();
-    let mut over: Vec<(u32, u32)> = (0..)
+    let mut over: Vec<(u64, u32)> = (0..)
         .zip(calls)
         .filter(|(_, call)| !matches!(call.marks, Marks::Finds { .. } | Marks::Level(_)))
         .filter_map(|(number, call)| Some((call.ends?, number)))
@@ -200,11 +201,7 @@ fn missing(calls: &[Call], read: u32, removed: &FxHashSet<Value>) -> (u64, u32) 
 }
 
 /// Tries every order that respects process order, and returns whether one explains the results.
-fn some_order<M: Model>(
-    model: &M,
-    state: &M::State,
-    left: &mut [Vec<by_model::Call<'_, M::Op>>],
-) -> bool {
+fn some_order<M: Model>(model: &M, state: &M::State, left: &mut [Vec<Interval<M::Op>>]) -> bool {
     if left.iter().flatten().all(|call| call.ends.is_none()) {
         return true;
     }
@@ -213,7 +210,7 @@ fn some_order<M: Model>(
             continue;
         };
         left[process].remove(0);
-        let next = model.step(state, call.op);
+        let next = model.step(state, &call.op);
         let found = next.is_some_and(|next| some_order(model, &next, left))
             || (call.ends.is_none() && some_order(model, state, left));
         left[process].insert(0, call);
@@ -226,17 +223,23 @@ fn some_order<M: Model>(
 
 fn compare_orders<M: Model>(model: &M, seed: u64, ops: &[M::Op]) -> bool {
     let mut chance = chance(seed);
-    let mut processes: Vec<Vec<by_model::Call<'_, M::Op>>> = Vec::new();
-    for process in 0..1 + chance.below(3) as u32 {
-        let call = |chance: &mut Stream, at: u32| by_model::Call {
-            op: &ops[chance.below(ops.len() as u64) as usize],
+    let mut processes: Vec<Vec<Interval<M::Op>>> = Vec::new();
+    for process in 0..1 + chance.below(3) {
+        let call = |chance: &mut Stream, at: u64| Interval {
+            op: ops[chance.below(ops.len() as u64) as usize].clone(),
+            begins: 0,
             ends: (!chance.chance(1, 8)).then_some(3 * at + process),
         };
-        let count = 1 + chance.below(3) as u32;
+        let count = 1 + chance.below(3);
         processes.push((0..count).map(|at| call(&mut chance, at)).collect());
     }
     let initial = model.initial(None);
-    let found = by_model::check(model, initial.clone(), &processes, &budget());
+    let search = Search {
+        model,
+        processes: &processes,
+        awaits: |_| None,
+    };
+    let found = search.check(initial.clone(), &budget());
     let truth = some_order(model, &initial, &mut processes.clone());
     let holds = match found {
         Answer::Holds => true,
