@@ -25,12 +25,13 @@
 //! # }
 //! ```
 
-mod guard;
+mod case;
 mod samples;
 mod states;
 mod timed;
 
 use std::fmt;
+use std::panic::{AssertUnwindSafe, catch_unwind};
 
 use histories::Operation;
 use seeds::{Purpose, Stream};
@@ -185,14 +186,6 @@ pub struct Report {
 }
 
 impl Report {
-    fn new() -> Self {
-        Report {
-            cases: [0; Law::ALL.len()],
-            linearizable: 0,
-            contradictory: 0,
-        }
-    }
-
     /// Returns how many cases of a law were tested.
     pub fn cases(&self, law: Law) -> u64 {
         self.cases[law as usize]
@@ -204,15 +197,8 @@ impl Report {
         Law::ALL.into_iter().filter(none).collect()
     }
 
-    fn count(&mut self, law: Law, cases: u64) {
-        self.cases[law as usize] += cases;
-    }
-
-    fn judged(&mut self, linearizable: bool) {
-        match linearizable {
-            true => self.linearizable += 1,
-            false => self.contradictory += 1,
-        }
+    fn count(&mut self, law: Law, cases: usize) {
+        self.cases[law as usize] += cases as u64;
     }
 }
 
@@ -241,13 +227,28 @@ pub struct LawViolation {
     pub operations: Vec<String>,
 }
 
+impl LawViolation {
+    fn new<M: Model>(
+        model: &M,
+        law: Law,
+        what: impl Into<String>,
+        state: Option<&M::State>,
+        operations: Vec<String>,
+    ) -> Self {
+        LawViolation {
+            model: model.name(),
+            law,
+            what: what.into(),
+            state: state.map(|state| model.describe_state(state)),
+            operations,
+        }
+    }
+}
+
 impl fmt::Display for LawViolation {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(
-            f,
-            "the model {} breaks the law \"{}\": {}",
-            self.model, self.law, self.what
-        )?;
+        let (model, law, what) = (self.model, self.law, &self.what);
+        write!(f, "the model {model} breaks the law \"{law}\": {what}")?;
         if let Some(state) = &self.state {
             write!(f, "\n  state: {state}")?;
         }
@@ -273,22 +274,26 @@ pub fn check<M: Model>(
     samples: &[Operation],
     effort: &Effort,
 ) -> Result<Report, LawViolation> {
-    let mut report = Report::new();
+    let mut report = Report {
+        cases: [0; Law::ALL.len()],
+        linearizable: 0,
+        contradictory: 0,
+    };
     let mut chance = Stream::new(effort.seed, Purpose::Client, 0);
-    let groups = guard::guarded(model, "parse or part", || {
-        samples::groups(model, samples, effort, &mut chance, &mut report)
-    })??;
-    for group in &groups {
+    let panicked = |what| LawViolation::new(model, Law::NoPanic, what, None, Vec::new());
+    let groups = || samples::groups(model, samples, effort, &mut chance, &mut report);
+    for group in &caught("parse or part", groups).map_err(panicked)?? {
         let mut trial = Trial {
             model,
             group,
+            ops: &group.ops(),
             effort,
             report: &mut report,
             chance: &mut chance,
         };
-        let states = guard::guarded(model, "step", || trial.reach_states())??;
-        guard::guarded(model, "a hint", || trial.laws_of_states(&states))??;
-        guard::guarded(model, "a hint", || trial.laws_of_histories(&states))??;
+        let states = caught("step", || trial.reach_states()).map_err(panicked)??;
+        caught("a hint", || trial.laws_of_states(&states)).map_err(panicked)??;
+        caught("a hint", || trial.laws_of_histories(&states)).map_err(panicked)??;
     }
     Ok(report)
 }
@@ -297,27 +302,49 @@ pub fn check<M: Model>(
 struct Trial<'a, M: Model> {
     model: &'a M,
     group: &'a Group<M::Op>,
+    /// The operations of the group's entries.
+    ops: &'a [&'a M::Op],
     effort: &'a Effort,
     report: &'a mut Report,
     chance: &'a mut Stream,
 }
 
 impl<M: Model> Trial<'_, M> {
-    fn violation(
-        &self,
-        law: Law,
-        what: String,
-        state: Option<&M::State>,
-        operations: Vec<String>,
-    ) -> LawViolation {
-        LawViolation {
-            model: self.model.name(),
-            law,
-            what,
-            state: state.map(|state| self.model.describe_state(state)),
-            operations,
+    fn below(&mut self, bound: usize) -> usize {
+        self.chance.below(bound as u64) as usize
+    }
+
+    fn any<'s, T>(&mut self, all: &'s [T]) -> &'s T {
+        &all[self.below(all.len())]
+    }
+}
+
+/// Whether a law held in one case, or what was wrong. `None` if the case does not test the law.
+type Tried = Option<Result<(), String>>;
+
+fn require<S: Into<String>>(holds: bool, otherwise: impl FnOnce() -> S) -> Tried {
+    Some(holds.then_some(()).ok_or_else(|| otherwise().into()))
+}
+
+/// Runs `call`, and describes a panic in it as one of `what`.
+fn caught<T>(what: &str, call: impl FnOnce() -> T) -> Result<T, String> {
+    // Unwind safety: the test stops after a panic, so no half-updated state is used.
+    catch_unwind(AssertUnwindSafe(call)).map_err(|payload| {
+        let text = payload.downcast_ref::<&str>().copied();
+        let text = text.or_else(|| payload.downcast_ref::<String>().map(String::as_str));
+        format!("{what} panicked: {}", text.unwrap_or("without a message"))
+    })
+}
+
+/// Keeps the first of all equal items.
+fn distinct<T: PartialEq>(items: impl Iterator<Item = T>) -> Vec<T> {
+    let mut kept = Vec::new();
+    for item in items {
+        if !kept.contains(&item) {
+            kept.push(item);
         }
     }
+    kept
 }
 
 #[cfg(test)]

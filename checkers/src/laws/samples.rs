@@ -3,9 +3,9 @@
 use histories::{Operation, Outcome, Value};
 use seeds::Stream;
 
-use super::{Effort, Law, LawViolation, Report};
-use crate::Model;
+use super::{Effort, Law, LawViolation, Report, distinct};
 use crate::normalise::Keys;
+use crate::{Model, ModelError};
 
 /// The sample operations on one part of the system.
 pub(super) struct Group<Op> {
@@ -13,8 +13,12 @@ pub(super) struct Group<Op> {
     pub key: Option<Value>,
     /// Different entries may be equal as operations.
     pub entries: Vec<Entry<Op>>,
-    /// Whether the group spans several parts that share one state.
-    pub mixed: bool,
+}
+
+impl<Op> Group<Op> {
+    pub(super) fn ops(&self) -> Vec<&Op> {
+        self.entries.iter().map(|entry| &entry.op).collect()
+    }
 }
 
 /// An operation for use in generated histories.
@@ -26,9 +30,17 @@ pub(super) struct Entry<Op> {
     /// The same operation with an unknown outcome, or `None` if that constrains nothing.
     pub unknown: Option<Op>,
     /// The parts that it touches; `None` when it touches all.
-    pub touches: Option<Vec<Value>>,
+    touches: Option<Vec<Value>>,
     /// Its [`Model::realm`].
-    pub realm: Option<Value>,
+    realm: Option<Value>,
+}
+
+impl<Op> Entry<Op> {
+    /// Returns whether the two operations touch no common part.
+    pub(super) fn is_apart_from(&self, other: &Self) -> bool {
+        let both = self.touches.as_ref().zip(other.touches.as_ref());
+        both.is_some_and(|(a, b)| !a.iter().any(|part| b.contains(part)))
+    }
 }
 
 /// Groups the samples by part. Parts that an operation touches together share a group.
@@ -40,20 +52,21 @@ pub(super) fn groups<M: Model>(
     report: &mut Report,
 ) -> Result<Vec<Group<M::Op>>, LawViolation> {
     let mut entries = Vec::new();
-    for sample in samples
-        .iter()
-        .filter(|sample| sample.outcome != Outcome::Fail)
-    {
-        entries.extend(parse(model, sample, report)?);
+    for sample in samples.iter().filter(|one| one.outcome != Outcome::Fail) {
+        let parsed = parse(model, sample, report);
+        let shown = |(law, what)| LawViolation::new(model, law, what, None, vec![show(sample)]);
+        entries.extend(parsed.map_err(shown)?);
     }
     if entries.is_empty() {
-        let what = "it ignores all of the samples".to_owned();
-        return Err(violation(model, Law::Samples, what, Vec::new()));
+        let what = "it ignores all of the samples";
+        return Err(LawViolation::new(model, Law::Samples, what, None, vec![]));
     }
-    let mut groups = divide(model, &entries)?;
+    let mut groups = divide(model, entries)?;
     chance.shuffle(&mut groups);
     // Prefer groups of several parts when truncating.
-    groups.sort_by_key(|group| !group.mixed);
+    groups.sort_by_key(|Group { entries, .. }| {
+        entries.iter().all(|one| one.touches == entries[0].touches)
+    });
     groups.truncate(effort.parts_max);
     for group in &mut groups {
         chance.shuffle(&mut group.entries);
@@ -67,97 +80,69 @@ fn parse<M: Model>(
     model: &M,
     sample: &Operation,
     report: &mut Report,
-) -> Result<Vec<Entry<M::Op>>, LawViolation> {
-    let shown_sample = || vec![show(sample)];
-    let refused = |law: Law, error: crate::ModelError| {
-        violation(
-            model,
-            law,
-            format!("it refuses an operation: {error}"),
-            shown_sample(),
-        )
-    };
-    let parsed = model
-        .parse(sample)
-        .map_err(|error| refused(Law::Samples, error))?;
+) -> Result<Vec<Entry<M::Op>>, (Law, String)> {
+    let refused = |law| move |error: ModelError| (law, format!("it refuses an operation: {error}"));
+    let parsed = model.parse(sample).map_err(refused(Law::Samples))?;
     report.count(Law::Samples, 1);
     report.count(Law::Deterministic, 1);
     if model.parse(sample).ok().as_ref() != Some(&parsed) {
-        let what = "parsing one operation twice gives different results".to_owned();
-        return Err(violation(model, Law::Deterministic, what, shown_sample()));
+        let what = "parsing one operation twice gives different results";
+        return Err((Law::Deterministic, what.to_owned()));
     }
-    let Some(op) = parsed else {
-        return Ok(Vec::new());
+    let mut known = match parsed {
+        None => return Ok(Vec::new()),
+        Some(op) if sample.outcome == Outcome::Info => return Ok(vec![entry(model, sample, op)]),
+        Some(op) => entry(model, sample, op),
     };
-    let known = entry(model, sample, op);
-    if sample.outcome == Outcome::Info {
-        return Ok(vec![known]);
-    }
     let twin = Operation {
         output: Value::Nil,
         outcome: Outcome::Info,
         ..sample.clone()
     };
-    let unknown = model
-        .parse(&twin)
-        .map_err(|error| refused(Law::UnknownOutcome, error))?;
+    known.unknown = model.parse(&twin).map_err(refused(Law::UnknownOutcome))?;
     report.count(Law::UnknownOutcome, 1);
-    let Some(unknown) = unknown else {
+    let Some(twin) = known.unknown.clone().map(|op| entry(model, &twin, op)) else {
         return Ok(vec![known]);
     };
-    let twin = entry(model, &twin, unknown.clone());
     // An open operation may touch fewer parts (no read results) or more (an unknown choice).
-    let are_related = match (&twin.touches, &known.touches) {
-        (Some(twin), Some(known)) => {
-            let within = |a: &[Value], b: &[Value]| a.iter().all(|part| b.contains(part));
-            within(twin, known) || within(known, twin)
-        }
-        (None, _) | (_, None) => true,
-    };
-    if !are_related {
+    let within = |a: &[Value], b: &[Value]| a.iter().all(|part| b.contains(part));
+    if let (Some(a), Some(b)) = (&twin.touches, &known.touches)
+        && !within(a, b)
+        && !within(b, a)
+    {
         let what = "an operation of unknown outcome touches other parts than the same operation \
-                    with an answer"
-            .to_owned();
-        return Err(violation(model, Law::UnknownOutcome, what, shown_sample()));
+                    with an answer";
+        return Err((Law::UnknownOutcome, what.to_owned()));
     }
-    let unknown = Some(unknown);
-    Ok(vec![Entry { unknown, ..known }, twin])
+    Ok(vec![known, twin])
 }
 
 fn entry<M: Model>(model: &M, operation: &Operation, op: M::Op) -> Entry<M::Op> {
+    let touches = model.part(operation, &op).map(|part| {
+        let mut parts = [vec![part], model.joins(operation, &op)].concat();
+        parts.sort();
+        parts.dedup();
+        parts
+    });
     Entry {
         open: operation.outcome != Outcome::Ok,
         unknown: None,
-        touches: touches(model, operation, &op),
+        touches,
         realm: model.realm(operation, &op),
         op,
     }
 }
 
-fn touches<M: Model>(model: &M, operation: &Operation, op: &M::Op) -> Option<Vec<Value>> {
-    let mut parts = vec![model.part(operation, op)?];
-    parts.extend(model.joins(operation, op));
-    parts.sort();
-    parts.dedup();
-    Some(parts)
-}
-
 /// Groups the entries by joined parts, and adds a group for each realm that spans several groups.
 fn divide<M: Model>(
     model: &M,
-    entries: &[Entry<M::Op>],
+    entries: Vec<Entry<M::Op>>,
 ) -> Result<Vec<Group<M::Op>>, LawViolation> {
     let mut keys = Keys::default();
     let mut places = Vec::new();
-    for entry in entries {
+    for entry in &entries {
         let Some([first, others @ ..]) = entry.touches.as_deref() else {
-            let entries = entries.to_vec();
-            let (key, mixed) = (None, true);
-            return Ok(vec![Group {
-                key,
-                entries,
-                mixed,
-            }]);
+            return Ok(vec![Group { key: None, entries }]);
         };
         let place = keys.number(first.clone());
         for other in others {
@@ -165,41 +150,32 @@ fn divide<M: Model>(
         }
         places.push(place);
     }
-    let (names, groups) = keys.joined();
-    let mut divided: Vec<Group<M::Op>> = names
-        .into_iter()
-        .map(|key| Group {
-            key,
-            entries: Vec::new(),
-            mixed: false,
-        })
-        .collect();
-    for (entry, place) in entries.iter().zip(places) {
-        divided[groups[place as usize]].entries.push(entry.clone());
-    }
-    let mut realms: Vec<Group<M::Op>> = Vec::new();
-    for group in &mut divided {
-        let first = &group.entries[0];
-        group.mixed = group.entries.iter().any(|e| e.touches != first.touches);
-        if let Some(other) = group.entries.iter().find(|e| e.realm != first.realm) {
-            let what = "two operations that are judged together are of different realms".to_owned();
-            let shown = [first, other].map(|entry| model.describe(&entry.op));
-            return Err(violation(model, Law::Parts, what, shown.to_vec()));
+    let (names, numbers) = keys.joined();
+    let group = |key| Group {
+        key,
+        entries: Vec::new(),
+    };
+    let mut groups: Vec<Group<M::Op>> = names.into_iter().map(group).collect();
+    for (entry, place) in entries.into_iter().zip(places) {
+        let entries = &mut groups[numbers[place as usize]].entries;
+        if let Some(first) = entries.first().filter(|first| first.realm != entry.realm) {
+            let what = "two operations that are judged together are of different realms";
+            let shown = vec![model.describe(&first.op), model.describe(&entry.op)];
+            return Err(LawViolation::new(model, Law::Parts, what, None, shown));
         }
-        match realms.iter_mut().find(|realm| realm.key == first.realm) {
-            Some(realm) if realm.key.is_some() => {
-                realm.mixed = true;
-                realm.entries.extend_from_slice(&group.entries);
-            }
-            _ => realms.push(Group {
-                key: first.realm.clone(),
-                entries: group.entries.clone(),
-                mixed: false,
-            }),
+        entries.push(entry);
+    }
+    let mut realms = Vec::new();
+    for realm in distinct(groups.iter().flat_map(|group| &group.entries[0].realm)) {
+        let key = Some(realm.clone());
+        let members = groups.iter().filter(|group| group.entries[0].realm == key);
+        if members.clone().count() > 1 {
+            let entries = members.flat_map(|group| group.entries.clone()).collect();
+            realms.push(Group { key, entries });
         }
     }
-    divided.extend(realms.into_iter().filter(|realm| realm.mixed));
-    Ok(divided)
+    groups.append(&mut realms);
+    Ok(groups)
 }
 
 /// Formats an operation as it was recorded.
@@ -212,14 +188,4 @@ fn show(operation: &Operation) -> String {
     };
     let (f, input) = (&operation.f, &operation.input);
     format!("{f}{} with {input}, {result}", key.unwrap_or_default())
-}
-
-fn violation<M: Model>(model: &M, law: Law, what: String, operations: Vec<String>) -> LawViolation {
-    LawViolation {
-        model: model.name(),
-        law,
-        what,
-        state: None,
-        operations,
-    }
 }

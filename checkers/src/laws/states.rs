@@ -5,22 +5,25 @@ use std::hash::{BuildHasher, Hash};
 use histories::Value;
 use rustc_hash::{FxBuildHasher, FxHashMap, FxHashSet};
 
-use super::guard::caught;
-use super::{Law, LawViolation, Trial};
+use super::{Law, LawViolation, Trial, Tried, caught, distinct, require};
 use crate::{Marks, Model, Moves, Touches};
 
 /// Steps tried for each state wanted.
 const TRIES_PER_STATE: usize = 16;
 /// How often a law about several steps is tried, for each state.
 const WALKS_PER_STATE: usize = 8;
+/// The minimum number of walks that follow each operation with a lasting effect.
+const WALKS_MIN: usize = 32;
 /// The number of steps in a random walk.
 const STEPS_MAX: usize = 6;
 /// The number of steps in a walk that tests a projection.
 const ASPECT_STEPS: usize = 24;
 /// The exclusive limit on the length of `rest` when testing `states_after`.
-const REST_MAX: u64 = 7;
+const REST_MAX: usize = 7;
 
-impl<M: Model> Trial<'_, M> {
+type Checked = Result<(), LawViolation>;
+
+impl<'a, M: Model> Trial<'a, M> {
     /// Returns the initial state, followed by states reached by random steps. A state may appear
     /// twice, reached by different paths. Checks that steps are deterministic and do not panic.
     pub(super) fn reach_states(&mut self) -> Result<Vec<M::State>, LawViolation> {
@@ -33,8 +36,8 @@ impl<M: Model> Trial<'_, M> {
             if self.chance.chance(1, 4) {
                 last = self.any(&states).clone();
             }
-            let entry = self.chance.below(self.group.entries.len() as u64) as usize;
-            if let Some(next) = self.step(&last, entry)? {
+            let op = self.any(self.ops);
+            if let Some(next) = self.step(&last, op)? {
                 last = next;
                 if states.iter().filter(|state| **state == last).count() < 2 {
                     states.push(last.clone());
@@ -42,183 +45,132 @@ impl<M: Model> Trial<'_, M> {
             }
         }
         for state in &states {
-            for entry in 0..self.group.entries.len() {
-                self.step(state, entry)?;
+            for op in self.ops {
+                self.step(state, op)?;
             }
         }
         Ok(states)
     }
 
     /// Takes one step, checking for panics and nondeterminism.
-    fn step(&mut self, state: &M::State, entry: usize) -> Result<Option<M::State>, LawViolation> {
-        let op = &self.group.entries[entry].op;
-        let first = caught(|| self.model.step(state, op));
-        let second = caught(|| self.model.step(&state.clone(), &op.clone()));
+    fn step(&mut self, state: &M::State, op: &M::Op) -> Result<Option<M::State>, LawViolation> {
         self.report.count(Law::NoPanic, 1);
         self.report.count(Law::Deterministic, 1);
-        match (first, second) {
-            (Ok(first), Ok(second)) if first == second => Ok(first),
-            (Ok(_), Ok(_)) => {
-                let what = "taking the same step twice gives different states".to_owned();
-                Err(self.violation(Law::Deterministic, what, Some(state), self.shown(&[op])))
+        let step = |state, op| self.model.step(state, op);
+        let copies = (state.clone(), op.clone());
+        let (law, what) = match caught("step", || (step(state, op), step(&copies.0, &copies.1))) {
+            Ok((first, second)) if first == second => return Ok(first),
+            Ok(_) => {
+                let what = "taking the same step twice gives different states";
+                (Law::Deterministic, what.to_owned())
             }
-            (Err(message), _) | (_, Err(message)) => {
-                let what = format!("step panicked: {message}");
-                Err(self.violation(Law::NoPanic, what, Some(state), self.shown(&[op])))
-            }
-        }
+            Err(panic) => (Law::NoPanic, panic),
+        };
+        self.broken(law, what, Some(state), &[op])
     }
 
     /// Tries every law about states.
-    pub(super) fn laws_of_states(&mut self, states: &[M::State]) -> Result<(), LawViolation> {
-        self.descriptions_and_sizes(states);
+    pub(super) fn laws_of_states(&mut self, states: &[M::State]) -> Checked {
+        let (model, ops) = (self.model, self.ops);
+        // These only must not panic.
+        for state in states {
+            let _ = (model.describe_state(state), model.state_bytes(state));
+        }
+        for op in ops {
+            let _ = model.describe(op);
+        }
         self.equality(states)?;
         self.parts(states)?;
-        self.is_observer(states)?;
-        self.leaves(states)?;
+        self.each_step(Law::IsObserver, states, |state, op, next| {
+            model.is_observer(op).then_some(())?;
+            require(next == state, || {
+                let next = model.describe_state(next);
+                format!("an operation declared read-only leaves: {next}")
+            })
+        })?;
+        self.each_step(Law::Leaves, states, |_, op, next| {
+            let left = model.leaves(op, ops)?;
+            require(*next == left, || {
+                let [left, next] = [&left, next].map(|state| model.describe_state(state));
+                format!("it says that an operation leaves: {left}; it left: {next}")
+            })
+        })?;
         for _ in 0..states.len() * WALKS_PER_STATE {
             self.states_after(states)?;
-            self.observed(states)?;
-            self.aspect(&states[0])?;
         }
-        self.lacks(states)?;
-        self.marks(states)?;
-        self.touches(states)?;
-        self.moves(states)
+        for law in [Self::observed, Self::lacks, Self::marks, Self::touches] {
+            ops.iter().try_for_each(|op| law(self, states, op))?;
+        }
+        self.each_step(Law::Moves, states, |state, op, next| {
+            moves(model, state, op, next)
+        })?;
+        self.aspect(states)
     }
 
-    /// Checks that `describe`, `describe_state` and `state_bytes` do not panic.
-    fn descriptions_and_sizes(&mut self, states: &[M::State]) {
-        for state in states {
-            let _ = (
-                self.model.describe_state(state),
-                self.model.state_bytes(state),
-            );
+    fn equality(&mut self, states: &[M::State]) -> Checked {
+        let model = self.model;
+        for (&a, &b) in pairs(self.ops).filter(|(a, b)| a == b) {
+            self.report.count(Law::Equality, states.len());
+            let differ = |state: &&M::State| model.step(state, a) != model.step(state, b);
+            let witness = states.iter().find(differ);
+            let what = match witness {
+                Some(_) => "two operations that are equal do different things",
+                None if digest(a) == digest(b) => continue,
+                None => "two operations that are equal have different hashes",
+            };
+            return self.broken(Law::Equality, what, witness, &[a, b]);
         }
-        for entry in &self.group.entries {
-            let _ = self.model.describe(&entry.op);
-        }
-        let cases = states.len() + self.group.entries.len();
-        self.report.count(Law::NoPanic, cases as u64);
-    }
-
-    fn equality(&mut self, states: &[M::State]) -> Result<(), LawViolation> {
-        let entries = &self.group.entries;
-        for (place, a) in entries.iter().enumerate() {
-            for b in entries[place + 1..].iter().filter(|b| b.op == a.op) {
-                let differ = |state: &&M::State| {
-                    self.model.step(state, &a.op) != self.model.step(state, &b.op)
-                };
-                let witness = states.iter().find(differ);
-                self.report.count(Law::Equality, states.len() as u64);
-                if witness.is_some() || digest(&a.op) != digest(&b.op) {
-                    let what = match witness {
-                        Some(_) => "two operations that are equal do different things",
-                        None => "two operations that are equal have different hashes",
-                    };
-                    let shown = self.shown(&[&a.op, &b.op]);
-                    return Err(self.violation(Law::Equality, what.to_owned(), witness, shown));
-                }
-            }
-        }
-        for (place, a) in states.iter().enumerate() {
-            for b in states[place + 1..].iter().filter(|b| *b == a) {
-                let differ = |op: &&M::Op| self.model.step(a, op) != self.model.step(b, op);
-                let witness = entries.iter().map(|entry| &entry.op).find(differ);
-                self.report.count(Law::Equality, entries.len() as u64);
-                if witness.is_some() || digest(a) != digest(b) {
-                    let other = self.model.describe_state(b);
-                    let what = match witness {
-                        Some(_) => format!("an operation tells it from an equal state ({other})"),
-                        None => format!("an equal state ({other}) has a different hash"),
-                    };
-                    let shown = witness.map(|op| self.shown(&[op])).unwrap_or_default();
-                    return Err(self.violation(Law::Equality, what, Some(a), shown));
-                }
-            }
+        for (a, b) in pairs(states).filter(|(a, b)| a == b) {
+            self.report.count(Law::Equality, self.ops.len());
+            let differ = |op: &&M::Op| model.step(a, op) != model.step(b, op);
+            let witness = self.ops.iter().copied().find(differ);
+            let other = model.describe_state(b);
+            let what = match witness {
+                Some(_) => format!("an operation tells it from an equal state ({other})"),
+                None if digest(a) == digest(b) => continue,
+                None => format!("an equal state ({other}) has a different hash"),
+            };
+            return self.broken(Law::Equality, what, Some(a), witness.as_slice());
         }
         Ok(())
     }
 
     /// Checks that operations on different parts of one state commute, and that neither affects
     /// whether the other is legal.
-    fn parts(&mut self, states: &[M::State]) -> Result<(), LawViolation> {
-        if !self.group.mixed {
-            return Ok(());
-        }
-        let entries = &self.group.entries;
-        for (place, a) in entries.iter().enumerate() {
-            for b in &entries[place + 1..] {
-                let (Some(of_a), Some(of_b)) = (&a.touches, &b.touches) else {
-                    continue;
-                };
-                if of_a.iter().any(|part| of_b.contains(part)) {
-                    continue;
-                }
-                self.report.count(Law::Parts, states.len() as u64);
-                let influences = |state: &&M::State| {
-                    let after = |first: &M::Op, second: &M::Op| {
-                        let state = self.model.step(state, first)?;
-                        Some(self.model.step(&state, second))
-                    };
-                    let (ab, ba) = (after(&a.op, &b.op), after(&b.op, &a.op));
-                    match (ab, ba) {
-                        (Some(ab), Some(ba)) => ab.is_none() || ab != ba,
-                        (Some(ab), None) => ab.is_some(),
-                        (None, Some(ba)) => ba.is_some(),
-                        (None, None) => false,
-                    }
-                };
-                if let Some(state) = states.iter().find(influences) {
-                    let what = "it says that two operations touch different parts, but what one \
-                                does depends on whether the other was before it";
-                    let shown = self.shown(&[&a.op, &b.op]);
-                    return Err(self.violation(Law::Parts, what.to_owned(), Some(state), shown));
-                }
-            }
-        }
-        Ok(())
-    }
-
-    fn is_observer(&mut self, states: &[M::State]) -> Result<(), LawViolation> {
-        for entry in &self.group.entries {
-            if !self.model.is_observer(&entry.op) {
-                continue;
-            }
-            for state in states {
-                self.report.count(Law::IsObserver, 1);
-                if let Some(next) = self.model.step(state, &entry.op)
-                    && next != *state
-                {
-                    let next = self.model.describe_state(&next);
-                    let what = format!("an operation declared read-only leaves: {next}");
-                    let shown = self.shown(&[&entry.op]);
-                    return Err(self.violation(Law::IsObserver, what, Some(state), shown));
-                }
-            }
-        }
-        Ok(())
-    }
-
-    /// Checks that the state from `leaves` is the only possible one after the operation.
-    fn leaves(&mut self, states: &[M::State]) -> Result<(), LawViolation> {
-        let among: Vec<&M::Op> = self.group.entries.iter().map(|entry| &entry.op).collect();
-        for op in &among {
-            let Some(left) = self.model.leaves(op, &among) else {
-                continue;
+    fn parts(&mut self, states: &[M::State]) -> Checked {
+        let model = self.model;
+        for (a, b) in pairs(&self.group.entries).filter(|(a, b)| a.is_apart_from(b)) {
+            self.report.count(Law::Parts, states.len());
+            let influences = |state: &&M::State| {
+                let (after_a, after_b) = (model.step(state, &a.op), model.step(state, &b.op));
+                let are_legal = after_a.is_some() && after_b.is_some();
+                let ab = after_a.and_then(|state| model.step(&state, &b.op));
+                let ba = after_b.and_then(|state| model.step(&state, &a.op));
+                ab != ba || are_legal && ab.is_none()
             };
+            if let Some(state) = states.iter().find(influences) {
+                let what = "it says that two operations touch different parts, but what one does \
+                            depends on whether the other was before it";
+                return self.broken(Law::Parts, what, Some(state), &[&a.op, &b.op]);
+            }
+        }
+        Ok(())
+    }
+
+    /// Tries a law on every legal step. `test` gets the state, the operation and the next state.
+    fn each_step(
+        &mut self,
+        law: Law,
+        states: &[M::State],
+        test: impl Fn(&M::State, &M::Op, &M::State) -> Tried,
+    ) -> Checked {
+        for op in self.ops {
             for state in states {
-                self.report.count(Law::Leaves, 1);
-                if let Some(next) = self.model.step(state, op)
-                    && next != left
-                {
-                    let (next, left) = (
-                        self.model.describe_state(&next),
-                        self.model.describe_state(&left),
-                    );
-                    let what = format!("it says that an operation leaves: {left}; it left: {next}");
-                    let shown = self.shown(&[op]);
-                    return Err(self.violation(Law::Leaves, what, Some(state), shown));
+                let next = self.model.step(state, op);
+                match next.and_then(|next| test(state, op, &next)) {
+                    None => {}
+                    Some(Ok(())) => self.report.count(law, 1),
+                    Some(Err(what)) => return self.broken(law, what, Some(state), &[op]),
                 }
             }
         }
@@ -226,355 +178,222 @@ impl<M: Model> Trial<'_, M> {
     }
 
     /// Checks `states_after` with random updates, applied in random order from a random state.
-    fn states_after(&mut self, states: &[M::State]) -> Result<(), LawViolation> {
-        let count = 1 + self.chance.below(3);
-        let mut updates = Vec::new();
-        for _ in 0..count {
-            let op = &self.any_entry().op;
-            // The checker passes each distinct update only once.
-            if !updates.contains(&op) {
-                updates.push(op);
-            }
-        }
-        let rest: Vec<&M::Op> = (0..self.chance.below(REST_MAX))
-            .map(|_| &self.any_entry().op)
-            .collect();
-        let Some(mut named) = self.model.states_after(&updates, &rest) else {
+    fn states_after(&mut self, states: &[M::State]) -> Checked {
+        let model = self.model;
+        // The checker passes each distinct update only once.
+        let updates = distinct((0..=self.below(3)).map(|_| *self.any(self.ops)));
+        let rest = (0..self.below(REST_MAX)).map(|_| *self.any(self.ops));
+        let rest: Vec<&M::Op> = rest.collect();
+        let Some(mut named) = model.states_after(&updates, &rest) else {
             return Ok(());
         };
         let start = self.any(states);
         // The checker also includes its own start state.
         named.push(start.clone());
-        let mut state = start.clone();
-        let mut done: Vec<&M::Op> = Vec::new();
+        let (mut state, mut done) = (start.clone(), Vec::new());
         for _ in 0..STEPS_MAX {
-            let op = updates[self.chance.below(updates.len() as u64) as usize];
-            let Some(next) = self.model.step(&state, op) else {
+            let op = *self.any(&updates);
+            let Some(next) = model.step(&state, op) else {
                 continue;
             };
             state = next;
             done.push(op);
             self.report.count(Law::StatesAfter, 1);
-            let (mut possible, mut after) = (named.clone(), state.clone());
-            let mut order: Vec<&M::Op> = Vec::new();
-            let mut left = rest.clone();
-            while let Some(op) = self.take_possible(&mut left, &after) {
-                after = self.model.step(&after, op).unwrap_or(after);
-                possible.retain_mut(|state| match self.model.step(state, op) {
-                    Some(next) => {
-                        *state = next;
-                        true
-                    }
-                    None => false,
-                });
-                order.push(op);
-            }
-            if possible.is_empty() {
-                let left = self.model.describe_state(&state);
-                let last: Vec<String> = self.shown(&order);
+            let order = self.legal_order(&state, rest.clone());
+            let step = |state, op: &&M::Op| model.step(&state, op);
+            let represents =
+                |named: &M::State| order.iter().try_fold(named.clone(), step).is_some();
+            if !named.iter().any(represents) {
+                let left = model.describe_state(&state);
+                let order: Vec<String> = order.iter().map(|op| model.describe(op)).collect();
                 let what = format!(
                     "operations leave a state that no returned state represents: {left}; then \
                      could follow: {}",
-                    last.join(", ")
+                    order.join(", ")
                 );
-                return Err(self.violation(Law::StatesAfter, what, Some(start), self.shown(&done)));
+                return self.broken(Law::StatesAfter, what, Some(start), &done);
             }
         }
         Ok(())
     }
 
-    /// Removes and returns a random operation that is legal in `state`, if any.
-    fn take_possible<'o>(
-        &mut self,
-        ops: &mut Vec<&'o M::Op>,
-        state: &M::State,
-    ) -> Option<&'o M::Op> {
-        self.chance.shuffle(ops);
-        let possible = |op: &&M::Op| self.model.step(state, op).is_some();
-        let place = ops.iter().position(possible)?;
-        Some(ops.swap_remove(place))
-    }
-
-    /// Applies updates with a `written` value from a random state. Checks that only the last value
-    /// written can be observed.
-    fn observed(&mut self, states: &[M::State]) -> Result<(), LawViolation> {
-        let mut state = self.any(states).clone();
-        let start = state.clone();
-        let mut updates: Vec<&M::Op> = Vec::new();
-        for _ in 0..STEPS_MAX {
-            let op = &self.any_entry().op;
-            let written = self.model.written(op);
-            if written.is_none() || self.model.is_observer(op) {
-                continue;
-            }
-            let Some(next) = self.model.step(&state, op) else {
-                continue;
+    /// Returns a random sequence of `ops` that is legal from `state` and cannot be extended.
+    fn legal_order(&mut self, state: &M::State, mut ops: Vec<&'a M::Op>) -> Vec<&'a M::Op> {
+        let (mut state, mut order) = (state.clone(), Vec::new());
+        loop {
+            self.chance.shuffle(&mut ops);
+            let step = |at: usize| Some((at, self.model.step(&state, ops[at])?));
+            let Some((at, next)) = (0..ops.len()).find_map(step) else {
+                return order;
             };
             state = next;
-            updates.push(op);
-            for entry in &self.group.entries {
-                let Some(observed) = self.model.observed(&entry.op) else {
-                    continue;
-                };
-                self.report.count(Law::Observed, 1);
-                let possible = self.model.step(&state, &entry.op).is_some();
-                if possible && Some(&observed) != written.as_ref() {
-                    let written = written.unwrap_or_default();
-                    let what = format!(
-                        "the last operation is said to have observed {observed}, and it is \
-                         possible after one that is said to have written {written}"
-                    );
-                    updates.push(&entry.op);
-                    let shown = self.shown(&updates);
-                    return Err(self.violation(Law::Observed, what, Some(&start), shown));
-                }
-            }
+            order.push(ops.swap_remove(at));
         }
-        Ok(())
     }
 
-    /// Checks that an observation that misses an operation's marks is illegal after that operation,
-    /// as long as nothing is removed.
-    fn marks(&mut self, states: &[M::State]) -> Result<(), LawViolation> {
-        let entries = &self.group.entries;
-        let marks: Vec<Option<(Value, Marks)>> = entries
-            .iter()
-            .map(|entry| self.model.marks(&entry.op))
-            .collect();
-        let nothing = FxHashSet::default();
-        for (entry, earlier) in entries.iter().zip(&marks) {
-            let Some((place, earlier)) = earlier else {
-                continue;
-            };
-            let is_behind = |later: &Option<(Value, Marks)>| {
-                let later = later.as_ref().filter(|(other, _)| other == place);
-                later.is_some_and(|(_, later)| later.is_behind(earlier, &nothing))
-            };
-            let behind = entries.iter().zip(&marks);
-            let behind: Vec<&M::Op> = behind
-                .filter(|(_, later)| is_behind(later))
-                .map(|(entry, _)| &entry.op)
-                .collect();
-            for _ in 0..WALKS_PER_STATE {
-                let start = self.any(states);
-                let Some(mut state) = self.model.step(start, &entry.op) else {
-                    continue;
-                };
-                let mut done = vec![&entry.op];
-                for _ in 0..STEPS_MAX {
-                    for observation in &behind {
-                        self.report.count(Law::Marks, 1);
-                        if self.model.step(&state, observation).is_some() {
-                            let what = "the last operation does not show what the first left or \
-                                        found, by their marks, and it is possible";
-                            done.push(observation);
-                            let shown = self.shown(&done);
-                            let what = what.to_owned();
-                            return Err(self.violation(Law::Marks, what, Some(start), shown));
-                        }
-                    }
-                    let op = &self.any_entry().op;
-                    let removes = matches!(self.model.marks(op), Some((_, Marks::Removes(_))));
-                    if let Some(next) = self.model.step(&state, op).filter(|_| !removes) {
-                        state = next;
-                        done.push(op);
-                    }
-                }
-            }
-        }
-        Ok(())
+    /// Checks that only the value that an update wrote can be observed, until the next update.
+    fn observed(&mut self, states: &[M::State], first: &'a M::Op) -> Checked {
+        let model = self.model;
+        let Some(written) = model.written(first).filter(|_| !model.is_observer(first)) else {
+            return Ok(());
+        };
+        let claim = format!("have observed another value than {written}, which the first wrote");
+        let differs = |op: &M::Op| model.observed(op).is_some_and(|value| value != written);
+        let updates = |op: &M::Op| !model.is_observer(op);
+        self.lasts(Law::Observed, &claim, states, first, differs, updates)
     }
 
     /// Checks that an observation that lacks an update is illegal until the update is overwritten.
-    fn lacks(&mut self, states: &[M::State]) -> Result<(), LawViolation> {
-        let entries = &self.group.entries;
-        for update in entries {
-            let observations: Vec<&M::Op> = entries
-                .iter()
-                .map(|entry| &entry.op)
-                .filter(|observation| self.model.lacks(observation, &update.op))
-                .collect();
-            if observations.is_empty() {
-                continue;
-            }
-            for _ in 0..WALKS_PER_STATE {
-                let start = self.any(states);
-                let Some(mut state) = self.model.step(start, &update.op) else {
-                    continue;
-                };
-                let mut done = vec![&update.op];
-                for _ in 0..STEPS_MAX {
-                    for observation in &observations {
-                        self.report.count(Law::Lacks, 1);
-                        if self.model.step(&state, observation).is_some() {
-                            let what = "the last operation is said to lack the first, which \
-                                        nothing has overwritten, and it is possible";
-                            done.push(observation);
-                            let shown = self.shown(&done);
-                            let what = what.to_owned();
-                            return Err(self.violation(Law::Lacks, what, Some(start), shown));
-                        }
-                    }
-                    let op = &self.any_entry().op;
-                    let overwrites =
-                        self.model.written(op).is_some() && !self.model.is_observer(op);
-                    if let Some(next) = self.model.step(&state, op).filter(|_| !overwrites) {
-                        state = next;
-                        done.push(op);
-                    }
-                }
-            }
-        }
-        Ok(())
+    fn lacks(&mut self, states: &[M::State], first: &'a M::Op) -> Checked {
+        let model = self.model;
+        let claim = "lack the first, which nothing has overwritten";
+        let lacks = |op: &M::Op| model.lacks(op, first);
+        let overwrites = |op: &M::Op| model.written(op).is_some() && !model.is_observer(op);
+        self.lasts(Law::Lacks, claim, states, first, lacks, overwrites)
     }
 
-    /// Checks that after a write to a location, no operation can find a different value there.
-    fn touches(&mut self, states: &[M::State]) -> Result<(), LawViolation> {
-        let entries = &self.group.entries;
-        let all = entries.iter().map(|entry| self.model.touches(&entry.op));
-        let Some(all) = all.collect::<Option<Vec<Touches>>>() else {
+    /// Checks that an observation that misses an operation's marks is illegal until a removal.
+    fn marks(&mut self, states: &[M::State], first: &'a M::Op) -> Checked {
+        let model = self.model;
+        let Some((place, earlier)) = model.marks(first) else {
             return Ok(());
         };
-        for _ in 0..states.len() * WALKS_PER_STATE {
-            let start = self.any(states);
-            let mut state = start.clone();
-            let mut done: Vec<&M::Op> = Vec::new();
-            let mut current: FxHashMap<&Value, &Value> = FxHashMap::default();
-            for _ in 0..STEPS_MAX {
-                let at = self.chance.below(entries.len() as u64) as usize;
-                let Some(next) = self.model.step(&state, &entries[at].op) else {
-                    continue;
-                };
-                state = next;
-                done.push(&entries[at].op);
-                current.extend(all[at].leaves.iter().map(|(place, value)| (place, value)));
-                for (entry, touches) in entries.iter().zip(&all) {
-                    let other = |(place, value): &(Value, Value)| {
-                        current.get(place).is_some_and(|current| *current != value)
-                    };
-                    if !touches.finds.iter().any(other) {
-                        continue;
-                    }
-                    self.report.count(Law::Touches, 1);
-                    if self.model.step(&state, &entry.op).is_some() {
-                        let what = "the last operation is said to find a value where others are \
-                                    said to have left another, and it is possible";
-                        done.push(&entry.op);
-                        let (what, shown) = (what.to_owned(), self.shown(&done));
-                        return Err(self.violation(Law::Touches, what, Some(start), shown));
-                    }
-                }
-            }
-        }
-        Ok(())
+        let claim = "miss what the first left or found, by their marks";
+        let is_behind = |op: &M::Op| {
+            let later = model.marks(op).filter(|(other, _)| *other == place);
+            later.is_some_and(|(_, later)| later.is_behind(&earlier, &FxHashSet::default()))
+        };
+        let removes = |op: &M::Op| matches!(model.marks(op), Some((_, Marks::Removes(_))));
+        self.lasts(Law::Marks, claim, states, first, is_behind, removes)
     }
 
-    /// Checks that the contents change by exactly the value that the operation moves.
-    fn moves(&mut self, states: &[M::State]) -> Result<(), LawViolation> {
-        for state in states {
-            let Some(before) = self.model.contents(state) else {
-                continue;
-            };
-            for entry in &self.group.entries {
-                let Some(next) = self.model.step(state, &entry.op) else {
-                    continue;
-                };
-                self.report.count(Law::Moves, 1);
-                let after = self.model.contents(&next).unwrap_or_default();
-                let (added, removed) = (
-                    multiset_difference(&after, &before),
-                    multiset_difference(&before, &after),
-                );
-                let is_as_declared = match self.model.moves(&entry.op) {
-                    None => added.is_empty() && removed.is_empty(),
-                    Some(Moves::Puts(value)) => added == [&value] && removed.is_empty(),
-                    Some(Moves::Takes(value)) => added.is_empty() && removed == [&value],
-                    Some(Moves::TakesAny) => {
-                        added.is_empty()
-                            && (removed.len() == 1 || before.is_empty() && next == *state)
-                    }
-                };
-                if !is_as_declared {
-                    let next = self.model.describe_state(&next);
-                    let what =
-                        format!("it moves a value other than the declared one; it left: {next}");
-                    let shown = self.shown(&[&entry.op]);
-                    return Err(self.violation(Law::Moves, what, Some(state), shown));
-                }
-            }
-        }
-        Ok(())
-    }
-
-    /// Checks that the projection of a random legal sequence from the initial state is legal.
-    fn aspect(&mut self, initial: &M::State) -> Result<(), LawViolation> {
-        let entries = self.group.entries.iter();
-        let ops: Vec<&M::Op> = entries.map(|entry| &entry.op).collect();
-        let things = self.model.things(&ops, &ops);
-        if things.is_empty() {
+    /// Checks that after a write to a location, no other value is found there until the next write.
+    fn touches(&mut self, states: &[M::State], first: &'a M::Op) -> Checked {
+        let model = self.model;
+        // The checker uses this hint only if all operations have it.
+        if self.ops.iter().any(|op| model.touches(op).is_none()) {
             return Ok(());
         }
-        let thing = self.any(&things);
-        let (mut whole, mut alone) = (initial.clone(), initial.clone());
-        let mut happened = Vec::new();
-        for _ in 0..ASPECT_STEPS {
-            let op = &self.any_entry().op;
-            let Some(next) = self.model.step(&whole, op) else {
-                continue;
-            };
-            whole = next;
-            happened.push(op);
-            let Some(aspect) = self.model.aspect(op, thing) else {
-                continue;
-            };
-            self.report.count(Law::Aspect, 1);
-            let Some(next) = self.model.step(&alone, &aspect) else {
-                let what = format!(
-                    "it happened, and what it does to {thing} alone cannot: {}",
-                    self.model.describe(&aspect)
-                );
-                return Err(self.violation(
-                    Law::Aspect,
-                    what,
-                    Some(initial),
-                    self.shown(&happened),
-                ));
-            };
-            alone = next;
+        let touches = |op: &M::Op| -> Touches { model.touches(op).unwrap_or_default() };
+        let claim = "find a value where the first left another";
+        for (place, left) in FxHashMap::from_iter(touches(first).leaves) {
+            let is_other = |(at, found): &(Value, Value)| *at == place && *found != left;
+            let differs = |op: &M::Op| touches(op).finds.iter().any(is_other);
+            let writes = |op: &M::Op| touches(op).leaves.iter().any(|(at, _)| *at == place);
+            self.lasts(Law::Touches, claim, states, first, differs, writes)?;
         }
         Ok(())
     }
 
-    /// Picks a random element.
-    pub(super) fn any<'s, T>(&mut self, all: &'s [T]) -> &'s T {
-        &all[self.chance.below(all.len() as u64) as usize]
+    /// Checks that the effect of `first` lasts: each operation that it `excludes` is illegal after
+    /// it, and stays so on a random walk that avoids whatever `undoes` the effect.
+    fn lasts(
+        &mut self,
+        law: Law,
+        claim: &str,
+        states: &[M::State],
+        first: &'a M::Op,
+        excludes: impl Fn(&M::Op) -> bool,
+        undoes: impl Fn(&M::Op) -> bool,
+    ) -> Checked {
+        let model = self.model;
+        let excluded: Vec<&M::Op> = self.ops.iter().copied().filter(|op| excludes(op)).collect();
+        if excluded.is_empty() {
+            return Ok(());
+        }
+        for start in states.iter().cycle().take(states.len().max(WALKS_MIN)) {
+            let Some(mut state) = model.step(start, first) else {
+                continue;
+            };
+            let mut done = vec![first];
+            for _ in 0..STEPS_MAX {
+                self.report.count(law, excluded.len());
+                if let Some(op) = excluded.iter().find(|op| model.step(&state, op).is_some()) {
+                    done.push(op);
+                    let what = format!("the last operation is said to {claim}, and it is possible");
+                    return self.broken(law, what, Some(start), &done);
+                }
+                let op = *self.any(self.ops);
+                if let Some(next) = model.step(&state, op).filter(|_| !undoes(op)) {
+                    state = next;
+                    done.push(op);
+                }
+            }
+        }
+        Ok(())
     }
 
-    fn shown(&self, ops: &[&M::Op]) -> Vec<String> {
-        ops.iter().map(|op| self.model.describe(op)).collect()
+    /// Checks that the projections of random legal sequences from the initial state are legal.
+    fn aspect(&mut self, states: &[M::State]) -> Checked {
+        let (model, initial) = (self.model, &states[0]);
+        let things = model.things(self.ops, self.ops);
+        for thing in things.iter().cycle().take(states.len() * WALKS_PER_STATE) {
+            let (mut whole, mut alone, mut done) = (initial.clone(), initial.clone(), Vec::new());
+            for _ in 0..ASPECT_STEPS {
+                let op = *self.any(self.ops);
+                let Some(next) = model.step(&whole, op) else {
+                    continue;
+                };
+                whole = next;
+                done.push(op);
+                let Some(aspect) = model.aspect(op, thing) else {
+                    continue;
+                };
+                self.report.count(Law::Aspect, 1);
+                let Some(next) = model.step(&alone, &aspect) else {
+                    let aspect = model.describe(&aspect);
+                    let what =
+                        format!("it happened, and what it does to {thing} alone cannot: {aspect}");
+                    return self.broken(Law::Aspect, what, Some(initial), &done);
+                };
+                alone = next;
+            }
+        }
+        Ok(())
+    }
+
+    /// Returns the violation of a law as an error.
+    fn broken<T>(
+        &self,
+        law: Law,
+        what: impl Into<String>,
+        state: Option<&M::State>,
+        ops: &[&M::Op],
+    ) -> Result<T, LawViolation> {
+        let shown = ops.iter().map(|op| self.model.describe(op)).collect();
+        Err(LawViolation::new(self.model, law, what, state, shown))
     }
 }
 
-impl<'a, M: Model> Trial<'a, M> {
-    fn any_entry(&mut self) -> &'a super::samples::Entry<M::Op> {
-        let group = self.group;
-        self.any(&group.entries)
+/// Checks that the contents change by exactly the value that the operation moves.
+fn moves<M: Model>(model: &M, state: &M::State, op: &M::Op, next: &M::State) -> Tried {
+    let mut before = model.contents(state)?;
+    let mut after = model.contents(next).unwrap_or_default();
+    match model.moves(op) {
+        None => {}
+        Some(Moves::Puts(value)) => before.push(value),
+        Some(Moves::Takes(value)) => after.push(value),
+        Some(Moves::TakesAny) if before.is_empty() && next == state => {}
+        Some(Moves::TakesAny) => {
+            // If one value is gone, it is at the first difference in sorted order.
+            before.sort();
+            after.sort();
+            let same = before.iter().zip(&after).take_while(|(a, b)| a == b);
+            after.push(before.get(same.count()).cloned().unwrap_or_default());
+        }
     }
+    before.sort();
+    after.sort();
+    require(before == after, || {
+        let next = model.describe_state(next);
+        format!("it moves a value other than the declared one; it left: {next}")
+    })
 }
 
-/// Returns the multiset difference `these - those`.
-fn multiset_difference<'v>(these: &'v [Value], those: &'v [Value]) -> Vec<&'v Value> {
-    let mut left: FxHashMap<&Value, usize> = FxHashMap::default();
-    for value in those {
-        *left.entry(value).or_default() += 1;
-    }
-    let is_surplus = |value: &&'v Value| {
-        let left = left.entry(value).or_default();
-        let is_surplus = *left == 0;
-        *left = left.saturating_sub(1);
-        is_surplus
-    };
-    these.iter().filter(is_surplus).collect()
+/// Returns each pair of elements once.
+fn pairs<T>(all: &[T]) -> impl Iterator<Item = (&T, &T)> {
+    let with_later = |(at, a)| all.iter().skip(at + 1).map(move |b| (a, b));
+    all.iter().enumerate().flat_map(with_later)
 }
 
 fn digest(value: &impl Hash) -> u64 {
