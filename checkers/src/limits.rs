@@ -89,11 +89,8 @@ impl Budget {
     pub(crate) fn new(limits: &Limits, cancel: &Cancel) -> Self {
         Budget {
             deadline: Instant::now().checked_add(Duration::from_millis(limits.time_ms)),
-            memory_bytes: limits.memory_bytes,
-            nodes: u64::MAX,
-            held_bytes: Arc::default(),
             cancel: cancel.clone(),
-            stop: Cancel::new(),
+            ..Budget::of_memory(limits.memory_bytes)
         }
     }
 
@@ -166,13 +163,9 @@ impl Account {
 
     /// Records the search's current memory use.
     pub(crate) fn set(&mut self, bytes: u64) {
-        if bytes >= self.own_bytes {
-            self.held_bytes
-                .fetch_add(bytes - self.own_bytes, Ordering::Relaxed);
-        } else {
-            self.held_bytes
-                .fetch_sub(self.own_bytes - bytes, Ordering::Relaxed);
-        }
+        // The addition wraps, so it also applies a decrease.
+        let change = bytes.wrapping_sub(self.own_bytes);
+        self.held_bytes.fetch_add(change, Ordering::Relaxed);
         self.own_bytes = bytes;
     }
 }

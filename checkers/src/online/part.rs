@@ -22,7 +22,7 @@ pub(super) enum Judged {
 }
 
 /// The retained parts by key. The key `None` stands for the whole history.
-#[derive(Debug)]
+#[derive(Debug, Default)]
 pub(super) struct Parts {
     limits: OnlineLimits,
     parts: FxHashMap<Option<Value>, Part>,
@@ -58,14 +58,7 @@ impl Parts {
     pub fn new(limits: OnlineLimits) -> Self {
         Parts {
             limits,
-            parts: FxHashMap::default(),
-            evicted: FxHashMap::default(),
-            found: Vec::new(),
-            is_whole: false,
-            ended: 0,
-            to_judge: 0,
-            checks: 0,
-            bytes: 0,
+            ..Parts::default()
         }
     }
 
@@ -123,8 +116,11 @@ impl Parts {
         let changed = self.parts.iter_mut().filter(|(_, part)| part.is_changed);
         for (key, part) in changed {
             let open = open.remove(key).unwrap_or_default();
-            let judged = part.judge(model, open, through, &self.limits);
-            if let Some(judged) = judged {
+            // Operations that completed after `through` need another check.
+            let is_later = |operation: &Operation| operation.ended > Some(through);
+            part.is_changed = part.operations.last().is_some_and(is_later);
+            let operations: Vec<&Operation> = part.operations.iter().chain(&open).collect();
+            if let Some(judged) = judge(model, &operations, through, &self.limits) {
                 self.bytes -= part.end();
                 found.push((key.clone(), judged));
             }
@@ -202,11 +198,9 @@ impl Parts {
     /// Evicts the least recently used parts if the part or memory limit is exceeded. If memory use
     /// is still too high, gives up on the largest parts.
     fn evict(&mut self) {
-        let exceeds_limits = |parts: &Parts| {
-            parts.parts.len() > parts.limits.resting_parts_max
-                || parts.bytes as u64 > parts.limits.memory_bytes
-        };
-        if !exceeds_limits(self) {
+        if self.parts.len() <= self.limits.resting_parts_max
+            && self.bytes as u64 <= self.limits.memory_bytes
+        {
             return;
         }
         let kept = self.parts.iter().filter(|(key, _)| key.is_some());
@@ -218,11 +212,10 @@ impl Parts {
         idle.sort_by_key(|(used, _)| *used);
         idle.truncate(idle.len().div_ceil(2));
         for (_, key) in idle {
-            if let Some(mut part) = self.parts.remove(&key) {
-                let was_finished = part.is_finished;
-                self.bytes -= part.end();
-                self.evicted
-                    .insert(FxBuildHasher.hash_one(&key), was_finished);
+            if let Some(part) = self.parts.remove(&key) {
+                let hash = FxBuildHasher.hash_one(&key);
+                self.evicted.insert(hash, part.is_finished);
+                self.bytes -= part.bytes;
             }
         }
         while self.bytes as u64 > self.limits.memory_bytes {
@@ -243,30 +236,12 @@ impl Part {
         self.operations = Vec::new();
         std::mem::take(&mut self.bytes)
     }
-
-    /// Checks the part together with its pending operations.
-    fn judge(
-        &mut self,
-        model: &Erased,
-        mut under_way: Vec<Operation>,
-        through: Point,
-        limits: &OnlineLimits,
-    ) -> Option<Judged> {
-        // Operations that completed after `through` need another check.
-        let is_later = |operation: &Operation| operation.ended > Some(through);
-        self.is_changed = self.operations.last().is_some_and(is_later);
-        let ended = self.operations.len();
-        self.operations.append(&mut under_way);
-        let judged = judge(model, &self.operations, through, limits);
-        self.operations.truncate(ended);
-        judged
-    }
 }
 
 /// Checks the operations of one part. Returns `None` if they are linearizable.
 fn judge(
     model: &Erased,
-    operations: &[Operation],
+    operations: &[&Operation],
     through: Point,
     limits: &OnlineLimits,
 ) -> Option<Judged> {
@@ -284,10 +259,8 @@ fn judge(
         })),
         Finding::Violated(_) => {
             // Later events cannot undo a violation, so bisect for the first violating completion.
-            let ended = operations
-                .iter()
-                .filter(|operation| is_closed(operation, through));
-            let mut ended: Vec<&Operation> = ended.collect();
+            let mut ended = operations.to_vec();
+            ended.retain(|operation| is_closed(operation, through));
             ended.sort_by_key(|operation| operation.ended);
             let has_order = |operation: &&Operation| {
                 let ended = operation.ended.unwrap_or(through);
@@ -306,10 +279,8 @@ fn is_closed(operation: &Operation, through: Point) -> bool {
 
 /// Returns the history as it was known at `through`. Events with equal timestamps have no known
 /// order, so this includes operations invoked at exactly that time.
-fn until(operations: &[Operation], through: Point) -> Vec<Operation> {
-    let begun = operations
-        .iter()
-        .filter(|operation| operation.invoked.time_ns <= through.time_ns);
+fn until(operations: &[&Operation], through: Point) -> Vec<Operation> {
+    let has_begun = |operation: &&Operation| operation.invoked.time_ns <= through.time_ns;
     let known = |operation: &Operation| match is_closed(operation, through) {
         true => operation.clone(),
         false => Operation {
@@ -319,15 +290,20 @@ fn until(operations: &[Operation], through: Point) -> Vec<Operation> {
             ..operation.clone()
         },
     };
-    begun.map(known).collect()
+    let operations = operations.iter().copied();
+    operations.filter(has_begun).map(known).collect()
 }
 
 /// Splits the operations into parts and returns the worst finding.
 fn decide(model: &Erased, operations: &[Operation], budget: &Budget) -> Finding {
     let history = History::from_operations(operations);
     let operations = history.operations();
+    let Ok(parts) = normalise::parts(model, &operations) else {
+        // Each operation was accepted when it arrived.
+        return Finding::Disagreement("two readings of the history");
+    };
     let mut undecided = Finding::Linearizable;
-    for part in normalise::parts(model, &operations).unwrap_or_default() {
+    for part in parts {
         match dispatch::decide(model, &operations, &Subject::Part(part), budget, false) {
             Finding::Linearizable => {}
             Finding::Violated(violation) => return Finding::Violated(violation),
@@ -339,16 +315,11 @@ fn decide(model: &Erased, operations: &[Operation], budget: &Budget) -> Finding 
 
 /// Estimates a value's heap size in bytes.
 fn heap(value: &Value) -> usize {
+    let whole = |value| size_of::<Value>() + heap(value);
     match value {
         Value::Text(text) => text.len(),
-        Value::List(values) => values
-            .iter()
-            .map(|value| size_of::<Value>() + heap(value))
-            .sum(),
-        Value::Map(pairs) => {
-            let pair = |(key, value)| 2 * size_of::<Value>() + heap(key) + heap(value);
-            pairs.iter().map(|(key, value)| pair((key, value))).sum()
-        }
+        Value::List(values) => values.iter().map(whole).sum(),
+        Value::Map(pairs) => pairs.iter().map(|(a, b)| whole(a) + whole(b)).sum(),
         _ => 0,
     }
 }

@@ -325,3 +325,18 @@ fn idle_parts_are_evicted_and_reported_on_reuse() {
         assert!(most < 16 << 20, "{most}");
     }
 }
+
+/// Goal: a part that the offline check would refuse does not count as decided. Method: a read of an
+/// unwritten value ends before it begins.
+#[test]
+fn a_part_that_cannot_be_read_is_given_up() {
+    let mut events = concurrent(&[request("read", Value::Nil, Value::Int(7))]);
+    events[0].index = 2;
+    let mut online = Online::of(register(), OnlineLimits::default());
+    for event in &events {
+        online.push(event).unwrap();
+    }
+    online.finish().unwrap();
+    let why = online.undecided().first().map(|first| first.limit);
+    assert_eq!(why, Some(OnlineLimit::Defect));
+}
