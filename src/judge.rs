@@ -8,7 +8,7 @@ use checkers::{
     Analysis, AnalysisContext, Cancel, Check, Consistency, Contention, JudgeError, Limits,
     ModelKind, Report, Verdict,
 };
-use histories::{Encoding, Event, FaultSpan, History, Operations, Parts, Position, RunInfo, Value};
+use histories::{Encoding, Event, FaultSpan, History, Operations, Position, RunInfo, Value};
 
 use crate::coverage::{KindCoverage, coverage};
 use crate::criteria::Criteria;
@@ -227,6 +227,18 @@ pub fn judge(
     })
 }
 
+/// The checks that judge a run as a whole. Their verdicts do not depend on which part of a long
+/// history is loaded, or are made from the counts of all parts.
+const OF_WHOLE_RUN: [&str; 7] = [
+    "node-exits",
+    "logs",
+    "environment",
+    "nodes",
+    "terms",
+    "recovery",
+    of_maelstrom::AVAILABILITY,
+];
+
 /// Runs the cluster health checks that apply to every workload.
 fn checks_of_run(
     operations: &Operations<'_>,
@@ -265,14 +277,18 @@ pub fn judge_by_plan(history: &History, plan: &Plan) -> Result<Judged, String> {
     judge(history, &criteria, &limits(plan), &Cancel::new()).map_err(|error| error.to_string())
 }
 
-/// Reads and judges a run's history file. Returns only one part of a long history.
-pub(crate) fn judge_file(path: &Path, plan: &Plan) -> Result<(History, Judged), String> {
+/// Reads and judges a run's history file, except for the parts that were decided `early`. Returns
+/// only one part of a long history.
+pub(crate) fn judge_file(
+    path: &Path,
+    plan: &Plan,
+    early: parts::Early,
+) -> Result<(History, Judged), String> {
     let (criteria, limits) = (Criteria::of_plan(plan)?, limits(plan));
     if criteria.is_by_key()
-        && let Some(parts) =
-            Parts::open(path, parts::memory_bytes(&limits)).map_err(|error| error.to_string())?
+        && let Some((parts, decided)) = early.finish(path, &limits)?
     {
-        return parts::judge_parts(parts, &criteria, &limits);
+        return parts::judge_parts(parts, &decided, &criteria, &limits);
     }
     let format = Encoding::from(plan.history_format).format();
     let history = histories::read_file(path, Some(format)).map_err(|error| error.to_string())?;
@@ -280,7 +296,8 @@ pub(crate) fn judge_file(path: &Path, plan: &Plan) -> Result<(History, Judged), 
     Ok((history, judged))
 }
 
-fn limits(plan: &Plan) -> Limits {
+/// Returns the limits of the checks of a run.
+pub(crate) fn limits(plan: &Plan) -> Limits {
     Limits {
         time_ms: plan.check.time_limit_ms,
         memory_bytes: plan.check.memory_limit_mib.saturating_mul(1 << 20),

@@ -99,6 +99,7 @@ pub fn run(
     let folder = RunFolder::create(store, plan)?;
     let _claim = catalog::claim(folder.path());
     let mut live_check = online::LiveCheck::start(plan, &folder);
+    let parts_check = online::PartsCheck::start(plan, &folder);
     let conducted = controller::conduct(plan, &folder, interrupt, &mut |notice| {
         live_check.pass_on(notice, &mut |notice| {
             if let Notice::Progress(progress) = notice {
@@ -126,7 +127,7 @@ pub fn run(
     // reported by the second write.
     let _ = reports::write_verdict(&outcome);
     outcome.failure = conducted.failure;
-    match judge_run(&outcome) {
+    match judge_run(&outcome, parts_check.finish()) {
         Ok((history, judged)) => {
             let model = criteria::Criteria::of_plan(plan)
                 .ok()
@@ -155,14 +156,14 @@ pub fn run(
 const UNJUDGED: &str = "the final check did not end (hint: whitewater check RUN-FOLDER)";
 
 /// Reads and judges the history of a run.
-fn judge_run(run: &Outcome) -> Result<(History, Judged), String> {
+fn judge_run(run: &Outcome, early: judge::parts::Early) -> Result<(History, Judged), String> {
     let path = run
         .folder
         .history_path(Encoding::from(run.plan.history_format));
     if !path.exists() {
         return Err("nothing was recorded".to_owned());
     }
-    let (history, judged) = judge::judge_file(&path, &run.plan)?;
+    let (history, judged) = judge::judge_file(&path, &run.plan, early)?;
     Ok((history, online::confirm(judged, &run.online)))
 }
 

@@ -5,7 +5,11 @@
 //! ([`OnlinePositions`]). At the first violation it creates the stop file, as Ctrl-C does, unless
 //! the plan says to keep going. The verdict comes from the final check of the whole history. A live
 //! violation that the final check does not confirm is reported as a defect ([`confirm`]).
+//!
+//! Once the history is too long for memory, a second thread judges its finished parts as the final
+//! check would. The final check does not load those again.
 
+mod parts;
 mod transactions;
 
 use std::fs::File;
@@ -29,6 +33,7 @@ use crate::plan::Plan;
 use crate::reports::context::describe_operation;
 use crate::store::RunFolder;
 use crate::units::ms;
+pub(crate) use parts::PartsCheck;
 use transactions::Transactions;
 
 /// The polling interval while the history does not grow.

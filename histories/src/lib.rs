@@ -32,9 +32,9 @@ pub use event::{Event, EventType, Process};
 pub use events::{EVENTS_MAX, Events, Iter, List, Packed, Symbol};
 pub use fault::{Fault, FaultPhase, NotAFault};
 pub use formats::{
-    CHUNK_EVENTS_MAX, CannotExpress, Encoding, Format, HISTORY_BYTES_MAX, Parts, ReadError,
-    ReadErrorKind, Tail, UnknownFormat, VERSION, WriteError, compare, detect, left_out, open, read,
-    read_file, write, write_binary, write_jsonl,
+    CHUNK_EVENTS_MAX, CannotExpress, Encoding, Format, HISTORY_BYTES_MAX, PartId, Parts, ReadError,
+    ReadErrorKind, Splitter, Tail, UnknownFormat, VERSION, WriteError, compare, detect, left_out,
+    open, read, read_file, write, write_binary, write_jsonl,
 };
 pub use history::{Header, History, Operation, Outcome, Point, RunInfo};
 pub use operations::{FailedCas, OperationIter, Operations, PackedOperation, Place, Turn, Turns};

@@ -116,7 +116,8 @@ fn check_in_parts(
     }
     warn_if_torn(parts.outline());
     let criteria = resolve_criteria(args, &mut parts.outline().clone(), Format::Jsonl)?;
-    let (part, judged) = parts::judge_parts(parts, &criteria, &bounds.left(limits))?;
+    let decided = parts::Decided::default();
+    let (part, judged) = parts::judge_parts(parts, &decided, &criteria, &bounds.left(limits))?;
     Ok(Some((part, criteria, judged)))
 }
 

@@ -9,6 +9,7 @@ use super::args::ShrinkArgs;
 use super::exit::Exit;
 use super::run::listen;
 use super::{fail, not_run, print, usage};
+use crate::judge::parts::Early;
 use crate::plan::Plan;
 use crate::reports::progress::inform;
 use crate::reports::{json, terminal::one_line};
@@ -103,7 +104,8 @@ fn read(run: &Path) -> Result<(Original, Signature), Exit> {
         .and_then(|it| it.plan())
         .map_err(usage)?;
     let (history, judged) =
-        crate::judge::judge_file(&store::history_in(run), &plan).map_err(usage)?;
+        crate::judge::judge_file(&store::history_in(run), &plan, Early::default())
+            .map_err(usage)?;
     if judged.report.verdict != Verdict::Invalid {
         return Err(usage(format!(
             "{} is {}: only an invalid run can be shrunk",

@@ -2,15 +2,21 @@
 //!
 //! Linearizability is local: a history is linearizable exactly if each key's history is.
 
+mod early;
+#[cfg(test)]
+mod tests;
+
+use std::collections::HashMap;
 use std::time::Instant;
 
 use checkers::{Cancel, Check, Limits, Report, Verdict};
 use histories::{History, Parts};
 
-use super::{Judged, judge, of_maelstrom};
+use super::{Judged, REPLICAS, judge, of_maelstrom};
 use crate::coverage::KindCoverage;
 use crate::criteria::Criteria;
-use crate::units::ms;
+use crate::units::{amount, ms};
+pub use early::{Decided, Early};
 
 /// A history that needs more memory than this is split, unless a lower limit is given.
 const MEMORY_BYTES: u64 = 1 << 30;
@@ -20,20 +26,29 @@ pub fn memory_bytes(limits: &Limits) -> u64 {
     limits.memory_bytes.min(MEMORY_BYTES)
 }
 
-/// Judges the parts in order, up to the first with a violation in its operations. The limits apply
-/// to each part. Returns the last part that was judged, for reports, and the verdict on all.
+/// Judges the parts in order, up to the first with a violation in its operations, and skips those
+/// that are `decided`. The limits apply to each part. Returns the last part that was judged, for
+/// reports, and the verdict on all.
 pub fn judge_parts(
     mut parts: Parts,
+    decided: &Decided,
     criteria: &Criteria,
     limits: &Limits,
 ) -> Result<(History, Judged), String> {
     let start = Instant::now();
     let mut total = Total::default();
+    let standing = decided.standing(parts.outline());
     let mut number = 0;
     let (part, last) = loop {
+        let is_last = number + 1 == parts.count();
+        // The last part is always judged, which checks the run as a whole.
+        if let Some(counts) = standing.get(parts.id(number)).filter(|_| !is_last) {
+            total.add_decided(counts);
+            number += 1;
+            continue;
+        }
         let mut part = parts.read(number).map_err(|error| error.to_string())?;
         number += 1;
-        let is_last = number == parts.count();
         // A fault kind need only be exercised in one part, so require it only in the last.
         if let Some(run) = &mut part.header.run {
             run.faults
@@ -41,33 +56,32 @@ pub fn judge_parts(
         }
         let judged =
             judge(&part, criteria, limits, &Cancel::new()).map_err(|error| error.to_string())?;
-        total.add(&judged);
+        total.add(&judged, is_last);
         if is_last || shows_operations(&judged.report) {
             part.header = parts.outline().header.clone();
             break (part, judged);
         }
     };
     let nemesis: Vec<_> = part.events.nemesis().collect();
-    let mut checks = total.checks;
-    checks.extend(of_maelstrom::availability_of(
+    total.checks.extend(of_maelstrom::availability_of(
         &nemesis,
         parts.acknowledged(),
         parts.operations(),
     ));
-    checks.push(describe_split(
-        number,
-        &parts,
-        &checks,
-        last.report.operations,
-    ));
+    let split = describe_split(number, &parts, &total, last.report.operations);
+    total.checks.push(split);
+    let mut coverage = last.coverage;
+    for kind in &mut coverage {
+        kind.overlapped = total.overlapped[&kind.kind];
+    }
     let judged = Judged {
         report: Report::new(
             parts.operations(),
             total.keys,
-            checks,
+            total.checks,
             last.report.counterexample,
         ),
-        coverage: total.coverage,
+        coverage,
         messages: last.messages,
         elapsed_ms: ms(start.elapsed()),
     };
@@ -87,8 +101,15 @@ fn shows_operations(report: &Report) -> bool {
             .any(|it| !it.anomalies.is_empty())
 }
 
+/// Returns whether the check of the replicas is undecided and had no reads to compare.
+fn lacks_final_reads(replicas: &Check) -> bool {
+    let findings = replicas.findings.as_ref();
+    replicas.verdict == Verdict::Unknown
+        && findings.is_some_and(|it| it.counts.contains(&("compared", 0)))
+}
+
 /// Reports how the history was split and how that limits the results.
-fn describe_split(judged: usize, parts: &Parts, checks: &[Check], operations: u64) -> Check {
+fn describe_split(judged: usize, parts: &Parts, total: &Total, operations: u64) -> Check {
     let count = parts.count();
     let mut details = vec![
         format!("the history was split by key into {count} parts, to fit into memory"),
@@ -96,8 +117,15 @@ fn describe_split(judged: usize, parts: &Parts, checks: &[Check], operations: u6
             "details, latencies and plots are those of part {judged}, with {operations} operations"
         ),
     ];
-    if checks.iter().any(|check| check.name == "positions") {
+    if total.checks.iter().any(|check| check.name == "positions") {
         details.push("positions were compared within each part".to_owned());
+    }
+    if total.decided_parts > 0 {
+        details.push(format!(
+            "the live check had decided {} with {}; `whitewater check RUN-FOLDER` judges all again",
+            amount(total.decided_parts, "part"),
+            amount(total.decided_operations, "operation"),
+        ));
     }
     match judged == count {
         true => Check::valid("parts"),
@@ -109,48 +137,66 @@ fn describe_split(judged: usize, parts: &Parts, checks: &[Check], operations: u6
     .with_details(details)
 }
 
+/// What a part adds to the counts of the verdict.
+#[derive(Debug)]
+struct Counts {
+    operations: u64,
+    keys: u64,
+    coverage: Vec<KindCoverage>,
+}
+
 /// The result of the parts so far.
 #[derive(Default)]
 struct Total {
     /// The worst result of each check, and the latest of equal ones.
     checks: Vec<Check>,
     keys: u64,
-    coverage: Vec<KindCoverage>,
+    /// The number of operations that overlapped an effective fault, by its kind.
+    overlapped: HashMap<String, u64>,
+    /// What the live check had decided.
+    decided_parts: u64,
+    decided_operations: u64,
 }
 
 impl Total {
-    fn add(&mut self, judged: &Judged) {
-        self.keys += judged.report.keys;
+    fn add(&mut self, judged: &Judged, is_last: bool) {
+        self.count(judged.report.keys, &judged.coverage);
+        // The latest part gives the order, so that it does not depend on which parts were skipped.
+        let mut earlier = std::mem::take(&mut self.checks);
         for mut check in judged.report.checks.iter().cloned() {
             match check.name {
                 // Availability applies to the whole history. A single part may fall short.
                 of_maelstrom::AVAILABILITY => continue,
+                // The final reads are those of the newest keys.
+                REPLICAS if !is_last && lacks_final_reads(&check) => continue,
                 // A gap in one part's operations does not mean that the system stalled.
                 "assumptions" => check
                     .details
                     .retain(|line| !line.starts_with("nothing was acknowledged")),
                 _ => {}
             }
-            match self
-                .checks
-                .iter_mut()
-                .find(|known| known.name == check.name)
-            {
-                Some(known) if known.verdict > check.verdict => {}
-                Some(known) => *known = check,
-                None => self.checks.push(check),
-            }
+            let known = earlier.iter().position(|known| known.name == check.name);
+            let known = known.map(|at| earlier.remove(at));
+            let worse = known.filter(|known| known.verdict > check.verdict);
+            self.checks.push(worse.unwrap_or(check));
         }
-        // Every part has all faults, and so the same kinds in the same order.
-        let earlier = std::mem::replace(&mut self.coverage, judged.coverage.clone());
-        for (kind, earlier) in self.coverage.iter_mut().zip(earlier) {
-            kind.overlapped += earlier.overlapped;
+        self.checks.extend(earlier);
+    }
+
+    fn add_decided(&mut self, counts: &Counts) {
+        self.count(counts.keys, &counts.coverage);
+        self.decided_parts += 1;
+        self.decided_operations += counts.operations;
+    }
+
+    fn count(&mut self, keys: u64, coverage: &[KindCoverage]) {
+        self.keys += keys;
+        for kind in coverage {
+            *self.overlapped.entry(kind.kind.clone()).or_default() += kind.overlapped;
         }
     }
 
     fn has_exercised(&self, kind: &str) -> bool {
-        self.coverage
-            .iter()
-            .any(|it| it.kind == kind && it.is_exercised())
+        self.overlapped.get(kind).is_some_and(|count| *count > 0)
     }
 }

@@ -5,28 +5,23 @@
 //! that overlap it. Runs retire their keys, so most sections belong to one part.
 
 mod sections;
+mod splitter;
 
 use std::collections::HashMap;
-use std::fs::File;
 use std::hash::{BuildHasher, BuildHasherDefault, DefaultHasher};
-use std::io::{BufRead, BufReader};
 use std::ops::Range;
 use std::path::Path;
 
 use super::error::{ReadError, ReadErrorKind};
 use super::{Encoding, binary};
 use crate::events::NEMESIS;
-use crate::{EventType, Events, History, Packed, validate};
+use crate::{EventType, Events, History, Packed};
+use sections::Sections;
 pub(crate) use sections::Start;
-use sections::{Sections, unreadable};
+pub use splitter::Splitter;
 
-const SECTION_BYTES_MAX: u64 = 1 << 20;
 /// The memory of an event, besides its texts and lists.
 const EVENT_BYTES: u64 = 64;
-/// A binary history takes up to this many times its length in memory.
-const BINARY_GROWTH: u64 = 8;
-/// A part takes this fraction of the memory. Checkers need the rest.
-const PARTS_PER_MEMORY: u64 = 4;
 /// Further keys share the numbers of earlier ones, which bounds the index.
 const KEYS_MAX: usize = 7 << 20;
 
@@ -39,9 +34,17 @@ pub struct Parts {
     outline: History,
     index: Vec<Entry>,
     keys: Keys,
-    parts: Vec<Range<usize>>,
+    parts: Vec<PartId>,
     operations: u64,
     acknowledged: u64,
+}
+
+/// Identifies the operations of a part. It changes when one of the part's keys gets another event.
+#[derive(Debug, Clone, PartialEq, Eq, Hash)]
+pub struct PartId {
+    keys: Range<usize>,
+    /// The estimated memory. Every event adds to it.
+    bytes: u64,
 }
 
 /// The contents of one section.
@@ -63,45 +66,7 @@ impl Parts {
     ///
     /// Fails in the same cases as [`read_file`](crate::read_file).
     pub fn open(path: &Path, memory_bytes: u64) -> Result<Option<Parts>, ReadError> {
-        let name = path.display().to_string();
-        let named = |error| ReadError {
-            file: name.clone(),
-            ..error
-        };
-        // A pipe cannot be read twice. The reader of whole files reports a missing one.
-        let length = path
-            .metadata()
-            .ok()
-            .filter(|it| it.is_file())
-            .map_or(0, |it| it.len());
-        if length <= memory_bytes / BINARY_GROWTH {
-            return Ok(None);
-        }
-        let mut file = BufReader::new(File::open(path).map_err(unreadable).map_err(named)?);
-        let encoding = match own_encoding(file.fill_buf().map_err(unreadable).map_err(named)?) {
-            Some(Encoding::Jsonl) if length <= memory_bytes => return Ok(None),
-            Some(encoding) => encoding,
-            None => return Ok(None),
-        };
-        let part_bytes = (memory_bytes / PARTS_PER_MEMORY).max(1);
-        let section_bytes = (part_bytes / 16).clamp(1, SECTION_BYTES_MAX);
-        let mut parts = Parts {
-            name: name.clone(),
-            sections: Sections {
-                file,
-                encoding,
-                section_bytes,
-            },
-            outline: History::default(),
-            index: Vec::new(),
-            keys: Keys::default(),
-            parts: Vec::new(),
-            operations: 0,
-            acknowledged: 0,
-        };
-        let has_keys = parts.scan().map_err(named)?;
-        parts.parts = divide(&parts.keys.bytes, part_bytes);
-        Ok((has_keys && parts.count() > 1).then_some(parts))
+        Splitter::open(path, memory_bytes)?.map_or(Ok(None), Splitter::finish)
     }
 
     /// Returns the history without its clients' events.
@@ -124,6 +89,15 @@ impl Parts {
         self.acknowledged
     }
 
+    /// Identifies a part, for comparison with those of [`Splitter::next_part`].
+    ///
+    /// # Panics
+    ///
+    /// Panics if `number` is not below [`Parts::count`].
+    pub fn id(&self, number: usize) -> &PartId {
+        &self.parts[number]
+    }
+
     /// Reads a part. Its events keep their indexes and line numbers.
     ///
     /// # Errors
@@ -134,11 +108,8 @@ impl Parts {
     ///
     /// Panics if `number` is not below [`Parts::count`].
     pub fn read(&mut self, number: usize) -> Result<History, ReadError> {
-        self.select(self.parts[number].clone())
-            .map_err(|error| ReadError {
-                file: self.name.clone(),
-                ..error
-            })
+        self.select(self.parts[number].keys.clone())
+            .map_err(|error| in_file(&self.name, error))
     }
 
     fn select(&mut self, keys: Range<usize>) -> Result<History, ReadError> {
@@ -170,32 +141,6 @@ impl Parts {
         Ok(part)
     }
 
-    /// Builds the index. Returns false at the first operation without a key.
-    fn scan(&mut self) -> Result<bool, ReadError> {
-        let (mut next, mut carried) = (Start::default(), Events::new());
-        while !self.outline.torn {
-            let start = next;
-            let section = self.sections.read(&mut next)?;
-            if next.offset == start.offset {
-                break;
-            }
-            if start.offset == 0 {
-                (self.outline.header, self.outline.failed_cas) =
-                    (section.header, section.failed_cas);
-                self.outline.passed_over = section.passed_over;
-            }
-            self.outline.torn = section.torn;
-            let Some(numbers) = self.keys.number(&section.events) else {
-                return Ok(false);
-            };
-            self.add(start, next.offset - start.offset, &section.events, &numbers);
-            carried.append(section.events, 0);
-            validate::validate(&carried)?;
-            carried = last_operations(&carried);
-        }
-        Ok(true)
-    }
-
     fn add(&mut self, start: Start, bytes: u64, events: &Events, numbers: &[Option<usize>]) {
         let event_bytes = EVENT_BYTES + bytes / events.len().max(1) as u64;
         let (mut first, mut end) = (usize::MAX, 0);
@@ -220,6 +165,13 @@ impl Parts {
     }
 }
 
+fn in_file(name: &str, error: ReadError) -> ReadError {
+    ReadError {
+        file: name.to_owned(),
+        ..error
+    }
+}
+
 /// Returns the encoding of a file that begins as Whitewater writes it.
 pub(super) fn own_encoding(beginning: &[u8]) -> Option<Encoding> {
     if beginning.starts_with(&binary::MAGIC) {
@@ -228,39 +180,6 @@ pub(super) fn own_encoding(beginning: &[u8]) -> Option<Encoding> {
     beginning
         .starts_with(br#"{"format":"whitewater-history""#)
         .then_some(Encoding::Jsonl)
-}
-
-/// Returns the events that later ones can contradict: the open invocations, and the last event
-/// with its invocation.
-fn last_operations(events: &Events) -> Events {
-    let mut kept = Events::new();
-    let Some(last) = events.len().checked_sub(1) else {
-        return kept;
-    };
-    let mut open = vec![None; events.processes.len()];
-    for at in (0..last).filter(|at| events.slots[*at] != NEMESIS) {
-        open[events.slots[at] as usize] = (events.kinds[at] == EventType::Invoke).then_some(at);
-    }
-    let mut positions: Vec<usize> = open.into_iter().flatten().chain([last]).collect();
-    positions.sort_unstable();
-    kept.copy_from(events, positions);
-    kept
-}
-
-/// Divides keys of these sizes into ranges of about equal size, near `part_bytes`.
-fn divide(sizes: &[u64], part_bytes: u64) -> Vec<Range<usize>> {
-    let mut left: u64 = sizes.iter().sum();
-    let share = left / left.div_ceil(part_bytes).max(1);
-    let (mut parts, mut start, mut bytes) = (Vec::new(), 0, 0);
-    for (key, size) in sizes.iter().enumerate() {
-        (bytes, left) = (bytes + size, left - size);
-        // Merge a small remainder into the last part. Alone, it might show too little to be valid.
-        if left == 0 || (bytes >= share && left >= share / 4) {
-            parts.push(start..key + 1);
-            (start, bytes) = (key + 1, 0);
-        }
-    }
-    parts
 }
 
 /// Key numbers by hash. Keys with equal hashes share a number, and so a part.
@@ -272,6 +191,12 @@ struct Keys {
 }
 
 impl Keys {
+    /// Identifies the part of these keys, with the events that they have so far.
+    fn part(&self, keys: Range<usize>) -> PartId {
+        let bytes = self.bytes[keys.clone()].iter().sum();
+        PartId { keys, bytes }
+    }
+
     /// Returns each event's key number, none for the nemesis. `None` if an operation has no key.
     fn number(&mut self, events: &Events) -> Option<Vec<Option<usize>>> {
         // A section has few keys. This cache saves hashing one for each event.
