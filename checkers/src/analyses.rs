@@ -18,24 +18,24 @@ mod eventual;
 mod kafka;
 mod leader_election;
 mod lock;
-mod log;
+mod op;
 mod positions;
 mod queue;
-mod set;
 pub(crate) mod tally;
 mod transactions;
 mod unique_ids;
 mod watch;
 
-use std::collections::BTreeMap;
 use std::fmt;
 use std::str::FromStr;
 
-use histories::{Operation, Operations, Outcome, Value};
+use histories::{Operations, Value};
 use thiserror::Error;
 
 use crate::{Cancel, Check, Limits, Verdict};
 pub use bank::starting_balances;
+use op::Op;
+pub(crate) use op::name_of;
 pub use positions::OnlinePositions;
 use transactions::Objects;
 pub use transactions::{Consistency, UnknownConsistency};
@@ -148,9 +148,9 @@ impl Analysis {
 
     /// Runs the analysis on a history.
     pub fn check(self, operations: &Operations<'_>, context: &AnalysisContext<'_>) -> Check {
-        let all = || operations.to_vec();
+        let all = || operations.iter().map(Op).collect::<Vec<Op>>();
         match self {
-            Analysis::Set => set::check(&all()),
+            Analysis::Set => elements::check(&all(), false),
             Analysis::Queue => queue::check(&all(), true),
             Analysis::UnorderedQueue => queue::check(&all(), false),
             Analysis::Lock => lock::check(&all()),
@@ -158,7 +158,7 @@ impl Analysis {
             Analysis::Counter => counter::check(&all(), context.initial),
             Analysis::FinalCounter => counter::check_final(&all(), context),
             Analysis::UniqueIds => unique_ids::check(&all()),
-            Analysis::Log => log::check(&all()),
+            Analysis::Log => elements::check(&all(), true),
             Analysis::Watch => watch::check(&all()),
             Analysis::Bank => bank::check(&all(), context),
             Analysis::EventualSet => eventual::check(&all(), context.settled_index),
@@ -194,50 +194,6 @@ impl FromStr for Analysis {
 pub struct UnknownAnalysis {
     /// The name asked for.
     pub name: String,
-}
-
-/// Groups operations by key, in invocation order. Operations without a key go under nil.
-fn by_key(operations: &[Operation]) -> BTreeMap<Value, Vec<&Operation>> {
-    let mut keys: BTreeMap<Value, Vec<&Operation>> = BTreeMap::new();
-    for operation in operations {
-        let key = operation.key.clone().unwrap_or_default();
-        keys.entry(key).or_default().push(operation);
-    }
-    keys
-}
-
-/// Returns the event index by which the operation had certainly taken effect, if there is one.
-fn done_at(operation: &Operation) -> Option<u64> {
-    (operation.outcome == Outcome::Ok)
-        .then_some(operation.ended?.index)
-        .filter(|ended| *ended >= operation.invoked.index)
-}
-
-/// Returns whether `first` was acknowledged before `second` was invoked.
-fn is_before(first: &Operation, second: &Operation) -> bool {
-    done_at(first).is_some_and(|ended| ended < second.invoked.index)
-}
-
-fn may_have_happened(operation: &Operation) -> bool {
-    operation.outcome != Outcome::Fail
-}
-
-fn is_ok(operation: &Operation) -> bool {
-    operation.outcome == Outcome::Ok
-}
-
-/// Names an operation in messages: `operation 12 (at 1.203 s)`. Omits the time if the history has
-/// no timestamps, which is possible for histories from other tools.
-pub(crate) fn name_of(operation: &Operation) -> String {
-    let invoked = operation.invoked;
-    match invoked.time_ns == invoked.index {
-        true => format!("operation {}", invoked.index),
-        false => format!(
-            "operation {} (at {:.3} s)",
-            invoked.index,
-            invoked.time_ns as f64 / 1e9
-        ),
-    }
 }
 
 #[cfg(test)]

@@ -3,12 +3,11 @@
 mod answers;
 mod silence;
 
-use histories::{FaultSpan, Operation, Operations, Outcome, RunInfo, Value};
+use histories::{FaultSpan, Operation, Operations, Outcome, Point, RunInfo, Value};
 use rustc_hash::FxHashMap;
 
 use crate::Check;
 use crate::words::amount;
-use answers::Answers;
 
 const NAME: &str = "assumptions";
 
@@ -49,31 +48,23 @@ pub fn assumptions(
     if operations.is_empty() {
         return Check::unknown(NAME, "the history has no operations");
     }
-    let is_ok = |number: &usize| operations.outcome(*number).0 == Outcome::Ok;
-    let mut acknowledged = (0..operations.len()).filter(is_ok);
-    if acknowledged.next().is_none() {
+    let names = answers::by_name(operations);
+    let acknowledged: u64 = names.iter().map(|named| named.acknowledged).sum();
+    if acknowledged == 0 {
         let reason = match operations.len() {
             1 => "the only operation was not acknowledged".to_owned(),
             count => format!("none of the {count} operations was acknowledged"),
         };
         return Check::unknown(NAME, reason);
     }
-    let answers = Answers::new(operations);
-    let mut details: Vec<String> = answers.lines().collect();
+    let mut details: Vec<String> = names.iter().map(answers::Named::line).collect();
     let Some(run) = run else {
         return Check::valid(NAME).with_details(details);
     };
-    let mut problems = answers.problems();
-    if !operations
-        .iter()
-        .filter(|operation| operation.outcome == Outcome::Ok)
-        .any(|operation| is_effective_update(&operation))
-    {
-        let count = 1 + acknowledged.count() as u64;
-        problems.push(format!(
-            "no update among {}",
-            amount(count, "acknowledged operation")
-        ));
+    let mut problems = answers::problems(&names, operations);
+    if !operations.iter().any(|one| is_effective_update(&one)) {
+        let all = amount(acknowledged, "acknowledged operation");
+        problems.push(format!("no update among {all}"));
     }
     let uncontended = match contention {
         Contention::Together if !is_contended(operations) => {
@@ -85,14 +76,19 @@ pub fn assumptions(
         _ => None,
     };
     problems.extend(uncontended.map(str::to_owned));
-    problems.extend(
-        run.faults
-            .iter()
-            .filter_map(|kind| missing(kind, faults, operations)),
-    );
+    for kind in &run.faults {
+        problems.extend(missing(kind, faults, operations));
+    }
     details.extend(silence::longest(operations, faults));
-    problems.extend(faults.iter().filter_map(never_begun));
-    details.extend(faults.iter().filter_map(without_effect));
+    for span in faults {
+        let (id, kind) = (span.id, &span.kind);
+        // A fault that never began waited for a condition that never occurred.
+        if let (None, Some((_, why))) = (span.begin, &span.error) {
+            problems.push(format!("fault {id} ({kind}) never began: {}", errors(why)));
+        } else {
+            details.extend(without_effect(span));
+        }
+    }
     match problems.is_empty() {
         true => Check::valid(NAME),
         false => Check::unknown(NAME, problems.join("; ")).with_hint(
@@ -104,74 +100,34 @@ pub fn assumptions(
 
 /// Returns why a scheduled kind of fault was not exercised, or `None` if it counts as exercised.
 fn missing(kind: &str, faults: &[FaultSpan], operations: &Operations<'_>) -> Option<String> {
-    let of_kind: Vec<&FaultSpan> = faults.iter().filter(|span| &*span.kind == kind).collect();
-    let injected: Vec<&FaultSpan> = of_kind
-        .iter()
-        .copied()
-        .filter(|span| span.inject.is_some())
-        .collect();
-    let effective: Vec<&FaultSpan> = injected
-        .iter()
-        .copied()
-        .filter(|span| span.effective == Some(true))
-        .collect();
-    if of_kind.is_empty() {
-        Some(format!("the fault {kind} was scheduled but never happened"))
-    } else if injected.is_empty() {
-        Some(format!(
-            "the fault {kind} was tried {} and never injected",
-            amount(of_kind.len() as u64, "time")
-        ))
-    } else if effective.is_empty() && injected.iter().all(|span| was_idle(span)) {
-        None
-    } else if effective.is_empty() {
-        Some(format!(
-            "the fault {kind} was injected {} and nothing shows that it had an effect",
-            amount(injected.len() as u64, "time")
-        ))
-    } else if !effective.iter().any(|span| overlaps_any(span, operations)) {
-        Some(format!(
-            "the fault {kind} was in force only while no operation was under way"
-        ))
-    } else {
-        None
-    }
+    let of_kind = || faults.iter().filter(|span| &*span.kind == kind);
+    let injected = || of_kind().filter(|span| span.inject.is_some());
+    let effective = || injected().filter(|span| span.effective == Some(true));
+    let times = |count: usize| amount(count as u64, "time");
+    let was_felt = |span| operations.iter().any(|one| overlaps(span, &one));
+    let why = match (of_kind().count(), injected().count(), effective().count()) {
+        (0, ..) => "was scheduled but never happened".to_owned(),
+        (tried, 0, _) => format!("was tried {} and never injected", times(tried)),
+        (_, _, 0) if injected().all(was_idle) => return None,
+        (_, count, 0) => format!(
+            "was injected {} and nothing shows that it had an effect",
+            times(count)
+        ),
+        _ if effective().any(was_felt) => return None,
+        _ => "was in force only while no operation was under way".to_owned(),
+    };
+    Some(format!("the fault {kind} {why}"))
 }
 
 /// Returns whether the evidence from every node says that the fault had no chance to act.
 fn was_idle(span: &FaultSpan) -> bool {
-    match &span.heal_evidence {
-        Value::Map(nodes) => nodes
-            .iter()
-            .all(|(_, evidence)| evidence.get("idle").is_some()),
-        _ => false,
-    }
+    let is_idle = |(_, evidence): &(Value, Value)| evidence.get("idle").is_some();
+    matches!(&span.heal_evidence, Value::Map(nodes) if nodes.iter().all(is_idle))
 }
 
-fn overlaps_any(span: &FaultSpan, operations: &Operations<'_>) -> bool {
-    let Some(inject) = span.inject else {
-        return false;
-    };
-    operations.iter().any(|operation| {
-        span.heal
-            .is_none_or(|heal| operation.invoked.index < heal.index)
-            && operation
-                .ended
-                .is_none_or(|ended| inject.index < ended.index)
-    })
-}
-
-/// Describes a fault whose trigger condition never occurred.
-fn never_begun(span: &FaultSpan) -> Option<String> {
-    match (&span.begin, &span.error) {
-        (None, Some((_, why))) => Some(format!(
-            "fault {} ({}) never began: {}",
-            span.id,
-            span.kind,
-            errors(why)
-        )),
-        _ => None,
-    }
+fn overlaps(span: &FaultSpan, operation: &Operation) -> bool {
+    let index = |point: Option<Point>| point.map_or(u64::MAX, |point| point.index);
+    operation.invoked.index < index(span.heal) && index(span.inject) < index(operation.ended)
 }
 
 /// Formats the errors listed in an event's evidence.
@@ -179,7 +135,7 @@ fn errors(evidence: &Value) -> String {
     let listed = evidence
         .get("errors")
         .and_then(Value::as_list)
-        .unwrap_or(&[]);
+        .unwrap_or_default();
     let texts: Vec<&str> = listed.iter().filter_map(Value::as_text).collect();
     match texts.is_empty() {
         true => evidence.to_string(),
@@ -189,30 +145,15 @@ fn errors(evidence: &Value) -> String {
 
 /// Describes a fault that failed or had no effect.
 fn without_effect(span: &FaultSpan) -> Option<String> {
-    if never_begun(span).is_some() {
-        return None;
-    }
-    let targets: Vec<&str> = span.targets.iter().map(|target| &**target).collect();
-    let name = format!(
-        "fault {} ({} on {})",
-        span.id,
-        span.kind,
-        targets.join(", ")
-    );
-    if let Some((_, why)) = &span.error {
-        Some(format!("{name} failed: {}", errors(why)))
-    } else if let (Some(false), Some(why)) = (span.effective, cause(&span.inject_evidence)) {
-        Some(format!("{name} had no effect: {why}"))
-    } else if span.effective == Some(false) {
-        let evidence = if span.heal_evidence.is_nil() {
-            &span.inject_evidence
-        } else {
-            &span.heal_evidence
-        };
-        Some(format!("{name} had no effect: {evidence}"))
-    } else {
-        None
-    }
+    let what = match (&span.error, cause(&span.inject_evidence)) {
+        (Some((_, why)), _) => format!("failed: {}", errors(why)),
+        _ if span.effective != Some(false) => return None,
+        (_, Some(why)) => format!("had no effect: {why}"),
+        _ if span.heal_evidence.is_nil() => format!("had no effect: {}", span.inject_evidence),
+        _ => format!("had no effect: {}", span.heal_evidence),
+    };
+    let (id, kind, targets) = (span.id, &span.kind, span.targets.join(", "));
+    Some(format!("fault {id} ({kind} on {targets}) {what}"))
 }
 
 /// Returns the first error in the per-node evidence of a fault.
@@ -220,37 +161,29 @@ fn cause(evidence: &Value) -> Option<&str> {
     let Value::Map(nodes) = evidence else {
         return None;
     };
-    let mut causes = nodes
+    nodes
         .iter()
-        .filter_map(|(_, node)| node.get("error")?.as_text());
-    causes.next()
+        .find_map(|(_, node)| node.get("error")?.as_text())
 }
 
 /// Returns whether an update overlapped another process's operation on the same key.
 ///
 /// An operation with an unknown outcome counts only until its client gave up.
 fn is_contended(operations: &Operations<'_>) -> bool {
-    // For each key, the operation and the update that complete last among those seen so far.
-    let mut latest: FxHashMap<Option<Value>, [Option<Span>; 2]> = FxHashMap::default();
-    for operation in operations.iter() {
-        if operation.outcome == Outcome::Fail {
-            continue;
-        }
+    // For each key, the end and the process of the operation, and of the update, that complete
+    // last among those seen so far.
+    let mut latest: FxHashMap<Option<Value>, [(u64, u64); 2]> = FxHashMap::default();
+    for operation in operations.iter().filter(|one| one.outcome != Outcome::Fail) {
         let updates = is_update(&operation);
-        let end = operation.ended.map_or(u64::MAX, |ended| ended.index);
-        let span = (operation.process, end);
         let [any, update] = latest.entry(operation.key).or_default();
-        let rival = if updates { *any } else { *update };
-        if rival.is_some_and(|(process, end)| {
-            process != operation.process && end > operation.invoked.index
-        }) {
+        let (end, process) = if updates { *any } else { *update };
+        if process != operation.process && end > operation.invoked.index {
             return true;
         }
-        if any.is_none_or(|(_, held)| held < end) {
-            *any = Some(span);
-        }
-        if updates && update.is_none_or(|(_, held)| held < end) {
-            *update = Some(span);
+        let end = operation.ended.map_or(u64::MAX, |ended| ended.index);
+        *any = (end, operation.process).max(*any);
+        if updates {
+            *update = (end, operation.process).max(*update);
         }
     }
     false
@@ -271,29 +204,22 @@ fn is_shared(operations: &Operations<'_>) -> bool {
     })
 }
 
-/// A process, and the index at which its operation ended.
-type Span = (u64, u64);
-
 /// Returns whether the operation can change state, going by the names that all models share.
 fn is_update(operation: &Operation) -> bool {
-    match &*operation.f {
-        "read" | "get" | "contains" | "leader" | "watch" => false,
-        "txn" => operation.input.as_list().is_none_or(|steps| {
-            steps.iter().any(|step| {
-                let f = step
-                    .as_list()
-                    .and_then(|step| step.first())
-                    .and_then(Value::as_text);
-                !matches!(f, Some("read" | "r"))
-            })
-        }),
+    let reads = |step: &Value| {
+        let f = step.as_list().and_then(<[_]>::first);
+        matches!(f.and_then(Value::as_text), Some("read" | "r"))
+    };
+    match (&*operation.f, operation.input.as_list()) {
+        ("read" | "get" | "contains" | "leader" | "watch", _) => false,
+        ("txn", Some(steps)) => !steps.iter().all(reads),
         _ => true,
     }
 }
 
 /// Returns whether an acknowledged operation changed state. A cas that returned false did not.
-fn is_effective_update(operation: &Operation) -> bool {
-    is_update(operation) && operation.output != Value::Bool(false)
+fn is_effective_update(op: &Operation) -> bool {
+    op.outcome == Outcome::Ok && is_update(op) && op.output != Value::Bool(false)
 }
 
 #[cfg(test)]

@@ -1,7 +1,6 @@
 //! The counts, latencies and anomalies of a check, as data for reports.
 
 use histories::{Operation, Value};
-use serde::ser::SerializeMap;
 use serde::{Serialize, Serializer};
 
 use crate::counterexample::optional_json;
@@ -45,10 +44,7 @@ impl Latency {
         times_ns.sort_unstable();
         let max_ns = *times_ns.last()?;
         let count = times_ns.len();
-        let rank = |percent: usize| {
-            let rank = (count * percent).div_ceil(100).max(1);
-            times_ns.get(rank - 1).copied().unwrap_or(max_ns)
-        };
+        let rank = |percent: usize| times_ns[(count * percent).div_ceil(100) - 1];
         Some(Latency {
             name,
             count: count as u64,
@@ -107,11 +103,7 @@ impl From<&Operation> for Witness {
 }
 
 fn as_map<S: Serializer>(counts: &[(&'static str, u64)], serializer: S) -> Result<S::Ok, S::Error> {
-    let mut map = serializer.serialize_map(Some(counts.len()))?;
-    for (name, count) in counts {
-        map.serialize_entry(name, count)?;
-    }
-    map.end()
+    serializer.collect_map(counts.iter().copied())
 }
 
 fn as_ms<S: Serializer>(time_ns: &u64, serializer: S) -> Result<S::Ok, S::Error> {

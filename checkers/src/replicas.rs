@@ -14,10 +14,12 @@ mod explain;
 #[cfg(test)]
 mod tests;
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use histories::{Event, FaultSpan, Operation, Operations, Outcome, Process, Symbol, Value};
-use rustc_hash::FxHashMap;
+use histories::{Event, FaultSpan, Operation, Operations, Outcome, Process, Value};
+use indexmap::IndexMap;
+use rustc_hash::{FxBuildHasher, FxHashSet};
 
 use crate::words::{amount, listed};
 use crate::{Check, Findings};
@@ -37,15 +39,14 @@ pub fn replicas(
 ) -> Option<Check> {
     let rest = rest(nemesis)?;
     let digests = Digests::of(&rest.value);
-    let keys = read_at_rest(operations, rest.index);
-    let compared: Vec<&Key> = keys.iter().filter(|key| key.reads.len() > 1).collect();
-    if compared.is_empty() && digests.as_ref().is_none_or(Digests::has_too_few_nodes) {
+    let compared = compared_at_rest(operations, rest.index);
+    if compared.is_empty() && digests.reported.len() + digests.unasked.len() < 2 {
         return None;
     }
-    let states_differ = digests.as_ref().is_some_and(Digests::differ);
-    let is_certain = |key: &&&Key| key.differs() && (states_differ || !key.is_open);
-    let differing: Vec<&Key> = compared.iter().filter(is_certain).copied().collect();
-    let nodes = nodes_of(&compared);
+    let is_certain = |key: &&Key| key.differs() && (digests.differ() || !key.is_open);
+    let differing: Vec<&Key> = compared.iter().filter(is_certain).collect();
+    let reads = compared.iter().flat_map(|key| &key.reads);
+    let nodes = Vec::from_iter(reads.map(|read| &*read.node).collect::<BTreeSet<_>>());
     let keys_count = rest.value.get("keys").and_then(Value::as_u64).unwrap_or(0);
     let findings = Findings {
         counts: vec![
@@ -60,28 +61,25 @@ pub fn replicas(
             .collect(),
     };
     let first = findings.anomalies.first().map(|first| first.text.clone());
-    let check = match (&digests, first) {
-        (Some(digests), first) if states_differ => {
-            let first = first.map_or_else(String::new, |first| format!(": {first}"));
-            Check::invalid(NAME, format!("{}{first}", digests.difference()))
+    let check = match first {
+        Some(first) if digests.differ() => {
+            Check::invalid(NAME, format!("{}: {first}", digests.difference()))
         }
-        (_, Some(first)) => Check::invalid(NAME, first),
-        (Some(digests), None) if compared.is_empty() && digests.count() < 2 => Check::unknown(
+        None if digests.differ() => Check::invalid(NAME, digests.difference()),
+        Some(first) => Check::invalid(NAME, first),
+        None if compared.is_empty() && digests.reported.len() < 2 => Check::unknown(
             NAME,
             "fewer than two nodes reported a digest of their state",
         ),
-        _ => Check::valid(NAME),
+        None => Check::valid(NAME),
     };
     let through = match nodes.len() {
         0 => "more than one node".to_owned(),
         _ => listed(&nodes),
     };
-    let keys = amount(keys_count, "key");
-    let mut details = vec![format!(
-        "{} of {keys} read through {through}",
-        compared.len()
-    )];
-    details.extend(digests.iter().flat_map(Digests::lines));
+    let (count, keys) = (compared.len(), amount(keys_count, "key"));
+    let mut details = vec![format!("{count} of {keys} read through {through}")];
+    details.extend(digests.lines());
     Some(Check {
         findings: Some(findings),
         ..check.with_details(details)
@@ -112,78 +110,50 @@ struct Read {
 
 impl Key {
     fn differs(&self) -> bool {
-        let mut states = self.reads.iter().map(|read| &read.state);
-        let first = states.next();
-        states.any(|state| Some(state) != first)
+        self.reads
+            .windows(2)
+            .any(|two| two[0].state != two[1].state)
     }
 }
 
-/// Returns the keys read after `index`, in order of first use in the run.
-fn read_at_rest(operations: &Operations<'_>, index: u64) -> Vec<Key> {
+/// Returns the keys read through several nodes after `index`, in order of first use in the run.
+fn compared_at_rest(operations: &Operations<'_>, index: u64) -> Vec<Key> {
     // Sets use `add`, while lists use `append`.
     let are_sets = operations.events().symbol("add").is_some();
-    let count = operations.len();
-    let is_before = |number: &usize| operations.packed(*number).invoked.index < index;
-    let first = (0..count).position(|number| !is_before(&number));
-    let first = first.unwrap_or(count);
-    let mut reads: Vec<Symbol> = Vec::new();
-    for number in first..count {
-        let f = operations.packed(number).f;
-        if !reads.contains(&f) {
-            reads.push(f);
-        }
-    }
     // A transaction reads several keys, so its result is not the state of one key.
     let transaction = operations.events().symbol("txn");
-    let mut places = FxHashMap::default();
-    let mut keys: Vec<Key> = Vec::new();
-    for number in 0..count {
-        let packed = operations.packed(number);
-        if Some(packed.f) == transaction {
+    let all = (0..operations.len()).map(|number| (number, operations.packed(number)));
+    let at_rest = all
+        .clone()
+        .rev()
+        .take_while(|(_, one)| one.invoked.index >= index);
+    let reads: FxHashSet<_> = at_rest.map(|(_, one)| one.f).collect();
+    let mut keys: IndexMap<_, Key, FxBuildHasher> = IndexMap::default();
+    for (number, packed) in all.filter(|(_, one)| Some(one.f) != transaction) {
+        let key = keys.entry(packed.key).or_insert_with(|| Key {
+            key: operations.value_of(packed.key),
+            reads: Vec::new(),
+            is_open: false,
+        });
+        if packed.invoked.index < index {
+            key.is_open |= packed.outcome == Outcome::Info && !reads.contains(&packed.f);
             continue;
         }
-        let place = *places.entry(packed.key).or_insert_with(|| {
-            keys.push(Key {
-                key: operations.value_of(packed.key),
-                reads: Vec::new(),
-                is_open: false,
+        let operation = operations.get(number);
+        if let (Outcome::Ok, Some(node)) = (operation.outcome, operation.node.clone()) {
+            let mut state = operation.output.clone();
+            if let (Value::List(elements), true) = (&mut state, are_sets) {
+                elements.sort_unstable();
+            }
+            key.reads.retain(|read| read.node != node);
+            key.reads.push(Read {
+                node,
+                operation,
+                state,
             });
-            keys.len() - 1
-        });
-        let key = &mut keys[place];
-        if number < first {
-            key.is_open |= packed.outcome == Outcome::Info && !reads.contains(&packed.f);
-        } else if packed.outcome == Outcome::Ok {
-            key.add(operations.get(number), are_sets);
         }
     }
-    keys.retain(|key| !key.reads.is_empty());
-    keys
-}
-
-impl Key {
-    fn add(&mut self, operation: Operation, is_set: bool) {
-        let Some(node) = operation.node.clone() else {
-            return;
-        };
-        let mut state = operation.output.clone();
-        if let (Value::List(elements), true) = (&mut state, is_set) {
-            elements.sort_unstable();
-        }
-        self.reads.retain(|read| read.node != node);
-        self.reads.push(Read {
-            node,
-            operation,
-            state,
-        });
-    }
-}
-
-/// Returns the nodes through which these keys were read.
-fn nodes_of<'a>(keys: &[&'a Key]) -> Vec<&'a str> {
-    let reads = keys.iter().flat_map(|key| &key.reads);
-    let mut nodes: Vec<&str> = reads.map(|read| &*read.node).collect();
-    nodes.sort_unstable();
-    nodes.dedup();
-    nodes
+    keys.into_values()
+        .filter(|key| key.reads.len() > 1)
+        .collect()
 }

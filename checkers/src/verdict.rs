@@ -2,12 +2,13 @@
 
 use std::fmt;
 
-use serde::{Serialize, Serializer};
+use serde::Serialize;
 
 use crate::{Counterexample, Findings};
 
 /// A check's conclusion about a history. Verdicts are ordered from best to worst; the worst wins.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize)]
+#[serde(rename_all = "lowercase")]
 pub enum Verdict {
     /// A correct system could have produced it.
     Valid,
@@ -31,12 +32,6 @@ impl Verdict {
 impl fmt::Display for Verdict {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.pad(self.as_str())
-    }
-}
-
-impl Serialize for Verdict {
-    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        serializer.serialize_str(self.as_str())
     }
 }
 
@@ -130,15 +125,11 @@ impl Report {
         checks: Vec<Check>,
         counterexample: Option<Counterexample>,
     ) -> Self {
-        let worst = checks.iter().map(|check| check.verdict).max();
-        let reason = match worst {
-            None => Some("nothing was checked".to_owned()),
-            Some(worst) => checks
-                .iter()
-                .find(|check| check.verdict == worst)
-                .and_then(|c| c.reason.clone()),
+        // `rev` makes the first check win a tie.
+        let (verdict, reason) = match checks.iter().rev().max_by_key(|check| check.verdict) {
+            Some(worst) => (worst.verdict, worst.reason.clone()),
+            None => (Verdict::Unknown, Some("nothing was checked".to_owned())),
         };
-        let verdict = worst.unwrap_or(Verdict::Unknown);
         Report {
             verdict,
             reason,

@@ -8,8 +8,9 @@
 
 use histories::{History, Operation, Operations, Point, Value};
 
+use super::AnalysisContext;
+use super::op::{Op, by_key};
 use super::tally::Tally;
-use super::{AnalysisContext, by_key, done_at, is_ok, may_have_happened, name_of};
 use crate::{Check, ModelKind, ModelOptions, Verdict, linearizability};
 
 const COUNTS: [&str; 8] = [
@@ -27,45 +28,117 @@ const COUNTS: [&str; 8] = [
 /// read completed.
 const EARLY_MAX: usize = 10;
 
+/// The name and the balance of each account.
+type Balances<'a> = Vec<(&'a Value, i64)>;
+
+fn balances(value: &Value) -> Option<Balances<'_>> {
+    let Value::Map(accounts) = value else {
+        return None;
+    };
+    let accounts = accounts.iter();
+    accounts
+        .map(|(name, held)| Some((name, held.as_int()?)))
+        .collect()
+}
+
+fn total(accounts: &Balances<'_>) -> i128 {
+    accounts.iter().map(|(_, held)| i128::from(*held)).sum()
+}
+
 /// Checks `transfer` and `read`. If the initial balances are unknown, all reads must still have the
 /// same total.
-pub(super) fn check(operations: &[Operation], context: &AnalysisContext<'_>) -> Check {
+pub(super) fn check(ops: &[Op], context: &AnalysisContext<'_>) -> Check {
     let mut tally = Tally::new("bank", &COUNTS);
-    let start = context.initial.and_then(total);
-    let mut sound: Vec<&Operation> = Vec::new();
-    for (key, operations) in by_key(operations) {
-        let mut expected = start;
-        for &operation in &operations {
-            match &*operation.f {
-                "transfer" => {
-                    let refused = operation.output == Value::Bool(false);
+    let start = context.initial.and_then(balances);
+    let mut sound: Vec<&Op> = Vec::new();
+    for (key, ops) in by_key(ops) {
+        let mut expected = start.as_ref().map(total);
+        for op in ops {
+            match (&*op.f, balances(&op.output)) {
+                ("transfer", _) => {
+                    let answer = if op.is_refused() {
+                        "refused"
+                    } else {
+                        "acknowledged"
+                    };
                     tally.add("transfers", 1);
-                    tally.add("acknowledged", usize::from(is_ok(operation) && !refused));
-                    tally.add("refused", usize::from(is_ok(operation) && refused));
-                    if !refused {
-                        sound.push(operation);
-                    }
+                    tally.add(answer, usize::from(op.is_ok()));
+                    sound.extend((!op.is_refused()).then_some(op));
                 }
-                "read" if done_at(operation).is_none() => {}
-                "read" if judge_read(&key, operation, &mut expected, &mut tally) => {
-                    sound.push(operation);
+                ("read", _) if op.done().is_none() => {}
+                ("read", Some(found)) => {
+                    let expected = *expected.get_or_insert(total(&found));
+                    sound.extend(judge_read(key, op, &found, expected, &mut tally).then_some(op));
                 }
-                "read" => {}
                 _ => tally.add("strange", 1),
             }
         }
     }
-    if tally.count("reads") == 0 {
-        tally.unknown("no read was answered");
-    }
-    if tally.count("acknowledged") == 0 {
-        tally.unknown("no transfer was acknowledged");
-    }
-    tally.unknown_if_strange("banks");
+    tally.require("reads", "no read was answered");
+    tally.require("acknowledged", "no transfer was acknowledged");
     if tally.count("strange") == 0 && context.linearizable != Some(Verdict::Valid) {
         judge_order(&sound, context, &mut tally);
     }
-    tally.finish()
+    tally.finish_about("banks")
+}
+
+/// Checks that a read has the expected total and no negative balance. Returns whether it passes.
+fn judge_read(key: &Value, read: &Op, found: &Balances, expected: i128, tally: &mut Tally) -> bool {
+    tally.add("reads", 1);
+    let sum = total(found);
+    if sum != expected {
+        let text = || format!("{read} found {sum} on all accounts together, expected {expected}");
+        tally.violation("wrong totals", key, text, &[read]);
+    }
+    let overdrawn = found.iter().find(|(_, balance)| *balance < 0);
+    if let Some((account, balance)) = overdrawn {
+        let text = || format!("{read} found {balance} on account {account}");
+        tally.violation("overdrawn", key, text, &[read]);
+    }
+    sum == expected && overdrawn.is_none()
+}
+
+/// Checks that one order of the transfers explains all reads, which may be arbitrarily stale.
+fn judge_order(sound: &[&Op], context: &AnalysisContext<'_>, tally: &mut Tally) {
+    let Some(initial) = context.initial else {
+        return tally.unknown("the initial balances are not known");
+    };
+    let mut widened: Vec<Operation> = sound.iter().map(|op| op.0.clone()).collect();
+    for read in widened.iter_mut().filter(|op| &*op.f == "read") {
+        read.invoked = Point::default();
+    }
+    let history = History::from_operations(&widened);
+    let options = ModelOptions {
+        initial: Some(initial.clone()),
+        ..ModelOptions::new(ModelKind::Bank)
+    };
+    let AnalysisContext { limits, cancel, .. } = context;
+    let judged = match linearizability(&history.operations(), &options, limits, cancel) {
+        Ok(judged) => judged,
+        Err(error) => return tally.unknown(error.to_string()),
+    };
+    match (judged.check.verdict, judged.counterexample) {
+        (Verdict::Valid, _) => {}
+        (Verdict::Invalid, Some(found)) => {
+            let ended_at = |end: Point| sound.iter().find(|op| op.done() == Some(end.index));
+            let ends = found.core.iter().filter_map(|one| one.operation.ended);
+            let core: Vec<&Op> = ends.filter_map(ended_at).copied().collect();
+            let reads = core.iter().filter(|op| op.is("read"));
+            let reads: Vec<String> = reads.map(ToString::to_string).collect();
+            let text = || {
+                format!(
+                    "no single order of the transfers explains the reads {}, even if they are \
+                     stale",
+                    reads.join(" and ")
+                )
+            };
+            tally.violation("forks", &found.key.unwrap_or_default(), text, &core);
+        }
+        (_, _) => tally.unknown(format!(
+            "whether one order explains all reads was not decided: {}",
+            judged.check.reason.unwrap_or_default()
+        )),
+    }
 }
 
 /// Infers the initial balances from the first read.
@@ -75,190 +148,54 @@ pub(super) fn check(operations: &[Operation], context: &AnalysisContext<'_>) -> 
 /// setup: equal balances, or all money in one account. Returns `None` if the balances cannot be
 /// inferred, or if the history has several banks with different initial balances.
 pub fn starting_balances(operations: &Operations<'_>) -> Option<Value> {
-    let operations = operations.to_vec();
-    let starts = by_key(&operations)
-        .into_values()
-        .map(|one| infer_initial(&one));
-    let mut starts = starts.collect::<Option<Vec<Value>>>()?.into_iter();
-    let first = starts.next()?;
-    starts.all(|other| other == first).then_some(first)
+    let ops: Vec<Op> = operations.iter().map(Op).collect();
+    unanimous(by_key(&ops).values().map(|ops| infer_initial(ops)))?
 }
 
-fn infer_initial(operations: &[&Operation]) -> Option<Value> {
-    let reads = operations.iter().copied();
-    let reads = reads.filter(|one| &*one.f == "read" && total(&one.output).is_some());
-    let first = reads.min_by_key(|read| done_at(read).unwrap_or(u64::MAX))?;
-    let ended = done_at(first)?;
-    let transfers = operations.iter().copied().filter(|one| {
-        &*one.f == "transfer"
-            && may_have_happened(one)
-            && one.output != Value::Bool(false)
-            && one.invoked.index < ended
-    });
-    let transfers: Vec<&Value> = transfers.map(|one| &one.input).collect();
+fn infer_initial(ops: &[&Op]) -> Option<Value> {
+    let reads = ops.iter().filter(|op| op.is("read") && op.done().is_some());
+    let reads = reads.filter_map(|read| Some((read, balances(&read.output)?)));
+    let (first, found) = reads.min_by_key(|(read, _)| read.done())?;
+    let mut transfers = ops.to_vec();
+    transfers.retain(|op| op.is("transfer") && op.may_have_happened());
+    transfers.retain(|op| !op.is_refused() && !first.precedes(op));
     if transfers.is_empty() {
         return Some(first.output.clone());
     }
     if transfers.len() > EARLY_MAX {
         return None;
     }
-    let mut starts = (0..1_u32 << transfers.len()).filter_map(|seen| {
-        let of_seen = (0..).zip(&transfers).filter(|(at, _)| seen >> at & 1 == 1);
-        let undone = of_seen.map(|(_, transfer)| *transfer);
-        undo_transfers(&first.output, undone).filter(is_usual_start)
+    let starts = (0..1_u32 << transfers.len()).filter_map(|seen| {
+        let mut of_seen = (0..).zip(&transfers).filter(|(at, _)| seen >> at & 1 == 1);
+        of_seen.try_fold(found.clone(), |accounts, (_, op)| undo(accounts, &op.input))
     });
-    let start = starts.next()?;
-    starts.all(|other| other == start).then_some(start)
+    let start = unanimous(starts.filter(is_usual_start))?.into_iter();
+    let start = start.map(|(name, held)| (name.clone(), Value::Int(held)));
+    Some(Value::Map(start.collect()))
 }
 
-/// Returns `balances` with `transfers` undone.
-fn undo_transfers<'a>(
-    balances: &Value,
-    transfers: impl Iterator<Item = &'a Value>,
-) -> Option<Value> {
-    let Value::Map(mut accounts) = balances.clone() else {
-        return None;
-    };
-    for transfer in transfers {
-        let amount = transfer.get("amount")?.as_int()?;
-        for (end, change) in [("from", amount), ("to", amount.checked_neg()?)] {
-            // In JSON, account names are strings as map keys but may be numbers in a transfer.
-            let name = transfer.get(end)?.to_string();
-            let mut named = accounts.iter_mut();
-            let (_, balance) = named.find(|(account, _)| {
-                account.to_string().trim_matches('"') == name.trim_matches('"')
-            })?;
-            *balance = Value::Int(balance.as_int()?.checked_add(change)?);
-        }
+/// Returns the first item if all are equal.
+fn unanimous<T: PartialEq>(mut items: impl Iterator<Item = T>) -> Option<T> {
+    let first = items.next()?;
+    items.all(|other| other == first).then_some(first)
+}
+
+/// Returns the balances before a transfer.
+fn undo<'a>(mut accounts: Balances<'a>, transfer: &Value) -> Option<Balances<'a>> {
+    // In JSON, account names are strings as map keys but may be numbers in a transfer.
+    let bare = |name: &Value| name.to_string().trim_matches('"').to_owned();
+    let amount = transfer.get("amount")?.as_int()?;
+    for (end, change) in [("from", amount), ("to", amount.checked_neg()?)] {
+        let name = bare(transfer.get(end)?);
+        let (_, held) = accounts.iter_mut().find(|(one, _)| bare(one) == name)?;
+        *held = held.checked_add(change)?;
     }
-    Some(Value::Map(accounts))
+    Some(accounts)
 }
 
 /// Returns whether all balances are equal or one account holds all the money.
-fn is_usual_start(balances: &Value) -> bool {
-    let Value::Map(accounts) = balances else {
-        return false;
-    };
-    let held: Vec<i64> = accounts
-        .iter()
-        .filter_map(|(_, held)| held.as_int())
-        .collect();
-    let holders = held.iter().filter(|held| **held != 0).count();
-    held.iter().all(|held| *held >= 0) && (holders == 1 || held.iter().all(|one| *one == held[0]))
-}
-
-fn total(balances: &Value) -> Option<i128> {
-    let Value::Map(entries) = balances else {
-        return None;
-    };
-    entries
-        .iter()
-        .map(|(_, balance)| balance.as_int().map(i128::from))
-        .sum()
-}
-
-/// Checks that a read has the expected total and no negative balance. Returns whether it passes.
-fn judge_read(
-    key: &Value,
-    read: &Operation,
-    expected: &mut Option<i128>,
-    tally: &mut Tally,
-) -> bool {
-    let Some(sum) = total(&read.output) else {
-        tally.add("strange", 1);
-        return false;
-    };
-    tally.add("reads", 1);
-    let expected = *expected.get_or_insert(sum);
-    let name = name_of(read);
-    if sum != expected {
-        let text = || format!("{name} found {sum} on all accounts together, expected {expected}");
-        tally.violation("wrong totals", key, text, &[read]);
-    }
-    let overdrawn = overdrawn(&read.output);
-    if let Some((account, balance)) = overdrawn {
-        let text = || format!("{name} found {balance} on account {account}");
-        tally.violation("overdrawn", key, text, &[read]);
-    }
-    sum == expected && overdrawn.is_none()
-}
-
-fn overdrawn(balances: &Value) -> Option<(&Value, i64)> {
-    let Value::Map(entries) = balances else {
-        return None;
-    };
-    let mut entries = entries
-        .iter()
-        .filter_map(|(name, balance)| Some((name, balance.as_int()?)));
-    entries.find(|(_, balance)| *balance < 0)
-}
-
-/// Checks that one order of the transfers explains all reads, which may be arbitrarily stale.
-fn judge_order(sound: &[&Operation], context: &AnalysisContext<'_>, tally: &mut Tally) {
-    let Some(initial) = context.initial else {
-        tally.unknown("the initial balances are not known");
-        return;
-    };
-    let widened: Vec<Operation> = sound.iter().map(|operation| widen(operation)).collect();
-    let history = History::from_operations(&widened);
-    let options = ModelOptions {
-        initial: Some(initial.clone()),
-        ..ModelOptions::new(ModelKind::Bank)
-    };
-    let judged = linearizability(
-        &history.operations(),
-        &options,
-        context.limits,
-        context.cancel,
-    );
-    let judged = match judged {
-        Ok(judged) => judged,
-        Err(error) => {
-            tally.unknown(error.to_string());
-            return;
-        }
-    };
-    match (judged.check.verdict, judged.counterexample) {
-        (Verdict::Valid, _) => {}
-        (Verdict::Invalid, Some(found)) => {
-            let core = found.core.iter().filter_map(|one| {
-                let end = one.operation.ended?.index;
-                sound
-                    .iter()
-                    .copied()
-                    .find(|known| done_at(known) == Some(end))
-            });
-            let core: Vec<&Operation> = core.collect();
-            let reads: Vec<String> = core
-                .iter()
-                .filter(|one| &*one.f == "read")
-                .map(|one| name_of(one))
-                .collect();
-            let key = found.key.unwrap_or_default();
-            let text = || {
-                format!(
-                    "no single order of the transfers explains the reads {}, even if they are stale",
-                    reads.join(" and ")
-                )
-            };
-            tally.violation("forks", &key, text, &core);
-        }
-        (_, _) => {
-            let why = judged.check.reason.unwrap_or_default();
-            tally.unknown(format!(
-                "whether one order explains all reads was not decided: {why}"
-            ));
-        }
-    }
-}
-
-/// Moves the invocation of a read to the start of the history, so that the read may be stale.
-fn widen(operation: &Operation) -> Operation {
-    match &*operation.f {
-        "read" => Operation {
-            invoked: Point::default(),
-            ..operation.clone()
-        },
-        _ => operation.clone(),
-    }
+fn is_usual_start(accounts: &Balances<'_>) -> bool {
+    let held = || accounts.iter().map(|(_, held)| *held);
+    let holders = held().filter(|held| *held != 0).count();
+    held().all(|held| held >= 0) && (holders == 1 || held().min() == held().max())
 }

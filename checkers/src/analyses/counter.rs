@@ -6,10 +6,11 @@
 
 use std::collections::BTreeSet;
 
-use histories::{Operation, Value};
+use histories::Value;
 
+use super::AnalysisContext;
+use super::op::{Op, by_key};
 use super::tally::Tally;
-use super::{AnalysisContext, by_key, done_at, is_ok, may_have_happened, name_of};
 use crate::Check;
 use crate::words::amount;
 
@@ -17,284 +18,155 @@ use crate::words::amount;
 /// bounds are checked.
 const SUMS_MAX: usize = 1 << 16;
 
-struct Change<'a> {
-    operation: &'a Operation,
-    amount: i128,
+/// Checks every read in a history of `add`, `increment`, `decrement`, `add-and-get` and `read` (or
+/// `get`).
+pub(super) fn check(ops: &[Op], initial: Option<&Value>) -> Check {
+    let mut tally = tally("counter", ["too low", "too high"]);
+    let start = initial.and_then(Value::as_int).map_or(0, i128::from);
+    for (key, ops) in by_key(ops) {
+        let Counter { adds, reads } = Counter::of(&ops, &mut tally);
+        let begun = Totals::of(&adds, |add| Some(add.began()));
+        let done = Totals::of(&adds, Op::done);
+        for read in reads {
+            let Read { op, found, own, .. } = read;
+            let (may_lose, may_gain) = begun.before(read.ended);
+            let (lost, gained) = done.before(op.began());
+            let low = start + gained + may_lose + own.max(0);
+            let high = start + lost + may_gain + own.min(0);
+            if !(low..=high).contains(&found) {
+                let kind = if found < low { "too low" } else { "too high" };
+                let text = || format!("{op} found {found}, and only {low} to {high} is possible");
+                tally.violation(kind, key, text, &[op]);
+            }
+        }
+    }
+    tally.require("reads", "no read was answered");
+    tally.require("acknowledged", "no add was acknowledged");
+    tally.finish_about("counters")
+}
+
+/// Checks only the reads that began after all acknowledged adds completed. If the history records
+/// when the nodes had settled, earlier reads are skipped too.
+pub(super) fn check_final(ops: &[Op], context: &AnalysisContext<'_>) -> Check {
+    let mut tally = tally("final-counter", ["final reads", "impossible"]);
+    let start = i128::from(context.initial.and_then(Value::as_int).unwrap_or(0));
+    for (key, ops) in by_key(ops) {
+        let Counter { adds, mut reads } = Counter::of(&ops, &mut tally);
+        let (certain, open): (Vec<_>, Vec<_>) = adds.into_iter().partition(|(add, _)| add.is_ok());
+        let sum = start + certain.iter().map(|(_, by)| by).sum::<i128>();
+        let end = |(add, _): &(&Op, _)| add.done().unwrap_or(u64::MAX);
+        let added = certain.iter().map(end).max();
+        reads.retain(|read| added.is_none_or(|added| added < read.op.began()));
+        reads.retain(|read| context.settled_index.unwrap_or(0) <= read.op.began());
+        reads.sort_by_key(|read| read.ended);
+        tally.add("final reads", reads.len());
+        // The sums that are possible with the first `counted` adds of unknown outcome.
+        let (mut counted, mut sums) = (0, BTreeSet::from([sum]));
+        let (mut low, mut high) = (sum, sum);
+        for read in reads {
+            while let Some(&(_, by)) = open.get(counted).filter(|it| it.0.began() < read.ended) {
+                (counted, low, high) = (counted + 1, low + by.min(0), high + by.max(0));
+                if sums.len() <= SUMS_MAX {
+                    sums.extend(sums.iter().map(|sum| sum + by).collect::<Vec<_>>());
+                }
+            }
+            let Read { op, found, .. } = read;
+            let is_possible = match sums.len() <= SUMS_MAX {
+                true => sums.contains(&found),
+                false => (low..=high).contains(&found),
+            };
+            if !is_possible {
+                let text = || {
+                    format!(
+                        "{op} found {found}, but {sum} was acknowledged, and {} of unknown outcome \
+                         cannot make up for it",
+                        amount(counted as u64, "add")
+                    )
+                };
+                tally.violation("impossible", key, text, &[op]);
+            }
+        }
+    }
+    tally.require(
+        "final reads",
+        "no read began after the last acknowledged add",
+    );
+    tally.require("acknowledged", "no add was acknowledged");
+    tally.finish_about("counters")
+}
+
+fn tally(name: &'static str, [one, other]: [&'static str; 2]) -> Tally {
+    let counts = ["adds", "acknowledged", "reads", one, other, "strange"];
+    Tally::new(name, &counts)
+}
+
+struct Counter<'a> {
+    /// The adds that did not fail, with their amounts.
+    adds: Vec<(&'a Op, i128)>,
+    reads: Vec<Read<'a>>,
 }
 
 /// An operation that returned the counter's value.
 struct Read<'a> {
-    operation: &'a Operation,
+    op: &'a Op,
+    ended: u64,
     found: i128,
     /// The amount that the operation itself added before reading.
     own: i128,
 }
 
-#[derive(Default)]
-struct Changes<'a> {
-    changes: Vec<Change<'a>>,
-    reads: Vec<Read<'a>>,
-    strange: usize,
-}
-
-/// Checks every read in a history of `add`, `increment`, `decrement`, `add-and-get` and `read` (or
-/// `get`).
-pub(super) fn check(operations: &[Operation], initial: Option<&Value>) -> Check {
-    let counts = [
-        "adds",
-        "acknowledged",
-        "reads",
-        "too low",
-        "too high",
-        "strange",
-    ];
-    let mut tally = Tally::new("counter", &counts);
-    let start = initial.and_then(Value::as_int).map_or(0, i128::from);
-    for (key, operations) in by_key(operations) {
-        let all = Changes::of(&operations, &mut tally);
-        let bounds = Bounds::of(&all.changes);
-        for read in &all.reads {
-            let Some(ended) = done_at(read.operation) else {
-                continue;
+impl<'a> Counter<'a> {
+    fn of(ops: &[&'a Op], tally: &mut Tally) -> Self {
+        let (mut adds, mut reads) = (Vec::new(), Vec::new());
+        for &op in ops.iter().filter(|op| op.may_have_happened()) {
+            let by = op.input.as_int().or(op.input.is_nil().then_some(1));
+            let found = op.output.as_int().map(i128::from);
+            let read = |own| {
+                Some(Read {
+                    op,
+                    ended: op.done()?,
+                    found: found?,
+                    own,
+                })
             };
-            tally.add("reads", 1);
-            let (low, high) = bounds.at(read.operation.invoked.index, ended);
-            let (low, high) = (
-                start + low + read.own.max(0),
-                start + high + read.own.min(0),
-            );
-            let name = name_of(read.operation);
-            let found = read.found;
-            let text = || format!("{name} found {found}, and only {low} to {high} is possible");
-            if found < low {
-                tally.violation("too low", &key, text, &[read.operation]);
-            } else if found > high {
-                tally.violation("too high", &key, text, &[read.operation]);
-            }
-        }
-    }
-    if tally.count("reads") == 0 {
-        tally.unknown("no read was answered");
-    }
-    report_unknowns(&mut tally);
-    tally.finish()
-}
-
-/// Checks only the reads that began after all acknowledged adds completed. If the history records
-/// when the nodes had settled, earlier reads are skipped too.
-pub(super) fn check_final(operations: &[Operation], context: &AnalysisContext<'_>) -> Check {
-    let counts = [
-        "adds",
-        "acknowledged",
-        "reads",
-        "final reads",
-        "impossible",
-        "strange",
-    ];
-    let mut tally = Tally::new("final-counter", &counts);
-    let start = context
-        .initial
-        .and_then(Value::as_int)
-        .map_or(0, i128::from);
-    for (key, operations) in by_key(operations) {
-        let all = Changes::of(&operations, &mut tally);
-        let certain = all.changes.iter().filter(|change| is_ok(change.operation));
-        let settled = certain
-            .clone()
-            .map(|change| done_at(change.operation).unwrap_or(u64::MAX));
-        let settled = settled.max();
-        let sum: i128 = start + certain.map(|change| change.amount).sum::<i128>();
-        let open: Vec<&Change<'_>> = all
-            .changes
-            .iter()
-            .filter(|change| !is_ok(change.operation))
-            .collect();
-        let mut sums = Sums::of(sum);
-        let mut counted = 0;
-        let mut reads: Vec<&Read<'_>> = all.reads.iter().collect();
-        reads.sort_by_key(|read| done_at(read.operation));
-        for read in reads {
-            let Some(ended) = done_at(read.operation) else {
-                continue;
-            };
-            tally.add("reads", 1);
-            let invoked = read.operation.invoked.index;
-            let is_early = context
-                .settled_index
-                .is_some_and(|settled| invoked < settled);
-            if is_early || settled.is_some_and(|settled| settled >= invoked) {
-                continue;
-            }
-            tally.add("final reads", 1);
-            while let Some(change) = open
-                .get(counted)
-                .filter(|one| one.operation.invoked.index < ended)
-            {
-                sums.add(change.amount);
-                counted += 1;
-            }
-            if !sums.may_be(read.found) {
-                let (name, found) = (name_of(read.operation), read.found);
-                let text = || {
-                    format!(
-                        "{name} found {found}, but {sum} was acknowledged, and {} of unknown outcome \
-                         cannot make up for it",
-                        amount(counted as u64, "add")
-                    )
-                };
-                tally.violation("impossible", &key, text, &[read.operation]);
-            }
-        }
-    }
-    if tally.count("final reads") == 0 {
-        tally.unknown("no read began after the last acknowledged add");
-    }
-    report_unknowns(&mut tally);
-    tally.finish()
-}
-
-fn report_unknowns(tally: &mut Tally) {
-    if tally.count("acknowledged") == 0 {
-        tally.unknown("no add was acknowledged");
-    }
-    tally.unknown_if_strange("counters");
-}
-
-impl<'a> Changes<'a> {
-    fn of(operations: &[&'a Operation], tally: &mut Tally) -> Self {
-        let mut all = Changes::default();
-        for operation in operations {
-            all.take(operation);
-        }
-        let acknowledged = all.changes.iter().filter(|change| is_ok(change.operation));
-        tally.add("adds", all.changes.len());
-        tally.add("acknowledged", acknowledged.count());
-        tally.add("strange", all.strange);
-        all
-    }
-
-    fn take(&mut self, operation: &'a Operation) {
-        if !may_have_happened(operation) {
-            return;
-        }
-        let amount = match &operation.input {
-            Value::Nil => Some(1),
-            Value::Int(amount) => Some(i128::from(*amount)),
-            _ => None,
-        };
-        let found = operation.output.as_int().map(i128::from);
-        match (&*operation.f, amount, found) {
-            ("add" | "increment", Some(amount), _) => {
-                self.changes.push(Change { operation, amount })
-            }
-            ("decrement", Some(amount), _) => {
-                self.changes.push(Change {
-                    operation,
-                    amount: -amount,
-                });
-            }
-            ("add-and-get", Some(amount), found) => {
-                self.changes.push(Change { operation, amount });
-                if let Some(found) = found.filter(|_| is_ok(operation)) {
-                    self.reads.push(Read {
-                        operation,
-                        found,
-                        own: amount,
-                    });
+            match (&*op.f, by.map(i128::from)) {
+                ("add" | "increment", Some(by)) => adds.push((op, by)),
+                ("decrement", Some(by)) => adds.push((op, -by)),
+                ("add-and-get", Some(by)) => {
+                    adds.push((op, by));
+                    reads.extend(read(by));
                 }
-            }
-            ("read" | "get", _, Some(found)) if is_ok(operation) => {
-                self.reads.push(Read {
-                    operation,
-                    found,
-                    own: 0,
-                });
-            }
-            ("read" | "get", ..) if !is_ok(operation) => {}
-            _ => self.strange += 1,
-        }
-    }
-}
-
-/// Prefix sums of the amounts, by invocation and by acknowledgement.
-struct Bounds {
-    /// The invocation index of each add, with the running sums of negative and positive amounts.
-    begun: Vec<(u64, i128, i128)>,
-    /// The same, by acknowledgement index.
-    done: Vec<(u64, i128, i128)>,
-}
-
-impl Bounds {
-    fn of(changes: &[Change<'_>]) -> Self {
-        let begun = changes
-            .iter()
-            .map(|one| (one.operation.invoked.index, one.amount));
-        let done = changes
-            .iter()
-            .filter_map(|one| Some((done_at(one.operation)?, one.amount)));
-        Bounds {
-            begun: prefix_sums(begun.collect()),
-            done: prefix_sums(done.collect()),
-        }
-    }
-
-    /// Returns the smallest and the largest sum that a read with this interval can see.
-    fn at(&self, invoked: u64, ended: u64) -> (i128, i128) {
-        let (may_lose, may_gain) = before(&self.begun, ended);
-        let (lost, gained) = before(&self.done, invoked);
-        (gained + may_lose, lost + may_gain)
-    }
-}
-
-fn prefix_sums(mut amounts: Vec<(u64, i128)>) -> Vec<(u64, i128, i128)> {
-    amounts.sort_unstable();
-    let mut sums = (0, 0);
-    let add = |(at, amount): (u64, i128)| {
-        sums = (sums.0 + amount.min(0), sums.1 + amount.max(0));
-        (at, sums.0, sums.1)
-    };
-    amounts.into_iter().map(add).collect()
-}
-
-fn before(sums: &[(u64, i128, i128)], time: u64) -> (i128, i128) {
-    let place = sums.partition_point(|(at, ..)| *at < time);
-    place
-        .checked_sub(1)
-        .map_or((0, 0), |last| (sums[last].1, sums[last].2))
-}
-
-/// The possible values of a sum with optional terms.
-struct Sums {
-    exact: Option<BTreeSet<i128>>,
-    low: i128,
-    high: i128,
-}
-
-impl Sums {
-    fn of(sum: i128) -> Self {
-        Sums {
-            exact: Some(BTreeSet::from([sum])),
-            low: sum,
-            high: sum,
-        }
-    }
-
-    fn add(&mut self, amount: i128) {
-        self.low += amount.min(0);
-        self.high += amount.max(0);
-        if let Some(exact) = &mut self.exact {
-            let more: Vec<i128> = exact.iter().map(|sum| sum + amount).collect();
-            exact.extend(more);
-            if exact.len() > SUMS_MAX {
-                self.exact = None;
+                ("read" | "get", _) if found.is_some() || !op.is_ok() => reads.extend(read(0)),
+                _ => tally.add("strange", 1),
             }
         }
+        let acknowledged = adds.iter().filter(|(add, _)| add.is_ok());
+        tally.add("adds", adds.len());
+        tally.add("acknowledged", acknowledged.count());
+        tally.add("reads", reads.len());
+        Counter { adds, reads }
+    }
+}
+
+/// The running sums of the negative and of the positive amounts, by event index.
+struct Totals(Vec<(u64, (i128, i128))>);
+
+impl Totals {
+    /// Counts each add from the index `at` on.
+    fn of(adds: &[(&Op, i128)], at: impl Fn(&Op) -> Option<u64>) -> Self {
+        let amounts = adds.iter().filter_map(|(add, by)| Some((at(add)?, *by)));
+        let mut amounts: Vec<(u64, i128)> = amounts.collect();
+        amounts.sort_unstable();
+        let mut sums = (0, 0);
+        let add = |(at, by): (u64, i128)| {
+            sums = (sums.0 + by.min(0), sums.1 + by.max(0));
+            (at, sums)
+        };
+        Totals(amounts.into_iter().map(add).collect())
     }
 
-    fn may_be(&self, sum: i128) -> bool {
-        match &self.exact {
-            Some(exact) => exact.contains(&sum),
-            None => (self.low..=self.high).contains(&sum),
-        }
+    fn before(&self, index: u64) -> (i128, i128) {
+        let count = self.0.partition_point(|(at, _)| *at < index);
+        self.0[..count].last().map_or((0, 0), |(_, sums)| *sums)
     }
 }

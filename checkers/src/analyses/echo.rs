@@ -1,35 +1,25 @@
 //! Checks that every echo response equals its request.
 
-use histories::{Operation, Value};
+use histories::Value;
 
+use super::op::Op;
 use super::tally::Tally;
-use super::{is_ok, name_of};
 use crate::Check;
 
 /// Checks `echo` operations.
-pub(super) fn check(operations: &[Operation]) -> Check {
+pub(super) fn check(ops: &[Op]) -> Check {
     let mut tally = Tally::new("echo", &["attempts", "acknowledged", "changed", "strange"]);
-    for operation in operations {
-        if &*operation.f != "echo" {
-            tally.add("strange", 1);
-            continue;
-        }
-        tally.add("attempts", 1);
-        if !is_ok(operation) {
-            continue;
-        }
-        tally.add("acknowledged", 1);
-        if operation.output != operation.input {
-            let text = || {
-                let (sent, found) = (&operation.input, &operation.output);
-                format!("{} sent {sent} and got {found}", name_of(operation))
-            };
-            tally.violation("changed", &Value::Nil, text, &[operation]);
+    for op in ops {
+        tally.add(if op.is("echo") { "attempts" } else { "strange" }, 1);
+        if op.is("echo") && op.is_ok() {
+            tally.add("acknowledged", 1);
+            if op.output != op.input {
+                let text = || format!("{op} sent {} and got {}", op.input, op.output);
+                tally.violation("changed", &Value::Nil, text, &[op]);
+            }
         }
     }
-    if tally.count("acknowledged") == 0 {
-        tally.unknown("nothing was answered");
-    }
+    tally.require("acknowledged", "nothing was answered");
     if tally.count("strange") > 0 {
         tally.unknown("there are operations other than echo");
     }

@@ -3,17 +3,14 @@
 //! Only final reads must be complete. A read is final if it began after the nodes had time to
 //! settle or, if the history does not record that, after the last acknowledged add completed.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
-use histories::{Operation, Value};
+use histories::Value;
 use rustc_hash::{FxHashMap, FxHashSet};
 
+use super::op::{Op, by_key};
 use super::tally::Tally;
-use super::{by_key, done_at, is_ok, may_have_happened, name_of};
 use crate::Check;
-
-/// Names that different systems use for the add operation.
-const ADD_NAMES: [&str; 2] = ["add", "broadcast"];
 
 const COUNTS: [&str; 9] = [
     "attempts",
@@ -28,176 +25,126 @@ const COUNTS: [&str; 9] = [
 ];
 
 /// Checks the final reads in a history of `add` (or `broadcast`) and `read`.
-pub(super) fn check(operations: &[Operation], settled_index: Option<u64>) -> Check {
+pub(super) fn check(ops: &[Op], settled_index: Option<u64>) -> Check {
     let mut tally = Tally::new("eventual-set", &COUNTS);
-    for (key, operations) in by_key(operations) {
-        judge_key(&key, &operations, settled_index, &mut tally);
+    for (key, ops) in by_key(ops) {
+        let set = Set::of(key, &ops, &mut tally);
+        set.judge_end(key, &ops, settled_index, &mut tally);
     }
-    if tally.count("acknowledged") == 0 {
-        tally.unknown("no add was acknowledged");
-    }
-    tally.unknown_if_strange("sets");
-    tally.finish()
+    tally.require("acknowledged", "no add was acknowledged");
+    tally.finish_about("sets")
 }
 
-fn judge_key(
-    key: &Value,
-    operations: &[&Operation],
-    settled_index: Option<u64>,
-    tally: &mut Tally,
-) {
-    let mut adds: FxHashMap<&Value, &Operation> = FxHashMap::default();
-    let mut reads: Vec<(&Operation, &[Value])> = Vec::new();
-    for operation in operations {
-        match &*operation.f {
-            f if ADD_NAMES.contains(&f) => {
-                tally.add("attempts", 1);
-                tally.add("acknowledged", usize::from(is_ok(operation)));
-                if may_have_happened(operation) {
-                    adds.entry(&operation.input).or_insert(operation);
+#[derive(Default)]
+struct Set<'a> {
+    /// The first add of each element that did not fail.
+    adds: FxHashMap<&'a Value, &'a Op>,
+    /// The index at which the last acknowledged add completed.
+    added_by: Option<u64>,
+    reads: Vec<(&'a Op, &'a [Value])>,
+    /// The elements that final reads must contain. Each has a witness: its acknowledged add, or a
+    /// read that returned it.
+    known: BTreeMap<&'a Value, &'a Op>,
+}
+
+impl<'a> Set<'a> {
+    /// Classifies the operations, and checks that reads have only added elements, once each.
+    fn of(key: &Value, ops: &[&'a Op], tally: &mut Tally) -> Self {
+        let mut set = Set::default();
+        for &op in ops {
+            match (&*op.f, op.output.as_list()) {
+                ("add" | "broadcast", _) => {
+                    tally.add("attempts", 1);
+                    if op.may_have_happened() {
+                        set.adds.entry(&op.input).or_insert(op);
+                    }
+                    if op.is_ok() {
+                        tally.add("acknowledged", 1);
+                        set.known.entry(&op.input).or_insert(op);
+                        set.added_by = set.added_by.max(op.done());
+                    }
+                }
+                ("read", _) if !op.is_ok() => {}
+                ("read", Some(elements)) => set.reads.push((op, elements)),
+                _ => tally.add("strange", 1),
+            }
+        }
+        for &(read, elements) in &set.reads {
+            let mut seen = FxHashSet::default();
+            for element in elements {
+                if !seen.insert(element) {
+                    let text = || format!("{read} found {element} twice");
+                    tally.violation("duplicated", key, text, &[read]);
+                }
+                let add = set.adds.get(element);
+                if add.is_some() {
+                    set.known.entry(element).or_insert(read);
+                }
+                if add.is_none_or(|add| read.precedes(add)) {
+                    let text = || format!("{read} found {element}, which no client had added");
+                    tally.violation("unexpected", key, text, &[read]);
                 }
             }
-            "read" if !is_ok(operation) => {}
-            "read" => match operation.output.as_list() {
-                Some(elements) => reads.push((operation, elements)),
-                None => tally.add("strange", 1),
-            },
-            _ => tally.add("strange", 1),
         }
+        tally.add("known", set.known.len());
+        set
     }
-    let settled = settled_index.unwrap_or_else(|| {
-        let ends = operations.iter().filter(|one| ADD_NAMES.contains(&&*one.f));
-        ends.filter_map(|add| done_at(add)).max().unwrap_or(0)
-    });
-    for (read, elements) in &reads {
-        judge_elements(key, read, elements, &adds, tally);
-    }
-    let known = known(operations, &adds, &reads);
-    tally.add("known", known.len());
-    // The last read of each node, or of each process if the history does not name nodes.
-    let mut last: BTreeMap<String, (&Operation, FxHashSet<&Value>)> = BTreeMap::new();
-    for (read, elements) in &reads {
-        if read.invoked.index >= settled {
-            last.insert(place_of(read), (read, elements.iter().collect()));
-        }
-    }
-    tally.add("last reads", last.len());
-    for (element, shown_by) in &known {
-        let lacking = last
-            .iter()
-            .filter(|(_, (_, found))| !found.contains(element));
-        let lacking: Vec<(&String, &Operation)> =
-            lacking.map(|(place, (read, _))| (place, *read)).collect();
-        if lacking.is_empty() {
-            continue;
-        }
-        let is_lost = lacking.len() == last.len();
-        let places: Vec<&str> = lacking.iter().map(|(place, _)| place.as_str()).collect();
-        let text = || {
-            let how = name_of(shown_by);
-            format!(
-                "{element}, known by {how}, is not in the last read of {}",
-                places.join(", ")
-            )
-        };
-        let mut shown: Vec<&Operation> = vec![shown_by];
-        shown.extend(lacking.iter().map(|(_, read)| *read));
-        tally.violation(if is_lost { "lost" } else { "missing" }, key, text, &shown);
-    }
-    report_missing_final_reads(operations, &last, tally);
-}
 
-/// Returns the elements that final reads must contain. Each has a witness: its acknowledged add, or
-/// a read that returned it.
-fn known<'a>(
-    operations: &[&'a Operation],
-    adds: &FxHashMap<&'a Value, &'a Operation>,
-    reads: &[(&'a Operation, &'a [Value])],
-) -> BTreeMap<&'a Value, &'a Operation> {
-    let acknowledged = operations
-        .iter()
-        .rev()
-        .filter(|it| is_ok(it) && ADD_NAMES.contains(&&*it.f));
-    let mut known: BTreeMap<&Value, &Operation> =
-        acknowledged.map(|add| (&add.input, *add)).collect();
-    for (read, elements) in reads {
-        for element in elements.iter().filter(|element| adds.contains_key(element)) {
-            known.entry(element).or_insert(read);
+    /// Checks that each node has a final read, and that it contains every known element.
+    fn judge_end(&self, key: &Value, ops: &[&Op], settled_index: Option<u64>, tally: &mut Tally) {
+        let settled = settled_index.or(self.added_by).unwrap_or(0);
+        let mut last: BTreeMap<String, (&Op, FxHashSet<&Value>)> = BTreeMap::new();
+        for &(read, elements) in &self.reads {
+            if read.began() >= settled {
+                last.insert(place_of(read), (read, elements.iter().collect()));
+            }
         }
-    }
-    known
-}
-
-fn judge_elements(
-    key: &Value,
-    read: &Operation,
-    elements: &[Value],
-    adds: &FxHashMap<&Value, &Operation>,
-    tally: &mut Tally,
-) {
-    let mut seen: FxHashSet<&Value> = FxHashSet::default();
-    for element in elements {
-        if !seen.insert(element) {
-            let text = || format!("{} found {element} twice", name_of(read));
-            tally.violation("duplicated", key, text, &[read]);
+        tally.add("last reads", last.len());
+        for (element, &witness) in &self.known {
+            let (places, reads): (Vec<&str>, Vec<&Op>) = (last.iter())
+                .filter(|(_, (_, found))| !found.contains(element))
+                .map(|(place, (read, _))| (place.as_str(), *read))
+                .unzip();
+            if !reads.is_empty() {
+                let is_lost = reads.len() == last.len();
+                let (kind, places) = (if is_lost { "lost" } else { "missing" }, places.join(", "));
+                let text = || {
+                    format!("{element}, known by {witness}, is not in the last read of {places}")
+                };
+                tally.violation(kind, key, text, &[vec![witness], reads].concat());
+            }
         }
-        let ended = read.ended.map_or(u64::MAX, |ended| ended.index);
-        let was_added = adds
-            .get(element)
-            .is_some_and(|add| add.invoked.index < ended);
-        if !was_added {
-            let text = || {
-                let name = name_of(read);
-                format!("{name} found {element}, which no client had added")
-            };
-            tally.violation("unexpected", key, text, &[read]);
+        // A node without a final read may lack any element.
+        let nodes = ops.iter().filter_map(|op| op.node.as_deref());
+        let mut silent = Vec::from_iter(nodes.collect::<BTreeSet<&str>>());
+        silent.retain(|node| !last.contains_key(*node));
+        if last.is_empty() {
+            tally.unknown("no read began after the last acknowledged add");
+        } else if !silent.is_empty() {
+            let silent = silent.join(", ");
+            tally.unknown(format!("no last read of {silent} was answered"));
         }
     }
 }
 
-/// Reports `unknown` if a node in the history has no final read, since it may lack any element.
-fn report_missing_final_reads(
-    operations: &[&Operation],
-    last: &BTreeMap<String, (&Operation, FxHashSet<&Value>)>,
-    tally: &mut Tally,
-) {
-    if last.is_empty() {
-        tally.unknown("no read began after the last acknowledged add");
-        return;
-    }
-    let nodes = operations
-        .iter()
-        .filter_map(|operation| operation.node.as_deref());
-    let nodes: std::collections::BTreeSet<&str> = nodes.collect();
-    let silent: Vec<&str> = nodes
-        .into_iter()
-        .filter(|node| !last.contains_key(*node))
-        .collect();
-    if !silent.is_empty() {
-        tally.unknown(format!(
-            "no last read of {} was answered",
-            silent.join(", ")
-        ));
-    }
-}
-
-fn place_of(operation: &Operation) -> String {
-    match &operation.node {
+/// Returns the node, or the process if the history does not name nodes.
+fn place_of(op: &Op) -> String {
+    match &op.node {
         Some(node) => node.to_string(),
-        None => format!("process {}", operation.process),
+        None => format!("process {}", op.process),
     }
 }
 
 #[cfg(test)]
 mod tests {
-    use histories::{Outcome, Point};
+    use histories::{Operation, Outcome, Point};
 
     use super::*;
     use crate::Verdict;
 
     /// Parses operations separated by `;`, such as `n1 0-1 add 5` or `n1 2-3 read 5 6`. An `add?`
     /// has an unknown outcome, and an `add!` failed.
-    fn operations(row: &str) -> Vec<Operation> {
+    fn operations(row: &str) -> Vec<Op> {
         let operation = |text: &str| {
             let words: Vec<&str> = text.split_whitespace().collect();
             let (from, to) = words[1].split_once('-').expect("two events");
@@ -239,7 +186,7 @@ mod tests {
                 line: None,
             }
         };
-        row.split(';').map(operation).collect()
+        row.split(';').map(operation).map(Op).collect()
     }
 
     #[test]

@@ -8,11 +8,11 @@
 
 use std::collections::BTreeMap;
 
-use histories::{Operation, Value};
+use histories::Value;
 use rustc_hash::{FxHashMap, FxHashSet};
 
+use super::op::Op;
 use super::tally::Tally;
-use super::{is_before, is_ok, may_have_happened, name_of};
 use crate::Check;
 use crate::words::amount;
 
@@ -34,31 +34,30 @@ const COUNTS: [&str; 15] = [
     "strange",
 ];
 
-/// Messages with their offsets.
-type Messages<'a> = Vec<(i64, &'a Value)>;
+/// An offset and its message.
+type Entry<'a> = (i64, &'a Value);
 
 /// The observations of one log.
 #[derive(Default)]
 struct Log<'a> {
     /// The sends that did not fail, by message.
-    sends: FxHashMap<&'a Value, &'a Operation>,
+    sends: FxHashMap<&'a Value, &'a Op>,
     /// The message at each offset, with the operation that observed it.
-    at: BTreeMap<i64, (&'a Value, &'a Operation)>,
-    /// The offset of each message.
-    place: FxHashMap<&'a Value, i64>,
-    acknowledged: Vec<(i64, &'a Value, &'a Operation)>,
+    at: BTreeMap<i64, (&'a Value, &'a Op)>,
+    acknowledged: Vec<(&'a Op, Entry<'a>)>,
     /// Each poll with its requested offset and the messages it returned.
-    polls: Vec<(i64, Messages<'a>, &'a Operation)>,
-    commits: Vec<(i64, &'a Operation)>,
-    lists: Vec<(Option<i64>, &'a Operation)>,
+    polls: Vec<(&'a Op, i64, Vec<Entry<'a>>)>,
+    /// The commits that did not fail.
+    commits: Vec<(&'a Op, i64)>,
+    lists: Vec<(&'a Op, Option<i64>)>,
 }
 
 /// Checks `send`, `poll`, `commit` and `list`.
-pub(super) fn check(operations: &[Operation], settled_index: Option<u64>) -> Check {
+pub(super) fn check(ops: &[Op], settled_index: Option<u64>) -> Check {
     let mut tally = Tally::new("kafka", &COUNTS);
-    let mut logs: BTreeMap<&Value, Log<'_>> = BTreeMap::new();
-    for operation in operations {
-        if add_to_logs(operation, &mut logs, &mut tally).is_none() {
+    let mut logs = BTreeMap::new();
+    for op in ops {
+        if add_to_logs(op, &mut logs, &mut tally).is_none() {
             tally.add("strange", 1);
         }
     }
@@ -68,69 +67,58 @@ pub(super) fn check(operations: &[Operation], settled_index: Option<u64>) -> Che
         log.judge_sends(key, &mut tally);
         log.judge_commits(key, &mut tally);
         log.judge_end(key, settled_index, &mut tally);
-        tally.add("never polled", log.never_polled());
     }
-    if tally.count("acknowledged") == 0 {
-        tally.unknown("no send was acknowledged");
-    }
+    tally.require("acknowledged", "no send was acknowledged");
     if tally.count("last polls") == 0 {
         tally.unknown("nothing was polled from the beginning after the last send");
     } else if let count @ 1.. = tally.count("never polled") {
         let messages = amount(count, "acknowledged message");
         tally.unknown(format!("no poll returned {messages}"));
     }
-    tally.unknown_if_strange("logs");
-    tally.finish()
+    tally.finish_about("logs")
 }
 
 /// Adds an operation to the logs it refers to. Returns `None` if it is unrecognized or malformed.
 fn add_to_logs<'a>(
-    operation: &'a Operation,
+    op: &'a Op,
     logs: &mut BTreeMap<&'a Value, Log<'a>>,
     tally: &mut Tally,
 ) -> Option<()> {
-    match &*operation.f {
+    let of_log = |found: &'a [(Value, Value)], key: &Value| found.iter().find(|it| it.0 == *key);
+    match &*op.f {
         "send" => {
             tally.add("sends", 1);
-            let log = logs.entry(operation.key.as_ref()?).or_default();
-            if may_have_happened(operation) {
-                log.sends.insert(&operation.input, operation);
+            let log = logs.entry(op.key.as_ref()?).or_default();
+            if op.may_have_happened() {
+                log.sends.insert(&op.input, op);
             }
-            if is_ok(operation) {
-                let (offset, message) = pair(&operation.output)?;
+            if op.is_ok() {
+                log.acknowledged.push((op, entry(&op.output)?));
                 tally.add("acknowledged", 1);
-                log.acknowledged.push((offset, message, operation));
             }
         }
-        "poll" if is_ok(operation) => {
+        "poll" if op.is_ok() => {
             tally.add("polls", 1);
-            let Value::Map(found) = &operation.output else {
-                return None;
-            };
-            for (key, from) in map(&operation.input)? {
-                let pairs = found.iter().find(|(name, _)| name == key);
-                let pairs = pairs.map_or(Some(&[][..]), |(_, pairs)| pairs.as_list())?;
-                let pairs: Option<Vec<_>> = pairs.iter().map(pair).collect();
-                let pairs = pairs?;
-                tally.add("polled", pairs.len());
+            let found = map(&op.output)?;
+            for (key, from) in map(&op.input)? {
+                let entries = of_log(found, key).map_or(Some(&[][..]), |it| it.1.as_list())?;
+                let entries: Vec<_> = entries.iter().map(entry).collect::<Option<_>>()?;
+                tally.add("polled", entries.len());
                 let log = logs.entry(key).or_default();
-                log.polls.push((from.as_int()?, pairs, operation));
+                log.polls.push((op, from.as_int()?, entries));
             }
         }
         "commit" => {
-            for (key, offset) in map(&operation.input)? {
-                let log = logs.entry(key).or_default();
-                log.commits.push((offset.as_int()?, operation));
+            for (key, offset) in map(&op.input)? {
+                let commit = op.may_have_happened().then_some((op, offset.as_int()?));
+                logs.entry(key).or_default().commits.extend(commit);
             }
         }
-        "list" if is_ok(operation) => {
-            let Value::Map(found) = &operation.output else {
-                return None;
-            };
-            for key in operation.input.as_list()? {
-                let offset = found.iter().find(|(name, _)| name == key);
-                let offset = offset.and_then(|(_, offset)| offset.as_int());
-                logs.entry(key).or_default().lists.push((offset, operation));
+        "list" if op.is_ok() => {
+            let found = map(&op.output)?;
+            for key in op.input.as_list()? {
+                let offset = of_log(found, key).and_then(|(_, offset)| offset.as_int());
+                logs.entry(key).or_default().lists.push((op, offset));
             }
         }
         "poll" | "list" => {}
@@ -139,11 +127,11 @@ fn add_to_logs<'a>(
     Some(())
 }
 
-fn pair(value: &Value) -> Option<(i64, &Value)> {
-    let [offset, message] = value.as_list()? else {
-        return None;
-    };
-    Some((offset.as_int()?, message))
+fn entry(value: &Value) -> Option<Entry<'_>> {
+    match value.as_list()? {
+        [offset, message] => Some((offset.as_int()?, message)),
+        _ => None,
+    }
 }
 
 fn map(value: &Value) -> Option<&[(Value, Value)]> {
@@ -153,30 +141,24 @@ fn map(value: &Value) -> Option<&[(Value, Value)]> {
     }
 }
 
-impl<'a> Log<'a> {
+impl Log<'_> {
     /// Checks that offsets and messages map one to one, and that every message was sent.
     fn judge_offsets(&mut self, key: &Value, tally: &mut Tally) {
-        let polled = self.polls.iter().flat_map(|(_, pairs, poll)| {
-            pairs
-                .iter()
-                .map(move |(offset, message)| (*offset, *message, *poll))
-        });
-        let shown: Vec<(i64, &Value, &Operation)> =
-            self.acknowledged.iter().copied().chain(polled).collect();
-        for (offset, message, by) in shown {
+        let polls = self.polls.iter();
+        let polled = polls.flat_map(|(poll, _, entries)| entries.iter().map(|it| (*poll, *it)));
+        let mut places = FxHashMap::default();
+        for (by, (offset, message)) in self.acknowledged.iter().copied().chain(polled) {
             if !self.sends.contains_key(message) {
-                let text = || format!("{} found {message}, which no client sent", name_of(by));
+                let text = || format!("{by} found {message}, which no client sent");
                 tally.violation("unexpected", key, text, &[by]);
             }
             let (known, first) = *self.at.entry(offset).or_insert((message, by));
             if known != message {
-                let text = || {
-                    let (one, other) = (name_of(first), name_of(by));
-                    format!("at offset {offset} {one} has {known} and {other} has {message}")
-                };
+                let text =
+                    || format!("at offset {offset} {first} has {known} and {by} has {message}");
                 tally.violation("inconsistent offsets", key, text, &[first, by]);
             }
-            let place = *self.place.entry(message).or_insert(offset);
+            let place = *places.entry(message).or_insert(offset);
             if place != offset {
                 let text = || format!("{message} is at offset {place} and at {offset}");
                 tally.violation("duplicated", key, text, &[by]);
@@ -186,25 +168,18 @@ impl<'a> Log<'a> {
 
     /// Checks that each poll returns messages in order and skips no known message.
     fn judge_polls(&self, key: &Value, tally: &mut Tally) {
-        for (from, pairs, poll) in &self.polls {
-            let mut expected = *from;
-            for (offset, message) in pairs {
-                if *offset < expected {
-                    let text = || {
-                        let name = name_of(poll);
-                        format!(
-                            "{name} got offset {offset} ({message}) after {}",
-                            expected - 1
-                        )
-                    };
+        for &(poll, mut expected, ref entries) in &self.polls {
+            for &(offset, message) in entries {
+                if offset < expected {
+                    let last = expected - 1;
+                    let text = || format!("{poll} got offset {offset} ({message}) after {last}");
                     tally.violation("reordered", key, text, &[poll]);
                     continue;
                 }
-                if let Some((skipped, (lost, by))) = self.at.range(expected..*offset).next() {
+                if let Some((at, &(lost, by))) = self.at.range(expected..offset).next() {
                     let text = || {
                         format!(
-                            "{} left out {lost} at offset {skipped}, and got {message} at {offset}",
-                            name_of(poll)
+                            "{poll} left out {lost} at offset {at}, and got {message} at {offset}"
                         )
                     };
                     tally.violation("gaps", key, text, &[poll, by]);
@@ -214,21 +189,19 @@ impl<'a> Log<'a> {
         }
     }
 
-    /// Checks that the sends of each process get increasing offsets.
+    /// Checks that the sends of each process get increasing offsets, and counts those never polled.
     fn judge_sends(&self, key: &Value, tally: &mut Tally) {
-        let mut last: FxHashMap<u64, (i64, &Operation)> = FxHashMap::default();
-        let mut sends: Vec<&(i64, &Value, &Operation)> = self.acknowledged.iter().collect();
-        sends.sort_by_key(|(_, _, send)| send.invoked.index);
-        for (offset, message, send) in sends {
-            let before = last.insert(send.process, (*offset, send));
-            if let Some((previous, earlier)) = before.filter(|(previous, _)| previous >= offset) {
+        let entries = self.polls.iter().flat_map(|(_, _, entries)| entries);
+        let polled: FxHashSet<&Value> = entries.map(|(_, message)| *message).collect();
+        let mut last = FxHashMap::default();
+        for &(send, (offset, message)) in &self.acknowledged {
+            tally.add("never polled", usize::from(!polled.contains(message)));
+            let before = last.insert(send.process, (send, offset));
+            if let Some((first, at)) = before.filter(|(_, at)| *at >= offset) {
                 let text = || {
-                    let (one, other) = (name_of(earlier), name_of(send));
-                    format!(
-                        "{one} was given offset {previous}, and then {other} ({message}) {offset}"
-                    )
+                    format!("{first} was given offset {at}, and then {send} ({message}) {offset}")
                 };
-                tally.violation("offsets went back", key, text, &[earlier, send]);
+                tally.violation("offsets went back", key, text, &[first, send]);
             }
         }
     }
@@ -236,67 +209,38 @@ impl<'a> Log<'a> {
     /// Checks that `list` returns the last committed offset or a higher one. Not every system
     /// promises this immediately, so a stale result is reported but is not a violation.
     fn judge_commits(&self, key: &Value, tally: &mut Tally) {
-        for (listed, list) in &self.lists {
-            let before = self
-                .commits
-                .iter()
-                .filter(|(_, commit)| is_before(commit, list));
+        for &(list, listed) in &self.lists {
+            let commits = self.commits.iter().copied();
+            let (before, pending): (Vec<_>, Vec<_>) = commits.partition(|it| it.0.precedes(list));
             // Commits may overlap or move backwards. Any commit that no other certainly follows may
             // be the last, so take the smallest offset among those.
-            let last: Vec<&(i64, &Operation)> = before.collect();
-            let may_be_last = last
-                .iter()
-                .filter(|(_, commit)| !last.iter().any(|(_, other)| is_before(commit, other)));
-            let least = may_be_last.min_by_key(|(offset, _)| *offset);
-            let is_lost = least.filter(|(offset, _)| listed.is_none_or(|listed| listed < *offset));
-            let earlier = |listed: i64| {
-                let pending = self
-                    .commits
-                    .iter()
-                    .filter(|(_, one)| may_have_happened(one));
-                let mut pending = pending.filter(|(_, one)| !is_before(one, list));
-                pending.any(|(offset, _)| *offset == listed)
-            };
-            if let Some((offset, commit)) = is_lost
-                && !listed.is_some_and(earlier)
+            let latest = before.last().map(|(commit, _)| commit.began());
+            let may_be_last = before.iter().filter(|(commit, _)| commit.done() >= latest);
+            if let Some(&(commit, offset)) = may_be_last.min_by_key(|(_, offset)| *offset)
+                && listed < Some(offset)
+                && !pending.iter().any(|(_, offset)| Some(*offset) == listed)
             {
-                let text = || {
-                    let found = listed.map_or("nothing".to_owned(), |listed| listed.to_string());
-                    let (one, other) = (name_of(commit), name_of(list));
-                    format!("{one} committed {offset}, and then {other} found {found}")
-                };
+                let found = listed.map_or("nothing".to_owned(), |listed| listed.to_string());
+                let text = || format!("{commit} committed {offset}, and then {list} found {found}");
                 tally.oddity("stale commits", key, text, &[commit, list]);
             }
         }
     }
 
-    /// Counts the acknowledged messages that no poll returned.
-    fn never_polled(&self) -> usize {
-        let pairs = self.polls.iter().flat_map(|(_, pairs, _)| pairs);
-        let polled: FxHashSet<&Value> = pairs.map(|(_, message)| *message).collect();
-        let sent = self.acknowledged.iter();
-        sent.filter(|(_, message, _)| !polled.contains(message))
-            .count()
-    }
-
     /// Checks that a final poll is empty only if no message is known at or after its offset.
     fn judge_end(&self, key: &Value, settled_index: Option<u64>, tally: &mut Tally) {
-        let settled = settled_index.unwrap_or_else(|| {
-            let ends = self.sends.values().filter_map(|send| super::done_at(send));
-            ends.max().unwrap_or(0)
-        });
-        let last = self
-            .polls
-            .iter()
-            .filter(|(_, pairs, poll)| pairs.is_empty() && poll.invoked.index >= settled);
-        for (from, _, poll) in last {
+        let sent = self.sends.values().filter_map(|send| send.done());
+        let settled = settled_index.or(sent.max()).unwrap_or(0);
+        for &(poll, from, ref entries) in &self.polls {
+            if !entries.is_empty() || poll.began() < settled {
+                continue;
+            }
             tally.add("last polls", 1);
-            if let Some((offset, (message, by))) = self.at.range(from..).next() {
+            if let Some((offset, &(message, by))) = self.at.range(from..).next() {
                 let text = || {
-                    let (one, other) = (name_of(by), name_of(poll));
                     format!(
-                        "{message} at offset {offset}, known by {one}, is lost: {other} polled \
-                         from {from} and got nothing"
+                        "{message} at offset {offset}, known by {by}, is lost: {poll} polled from \
+                         {from} and got nothing"
                     )
                 };
                 tally.violation("lost", key, text, &[by, poll]);
@@ -307,15 +251,15 @@ impl<'a> Log<'a> {
 
 #[cfg(test)]
 mod tests {
-    use histories::{Outcome, Point};
+    use histories::{Operation, Outcome, Point};
 
     use super::*;
     use crate::Verdict;
 
     /// Parses operations separated by `;`: `0-1 p3 send 7@0`, `send? 7`, `poll 0: 7@0 8@1`,
     /// `commit 1`, `list 1`. All use one log. The process is 0 unless `pN` is given.
-    fn operations(row: &str) -> Vec<Operation> {
-        row.split(';').map(operation).collect()
+    fn operations(row: &str) -> Vec<Op> {
+        row.split(';').map(operation).map(Op).collect()
     }
 
     fn operation(text: &str) -> Operation {

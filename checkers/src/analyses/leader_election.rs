@@ -12,10 +12,10 @@
 
 use std::collections::BTreeMap;
 
-use histories::{Operation, Outcome, Value};
+use histories::{Outcome, Value};
 
+use super::op::{Highest, Op, by_key};
 use super::tally::Tally;
-use super::{by_key, done_at, is_before, may_have_happened, name_of};
 use crate::Check;
 
 const COUNTS: [&str; 9] = [
@@ -30,163 +30,89 @@ const COUNTS: [&str; 9] = [
     "strange",
 ];
 
+/// A response, with the leader and the term that it names.
+type Answer<'a> = (&'a Op, (&'a Value, i64));
+
 /// Checks `campaign`, whose argument is the candidate, and `leader`.
-pub(super) fn check(operations: &[Operation]) -> Check {
+pub(super) fn check(ops: &[Op]) -> Check {
     let mut tally = Tally::new("leader-election", &COUNTS);
-    for (key, operations) in by_key(operations) {
-        let answers = answers(&operations, &mut tally);
-        judge_terms(&key, &answers, &mut tally);
-        judge_progress(&key, &answers, &mut tally);
-        judge_agreement(&key, &operations, &answers, &mut tally);
+    for (key, ops) in by_key(ops) {
+        let answers = answers(&ops, &mut tally);
+        judge_terms(key, &answers, &mut tally);
+        judge_progress(key, &answers, &mut tally);
+        judge_agreement(key, &ops, &answers, &mut tally);
     }
-    if tally.count("answers") == 0 {
-        tally.unknown("no answer named a leader");
-    }
-    tally.unknown_if_strange("elections");
-    tally.finish()
+    tally.require("answers", "no answer named a leader");
+    tally.finish_about("elections")
 }
 
-/// A response that names the leader of a term.
-struct Answer<'a> {
-    operation: &'a Operation,
-    leader: &'a Value,
-    term: i64,
-    /// Whether it is a campaign that its own candidate won.
-    won: bool,
-}
-
-fn answers<'a>(operations: &[&'a Operation], tally: &mut Tally) -> Vec<Answer<'a>> {
+fn answers<'a>(ops: &[&'a Op], tally: &mut Tally) -> Vec<Answer<'a>> {
     let mut answers = Vec::new();
-    for &operation in operations {
-        let is_campaign = &*operation.f == "campaign";
-        if !is_campaign && &*operation.f != "leader" {
-            tally.add("strange", 1);
-            continue;
-        }
-        tally.add("campaigns", usize::from(is_campaign));
-        let output = &operation.output;
-        if done_at(operation).is_none() || output.is_nil() {
-            continue;
-        }
-        let leader = output.get("leader").filter(|leader| !leader.is_nil());
-        let term = output.get("term").and_then(Value::as_int);
-        match (leader, term) {
-            (Some(leader), Some(term)) => {
-                let won = is_campaign && *leader == operation.input;
-                tally.add("won", usize::from(won));
-                tally.add("answers", 1);
-                answers.push(Answer {
-                    operation,
-                    leader,
-                    term,
-                    won,
-                });
-            }
-            // A response with only a term means that there is no leader.
-            (None, _) if matches!(output, Value::Map(_)) => {}
+    for &op in ops {
+        tally.add("campaigns", usize::from(op.is("campaign")));
+        let leader = op.output.get("leader").filter(|leader| !leader.is_nil());
+        match (leader, op.output.get("term").and_then(Value::as_int)) {
+            _ if !op.is("campaign") && !op.is("leader") => tally.add("strange", 1),
+            _ if op.done().is_none() => {}
+            (Some(leader), Some(term)) => answers.push((op, (leader, term))),
+            // Nil, or a response with only a term, means that there is no leader.
+            (None, _) if matches!(op.output, Value::Nil | Value::Map(_)) => {}
             _ => tally.add("strange", 1),
         }
     }
+    tally.add("answers", answers.len());
     answers
 }
 
 fn judge_terms(key: &Value, answers: &[Answer<'_>], tally: &mut Tally) {
-    let mut leaders: BTreeMap<i64, Vec<&Answer<'_>>> = BTreeMap::new();
-    for answer in answers {
-        let known = leaders.entry(answer.term).or_default();
-        if known.iter().all(|one| one.leader != answer.leader) {
-            known.push(answer);
+    let mut leaders: BTreeMap<i64, Vec<(&Op, &Value)>> = BTreeMap::new();
+    for &(op, (leader, term)) in answers {
+        let known = leaders.entry(term).or_default();
+        if known.iter().all(|(_, known)| *known != leader) {
+            known.push((op, leader));
         }
     }
     tally.add("terms", leaders.len());
     for (term, named) in leaders {
-        if let [first, others @ ..] = &named[..] {
-            for other in others {
-                let text = || {
-                    format!(
-                        "in term {term} both {} (says {}) and {} (says {}) lead",
-                        first.leader,
-                        name_of(first.operation),
-                        other.leader,
-                        name_of(other.operation)
-                    )
-                };
-                tally.violation(
-                    "two leaders",
-                    key,
-                    text,
-                    &[first.operation, other.operation],
-                );
-            }
+        let (first, one) = named[0];
+        for &(op, other) in &named[1..] {
+            let text =
+                || format!("in term {term} both {one} (says {first}) and {other} (says {op}) lead");
+            tally.violation("two leaders", key, text, &[first, op]);
         }
     }
 }
 
 fn judge_progress(key: &Value, answers: &[Answer<'_>], tally: &mut Tally) {
-    let mut ended: Vec<&Answer<'_>> = answers.iter().collect();
-    ended.sort_by_key(|answer| done_at(answer.operation));
-    let mut ended = ended.into_iter().peekable();
-    let mut newest: Option<&Answer<'_>> = None;
-    // Operations come in order of invocation.
-    for answer in answers {
-        while let Some(other) = ended.next_if(|other| is_before(other.operation, answer.operation))
+    let newest = Highest::of(answers, |(_, term)| term);
+    for &(op, (leader, term)) in answers {
+        let won = op.is("campaign") && *leader == op.input;
+        tally.add("won", usize::from(won));
+        if let Some((other, (_, known))) = newest.before(op)
+            && known > term
         {
-            if newest.is_none_or(|newest| newest.term < other.term) {
-                newest = Some(other);
-            }
-        }
-        let Some(newest) = newest.filter(|newest| newest.term > answer.term) else {
-            continue;
-        };
-        let shown_by = [newest.operation, answer.operation];
-        let (name, other) = (name_of(answer.operation), name_of(newest.operation));
-        let (term, known) = (answer.term, newest.term);
-        if answer.won {
-            let text = || format!("{name} won term {term}, after {other} had named term {known}");
-            tally.violation("old terms won", key, text, &shown_by);
-        } else {
-            let text = || format!("{name} names term {term}, after {other} had named term {known}");
-            tally.oddity("stale", key, text, &shown_by);
+            let (kind, verb) = match won {
+                true => ("old terms won", "won"),
+                false => ("stale", "names"),
+            };
+            let text = || format!("{op} {verb} term {term}, after {other} had named term {known}");
+            tally.anomaly(kind, won, key, text, &[other, op]);
         }
     }
 }
 
-fn judge_agreement(
-    key: &Value,
-    operations: &[&Operation],
-    answers: &[Answer<'_>],
-    tally: &mut Tally,
-) {
-    let campaigns = operations
-        .iter()
-        .filter(|one| &*one.f == "campaign" && may_have_happened(one));
-    if campaigns.clone().any(|one| one.outcome == Outcome::Info) {
-        return;
-    }
-    let Some(over) = campaigns.filter_map(|one| done_at(one)).max() else {
-        return;
-    };
-    let mut last = answers
-        .iter()
-        .filter(|answer| answer.operation.invoked.index > over);
-    let Some(first) = last.next() else { return };
-    if let Some(other) = last.find(|one| (one.leader, one.term) != (first.leader, first.term)) {
-        let text = || {
-            format!(
-                "after the last campaign {} names {} in term {}, and {} names {} in term {}",
-                name_of(first.operation),
-                first.leader,
-                first.term,
-                name_of(other.operation),
-                other.leader,
-                other.term
-            )
-        };
-        tally.violation(
-            "no agreement",
-            key,
-            text,
-            &[first.operation, other.operation],
-        );
+fn judge_agreement(key: &Value, ops: &[&Op], answers: &[Answer<'_>], tally: &mut Tally) {
+    let campaigns = || ops.iter().filter(|op| op.is("campaign"));
+    let over = campaigns().filter_map(|op| op.done()).max();
+    let mut last = answers.iter().filter(|(op, _)| Some(op.began()) > over);
+    if over.is_some()
+        && campaigns().all(|op| op.outcome != Outcome::Info)
+        && let Some(&(first, one)) = last.next()
+        && let Some(&(op, other)) = last.find(|(_, other)| *other != one)
+    {
+        let [one, other] = [one, other].map(|(leader, term)| format!("{leader} in term {term}"));
+        let text =
+            || format!("after the last campaign {first} names {one}, and {op} names {other}");
+        tally.violation("no agreement", key, text, &[first, op]);
     }
 }

@@ -10,11 +10,12 @@
 //! - A queue is *wrongly empty* if a dequeue found nothing while a value was certainly queued: the
 //!   value was acknowledged before that dequeue and taken by one that began after it.
 
-use histories::{Operation, Value};
-use rustc_hash::FxHashMap;
+use histories::Value;
+use indexmap::IndexMap;
+use rustc_hash::FxBuildHasher;
 
+use super::op::{Highest, Op, by_key};
 use super::tally::Tally;
-use super::{by_key, done_at, is_ok, may_have_happened, name_of};
 use crate::Check;
 use crate::words::amount;
 
@@ -37,137 +38,87 @@ const EXHAUSTED: &str = "exhausted";
 
 /// Checks `enqueue`, `dequeue` and `drain`. A dequeue returns nil if the queue is empty. A drain
 /// returns a list of all remaining values, or `exhausted`.
-pub(super) fn check(operations: &[Operation], in_order: bool) -> Check {
+pub(super) fn check(ops: &[Op], in_order: bool) -> Check {
     let name = if in_order { "queue" } else { "unordered-queue" };
     let mut tally = Tally::new(name, &COUNTS);
-    for (key, operations) in by_key(operations) {
-        let queue = Queue::of(&operations);
-        queue.judge_values(&key, &mut tally);
-        queue.judge_loss(&key, &mut tally);
-        queue.judge_order(&key, in_order, &mut tally);
-        tally.add("strange", queue.strange);
+    for (key, ops) in by_key(ops) {
+        let mut queue = Queue::default();
+        for op in ops {
+            queue.take(op, &mut tally);
+        }
+        queue.judge_values(key, &mut tally);
+        queue.judge_loss(key, &mut tally);
+        queue.judge_order(key, in_order, &mut tally);
     }
-    let [acknowledged, unseen] = ["acknowledged", "not looked for"].map(|name| tally.count(name));
-    if acknowledged == 0 {
-        tally.unknown("no enqueue was acknowledged");
-    } else if unseen > 0 {
+    tally.require("acknowledged", "no enqueue was acknowledged");
+    if let unseen @ 1.. = tally.count("not looked for") {
         tally.unknown(format!(
             "not delivered: {}; and no dequeue that began later found the queue empty",
             amount(unseen, "acknowledged value")
         ));
     }
-    tally.unknown_if_strange("queues");
-    tally.finish()
+    tally.finish_about("queues")
 }
 
 #[derive(Default)]
 struct Queue<'a> {
-    items: FxHashMap<&'a Value, Item<'a>>,
-    order: Vec<&'a Value>,
+    items: IndexMap<&'a Value, Item<'a>, FxBuildHasher>,
     /// Dequeues that found nothing, and drains.
-    empties: Vec<&'a Operation>,
+    empties: Vec<&'a Op>,
     /// Dequeues of unknown outcome.
-    open: Vec<&'a Operation>,
-    strange: usize,
+    open: Vec<&'a Op>,
 }
 
 #[derive(Default)]
 struct Item<'a> {
-    attempts: usize,
     /// The enqueues that did not fail.
-    enqueues: Vec<&'a Operation>,
-    deliveries: Vec<&'a Operation>,
-}
-
-/// A value that was enqueued and delivered once, both acknowledged.
-struct Passage<'a> {
-    value: &'a Value,
-    enqueue: &'a Operation,
-    dequeue: &'a Operation,
+    enqueues: Vec<&'a Op>,
+    deliveries: Vec<&'a Op>,
 }
 
 impl<'a> Queue<'a> {
-    fn of(operations: &[&'a Operation]) -> Self {
-        let mut queue = Queue::default();
-        for operation in operations {
-            queue.take(operation);
-        }
-        queue
-    }
-
-    fn take(&mut self, operation: &'a Operation) {
-        match (&*operation.f, &operation.output) {
+    fn take(&mut self, op: &'a Op, tally: &mut Tally) {
+        match (&*op.f, &op.output) {
             ("enqueue", _) => {
-                let item = self.item(&operation.input);
-                item.attempts += 1;
-                if may_have_happened(operation) {
-                    item.enqueues.push(operation);
-                }
+                tally.add("attempts", 1);
+                let item = self.items.entry(&op.input).or_default();
+                item.enqueues.extend(op.may_have_happened().then_some(op));
             }
-            ("dequeue" | "drain", _) if !may_have_happened(operation) => {}
-            ("dequeue" | "drain", _) if done_at(operation).is_none() => self.open.push(operation),
-            ("dequeue", Value::Nil) => self.empties.push(operation),
-            ("dequeue", value) => self.item(value).deliveries.push(operation),
+            ("dequeue" | "drain", _) if !op.may_have_happened() => {}
+            ("dequeue" | "drain", _) if op.done().is_none() => self.open.push(op),
+            ("dequeue" | "drain", Value::Nil) => self.empties.push(op),
+            ("dequeue", value) => self.items.entry(value).or_default().deliveries.push(op),
             ("drain", Value::List(values)) => {
                 for value in values {
-                    self.item(value).deliveries.push(operation);
+                    self.items.entry(value).or_default().deliveries.push(op);
                 }
-                self.empties.push(operation);
+                self.empties.push(op);
             }
-            ("drain", Value::Nil) => self.empties.push(operation),
             // Earlier dequeues delivered its values.
-            ("drain", Value::Text(text)) if **text == *EXHAUSTED => self.empties.push(operation),
-            _ => self.strange += 1,
+            ("drain", Value::Text(text)) if **text == *EXHAUSTED => self.empties.push(op),
+            _ => tally.add("strange", 1),
         }
-    }
-
-    fn item(&mut self, value: &'a Value) -> &mut Item<'a> {
-        self.items.entry(value).or_insert_with(|| {
-            self.order.push(value);
-            Item::default()
-        })
-    }
-
-    fn items(&self) -> impl Iterator<Item = (&'a Value, &Item<'a>)> {
-        self.order
-            .iter()
-            .filter_map(|value| Some((*value, self.items.get(value)?)))
     }
 
     fn judge_values(&self, key: &Value, tally: &mut Tally) {
-        for (value, item) in self.items() {
-            tally.add("attempts", item.attempts);
-            tally.add("acknowledged", item.acknowledged().count());
-            tally.add("delivered", item.deliveries.len());
-            let first = item
-                .deliveries
-                .iter()
-                .copied()
-                .min_by_key(|one| done_at(one));
-            let Some(first) = first else { continue };
-            let begun = item.enqueues.first().copied();
-            let too_early = |enqueue: &Operation| {
-                done_at(first).is_some_and(|ended| ended < enqueue.invoked.index)
+        for (value, item) in &self.items {
+            let (times, most) = (item.deliveries.len(), item.enqueues.len());
+            tally.add("delivered", times);
+            let Some(&first) = item.deliveries.iter().min_by_key(|one| one.done()) else {
+                continue;
             };
-            match begun {
+            match item.enqueues.first() {
                 None => {
-                    let text =
-                        || format!("{} got {value}, which no client enqueued", name_of(first));
+                    let text = || format!("{first} got {value}, which no client enqueued");
                     tally.violation("unexpected", key, text, &[first]);
                 }
-                Some(enqueue) if too_early(enqueue) => {
-                    let text = || {
-                        let later = name_of(enqueue);
-                        format!(
-                            "{} got {value}, which was enqueued later, by {later}",
-                            name_of(first)
-                        )
-                    };
+                Some(&enqueue) if first.precedes(enqueue) => {
+                    let text =
+                        || format!("{first} got {value}, which was enqueued later, by {enqueue}");
                     tally.violation("unexpected", key, text, &[first, enqueue]);
                 }
-                Some(_) if item.deliveries.len() > item.enqueues.len() => {
+                Some(_) if times > most => {
                     let text = || {
-                        let (times, most) = (item.deliveries.len(), item.enqueues.len());
                         format!("{value} was delivered {times} times, and enqueued at most {most}")
                     };
                     tally.violation("duplicated", key, text, &item.deliveries);
@@ -179,52 +130,37 @@ impl<'a> Queue<'a> {
 
     /// Reports undelivered values that were acknowledged before the queue was last found empty.
     fn judge_loss(&self, key: &Value, tally: &mut Tally) {
-        let last = self
-            .empties
-            .iter()
-            .copied()
-            .max_by_key(|one| one.invoked.index);
-        let mut gone: Vec<(&Value, &Operation)> = Vec::new();
-        for (value, item) in self.items() {
-            let missing = item
-                .acknowledged()
-                .count()
-                .saturating_sub(item.deliveries.len());
-            let mut before: Vec<&Operation> = item
-                .acknowledged()
-                .filter(|enqueue| last.is_some_and(|last| super::is_before(enqueue, last)))
-                .collect();
+        let last = self.empties.last().copied();
+        let mut gone: Vec<&Op> = Vec::new();
+        for item in self.items.values() {
+            let acknowledged = item.enqueues.iter().filter(|one| one.done().is_some());
+            let before =
+                (acknowledged.clone()).filter(|one| last.is_some_and(|last| one.precedes(last)));
             // A delivery may belong to any enqueue of the same value.
-            let certain = before.len().saturating_sub(item.deliveries.len());
-            before.truncate(certain);
-            gone.extend(before.into_iter().map(|enqueue| (value, enqueue)));
-            tally.add("not looked for", missing - certain.min(missing));
+            let (count, delivered) = (acknowledged.count(), item.deliveries.len());
+            let certain = before.clone().count().saturating_sub(delivered);
+            gone.extend(before.take(certain));
+            tally.add("acknowledged", count);
+            tally.add("not looked for", count.saturating_sub(delivered) - certain);
         }
         let Some(last) = last else { return };
-        let takers = self
-            .open
-            .iter()
-            .filter(|one| done_at(last).is_some_and(|ended| one.invoked.index < ended));
-        let takes_all = takers.clone().any(|one| &*one.f == "drain");
-        let takers = if takes_all {
-            usize::MAX
-        } else {
-            takers.count()
+        let takers = self.open.iter().filter(|one| !last.precedes(one));
+        let takers = match takers.clone().any(|one| one.is("drain")) {
+            true => usize::MAX,
+            false => takers.count(),
         };
         let lost = gone.len().saturating_sub(takers);
         tally.add("perhaps taken", gone.len() - lost);
-        for (value, enqueue) in gone.into_iter().take(lost) {
+        for &enqueue in &gone[..lost] {
+            let value = &enqueue.input;
             let text = || match takers {
                 0 => format!(
-                    "{value}, acknowledged by {}, was never delivered, and {} found the queue empty",
-                    name_of(enqueue),
-                    name_of(last)
+                    "{value}, acknowledged by {enqueue}, was never delivered, and {last} found the \
+                     queue empty"
                 ),
-                some => format!(
-                    "{value}, acknowledged by {}, or another value was never delivered: the queue was \
-                     empty for {}, and only {some} dequeues have an unknown outcome",
-                    name_of(enqueue),
-                    name_of(last)
+                _ => format!(
+                    "{value}, acknowledged by {enqueue}, or another value was never delivered: the \
+                     queue was empty for {last}, and only {takers} dequeues have an unknown outcome"
                 ),
             };
             tally.violation("lost", key, text, &[enqueue, last]);
@@ -232,91 +168,42 @@ impl<'a> Queue<'a> {
     }
 
     fn judge_order(&self, key: &Value, in_order: bool, tally: &mut Tally) {
-        let mut passages: Vec<Passage<'_>> = self.items().filter_map(passage).collect();
-        passages.sort_by_key(|passage| done_at(passage.enqueue));
-        // For each prefix of `passages`, the index of the one whose dequeue began last.
-        let mut latest: Vec<usize> = Vec::with_capacity(passages.len());
-        for (number, passage) in passages.iter().enumerate() {
-            let best = latest.last().copied().filter(|&best: &usize| {
-                passages[best].dequeue.invoked.index >= passage.dequeue.invoked.index
-            });
-            latest.push(best.unwrap_or(number));
-        }
-        let latest_before = |time: u64| {
-            let count =
-                passages.partition_point(|one| done_at(one.enqueue).is_some_and(|at| at < time));
-            latest
-                .get(count.checked_sub(1)?)
-                .map(|&number| &passages[number])
-        };
-        for second in &passages {
-            let Some(first) = latest_before(second.enqueue.invoked.index) else {
-                continue;
-            };
-            if !super::is_before(second.dequeue, first.dequeue) {
-                continue;
-            }
-            let text = || {
-                format!(
-                    "{} was enqueued before {} and taken after it, by {}, which began after {} had ended",
-                    first.value,
-                    second.value,
-                    name_of(first.dequeue),
-                    name_of(second.dequeue)
-                )
-            };
-            let shown_by = [first.enqueue, second.enqueue, second.dequeue, first.dequeue];
-            match in_order {
-                true => tally.violation("out of order", key, text, &shown_by),
-                false => tally.oddity("out of order", key, text, &shown_by),
+        // The enqueue and the dequeue of each value that has one of each, both acknowledged.
+        let mut passages: Vec<(&Op, &Op)> = Vec::new();
+        for item in self.items.values() {
+            if let ([enqueue], [dequeue]) = (&item.enqueues[..], &item.deliveries[..]) {
+                passages.extend(enqueue.done().map(|_| (*enqueue, *dequeue)));
             }
         }
-        for empty in self
-            .empties
-            .iter()
-            .copied()
-            .filter(|one| &*one.f == "dequeue")
-        {
-            let Some(kept) = latest_before(empty.invoked.index) else {
-                continue;
-            };
-            if !super::is_before(empty, kept.dequeue) {
-                continue;
-            }
-            let text = || {
-                format!(
-                    "{} found nothing, though {} was in the queue: acknowledged by {}, taken by {}",
-                    name_of(empty),
-                    kept.value,
-                    name_of(kept.enqueue),
-                    name_of(kept.dequeue)
-                )
-            };
-            let shown_by = [kept.enqueue, empty, kept.dequeue];
-            match in_order {
-                true => tally.violation("wrongly empty", key, text, &shown_by),
-                false => tally.oddity("wrongly empty", key, text, &shown_by),
+        passages.sort_by_key(|(enqueue, _)| enqueue.done());
+        let latest = Highest::of(&passages, Op::began);
+        // Finds a value that was in the queue from before `from` until after `until`.
+        let kept = |from, until: &Op| latest.before(from).filter(|(_, out)| until.precedes(out));
+        for &(second, early) in &passages {
+            if let Some((first, late)) = kept(second, early) {
+                let text = || {
+                    format!(
+                        "{} was enqueued before {} and taken after it, by {late}, which began \
+                         after {early} had ended",
+                        first.input, second.input
+                    )
+                };
+                let shown_by = [first, second, early, late];
+                tally.anomaly("out of order", in_order, key, text, &shown_by);
             }
         }
-    }
-}
-
-impl<'a> Item<'a> {
-    fn acknowledged(&self) -> impl Iterator<Item = &'a Operation> {
-        self.enqueues
-            .iter()
-            .copied()
-            .filter(|enqueue| done_at(enqueue).is_some())
-    }
-}
-
-fn passage<'a>((value, item): (&'a Value, &Item<'a>)) -> Option<Passage<'a>> {
-    match (&item.enqueues[..], &item.deliveries[..]) {
-        ([enqueue], [dequeue]) if is_ok(enqueue) && done_at(enqueue).is_some() => Some(Passage {
-            value,
-            enqueue,
-            dequeue,
-        }),
-        _ => None,
+        for &empty in self.empties.iter().filter(|one| one.is("dequeue")) {
+            if let Some((enqueue, dequeue)) = kept(empty, empty) {
+                let text = || {
+                    format!(
+                        "{empty} found nothing, though {} was in the queue: acknowledged by \
+                         {enqueue}, taken by {dequeue}",
+                        enqueue.input
+                    )
+                };
+                let shown_by = [enqueue, empty, dequeue];
+                tally.anomaly("wrongly empty", in_order, key, text, &shown_by);
+            }
+        }
     }
 }

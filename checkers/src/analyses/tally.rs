@@ -1,21 +1,24 @@
 //! Collects the counts and anomalies of an analysis and turns them into a result.
 
-use histories::{Operation, Value};
+use std::borrow::Borrow;
 
+use histories::{Operation, Value};
+use indexmap::IndexMap;
+use rustc_hash::FxBuildHasher;
+
+use crate::Check;
 use crate::findings::{Anomaly, Findings, Latency, Witness};
-use crate::{Check, Verdict};
 
 /// How many anomalies of each kind are kept; all are counted.
 const KEPT_MAX: u64 = 20;
 /// Maximum number of anomalies described in the details of a result.
 const DETAILS_MAX: usize = 5;
 
+#[derive(Default)]
 pub(crate) struct Tally {
     name: &'static str,
-    counts: Vec<(&'static str, u64)>,
-    /// The names in `counts` that are violations.
-    violations: Vec<&'static str>,
-    times_ns: Vec<(&'static str, Vec<u64>)>,
+    counts: IndexMap<&'static str, u64, FxBuildHasher>,
+    times_ns: IndexMap<&'static str, Vec<u64>, FxBuildHasher>,
     anomalies: Vec<Anomaly>,
     unknown: Vec<String>,
 }
@@ -26,31 +29,21 @@ impl Tally {
         Tally {
             name,
             counts: counts.iter().map(|name| (*name, 0)).collect(),
-            violations: Vec::new(),
-            times_ns: Vec::new(),
-            anomalies: Vec::new(),
-            unknown: Vec::new(),
+            ..Tally::default()
         }
     }
 
     pub fn add(&mut self, name: &'static str, by: usize) {
-        match self.counts.iter_mut().find(|(known, _)| *known == name) {
-            Some((_, count)) => *count += by as u64,
-            None => self.counts.push((name, by as u64)),
-        }
+        *self.counts.entry(name).or_default() += by as u64;
     }
 
     pub fn count(&self, name: &str) -> u64 {
-        let found = self.counts.iter().find(|(known, _)| *known == name);
-        found.map_or(0, |(_, count)| *count)
+        self.counts.get(name).copied().unwrap_or(0)
     }
 
     /// Records a latency sample.
     pub fn time(&mut self, name: &'static str, time_ns: u64) {
-        match self.times_ns.iter_mut().find(|(known, _)| *known == name) {
-            Some((_, times)) => times.push(time_ns),
-            None => self.times_ns.push((name, vec![time_ns])),
-        }
+        self.times_ns.entry(name).or_default().push(time_ns);
     }
 
     /// Records an anomaly that makes the verdict `invalid`.
@@ -59,12 +52,9 @@ impl Tally {
         kind: &'static str,
         key: &Value,
         text: impl FnOnce() -> String,
-        shown_by: &[&Operation],
+        shown_by: &[&impl Borrow<Operation>],
     ) {
-        if !self.violations.contains(&kind) {
-            self.violations.push(kind);
-        }
-        self.note(kind, true, key, text, shown_by);
+        self.anomaly(kind, true, key, text, shown_by);
     }
 
     /// Records an anomaly that does not affect the verdict.
@@ -73,33 +63,34 @@ impl Tally {
         kind: &'static str,
         key: &Value,
         text: impl FnOnce() -> String,
-        shown_by: &[&Operation],
+        shown_by: &[&impl Borrow<Operation>],
     ) {
-        self.note(kind, false, key, text, shown_by);
+        self.anomaly(kind, false, key, text, shown_by);
     }
 
-    fn note(
+    /// Records a violation or an oddity. All anomalies of one kind must be the same in this.
+    pub fn anomaly(
         &mut self,
         kind: &'static str,
         is_violation: bool,
         key: &Value,
         text: impl FnOnce() -> String,
-        shown_by: &[&Operation],
+        shown_by: &[&impl Borrow<Operation>],
     ) {
         self.add(kind, 1);
         if self.count(kind) > KEPT_MAX {
             return;
         }
-        let text = match key {
-            Value::Nil => text(),
-            key => format!("key {key}: {}", text()),
-        };
+        let shown_by = shown_by.iter().map(|one| Witness::from((*one).borrow()));
         self.anomalies.push(Anomaly {
             kind,
             is_violation,
             key: Some(key.clone()).filter(|key| !key.is_nil()),
-            text,
-            operations: shown_by.iter().copied().map(Witness::from).collect(),
+            text: match key {
+                Value::Nil => text(),
+                key => format!("key {key}: {}", text()),
+            },
+            operations: shown_by.collect(),
         });
     }
 
@@ -108,81 +99,77 @@ impl Tally {
         self.unknown.push(reason.into());
     }
 
-    /// Prevents a `valid` verdict if any operation was skipped as unrecognized or malformed.
-    pub fn unknown_if_strange(&mut self, about: &str) {
+    /// Prevents a `valid` verdict if this count is zero.
+    pub fn require(&mut self, name: &str, otherwise: &str) {
+        if self.count(name) == 0 {
+            self.unknown(otherwise);
+        }
+    }
+
+    /// Returns the result, which is not `valid` if any operation was skipped as unrecognized or
+    /// malformed.
+    pub fn finish_about(mut self, subject: &str) -> Check {
         match self.count("strange") {
             0 => {}
             1 => self.unknown(format!(
-                "1 operation is not about {about}, or not in its form"
+                "1 operation is not about {subject}, or not in its form"
             )),
             strange => self.unknown(format!(
-                "{strange} operations are not about {about}, or not in their form"
+                "{strange} operations are not about {subject}, or not in their form"
             )),
         }
+        self.finish()
     }
 
     /// Returns the result. `invalid` takes precedence over `unknown`.
     pub fn finish(mut self) -> Check {
         // Violations first.
         self.anomalies.sort_by_key(|anomaly| !anomaly.is_violation);
-        let latencies: Vec<Latency> = std::mem::take(&mut self.times_ns)
-            .into_iter()
+        let times = self.times_ns.into_iter();
+        let latencies: Vec<Latency> = times
             .filter_map(|(name, times)| Latency::of(name, times))
             .collect();
-        let check = match (self.anomalies.first(), self.unknown.is_empty()) {
-            (Some(first), _) if first.is_violation => {
-                let kinds = self
-                    .counts
-                    .iter()
-                    .filter(|(kind, _)| self.violations.contains(kind));
-                let kinds: Vec<String> = kinds
+        let counts = self.counts.iter().map(|(name, n)| format!("{name} {n}"));
+        let mut details = vec![counts.collect::<Vec<_>>().join(", ")];
+        details.extend(latencies.iter().map(describe));
+        // The reason of an `invalid` verdict describes the first anomaly.
+        let mut anomalies = self.anomalies.iter().peekable();
+        let first = anomalies.next_if(|first| first.is_violation);
+        let others = anomalies.map(|other| format!("{}: {}", other.kind, other.text));
+        details.extend(others.take(DETAILS_MAX));
+        let check = match first {
+            Some(first) => {
+                let violations = self.anomalies.iter().filter(|one| one.is_violation);
+                let kinds: Vec<String> = (self.counts.iter())
+                    .filter(|(kind, _)| violations.clone().any(|one| one.kind == **kind))
                     .map(|(kind, count)| format!("{kind} ({count})"))
                     .collect();
+                details.extend(self.unknown);
                 Check::invalid(self.name, format!("{}: {}", kinds.join(", "), first.text))
             }
-            (_, true) => Check::valid(self.name),
-            (_, false) => Check::unknown(self.name, self.unknown.join("; ")),
+            None if self.unknown.is_empty() => Check::valid(self.name),
+            None => Check::unknown(self.name, self.unknown.join("; ")),
         };
-        let details = self.details(&latencies, check.verdict);
         Check {
             details,
             findings: Some(Findings {
-                counts: self.counts,
+                counts: self.counts.into_iter().collect(),
                 latencies,
                 anomalies: self.anomalies,
             }),
             ..check
         }
     }
+}
 
-    fn details(&self, latencies: &[Latency], verdict: Verdict) -> Vec<String> {
-        let counts = self.counts.iter();
-        let counts: Vec<String> = counts
-            .map(|(name, count)| format!("{name} {count}"))
-            .collect();
-        let mut lines = vec![counts.join(", ")];
-        lines.extend(latencies.iter().map(|latency| {
-            let ms = |time_ns: u64| time_ns as f64 / 1e6;
-            format!(
-                "{}: {:.1} ms p50, {:.1} ms p95, {:.1} ms p99, {:.1} ms at most",
-                latency.name,
-                ms(latency.p50_ns),
-                ms(latency.p95_ns),
-                ms(latency.p99_ns),
-                ms(latency.max_ns)
-            )
-        }));
-        // The reason of an `invalid` verdict already describes the first anomaly.
-        let skipped = usize::from(verdict == Verdict::Invalid);
-        let others = self.anomalies.iter().skip(skipped);
-        lines.extend(
-            others
-                .take(DETAILS_MAX)
-                .map(|anomaly| format!("{}: {}", anomaly.kind, anomaly.text)),
-        );
-        if verdict == Verdict::Invalid {
-            lines.extend(self.unknown.iter().cloned());
-        }
-        lines
-    }
+fn describe(latency: &Latency) -> String {
+    let name = latency.name;
+    let [p50, p95, p99, max] = [
+        latency.p50_ns,
+        latency.p95_ns,
+        latency.p99_ns,
+        latency.max_ns,
+    ]
+    .map(|ns| ns as f64 / 1e6);
+    format!("{name}: {p50:.1} ms p50, {p95:.1} ms p95, {p99:.1} ms p99, {max:.1} ms at most")
 }

@@ -1,60 +1,50 @@
 //! Checks that no id is generated twice.
 
-use histories::{Operation, Value};
+use histories::Value;
 use rustc_hash::FxHashMap;
 
+use super::op::Op;
 use super::tally::Tally;
-use super::{is_ok, name_of};
 use crate::Check;
 use crate::words::amount;
 
+const COUNTS: [&str; 5] = [
+    "attempts",
+    "acknowledged",
+    "duplicated",
+    "without an id",
+    "strange",
+];
+
 /// Checks `generate`. Ids must be unique across all keys.
-pub(super) fn check(operations: &[Operation]) -> Check {
-    let counts = [
-        "attempts",
-        "acknowledged",
-        "duplicated",
-        "without an id",
-        "strange",
-    ];
-    let mut tally = Tally::new("unique-ids", &counts);
-    let mut given: FxHashMap<&Value, &Operation> = FxHashMap::default();
-    for operation in operations {
-        if &*operation.f != "generate" {
-            tally.add("strange", 1);
-            continue;
-        }
-        tally.add("attempts", 1);
-        if !is_ok(operation) {
+pub(super) fn check(ops: &[Op]) -> Check {
+    let mut tally = Tally::new("unique-ids", &COUNTS);
+    let mut given: FxHashMap<&Value, &Op> = FxHashMap::default();
+    for op in ops {
+        let is_attempt = op.is("generate");
+        tally.add(if is_attempt { "attempts" } else { "strange" }, 1);
+        if !is_attempt || !op.is_ok() {
             continue;
         }
         tally.add("acknowledged", 1);
-        let id = &operation.output;
+        let id = &op.output;
         if id.is_nil() {
             tally.add("without an id", 1);
-        } else if let Some(first) = given.get(id) {
-            let text = || {
-                format!(
-                    "the id {id} was given by {} and by {}",
-                    name_of(first),
-                    name_of(operation)
-                )
-            };
-            tally.violation("duplicated", &Value::Nil, text, &[first, operation]);
+        } else if let Some(&first) = given.get(id) {
+            let text = || format!("the id {id} was given by {first} and by {op}");
+            tally.violation("duplicated", &Value::Nil, text, &[first, op]);
         } else {
-            given.insert(id, operation);
+            given.insert(id, op);
         }
     }
     if given.is_empty() {
         tally.unknown("no id was given");
     }
-    let (without, strange) = (tally.count("without an id"), tally.count("strange"));
-    if without > 0 {
+    if let without @ 1.. = tally.count("without an id") {
         tally.unknown(format!("without an id: {}", amount(without, "answer")));
     }
-    if strange > 0 {
-        let strange = amount(strange, "operation");
-        tally.unknown(format!("not generate: {strange}"));
+    if let strange @ 1.. = tally.count("strange") {
+        tally.unknown(format!("not generate: {}", amount(strange, "operation")));
     }
     tally.finish()
 }

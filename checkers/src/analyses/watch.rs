@@ -16,11 +16,11 @@
 
 use std::collections::BTreeMap;
 
-use histories::{Operation, Value};
+use histories::Value;
 use rustc_hash::{FxHashMap, FxHashSet};
 
+use super::op::{Highest, Op, by_key};
 use super::tally::Tally;
-use super::{by_key, done_at, is_before, may_have_happened, name_of};
 use crate::Check;
 use crate::words::amount;
 
@@ -39,36 +39,33 @@ const COUNTS: [&str; 11] = [
 ];
 
 /// Checks `put`, which returns the revision, and `watch`.
-pub(super) fn check(operations: &[Operation]) -> Check {
+pub(super) fn check(ops: &[Op]) -> Check {
     let mut tally = Tally::new("watch", &COUNTS);
-    for (key, operations) in by_key(operations) {
-        let stream = Stream::of(&operations, &mut tally);
-        stream.judge(&key, &mut tally);
+    for (key, ops) in by_key(ops) {
+        let mut stream = Stream::default();
+        for op in ops {
+            stream.take(op, &mut tally);
+        }
+        stream.judge_revisions(key, &mut tally);
+        stream.judge_watches(key, &mut tally);
     }
-    let [acknowledged, events, unwatched] =
-        ["acknowledged", "events", "never watched"].map(|name| tally.count(name));
-    if acknowledged == 0 {
-        tally.unknown("no put was acknowledged with its revision");
+    tally.require("acknowledged", "no put was acknowledged with its revision");
+    match ["events", "never watched"].map(|name| tally.count(name)) {
+        [0, _] => tally.unknown("no watch received an event"),
+        [_, 0] => {}
+        [_, unwatched] => {
+            let puts = amount(unwatched, "acknowledged put");
+            tally.unknown(format!("in no watch's answer: {puts}"));
+        }
     }
-    if events == 0 {
-        tally.unknown("no watch received an event");
-    } else if unwatched > 0 {
-        tally.unknown(format!(
-            "in no watch's answer: {}",
-            amount(unwatched, "acknowledged put")
-        ));
-    }
-    tally.unknown_if_strange("watches");
-    tally.finish()
+    tally.finish_about("watches")
 }
 
-struct Event<'a> {
-    revision: i64,
-    value: &'a Value,
-}
+/// A revision and its value.
+type Event<'a> = (i64, &'a Value);
 
-struct Answer<'a> {
-    operation: &'a Operation,
+struct Watch<'a> {
+    op: &'a Op,
     /// The first requested revision, if given.
     from: Option<i64>,
     events: Vec<Event<'a>>,
@@ -76,234 +73,150 @@ struct Answer<'a> {
 
 #[derive(Default)]
 struct Stream<'a> {
-    /// Puts that did not fail, by value.
-    puts: FxHashMap<&'a Value, Vec<&'a Operation>>,
-    /// Acknowledged puts with their revisions.
-    acknowledged: Vec<(&'a Operation, i64)>,
-    answers: Vec<Answer<'a>>,
+    /// The first put of each value that did not fail.
+    puts: FxHashMap<&'a Value, &'a Op>,
+    acknowledged: Vec<(&'a Op, Event<'a>)>,
+    watches: Vec<Watch<'a>>,
+    /// Every observed revision, with its value and the operation that shows it.
+    known: BTreeMap<i64, (&'a Value, &'a Op)>,
 }
 
 impl<'a> Stream<'a> {
-    fn of(operations: &[&'a Operation], tally: &mut Tally) -> Self {
-        let mut stream = Stream::default();
-        for &operation in operations {
-            let is_known = done_at(operation).is_some();
-            match &*operation.f {
-                "put" | "delete" if !may_have_happened(operation) => tally.add("puts", 1),
-                "put" | "delete" => {
-                    tally.add("puts", 1);
-                    let nil = &Value::Nil;
-                    let value = if &*operation.f == "put" {
-                        &operation.input
-                    } else {
-                        nil
-                    };
-                    stream.puts.entry(value).or_default().push(operation);
-                    if let Some(revision) = revision(&operation.output).filter(|_| is_known) {
-                        tally.add("acknowledged", 1);
-                        stream.acknowledged.push((operation, revision));
-                    }
+    fn take(&mut self, op: &'a Op, tally: &mut Tally) {
+        match &*op.f {
+            "put" | "delete" => {
+                tally.add("puts", 1);
+                let value = if op.is("put") { &op.input } else { &Value::Nil };
+                if op.may_have_happened() {
+                    self.puts.entry(value).or_insert(op);
                 }
-                "watch" if is_known => match answer(operation) {
-                    Some(answer) => {
-                        tally.add("watches", 1);
-                        tally.add("events", answer.events.len());
-                        stream.answers.push(answer);
-                    }
-                    None => tally.add("strange", 1),
-                },
-                "watch" | "get" | "read" => {}
-                _ => tally.add("strange", 1),
-            }
-        }
-        stream
-    }
-
-    fn judge(&self, key: &Value, tally: &mut Tally) {
-        self.judge_puts(key, tally);
-        let known = self.known(key, tally);
-        let mut seen: FxHashMap<u64, i64> = FxHashMap::default();
-        for answer in &self.answers {
-            let process = answer.operation.process;
-            let last_seen = seen.get(&process).copied();
-            judge_answer(key, answer, last_seen, &known, tally);
-            self.judge_values(key, answer, tally);
-            let newest = answer.events.iter().map(|event| event.revision).max();
-            // An explicit revision restarts the watch.
-            let before = last_seen.filter(|_| answer.from.is_none());
-            if let Some(newest) = newest.max(before) {
-                seen.insert(process, newest);
-            }
-        }
-        let events = self.answers.iter().flat_map(|answer| &answer.events);
-        let observed: FxHashSet<i64> = events.map(|event| event.revision).collect();
-        let unwatched = self
-            .acknowledged
-            .iter()
-            .filter(|(_, revision)| !observed.contains(revision));
-        tally.add("never watched", unwatched.count());
-    }
-
-    /// Checks that successive puts get increasing revisions.
-    fn judge_puts(&self, key: &Value, tally: &mut Tally) {
-        let mut ended: Vec<&(&Operation, i64)> = self.acknowledged.iter().collect();
-        ended.sort_by_key(|(put, _)| done_at(put));
-        let mut ended = ended.into_iter().peekable();
-        let mut newest: Option<&(&Operation, i64)> = None;
-        for (put, revision) in &self.acknowledged {
-            while let Some(other) = ended.next_if(|(other, _)| is_before(other, put)) {
-                if newest.is_none_or(|(_, newest)| *newest < other.1) {
-                    newest = Some(other);
+                if let Some(revision) = op.done().and(revision(&op.output)) {
+                    tally.add("acknowledged", 1);
+                    self.acknowledged.push((op, (revision, value)));
                 }
             }
-            if let Some((other, larger)) = newest.filter(|(_, newest)| newest >= revision) {
+            "watch" if op.done().is_some() => match watch(op) {
+                Some(watch) => {
+                    tally.add("watches", 1);
+                    tally.add("events", watch.events.len());
+                    self.watches.push(watch);
+                }
+                None => tally.add("strange", 1),
+            },
+            "watch" | "get" | "read" => {}
+            _ => tally.add("strange", 1),
+        }
+    }
+
+    /// Checks that successive puts get increasing revisions, and that each revision has one value.
+    fn judge_revisions(&mut self, key: &Value, tally: &mut Tally) {
+        let watches = self.watches.iter();
+        let events = watches.flat_map(|it| it.events.iter().map(|event| (it.op, *event)));
+        let watched: FxHashSet<i64> = events.clone().map(|(_, (revision, _))| revision).collect();
+        let newest = Highest::of(&self.acknowledged, |(revision, _)| revision);
+        for &(put, (revision, _)) in &self.acknowledged {
+            tally.add("never watched", usize::from(!watched.contains(&revision)));
+            if let Some((other, (larger, _))) = newest.before(put)
+                && larger >= revision
+            {
                 let text = || {
-                    let (name, other) = (name_of(put), name_of(other));
-                    format!("{name} was given the revision {revision}, after {other} had {larger}")
+                    format!("{put} was given the revision {revision}, after {other} had {larger}")
                 };
                 tally.violation("revisions went back", key, text, &[other, put]);
             }
         }
-    }
-
-    /// Returns every observed revision with its value, and reports conflicting values.
-    fn known(&self, key: &Value, tally: &mut Tally) -> BTreeMap<i64, (&'a Value, &'a Operation)> {
-        let nil = &Value::Nil;
-        let of_put = |(put, revision): &(&'a Operation, i64)| {
-            let value = if &*put.f == "put" { &put.input } else { nil };
-            (*revision, value, *put)
-        };
-        let of_answer = |answer: &Answer<'a>| {
-            let operation = answer.operation;
-            let events = answer.events.iter();
-            let observed = events.map(move |event| (event.revision, event.value, operation));
-            observed.collect::<Vec<_>>()
-        };
-        let puts = self.acknowledged.iter().map(of_put);
-        let mut known: BTreeMap<i64, (&Value, &Operation)> = BTreeMap::new();
-        for (revision, value, operation) in puts.chain(self.answers.iter().flat_map(of_answer)) {
-            match known.get(&revision) {
-                None => {
-                    known.insert(revision, (value, operation));
-                }
-                Some((other, by)) if *other != value => {
-                    let text = || {
-                        let (name, by) = (name_of(operation), name_of(by));
-                        format!("revision {revision} is {other} for {by} and {value} for {name}")
-                    };
-                    tally.violation("contradictions", key, text, &[by, operation]);
-                }
-                Some(_) => {}
-            }
-        }
-        known
-    }
-
-    fn judge_values(&self, key: &Value, answer: &Answer<'a>, tally: &mut Tally) {
-        for event in &answer.events {
-            let puts = self.puts.get(event.value);
-            let first = puts.and_then(|puts| puts.first());
-            let name = name_of(answer.operation);
-            let (value, revision) = (event.value, event.revision);
-            match first {
-                None => {
-                    let text =
-                        || format!("{name} shows {value} at {revision}, which no client put");
-                    tally.violation("unexpected", key, text, &[answer.operation]);
-                }
-                Some(put) if is_before(answer.operation, put) => {
-                    let text = || {
-                        format!(
-                            "{name} shows {value} at {revision}, put later, by {}",
-                            name_of(put)
-                        )
-                    };
-                    tally.violation("unexpected", key, text, &[answer.operation, put]);
-                }
-                Some(_) => {}
+        for (op, (revision, value)) in self.acknowledged.iter().copied().chain(events) {
+            let (other, by) = *self.known.entry(revision).or_insert((value, op));
+            if other != value {
+                let text =
+                    || format!("revision {revision} is {other} for {by} and {value} for {op}");
+                tally.violation("contradictions", key, text, &[by, op]);
             }
         }
     }
-}
 
-fn judge_answer(
-    key: &Value,
-    answer: &Answer<'_>,
-    last_seen: Option<i64>,
-    known: &BTreeMap<i64, (&Value, &Operation)>,
-    tally: &mut Tally,
-) {
-    let operation = answer.operation;
-    let name = name_of(operation);
-    let asked = answer.from.or_else(|| last_seen?.checked_add(1));
-    let mut newest: Option<i64> = None;
-    for event in &answer.events {
-        let revision = event.revision;
-        let too_old = asked.filter(|asked| revision < *asked);
-        if let Some(newest) = newest.filter(|newest| revision <= *newest) {
-            let text = || format!("{name} shows revision {revision} after {newest}");
-            tally.violation("replayed", key, text, &[operation]);
-        } else if let Some(asked) = too_old {
-            let text =
-                || format!("{name} shows revision {revision}, but was requested from {asked}");
-            tally.violation("replayed", key, text, &[operation]);
+    fn judge_watches(&self, key: &Value, tally: &mut Tally) {
+        // The newest revision that each process has received.
+        let mut seen: FxHashMap<u64, i64> = FxHashMap::default();
+        for watch @ &Watch { op, from, .. } in &self.watches {
+            // An explicit revision restarts the watch.
+            let resumed = seen.get(&op.process).copied().filter(|_| from.is_none());
+            let asked = from.or_else(|| resumed?.checked_add(1));
+            let newest = self.judge_order(key, watch, asked, tally);
+            seen.extend(newest.max(resumed).map(|newest| (op.process, newest)));
+            for (revision, value) in &watch.events {
+                match self.puts.get(value) {
+                    None => {
+                        let text =
+                            || format!("{op} shows {value} at {revision}, which no client put");
+                        tally.violation("unexpected", key, text, &[op]);
+                    }
+                    Some(&put) if op.precedes(put) => {
+                        let text =
+                            || format!("{op} shows {value} at {revision}, put later, by {put}");
+                        tally.violation("unexpected", key, text, &[op, put]);
+                    }
+                    Some(_) => {}
+                }
+            }
         }
-        newest = newest.max(Some(revision));
     }
-    let (Some(first), Some(newest)) = (answer.events.first(), newest) else {
-        return;
-    };
-    let from = asked.unwrap_or(first.revision);
-    if from > newest {
-        return;
-    }
-    let mut shown: Vec<i64> = answer.events.iter().map(|event| event.revision).collect();
-    shown.sort_unstable();
-    for (revision, (value, by)) in known.range(from..=newest) {
-        if shown.binary_search(revision).is_err() {
-            let text = || {
-                format!(
-                    "{name} leaves out revision {revision} ({value}), known from {}",
-                    name_of(by)
-                )
-            };
-            tally.violation("gaps", key, text, &[operation, by]);
+
+    /// Checks that a watch shows each revision from `asked` on, in order. Returns its newest.
+    fn judge_order(
+        &self,
+        key: &Value,
+        watch: &Watch<'_>,
+        asked: Option<i64>,
+        tally: &mut Tally,
+    ) -> Option<i64> {
+        let op = watch.op;
+        let mut shown: Vec<i64> = watch.events.iter().map(|(revision, _)| *revision).collect();
+        let mut newest = None;
+        for &revision in &shown {
+            if let Some(newest) = newest.filter(|newest| revision <= *newest) {
+                let text = || format!("{op} shows revision {revision} after {newest}");
+                tally.violation("replayed", key, text, &[op]);
+            } else if let Some(asked) = asked.filter(|asked| revision < *asked) {
+                let text =
+                    || format!("{op} shows revision {revision}, but was requested from {asked}");
+                tally.violation("replayed", key, text, &[op]);
+            }
+            newest = newest.max(Some(revision));
         }
+        let (from, newest) = (asked.unwrap_or(*shown.first()?), newest?);
+        shown.sort_unstable();
+        for (revision, &(value, by)) in self.known.range(from..).take_while(|it| *it.0 <= newest) {
+            if shown.binary_search(revision).is_err() {
+                let text =
+                    || format!("{op} leaves out revision {revision} ({value}), known from {by}");
+                tally.violation("gaps", key, text, &[op, by]);
+            }
+        }
+        Some(newest)
     }
 }
 
 /// Extracts a revision from an integer or a map.
 fn revision(value: &Value) -> Option<i64> {
-    match value {
-        Value::Map(_) => value.get("revision")?.as_int(),
-        other => other.as_int(),
-    }
+    value.get("revision").unwrap_or(value).as_int()
 }
 
-fn answer(operation: &Operation) -> Option<Answer<'_>> {
-    let from = match &operation.input {
+fn watch(op: &Op) -> Option<Watch<'_>> {
+    let from = match &op.input {
         Value::Nil => None,
         input => Some(revision(input)?),
     };
-    let events = match &operation.output {
-        Value::Nil => Some(Vec::new()),
-        Value::List(events) => events.iter().map(event).collect(),
-        _ => None,
+    let events = match &op.output {
+        Value::Nil => Vec::new(),
+        output => output.as_list()?.iter().map(event).collect::<Option<_>>()?,
     };
-    Some(Answer {
-        operation,
-        from,
-        events: events?,
-    })
+    Some(Watch { op, from, events })
 }
 
-fn event(value: &Value) -> Option<Event<'_>> {
-    let (revision, value) = match value {
-        Value::List(pair) => match &pair[..] {
-            [revision, value] => (revision.as_int()?, value),
-            _ => return None,
-        },
-        map => (map.get("revision")?.as_int()?, map.get("value")?),
-    };
-    Some(Event { revision, value })
+fn event(event: &Value) -> Option<Event<'_>> {
+    match event.as_list() {
+        Some([revision, value]) => Some((revision.as_int()?, value)),
+        _ => Some((event.get("revision")?.as_int()?, event.get("value")?)),
+    }
 }

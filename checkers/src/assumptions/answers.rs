@@ -1,7 +1,10 @@
 //! Counts outcomes per operation name and checks that the system answered enough operations.
 
+use std::cmp::Reverse;
+
 use histories::{Operations, Outcome, Packed, Symbol};
-use rustc_hash::FxHashMap;
+use indexmap::IndexMap;
+use rustc_hash::{FxBuildHasher, FxHashMap};
 
 use crate::words::amount;
 
@@ -16,145 +19,102 @@ const ACKNOWLEDGED_PERCENT_MIN: u64 = 10;
 /// Maximum number of characters shown of an error.
 const ERROR_CHARS_MAX: usize = 240;
 
-/// The outcomes of all operations.
-pub(super) struct Answers<'a> {
-    operations: &'a Operations<'a>,
-    /// One entry per operation name, in order of first appearance.
-    names: Vec<Named>,
-}
-
-/// The operations of one name.
-struct Named {
-    name: Symbol,
-    /// The counts of acknowledged, failed and unknown outcomes.
-    ended: [u64; 3],
+/// The outcomes of the operations of one name.
+#[derive(Default)]
+pub(super) struct Named<'a> {
+    name: &'a str,
+    count: u64,
+    pub acknowledged: u64,
+    unknown: u64,
     /// The number of acknowledged operations with a non-empty result.
     found: u64,
     /// A count and an example for each group of similar errors.
-    errors: FxHashMap<String, (u64, Symbol)>,
+    errors: FxHashMap<String, (u64, Reverse<Symbol>)>,
 }
 
-impl Named {
-    fn acknowledged(&self) -> u64 {
-        self.ended[Outcome::Ok as usize]
+impl Named<'_> {
+    /// Formats the counts of the outcomes.
+    pub fn line(&self) -> String {
+        let outcomes = [
+            (self.acknowledged, "acknowledged"),
+            (self.count - self.acknowledged - self.unknown, "failed"),
+            (self.unknown, "of unknown outcome"),
+        ];
+        let outcomes = outcomes.iter().filter(|(count, _)| *count > 0);
+        let outcomes: Vec<String> = outcomes.map(|(n, label)| format!("{n} {label}")).collect();
+        format!("{}: {}", self.name, outcomes.join(", "))
     }
 
-    fn count(&self) -> u64 {
-        self.ended.iter().sum()
+    fn is_read(&self) -> bool {
+        matches!(self.name, "read" | "get")
     }
 }
 
-impl<'a> Answers<'a> {
-    pub fn new(operations: &'a Operations<'a>) -> Self {
-        let mut names: Vec<Named> = Vec::new();
-        for number in 0..operations.len() {
-            let operation = operations.packed(number);
-            let known = names.iter().position(|named| named.name == operation.f);
-            let at = known.unwrap_or_else(|| {
-                names.push(Named {
-                    name: operation.f,
-                    ended: [0; 3],
-                    found: 0,
-                    errors: FxHashMap::default(),
-                });
-                names.len() - 1
-            });
-            let named = &mut names[at];
-            named.ended[operation.outcome as usize] += 1;
-            if operation.outcome == Outcome::Ok {
-                named.found += u64::from(!is_empty_result(operations, operation.output));
-                continue;
-            }
-            let (_, ended) = operations.positions(number);
-            if let Some(error) = ended.and_then(|ended| operations.events().error(ended)) {
-                let normalized = without_numbers(operations.symbol_name(error));
-                named.errors.entry(normalized).or_insert((0, error)).0 += 1;
-            }
-        }
-        Answers { operations, names }
-    }
-
-    /// Returns one line of outcome counts per operation name.
-    pub fn lines(&self) -> impl Iterator<Item = String> + '_ {
-        self.names.iter().map(|named| {
-            let name = self.operations.symbol_name(named.name);
-            let outcomes = ["acknowledged", "failed", "of unknown outcome"];
-            let outcomes = outcomes
-                .iter()
-                .zip(named.ended)
-                .filter(|(_, count)| *count > 0);
-            let outcomes: Vec<String> = outcomes
-                .map(|(label, count)| format!("{count} {label}"))
-                .collect();
-            format!("{name}: {}", outcomes.join(", "))
-        })
-    }
-
-    /// Returns the reasons, if any, why the outcomes are too poor for a verdict.
-    pub fn problems(&self) -> Vec<String> {
-        let (all, acknowledged) = self.names.iter().fold((0, 0), |(all, ok), named| {
-            (all + named.count(), ok + named.acknowledged())
+/// Returns one entry per operation name, in order of first appearance.
+pub(super) fn by_name<'a>(operations: &Operations<'a>) -> Vec<Named<'a>> {
+    let mut names: IndexMap<Symbol, Named<'a>, FxBuildHasher> = IndexMap::default();
+    for number in 0..operations.len() {
+        let operation = operations.packed(number);
+        let named = names.entry(operation.f).or_insert_with(|| Named {
+            name: operations.symbol_name(operation.f),
+            ..Named::default()
         });
-        let mut problems = Vec::new();
-        for named in &self.names {
-            let name = self.operations.symbol_name(named.name);
-            let count = named.count();
-            if named.acknowledged() == 0 && count >= TRIED_MIN {
-                let why = self.most_frequent_error(&[named]);
-                problems.push(format!(
-                    "none of the {count} operations {name} was acknowledged{why}"
-                ));
-                continue;
-            }
-            let unknown = named.ended[Outcome::Info as usize];
-            if count >= TRIED_MIN && unknown * 100 > count * UNKNOWN_PERCENT_MAX {
-                let why = self.most_frequent_error(&[named]);
-                problems.push(format!(
-                    "{unknown} of the {count} operations {name} have an unknown outcome{why}"
-                ));
-                continue;
-            }
-            let reads = ["read", "get"].contains(&name) && named.acknowledged() >= TRIED_MIN;
-            if reads && named.found == 0 && self.has_updates() {
-                let count = named.acknowledged();
-                let why = self.most_frequent_error(&[named]);
-                problems.push(format!(
-                    "each of the {count} acknowledged operations {name} found nothing, although something \
-                     was written{why}"
-                ));
-            }
+        named.count += 1;
+        named.unknown += u64::from(operation.outcome == Outcome::Info);
+        if operation.outcome == Outcome::Ok {
+            named.acknowledged += 1;
+            named.found += u64::from(!is_empty_result(operations, operation.output));
+        } else if let (_, Some(ended)) = operations.positions(number)
+            && let Some(error) = operations.events().error(ended)
+        {
+            let similar = without_numbers(operations.symbol_name(error));
+            named.errors.entry(similar).or_insert((0, Reverse(error))).0 += 1;
         }
-        let is_small_share = acknowledged * 100 < all * ACKNOWLEDGED_PERCENT_MIN;
-        if problems.is_empty() && is_small_share && acknowledged < ACKNOWLEDGED_MIN {
-            let names: Vec<&Named> = self.names.iter().collect();
-            problems.push(format!(
-                "only {acknowledged} of {} were acknowledged, less than {ACKNOWLEDGED_PERCENT_MIN} %{}",
-                amount(all, "operation"),
-                self.most_frequent_error(&names)
-            ));
-        }
-        problems
     }
+    names.into_values().collect()
+}
 
-    /// Returns whether enough non-read operations were acknowledged that reads should find data.
-    fn has_updates(&self) -> bool {
-        let updates = self.names.iter().filter(|named| {
-            let name = self.operations.symbol_name(named.name);
-            !["read", "get"].contains(&name)
-        });
-        updates.map(Named::acknowledged).sum::<u64>() >= TRIED_MIN
+/// Returns the reasons, if any, why the outcomes are too poor for a verdict.
+pub(super) fn problems(names: &[Named<'_>], operations: &Operations<'_>) -> Vec<String> {
+    let with_error = |problem: String, names: &[Named<'_>]| {
+        let most = names.iter().flat_map(|named| named.errors.values()).max();
+        let Some((count, Reverse(error))) = most else {
+            return problem;
+        };
+        let error = operations.symbol_name(*error).chars();
+        let error: String = error.take(ERROR_CHARS_MAX).collect();
+        format!("{problem}; most often ({count} times): {error}")
+    };
+    let updates = names.iter().filter(|named| !named.is_read());
+    // After this many updates, reads should find data.
+    let has_updates = updates.map(|named| named.acknowledged).sum::<u64>() >= TRIED_MIN;
+    let mut problems = Vec::new();
+    for named in names.iter().filter(|named| named.count >= TRIED_MIN) {
+        let (name, count, ok, unknown) =
+            (named.name, named.count, named.acknowledged, named.unknown);
+        let problem = if ok == 0 {
+            format!("none of the {count} operations {name} was acknowledged")
+        } else if unknown * 100 > count * UNKNOWN_PERCENT_MAX {
+            format!("{unknown} of the {count} operations {name} have an unknown outcome")
+        } else if named.is_read() && ok >= TRIED_MIN && named.found == 0 && has_updates {
+            format!(
+                "each of the {ok} acknowledged operations {name} found nothing, although something \
+                 was written"
+            )
+        } else {
+            continue;
+        };
+        problems.push(with_error(problem, std::slice::from_ref(named)));
     }
-
-    /// Formats the most frequent error of these operations as a message suffix.
-    fn most_frequent_error(&self, names: &[&Named]) -> String {
-        let errors = names.iter().flat_map(|named| named.errors.values());
-        let most = errors.max_by_key(|(count, error)| (*count, std::cmp::Reverse(*error)));
-        most.map_or_else(String::new, |(count, error)| {
-            let error = self.operations.symbol_name(*error);
-            let error: String = error.chars().take(ERROR_CHARS_MAX).collect();
-            format!("; most often ({count} times): {error}")
-        })
+    let ok: u64 = names.iter().map(|named| named.acknowledged).sum();
+    let all = operations.len() as u64;
+    if problems.is_empty() && ok * 100 < all * ACKNOWLEDGED_PERCENT_MIN && ok < ACKNOWLEDGED_MIN {
+        let all = amount(all, "operation");
+        let problem =
+            format!("only {ok} of {all} were acknowledged, less than {ACKNOWLEDGED_PERCENT_MIN} %");
+        problems.push(with_error(problem, names));
     }
+    problems
 }
 
 /// Returns whether a value is nil, an empty list or an empty string.

@@ -1,6 +1,8 @@
 //! The longest time in which the system acknowledged nothing.
 
-use histories::{FaultSpan, Operations, Outcome};
+use std::collections::BTreeSet;
+
+use histories::{FaultSpan, Operations, Outcome, Point};
 
 /// Shorter gaps are not reported.
 const NS_MIN: u64 = 1_000_000_000;
@@ -8,45 +10,28 @@ const NS_MIN: u64 = 1_000_000_000;
 /// Describes the longest gap between acknowledgements while clients were active, and the faults
 /// injected during it. Returns `None` if the gap is short.
 pub(super) fn longest(operations: &Operations<'_>, faults: &[FaultSpan]) -> Option<String> {
-    let spans = (0..operations.len()).map(|number| operations.span(number));
-    let begins = spans.map(|(_, invoked, _)| invoked.time_ns);
-    let (first, last) = begins.fold((u64::MAX, 0), |(first, last), begins| {
-        (first.min(begins), last.max(begins))
-    });
+    let begins = (0..operations.len()).map(|number| operations.span(number).1.time_ns);
     let acknowledged = (0..operations.len()).filter(|it| operations.outcome(*it).0 == Outcome::Ok);
     let ends = acknowledged.filter_map(|number| operations.span(number).2);
     let mut times: Vec<u64> = ends.map(|ended| ended.time_ns).collect();
-    times.extend([first, last]);
+    times.extend([begins.clone().min()?, begins.max()?]);
     times.sort_unstable();
     let gaps = times.windows(2).map(|pair| (pair[1] - pair[0], pair[0]));
     let (length, from) = gaps.max_by_key(|(length, from)| (*length, std::cmp::Reverse(*from)))?;
     if length < NS_MIN {
         return None;
     }
-    let within = |fault: &&FaultSpan| {
-        let inject = fault.inject.map(|inject| inject.time_ns);
-        inject.is_some_and(|at| (from..from + length).contains(&at))
-    };
-    let mut kinds: Vec<&str> = faults
-        .iter()
-        .filter(within)
-        .map(|fault| &*fault.kind)
-        .collect();
-    let count = kinds.len();
-    kinds.sort_unstable();
-    kinds.dedup();
-    let during = match count {
+    let is_within = |inject: Point| (from..from + length).contains(&inject.time_ns);
+    let within = faults.iter().filter(|it| it.inject.is_some_and(is_within));
+    let kinds: BTreeSet<&str> = within.clone().map(|fault| &*fault.kind).collect();
+    let kinds = Vec::from_iter(kinds).join(", ");
+    let during = match within.count() {
         0 => "no fault was injected meanwhile".to_owned(),
-        1 => format!("one fault was injected meanwhile ({})", kinds[0]),
-        _ => format!(
-            "{count} faults were injected meanwhile ({})",
-            kinds.join(", ")
-        ),
+        1 => format!("one fault was injected meanwhile ({kinds})"),
+        count => format!("{count} faults were injected meanwhile ({kinds})"),
     };
-    let seconds = |ns: u64| ns as f64 / 1e9;
+    let [length, from] = [length, from].map(|ns| ns as f64 / 1e9);
     Some(format!(
-        "nothing was acknowledged for {:.1} s, from {:.1} s on; {during}",
-        seconds(length),
-        seconds(from)
+        "nothing was acknowledged for {length:.1} s, from {from:.1} s on; {during}"
     ))
 }

@@ -25,10 +25,9 @@ pub fn durability(operations: &Operations<'_>, nemesis: &[Event]) -> Check {
         return Check::unknown(NAME, "the run ended before its final reads");
     };
     let committed = |at_rest: bool| {
-        let numbers =
-            (0..operations.len()).filter(|&number| operations.outcome(number).0 == Outcome::Ok);
-        let numbers = numbers.filter(move |&number| {
-            (operations.packed(number).invoked.index > rest.index) == at_rest
+        let numbers = (0..operations.len()).filter(move |&number| {
+            let one = operations.packed(number);
+            one.outcome == Outcome::Ok && (one.invoked.index > rest.index) == at_rest
         });
         numbers.map(|number| operations.get(number))
     };
@@ -51,10 +50,7 @@ pub fn durability(operations: &Operations<'_>, nemesis: &[Event]) -> Check {
                 format!("{writer} committed {value}, which the final read, {reader}, does not show")
             };
             let shown_by = [&writer, &read.operation];
-            match is_settled {
-                true => tally.violation("lost", key, text, &shown_by),
-                false => tally.oddity("lost", key, text, &shown_by),
-            }
+            tally.anomaly("lost", is_settled, key, text, &shown_by);
         }
     }
     if !is_settled && tally.count("lost") > 0 {
@@ -71,12 +67,13 @@ pub fn durability(operations: &Operations<'_>, nemesis: &[Event]) -> Check {
 
 /// Returns whether no node can be lagging: there is only one, or all reported the same digest.
 fn is_settled(rest: &Value) -> bool {
-    let nodes = rest
-        .get("nodes")
-        .and_then(Value::as_list)
-        .map_or(0, <[_]>::len);
-    nodes == 1
-        || Digests::of(rest).is_some_and(|digests| digests.count() == nodes && !digests.differ())
+    let nodes = rest.get("nodes").and_then(Value::as_list);
+    let digests = Digests::of(rest);
+    match nodes.unwrap_or_default().len() {
+        0 => false,
+        1 => true,
+        nodes => digests.reported.len() == nodes && !digests.differ(),
+    }
 }
 
 fn final_reads(readers: impl Iterator<Item = Operation>) -> FxHashMap<Value, FinalRead> {
