@@ -100,11 +100,15 @@ impl<'a> Set<'a> {
             }
         }
         tally.add("last reads", last.len());
+        let mut is_too_early = false;
         for (element, &witness) in &self.known {
-            let (places, reads): (Vec<&str>, Vec<&Op>) = (last.iter())
+            // An add with an unknown outcome may have begun only after a final read.
+            let (early, lacking): (Vec<_>, Vec<_>) = (last.iter())
                 .filter(|(_, (_, found))| !found.contains(element))
                 .map(|(place, (read, _))| (place.as_str(), *read))
-                .unzip();
+                .partition(|(_, read)| read.precedes(self.adds[element]));
+            is_too_early |= !early.is_empty();
+            let (places, reads): (Vec<&str>, Vec<&Op>) = lacking.into_iter().unzip();
             if !reads.is_empty() {
                 let is_lost = reads.len() == last.len();
                 let (kind, places) = (if is_lost { "lost" } else { "missing" }, places.join(", "));
@@ -113,6 +117,9 @@ impl<'a> Set<'a> {
                 };
                 tally.violation(kind, key, text, &[vec![witness], reads].concat());
             }
+        }
+        if is_too_early {
+            tally.unknown("a last read ended before the add of a known element began");
         }
         // A node without a final read may lack any element.
         let nodes = ops.iter().filter_map(|op| op.node.as_deref());
@@ -277,6 +284,19 @@ mod tests {
             assert_eq!(check.verdict, verdict, "{row}: {check:?}");
             let reason = check.reason.clone().unwrap_or_default();
             assert!(reason.contains(expected_reason), "{row}: {check:?}");
+        }
+    }
+
+    #[test]
+    fn a_read_cannot_miss_an_element_that_was_added_after_it() {
+        let start = "a 0-1 add 9; b 2-3 read 9; a 4-5 add? 1; a 6-7 read 9 1";
+        for (end, verdict) in [
+            ("", Verdict::Unknown),
+            ("; b 8-9 read 9 1", Verdict::Valid),
+            ("; b 8-9 read 9", Verdict::Invalid),
+        ] {
+            let check = check(&operations(&format!("{start}{end}")), None);
+            assert_eq!(check.verdict, verdict, "{check:?}");
         }
     }
 }

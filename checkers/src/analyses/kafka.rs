@@ -40,7 +40,7 @@ type Entry<'a> = (i64, &'a Value);
 /// The observations of one log.
 #[derive(Default)]
 struct Log<'a> {
-    /// The sends that did not fail, by message.
+    /// The first send of each message that did not fail.
     sends: FxHashMap<&'a Value, &'a Op>,
     /// The message at each offset, with the operation that observed it.
     at: BTreeMap<i64, (&'a Value, &'a Op)>,
@@ -90,7 +90,7 @@ fn add_to_logs<'a>(
             tally.add("sends", 1);
             let log = logs.entry(op.key.as_ref()?).or_default();
             if op.may_have_happened() {
-                log.sends.insert(&op.input, op);
+                log.sends.entry(&op.input).or_insert(op);
             }
             if op.is_ok() {
                 log.acknowledged.push((op, entry(&op.output)?));
@@ -229,14 +229,17 @@ impl Log<'_> {
 
     /// Checks that a final poll is empty only if no message is known at or after its offset.
     fn judge_end(&self, key: &Value, settled_index: Option<u64>, tally: &mut Tally) {
-        let sent = self.sends.values().filter_map(|send| send.done());
+        let sent = self.acknowledged.iter().filter_map(|(send, _)| send.done());
         let settled = settled_index.or(sent.max()).unwrap_or(0);
         for &(poll, from, ref entries) in &self.polls {
             if !entries.is_empty() || poll.began() < settled {
                 continue;
             }
             tally.add("last polls", 1);
-            if let Some((offset, &(message, by))) = self.at.range(from..).next() {
+            // A send with an unknown outcome may have begun only after this poll.
+            let is_later = |message| self.sends.get(message).is_some_and(|it| poll.precedes(it));
+            let mut known = self.at.range(from..);
+            if let Some((offset, &(message, by))) = known.find(|(_, it)| !is_later(it.0)) {
                 let text = || {
                     format!(
                         "{message} at offset {offset}, known by {by}, is lost: {poll} polled from \
@@ -419,6 +422,15 @@ mod tests {
                     .contains(expected_reason),
                 "{row}: {check:?}"
             );
+        }
+    }
+
+    #[test]
+    fn a_poll_cannot_lose_a_message_that_was_sent_after_it() {
+        let start = "0-1 send 7@0; 2-3 poll 0: 7@0; 4-5 poll 1:; 6-7 send? 8; 8-9 poll 1: 8@1";
+        for (end, verdict) in [("", Verdict::Valid), ("; 10-11 poll 1:", Verdict::Invalid)] {
+            let check = check(&operations(&format!("{start}{end}")), None);
+            assert_eq!(check.verdict, verdict, "{check:?}");
         }
     }
 }
