@@ -43,6 +43,7 @@ pub(super) fn check(ops: &[Op]) -> Check {
             ("acquire", _, false) => "granted",
             ("release", _, false) => "released",
             ("write", _, true) => "writes refused",
+            ("write", _, false) if token(&op.input).is_none() => "strange",
             ("release", _, true) | ("write", _, false) => continue,
             _ => "strange",
         };
@@ -140,12 +141,13 @@ fn judge_holds(key: &Value, holds: &[Hold<'_>], tally: &mut Tally) {
     }
 }
 
+fn token(value: &Value) -> Option<i64> {
+    let named = value.get("token").or(value.get("fence"));
+    named.unwrap_or(value).as_int()
+}
+
 /// Returns the accepted operations with this name, each with the token in its argument or result.
 fn tokens<'a>(ops: &[&'a Op], f: &str, part: fn(&Op) -> &Value) -> Vec<(&'a Op, i64)> {
-    let token = |value: &Value| {
-        let named = value.get("token").or(value.get("fence"));
-        named.unwrap_or(value).as_int()
-    };
     let accepted = ops.iter().filter(|op| is_accepted(op, f));
     accepted
         .filter_map(|&op| Some((op, token(part(op))?)))

@@ -101,6 +101,12 @@ fn locks() {
                 &[("stale writes accepted", 1)],
             ),
             ("0 acquire [1] -> true", Unknown, &[("strange", 1)]),
+            // A write without a token cannot be checked.
+            (
+                "0 acquire nil -> 1 @0 1; 1 write 2 -> true @4 5; 0 write {epoch 1} -> true @6 7",
+                Unknown,
+                &[("strange", 1)],
+            ),
         ],
     );
 }
