@@ -1,7 +1,9 @@
-//! The built-in models and their names.
+//! The built-in models. Each implements [`Model`](crate::Model) in its own file and is registered
+//! by one row here.
 
 mod append_list;
 pub(crate) mod bank;
+mod container;
 mod counter;
 mod fenced_lock;
 mod fifo_queue;
@@ -10,6 +12,7 @@ mod multi_register;
 mod mutex;
 mod owner;
 mod priority_queue;
+mod reads_from;
 mod reentrant_mutex;
 mod register;
 mod set;
@@ -44,102 +47,94 @@ use crate::NilReads;
 use crate::columns::PlainRegister;
 use crate::erased::Erased;
 
-/// A built-in model.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum ModelKind {
-    /// One value: read and write.
-    Register,
-    /// One value: read, write and compare-and-set.
-    CasRegister,
-    /// Several registers, read and written in transactions.
-    MultiRegister,
-    /// Keys with string values: get, put, append, compare-and-set, delete.
-    Kv,
-    /// Stacks: push and pop.
-    Stack,
-    /// Queues of integers, smallest first: push and pop.
-    PriorityQueue,
-    /// Locks that their holder may take again: acquire and release.
-    ReentrantMutex,
-    /// Locks that return a larger token on every acquire: acquire and release.
-    FencedLock,
-    /// Accounts: transfers, and reads of all balances.
-    Bank,
-    /// A queue of values, first in, first out: enqueue and dequeue.
-    FifoQueue,
-    /// Lists: append, and read of the whole list.
-    AppendList,
-    /// Counters: add an amount, and read.
-    Counter,
-    /// One value with a version that every update increases: read, write and compare-and-set.
-    VersionedRegister,
-    /// Sets: add, remove, contains, and read of the whole set.
-    Set,
-    /// Locks, for one owner at a time: acquire and release.
-    Mutex,
+/// Declares the models. A row has the variant, the name on the command line, the constructor, and
+/// what makes histories easier to decide. The first line names the constructors' arguments.
+macro_rules! models {
+    (
+        |$initial:ident, $nil_reads:ident|
+        $($(#[$about:meta])* $kind:ident = $name:literal, $new:expr, $easier:expr;)+
+    ) => {
+        /// A built-in model.
+        #[derive(Debug, Clone, Copy, PartialEq, Eq)]
+        pub enum ModelKind {
+            $($(#[$about])* $kind),+
+        }
+
+        impl ModelKind {
+            /// All built-in models.
+            pub const ALL: [ModelKind; [$($name),+].len()] = [$(ModelKind::$kind),+];
+
+            /// Returns the model's name on the command line.
+            pub fn as_str(self) -> &'static str {
+                match self {
+                    $(ModelKind::$kind => $name),+
+                }
+            }
+
+            /// Returns advice on making histories easier to decide, for an undecided check.
+            pub(crate) fn is_easy_with(self) -> &'static str {
+                match self {
+                    $(ModelKind::$kind => $easier),+
+                }
+            }
+        }
+
+        impl ModelOptions {
+            /// Builds the model.
+            pub(crate) fn model(&self) -> Result<Erased, InitialError> {
+                let ($initial, $nil_reads) = (self.initial.as_ref(), self.nil_reads);
+                Ok(match self.kind {
+                    $(ModelKind::$kind => Erased::new($new)),+
+                })
+            }
+        }
+    };
 }
 
-impl ModelKind {
-    /// Returns advice on making histories easier to decide, for use after an undecided check.
-    pub(crate) fn is_easy_with(self) -> &'static str {
-        match self {
-            ModelKind::Register | ModelKind::CasRegister | ModelKind::Kv => {
-                "values that are written only once"
-            }
-            ModelKind::FifoQueue => "values that are enqueued only once",
-            ModelKind::Stack | ModelKind::PriorityQueue => {
-                "values that are pushed only once, and known outcomes"
-            }
-            ModelKind::AppendList => "elements that are appended only once",
-            ModelKind::Counter => "changes by one amount",
-            ModelKind::Set => "no removals, or `contains` instead of reads of the whole",
-            ModelKind::MultiRegister
-            | ModelKind::ReentrantMutex
-            | ModelKind::FencedLock
-            | ModelKind::Bank
-            | ModelKind::VersionedRegister
-            | ModelKind::Mutex => "fewer clients at once and fewer unknown outcomes",
-        }
-    }
-    /// All built-in models.
-    pub const ALL: [ModelKind; 15] = [
-        ModelKind::Register,
-        ModelKind::CasRegister,
-        ModelKind::MultiRegister,
-        ModelKind::Kv,
-        ModelKind::Stack,
-        ModelKind::PriorityQueue,
-        ModelKind::ReentrantMutex,
-        ModelKind::FencedLock,
-        ModelKind::Bank,
-        ModelKind::FifoQueue,
-        ModelKind::AppendList,
-        ModelKind::Counter,
-        ModelKind::VersionedRegister,
-        ModelKind::Set,
-        ModelKind::Mutex,
-    ];
+const WRITTEN_ONCE: &str = "values that are written only once";
+const PUSHED_ONCE: &str = "values that are pushed only once, and known outcomes";
+const FEWER_CLIENTS: &str = "fewer clients at once and fewer unknown outcomes";
 
-    /// Returns the model's name on the command line.
-    pub fn as_str(self) -> &'static str {
-        match self {
-            ModelKind::Register => "register",
-            ModelKind::CasRegister => "cas-register",
-            ModelKind::MultiRegister => "multi-register",
-            ModelKind::Kv => "kv",
-            ModelKind::Stack => "stack",
-            ModelKind::PriorityQueue => "priority-queue",
-            ModelKind::ReentrantMutex => "reentrant-mutex",
-            ModelKind::FencedLock => "fenced-lock",
-            ModelKind::Bank => "bank",
-            ModelKind::FifoQueue => "fifo-queue",
-            ModelKind::AppendList => "append-list",
-            ModelKind::Counter => "counter",
-            ModelKind::VersionedRegister => "versioned-register",
-            ModelKind::Set => "set",
-            ModelKind::Mutex => "mutex",
-        }
-    }
+models! {
+    |initial, nil_reads|
+    /// One value: read and write. It starts as any value, nil by default.
+    Register = "register", Register::new(or_nil(initial), nil_reads), WRITTEN_ONCE;
+    /// One value: read, write and compare-and-set. It starts as any value, nil by default.
+    CasRegister = "cas-register", Register::with_cas(or_nil(initial), nil_reads), WRITTEN_ONCE;
+    /// Several registers, read and written in transactions. They start as a map from register to
+    /// value, all nil by default.
+    MultiRegister = "multi-register", MultiRegister::new(initial, nil_reads)?, FEWER_CLIENTS;
+    /// Keys with string values: get, put, append, compare-and-set, delete. They start missing by
+    /// default. Start them as `""` if the system does not tell a missing key from an empty one.
+    Kv = "kv", Kv::new(initial, nil_reads)?, WRITTEN_ONCE;
+    /// Stacks: push and pop. They start as a list, empty by default.
+    Stack = "stack", Stack::new(initial)?, PUSHED_ONCE;
+    /// Queues of integers, smallest first: push and pop. They start as a list, empty by default.
+    PriorityQueue = "priority-queue", PriorityQueue::new(initial)?, PUSHED_ONCE;
+    /// Locks that their holder may take again: acquire and release. They always start free.
+    ReentrantMutex = "reentrant-mutex", ReentrantMutex::new(initial)?, FEWER_CLIENTS;
+    /// Locks that return a larger token on every acquire: acquire and release. The initial value,
+    /// if any, is a token that all tokens must exceed.
+    FencedLock = "fenced-lock", FencedLock::new(initial)?, FEWER_CLIENTS;
+    /// Accounts: transfers, and reads of all balances. They start as a map from account to balance,
+    /// which is required.
+    Bank = "bank", Bank::new(initial, nil_reads)?, FEWER_CLIENTS;
+    /// Queues, first in, first out: enqueue and dequeue. They start as a list, empty by default.
+    FifoQueue = "fifo-queue", FifoQueue::new(initial)?, "values that are enqueued only once";
+    /// Lists: append, and read of the whole list. They start as a list, empty by default.
+    AppendList = "append-list", AppendList::new(initial, nil_reads)?,
+        "elements that are appended only once";
+    /// Counters: add an amount, and read. They start as a number, 0 by default.
+    Counter = "counter", Counter::new(initial, nil_reads)?, "changes by one amount";
+    /// One value with a version that every update increases: read, write and compare-and-set. It
+    /// starts as a list of version and value, 0 and nil by default.
+    VersionedRegister = "versioned-register", VersionedRegister::new(initial, nil_reads)?,
+        FEWER_CLIENTS;
+    /// Sets: add, remove, contains, and read of the whole. They start as a list, empty by default.
+    Set = "set", Set::new(initial, nil_reads)?,
+        "no removals, or `contains` instead of reads of the whole";
+    /// Locks, for one owner at a time: acquire and release. They always start free.
+    Mutex = "mutex", Mutex::new(initial)?, FEWER_CLIENTS;
 }
 
 impl fmt::Display for ModelKind {
@@ -174,18 +169,7 @@ pub struct UnknownModel {
 pub struct ModelOptions {
     /// Which model.
     pub kind: ModelKind,
-    /// The initial value. Its form and its default depend on the model:
-    ///
-    /// - register, cas-register: nil by default.
-    /// - kv: a missing key by default. Use `""` if the system under test does not distinguish a
-    ///   missing key from an empty one.
-    /// - multi-register: a map from register to value. Every register is nil by default.
-    /// - versioned-register: a list of version and value. Version 0 and nil by default.
-    /// - stack, priority-queue, fifo-queue, append-list, set: a list, empty by default.
-    /// - counter: 0 by default.
-    /// - fenced-lock: a token that all tokens must exceed. There is none by default.
-    /// - mutex, reentrant-mutex: no value is accepted. Locks start free.
-    /// - bank: a map from account to balance, which is required.
+    /// The initial value. Each [`ModelKind`] states its form and its default.
     pub initial: Option<Value>,
     /// How to interpret a read of nil.
     pub nil_reads: NilReads,
@@ -200,9 +184,7 @@ impl ModelOptions {
             nil_reads: NilReads::default(),
         }
     }
-}
 
-impl ModelOptions {
     /// Returns the model as a plain register, if it is one.
     pub(crate) fn plain_register(&self) -> Option<PlainRegister> {
         let with_cas = match self.kind {
@@ -211,34 +193,9 @@ impl ModelOptions {
             _ => return None,
         };
         Some(PlainRegister {
-            initial: self.initial.clone().unwrap_or_default(),
+            initial: or_nil(self.initial.as_ref()),
             nil_reads: self.nil_reads,
             with_cas,
-        })
-    }
-
-    /// Builds the model.
-    pub(crate) fn model(&self) -> Result<Erased, InitialError> {
-        let initial = self.initial.as_ref();
-        let value = || initial.cloned().unwrap_or_default();
-        Ok(match self.kind {
-            ModelKind::Register => Erased::new(Register::new(value(), self.nil_reads)),
-            ModelKind::CasRegister => Erased::new(Register::with_cas(value(), self.nil_reads)),
-            ModelKind::MultiRegister => Erased::new(MultiRegister::new(initial, self.nil_reads)?),
-            ModelKind::Kv => Erased::new(Kv::new(initial, self.nil_reads)?),
-            ModelKind::Stack => Erased::new(Stack::new(initial)?),
-            ModelKind::PriorityQueue => Erased::new(PriorityQueue::new(initial)?),
-            ModelKind::ReentrantMutex => Erased::new(ReentrantMutex::new(initial)?),
-            ModelKind::FencedLock => Erased::new(FencedLock::new(initial)?),
-            ModelKind::Bank => Erased::new(Bank::new(initial, self.nil_reads)?),
-            ModelKind::FifoQueue => Erased::new(FifoQueue::new(initial)?),
-            ModelKind::AppendList => Erased::new(AppendList::new(initial, self.nil_reads)?),
-            ModelKind::Counter => Erased::new(Counter::new(initial, self.nil_reads)?),
-            ModelKind::VersionedRegister => {
-                Erased::new(VersionedRegister::new(initial, self.nil_reads)?)
-            }
-            ModelKind::Set => Erased::new(Set::new(initial, self.nil_reads)?),
-            ModelKind::Mutex => Erased::new(Mutex::new(initial)?),
         })
     }
 }
@@ -255,30 +212,49 @@ pub struct InitialError {
     pub expected: &'static str,
 }
 
-/// Rejects any initial value other than nil, for locks that always start free.
-pub(crate) fn starts_free(
+/// Converts an initial value with `parse`, which returns `None` if it is not as `expected`. No
+/// value, or nil, gives the default.
+fn parse_initial<T: Default>(
     model: &'static str,
     initial: Option<&Value>,
-) -> Result<(), InitialError> {
+    expected: &'static str,
+    parse: impl FnOnce(&Value) -> Option<T>,
+) -> Result<T, InitialError> {
     match initial {
-        None | Some(Value::Nil) => Ok(()),
-        Some(other) => Err(InitialError {
+        None | Some(Value::Nil) => Ok(T::default()),
+        Some(value) => parse(value).ok_or_else(|| InitialError {
             model,
-            initial: other.to_string(),
-            expected: "nothing: a lock starts free",
+            initial: value.to_string(),
+            expected,
         }),
     }
+}
+
+fn or_nil(initial: Option<&Value>) -> Value {
+    initial.cloned().unwrap_or_default()
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::{Cancel, Limits, Verdict, linearizability};
+    use crate::{Cancel, Limits, Model, Verdict, linearizability};
 
     #[test]
     fn model_names_round_trip() {
         for kind in ModelKind::ALL {
             assert_eq!(kind.as_str().parse(), Ok(kind));
+        }
+    }
+
+    /// The advice after an undecided check finds a model's row by the model's own name.
+    #[test]
+    fn each_row_builds_the_model_of_its_name() {
+        for kind in ModelKind::ALL {
+            let name = match ModelOptions::new(kind).model() {
+                Ok(model) => model.name(),
+                Err(needs_initial) => needs_initial.model,
+            };
+            assert_eq!(name, kind.as_str());
         }
     }
 

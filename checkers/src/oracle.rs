@@ -7,20 +7,10 @@
 use rustc_hash::FxHashSet;
 
 use crate::Model;
+pub use crate::model::Interval;
 
 /// The maximum number of operations that the oracle accepts.
 pub const OPERATIONS_MAX: usize = 64;
-
-/// An operation and its interval.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Interval<Op> {
-    /// The operation.
-    pub op: Op,
-    /// The invocation time. Only the relative order of times matters.
-    pub begins: u64,
-    /// The completion time. `None` if it may take effect at any time after `begins`, or never.
-    pub ends: Option<u64>,
-}
 
 /// Returns whether some sequential order of the operations is legal for the model and preserves the
 /// order of non-overlapping operations.

@@ -5,19 +5,15 @@ mod things;
 use std::sync::Arc;
 
 use histories::{Operation, Value};
-use rustc_hash::{FxHashMap, FxHashSet};
+use rustc_hash::FxHashMap;
 
-use crate::model::{brief, is_done, is_known, require_no_argument};
-use crate::models::InitialError;
-use crate::oracle::Interval;
+use super::{InitialError, parse_initial, reads_from};
+use crate::model::{Interval, Recorded, brief, key_of, show};
 use crate::registers::{self, Step};
 use crate::{Marks, Model, ModelError, NilReads, RegisterView};
 
 /// How many elements of a list are shown.
 const SHOWN_MAX: usize = 20;
-
-/// How many candidates of each kind are tried to explain a violation.
-const CANDIDATES_MAX: usize = 6;
 
 /// The model `append-list`: each key holds a list, initially empty.
 ///
@@ -46,50 +42,30 @@ pub enum AppendListOp {
     },
 }
 
+impl AppendListOp {
+    /// Returns the element of an append.
+    fn appended(&self) -> Option<&Value> {
+        match self {
+            AppendListOp::Append(element) => Some(element),
+            AppendListOp::Read(_) | AppendListOp::Shows { .. } => None,
+        }
+    }
+
+    /// Returns the elements that it found.
+    fn found(&self) -> &[Value] {
+        match self {
+            AppendListOp::Append(_) => &[],
+            AppendListOp::Read(found) | AppendListOp::Shows { found, .. } => found,
+        }
+    }
+}
+
 impl AppendList {
     /// Creates the model. Lists start as the list `initial`, or empty if it is `None` or nil.
     pub fn new(initial: Option<&Value>, nil_reads: NilReads) -> Result<Self, InitialError> {
-        let initial = match initial {
-            None | Some(Value::Nil) => [].into(),
-            Some(Value::List(elements)) => elements.as_slice().into(),
-            Some(other) => {
-                return Err(InitialError {
-                    model: "append-list",
-                    initial: other.to_string(),
-                    expected: "a list of elements",
-                });
-            }
-        };
+        let elements = |list: &Value| list.as_list().map(Arc::from);
+        let initial = parse_initial("append-list", initial, "a list of elements", elements)?;
         Ok(AppendList { initial, nil_reads })
-    }
-
-    fn parse_append(&self, operation: &Operation) -> Result<AppendListOp, ModelError> {
-        let output = &operation.output;
-        if !is_done(operation) {
-            return Err(ModelError::new(
-                self.name(),
-                operation,
-                format!("an append with the result {output}"),
-                "nil, true or the element (fail is for an append that did not happen)",
-            ));
-        }
-        Ok(AppendListOp::Append(operation.input.clone()))
-    }
-
-    fn parse_read(&self, operation: &Operation) -> Result<Option<AppendListOp>, ModelError> {
-        require_no_argument(self.name(), operation)?;
-        match &operation.output {
-            _ if !is_known(operation) => Ok(None),
-            Value::Nil if self.nil_reads == NilReads::Any => Ok(None),
-            Value::Nil => Ok(Some(AppendListOp::Read([].into()))),
-            Value::List(elements) => Ok(Some(AppendListOp::Read(elements.as_slice().into()))),
-            other => Err(ModelError::new(
-                self.name(),
-                operation,
-                format!("a read with the result {other}"),
-                "a list of elements, or nil for an empty one",
-            )),
-        }
     }
 }
 
@@ -102,19 +78,21 @@ impl Model for AppendList {
     }
 
     fn parse(&self, operation: &Operation) -> Result<Option<AppendListOp>, ModelError> {
+        let operation = Recorded::new(self.name(), operation);
         match &*operation.f {
-            "append" => self.parse_append(operation).map(Some),
-            "read" => self.parse_read(operation),
-            _ => Err(ModelError::unknown_f(
-                self.name(),
-                operation,
-                "append or read",
-            )),
+            "append" => Ok(Some(AppendListOp::Append(operation.update()?.clone()))),
+            "read" => match operation.read(self.nil_reads)? {
+                None => Ok(None),
+                Some(Value::Nil) => Ok(Some(AppendListOp::Read([].into()))),
+                Some(Value::List(found)) => Ok(Some(AppendListOp::Read(found[..].into()))),
+                Some(_) => Err(operation.bad_result("a list of elements, or nil for an empty one")),
+            },
+            _ => Err(operation.unknown("append or read")),
         }
     }
 
     fn part(&self, operation: &Operation, _op: &AppendListOp) -> Option<Value> {
-        Some(operation.key.clone().unwrap_or_default())
+        Some(key_of(operation))
     }
 
     fn initial(&self, _part: Option<&Value>) -> Arc<[Value]> {
@@ -139,8 +117,7 @@ impl Model for AppendList {
 
     /// A component is one element, or a pair of elements and their order.
     fn things(&self, ops: &[&AppendListOp], among: &[&AppendListOp]) -> Vec<Value> {
-        let few = things::of(&self.initial, ops, among);
-        few.into_iter().map(Value::List).collect()
+        things::of(&self.initial, ops, among)
     }
 
     /// Keeps only the given elements of a read, in order.
@@ -166,18 +143,7 @@ impl Model for AppendList {
         completed: &[&AppendListOp],
         open: &[&AppendListOp],
     ) -> Vec<bool> {
-        let mut read: FxHashSet<&Value> = FxHashSet::default();
-        for op in completed {
-            if let AppendListOp::Read(found) | AppendListOp::Shows { found, .. } = op {
-                read.extend(found.iter());
-            }
-        }
-        open.iter()
-            .map(|op| match op {
-                AppendListOp::Append(element) => !read.contains(element),
-                AppendListOp::Read(_) | AppendListOp::Shows { .. } => true,
-            })
-            .collect()
+        reads_from::unobserved(completed, open, AppendListOp::found, AppendListOp::appended)
     }
 
     fn register_view(
@@ -203,25 +169,19 @@ impl Model for AppendList {
         let is_seen = |element: &&Value| of.is_none_or(|of| of.contains(element));
         let start: Vec<u32> = initial.iter().filter(is_seen).map(&mut number).collect();
         let mut elements: Vec<u32> = Vec::new();
-        let mut ends: Vec<usize> = Vec::with_capacity(history.len());
-        for interval in history {
-            match &interval.op {
-                AppendListOp::Append(element) if is_seen(&element) => {
-                    elements.push(number(element));
-                }
-                AppendListOp::Append(_) => return None,
-                AppendListOp::Read(found) | AppendListOp::Shows { found, .. } => {
-                    elements.extend(found.iter().map(&mut number));
-                }
+        let mut spans = Vec::with_capacity(history.len());
+        for Interval { op, .. } in history {
+            if !op.appended().iter().all(is_seen) {
+                return None;
             }
-            ends.push(elements.len());
+            let from = elements.len();
+            elements.extend(op.appended().into_iter().chain(op.found()).map(&mut number));
+            spans.push(from..elements.len());
         }
-        let steps = history.iter().enumerate().map(|(place, interval)| {
-            let from = place.checked_sub(1).map_or(0, |before| ends[before]);
-            let these = &elements[from..ends[place]];
-            let step = match interval.op {
-                AppendListOp::Append(_) => Step::Append(these),
-                AppendListOp::Read(_) | AppendListOp::Shows { .. } => Step::Find(Some(these)),
+        let steps = history.iter().zip(spans).map(|(interval, span)| {
+            let step = match interval.op.appended() {
+                Some(_) => Step::Append(&elements[span]),
+                None => Step::Find(Some(&elements[span])),
             };
             (step, interval.ends.is_none())
         });
@@ -234,8 +194,8 @@ impl Model for AppendList {
 
     fn describe(&self, op: &AppendListOp) -> String {
         match op {
-            AppendListOp::Append(element) => format!("append of {}", brief(&element.to_string())),
-            AppendListOp::Read(found) => format!("read of {}", show(found)),
+            AppendListOp::Append(element) => format!("append of {}", show(element)),
+            AppendListOp::Read(found) => format!("read of {}", show_last(found)),
             AppendListOp::Shows { of, found } => show_of(of, found),
         }
     }
@@ -243,7 +203,7 @@ impl Model for AppendList {
     fn describe_state(&self, state: &Arc<[Value]>) -> String {
         match state.is_empty() {
             true => "the list is empty".to_owned(),
-            false => format!("the list is {}", show(state)),
+            false => format!("the list is {}", show_last(state)),
         }
     }
 
@@ -273,7 +233,6 @@ impl Model for AppendList {
 
 /// Describes a read projected onto one or two elements.
 fn show_of(of: &[Value], found: &[Value]) -> String {
-    let show = |element: &Value| brief(&element.to_string());
     match (of, found) {
         ([one], []) => format!("read without {}", show(one)),
         ([one], [_]) => format!("read with {}", show(one)),
@@ -293,7 +252,7 @@ fn show_of(of: &[Value], found: &[Value]) -> String {
 }
 
 /// Formats the list, or only its end if it is long.
-fn show(elements: &[Value]) -> String {
+fn show_last(elements: &[Value]) -> String {
     let hidden = elements.len().saturating_sub(SHOWN_MAX);
     let shown = elements[hidden..].iter().map(Value::to_string);
     let dots = (hidden > 0).then(|| "…".to_owned());
@@ -355,12 +314,13 @@ mod tests {
         let rows = [
             (
                 "append 1 -> 7",
-                "operation 0 has an append with the result 7, but the model append-list expects \
-                 nil, true or the element (fail is for an append that did not happen)",
+                "operation 0 has append with the argument 1 and the result 7, but the model \
+                 append-list expects nil, true or the argument (fail is for what did not take \
+                 effect)",
             ),
             (
                 "read nil -> 7",
-                "operation 0 has a read with the result 7, but the model append-list expects a \
+                "operation 0 has read with the result 7, but the model append-list expects a \
                  list of elements, or nil for an empty one",
             ),
             (

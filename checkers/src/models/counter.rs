@@ -4,11 +4,10 @@ use std::collections::BTreeSet;
 
 use histories::{Operation, Value};
 
-use crate::model::{is_done, is_known, require_no_argument};
-use crate::models::InitialError;
+use super::{InitialError, parse_initial};
+use crate::model::{Interval, Recorded, is_done, key_of};
 use crate::monitors::counter;
 use crate::monitors::sums::{self, Sum};
-use crate::oracle::Interval;
 use crate::{Model, ModelError, Monitored, NilReads};
 
 /// `states_after` gives up above this many states.
@@ -44,74 +43,8 @@ impl Counter {
     ///
     /// Fails if `initial` is not an integer.
     pub fn new(initial: Option<&Value>, nil_reads: NilReads) -> Result<Self, InitialError> {
-        let initial = match initial {
-            None | Some(Value::Nil) => 0,
-            Some(Value::Int(number)) => i128::from(*number),
-            Some(other) => {
-                return Err(InitialError {
-                    model: "counter",
-                    initial: other.to_string(),
-                    expected: "a whole number",
-                });
-            }
-        };
+        let initial = parse_initial("counter", initial, "a whole number", Value::as_int)?.into();
         Ok(Counter { initial, nil_reads })
-    }
-
-    fn error(&self, operation: &Operation, found: String, expected: &str) -> ModelError {
-        ModelError::new(self.name(), operation, found, expected)
-    }
-
-    /// Returns the operation's amount, which defaults to 1.
-    fn amount(&self, operation: &Operation) -> Result<i64, ModelError> {
-        match &operation.input {
-            Value::Nil => Ok(1),
-            Value::Int(amount) => Ok(*amount),
-            other => {
-                let found = format!("{} with the argument {other}", operation.f);
-                Err(self.error(operation, found, "a whole number, or nothing for 1"))
-            }
-        }
-    }
-
-    /// Parses an update that does not return the new count.
-    fn change(&self, operation: &Operation, amount: i64) -> Result<CounterOp, ModelError> {
-        let output = &operation.output;
-        if !is_done(operation) {
-            let found = format!(
-                "{} with the argument {} and the result {output}",
-                operation.f, operation.input
-            );
-            let expected = "nil, true or the argument (hint: add-and-get answers the new value; \
-                            fail is for a change that was not made)";
-            return Err(self.error(operation, found, expected));
-        }
-        Ok(CounterOp::Add(amount))
-    }
-
-    fn add_and_get(&self, operation: &Operation) -> Result<CounterOp, ModelError> {
-        let amount = self.amount(operation)?;
-        match &operation.output {
-            _ if !is_known(operation) => Ok(CounterOp::Add(amount)),
-            Value::Int(result) => Ok(CounterOp::AddAndGet(amount, *result)),
-            other => {
-                let found = format!("add-and-get with the result {other}");
-                Err(self.error(operation, found, "the whole number it led to"))
-            }
-        }
-    }
-
-    fn read(&self, operation: &Operation) -> Result<Option<CounterOp>, ModelError> {
-        require_no_argument(self.name(), operation)?;
-        match &operation.output {
-            _ if !is_known(operation) => Ok(None),
-            Value::Nil if self.nil_reads == NilReads::Any => Ok(None),
-            Value::Int(found) => Ok(Some(CounterOp::Read(*found))),
-            other => {
-                let found = format!("{} with the result {other}", operation.f);
-                Err(self.error(operation, found, "a whole number"))
-            }
-        }
     }
 }
 
@@ -125,26 +58,41 @@ impl Model for Counter {
     }
 
     fn parse(&self, operation: &Operation) -> Result<Option<CounterOp>, ModelError> {
+        let operation = Recorded::new(self.name(), operation);
+        let amount = || match operation.input {
+            Value::Nil => Ok(1),
+            Value::Int(amount) => Ok(amount),
+            _ => Err(operation.bad_argument("a whole number, or nothing for 1")),
+        };
+        let add = |amount| match is_done(&operation) {
+            true => Ok(Some(CounterOp::Add(amount))),
+            false => Err(operation.bad_call(
+                "nil, true or the argument (hint: add-and-get answers the new value; fail is for \
+                 a change that was not made)",
+            )),
+        };
         match &*operation.f {
-            "add" | "increment" => {
-                let amount = self.amount(operation)?;
-                self.change(operation, amount).map(Some)
-            }
-            "decrement" => {
-                let amount = self.amount(operation)?.checked_neg().ok_or_else(|| {
-                    let found = format!("a decrement by {}", operation.input);
-                    self.error(operation, found, "a smaller number")
-                })?;
-                self.change(operation, amount).map(Some)
-            }
-            "add-and-get" => self.add_and_get(operation).map(Some),
-            "read" | "get" => self.read(operation),
-            _ => Err(ModelError::unknown_f(self.name(), operation, EXPECTED)),
+            "add" | "increment" => add(amount()?),
+            "decrement" => match i64::checked_neg(amount()?) {
+                Some(amount) => add(amount),
+                None => Err(operation.bad_argument("a smaller number")),
+            },
+            "add-and-get" => match (amount()?, operation.result()) {
+                (amount, None) => Ok(Some(CounterOp::Add(amount))),
+                (amount, Some(Value::Int(sum))) => Ok(Some(CounterOp::AddAndGet(amount, *sum))),
+                _ => Err(operation.bad_result("the whole number it led to")),
+            },
+            "read" | "get" => match operation.read(self.nil_reads)? {
+                None => Ok(None),
+                Some(Value::Int(found)) => Ok(Some(CounterOp::Read(*found))),
+                Some(_) => Err(operation.bad_result("a whole number")),
+            },
+            _ => Err(operation.unknown(EXPECTED)),
         }
     }
 
     fn part(&self, operation: &Operation, _op: &CounterOp) -> Option<Value> {
-        Some(operation.key.clone().unwrap_or_default())
+        Some(key_of(operation))
     }
 
     fn initial(&self, _part: Option<&Value>) -> i128 {
@@ -165,10 +113,7 @@ impl Model for Counter {
 
     /// Returns thresholds at and just above each observed count. Other reads may fall below them.
     fn things(&self, ops: &[&CounterOp], _among: &[&CounterOp]) -> Vec<Value> {
-        let found = ops.iter().filter_map(|op| match op {
-            CounterOp::Read(found) | CounterOp::AddAndGet(_, found) => Some(*found),
-            CounterOp::Add(_) | CounterOp::Reached(_) | CounterOp::Below(_) => None,
-        });
+        let found = ops.iter().filter_map(|op| count(op));
         let limits = found.flat_map(|found| [found.checked_add(1), Some(found)]);
         limits.flatten().map(Value::Int).collect()
     }
@@ -206,22 +151,17 @@ impl Model for Counter {
         completed: &[&CounterOp],
         open: &[&CounterOp],
     ) -> Vec<bool> {
-        if completed.iter().chain(open).any(|op| is_projected(op)) {
+        let all = completed.iter().chain(open);
+        if all.clone().any(|op| is_projected(op)) {
             // A lower count never makes a projected operation illegal.
             return open.iter().map(|op| amount(op) >= 0).collect();
         }
-        let found = completed.iter().chain(open).filter_map(|op| match op {
-            CounterOp::AddAndGet(_, found) | CounterOp::Read(found) => Some(i128::from(*found)),
-            CounterOp::Add(_) | CounterOp::Reached(_) | CounterOp::Below(_) => None,
-        });
+        let found = all.clone().filter_map(|op| count(op)).map(i128::from);
         let (Some(least), Some(most)) = (found.clone().min(), found.max()) else {
             return vec![true; open.len()];
         };
-        let amounts = completed.iter().chain(open).map(|op| amount(op));
-        let (up, down) = (
-            amounts.clone().all(|amount| amount >= 0),
-            amounts.clone().all(|amount| amount <= 0),
-        );
+        let up = all.clone().all(|op| amount(op) >= 0);
+        let down = all.clone().all(|op| amount(op) <= 0);
         let overshoots = |amount: i128| {
             starts.iter().all(|start| match amount > 0 {
                 true => up && start.saturating_add(amount) > most,
@@ -232,11 +172,7 @@ impl Model for Counter {
     }
 
     fn leaves(&self, op: &CounterOp, _among: &[&CounterOp]) -> Option<i128> {
-        match op {
-            CounterOp::Read(found) => Some(i128::from(*found)),
-            CounterOp::AddAndGet(_, result) => Some(i128::from(*result)),
-            CounterOp::Add(_) | CounterOp::Reached(_) | CounterOp::Below(_) => None,
-        }
+        count(op).map(i128::from)
     }
 
     /// Returns the counts from which additions in `rest` can reach a count that `rest` observes,
@@ -251,9 +187,7 @@ impl Model for Counter {
         let (mut added, mut found) = (BTreeSet::from([0_i128]), BTreeSet::new());
         for op in rest {
             let amount = amount(op);
-            if let CounterOp::AddAndGet(_, result) | CounterOp::Read(result) = op {
-                found.insert(i128::from(*result) - amount);
-            }
+            found.extend(count(op).map(|count| i128::from(count) - amount));
             if amount != 0 {
                 let with: Vec<i128> = added.iter().map(|sum| sum + amount).collect();
                 added.extend(with);
@@ -302,6 +236,14 @@ fn amount(op: &CounterOp) -> i128 {
     }
 }
 
+/// Returns the count right after the operation, if it reports it.
+fn count(op: &CounterOp) -> Option<i64> {
+    match op {
+        CounterOp::Read(count) | CounterOp::AddAndGet(_, count) => Some(*count),
+        CounterOp::Add(_) | CounterOp::Reached(_) | CounterOp::Below(_) => None,
+    }
+}
+
 /// Returns whether the operation is a projection ([`Model::aspect`]).
 fn is_projected(op: &CounterOp) -> bool {
     matches!(op, CounterOp::Reached(_) | CounterOp::Below(_))
@@ -309,16 +251,9 @@ fn is_projected(op: &CounterOp) -> bool {
 
 /// Returns the amount that the operation adds, and the count that it observed before adding.
 fn sum(op: &CounterOp) -> Sum {
-    let (adds, finds) = match op {
-        CounterOp::Add(amount) => (*amount, None),
-        CounterOp::AddAndGet(amount, result) => (*amount, Some(result.wrapping_sub(*amount))),
-        CounterOp::Read(found) => (0, Some(*found)),
-        CounterOp::Reached(_) | CounterOp::Below(_) => (0, None),
-    };
-    Sum {
-        adds: adds as u64,
-        finds: finds.map(|found| found as u64),
-    }
+    let adds = amount(op) as u64;
+    let finds = count(op).map(|count| (count as u64).wrapping_sub(adds));
+    Sum { adds, finds }
 }
 
 #[cfg(test)]

@@ -1,11 +1,10 @@
 //! A lock that gives each holder a token larger than all earlier ones.
 
 use histories::{Operation, Value};
-use rustc_hash::FxHashSet;
 
-use crate::model::is_known;
-use crate::models::InitialError;
-use crate::models::owner::{self, Owner, TOKENS, answered};
+use super::owner::{self, Owner, Request};
+use super::{InitialError, parse_initial};
+use crate::model::{Recorded, key_of};
 use crate::{Model, ModelError};
 
 /// The model `fenced-lock`: each key is an exclusive lock. An acquire returns a fencing token, an
@@ -43,67 +42,10 @@ pub struct Fence {
 impl FencedLock {
     /// All locks start free. Tokens must be larger than `initial`, where it is given.
     pub fn new(initial: Option<&Value>) -> Result<Self, InitialError> {
-        let highest = match initial {
-            None | Some(Value::Nil) => None,
-            Some(Value::Int(highest)) => Some(*highest),
-            Some(other) => {
-                return Err(InitialError {
-                    model: "fenced-lock",
-                    initial: other.to_string(),
-                    expected: "the token that all must be larger than, a whole number",
-                });
-            }
-        };
+        let expected = "the token that all must be larger than, a whole number";
+        let token = |value: &Value| value.as_int().map(Some);
+        let highest = parse_initial("fenced-lock", initial, expected, token)?;
         Ok(FencedLock { highest })
-    }
-
-    /// The token in an argument or result.
-    fn token(&self, operation: &Operation, value: &Value) -> Result<Option<i64>, ModelError> {
-        let token = match value {
-            Value::Map(_) => TOKENS.into_iter().find_map(|name| value.get(name)),
-            other => Some(other),
-        };
-        match token {
-            None | Some(Value::Nil) => Ok(None),
-            Some(Value::Int(token)) => Ok(Some(*token)),
-            Some(other) => Err(ModelError::new(
-                self.name(),
-                operation,
-                format!("{} with the token {other}", operation.f),
-                "a whole number",
-            )),
-        }
-    }
-
-    fn parse_acquire(&self, operation: &Operation) -> Result<FencedLockOp, ModelError> {
-        let owner = Owner::of(self.name(), operation)?;
-        if !is_known(operation) {
-            return Ok(FencedLockOp::Acquire(owner, None));
-        }
-        if operation.output == Value::Bool(false) {
-            return Ok(FencedLockOp::AcquireRefused(owner));
-        }
-        match self.token(operation, &operation.output)? {
-            Some(token) => Ok(FencedLockOp::Acquire(owner, Some(token))),
-            None => Err(ModelError::new(
-                self.name(),
-                operation,
-                format!("acquire with the result {}", operation.output),
-                "a token (a whole number, or a map with one under token), or false (it was held)",
-            )),
-        }
-    }
-
-    fn parse_release(&self, operation: &Operation) -> Result<FencedLockOp, ModelError> {
-        let owner = Owner::of(self.name(), operation)?;
-        if is_known(operation) && !answered(self.name(), operation, "")? {
-            return Ok(FencedLockOp::ReleaseRefused(owner));
-        }
-        let token = match &operation.input {
-            map @ Value::Map(_) => self.token(operation, map)?,
-            _ => None,
-        };
-        Ok(FencedLockOp::Release(owner, token))
     }
 }
 
@@ -116,20 +58,39 @@ impl Model for FencedLock {
     }
 
     fn parse(&self, operation: &Operation) -> Result<Option<FencedLockOp>, ModelError> {
-        match &*operation.f {
-            "acquire" => self.parse_acquire(operation).map(Some),
-            "release" => self.parse_release(operation).map(Some),
-            "write" => Ok(None),
-            _ => Err(ModelError::unknown_f(
-                self.name(),
-                operation,
-                "acquire, release or write",
-            )),
-        }
+        let operation = Recorded::new(self.name(), operation);
+        let owner = || Owner::of(self.name(), &operation);
+        let token = |token: Option<&Value>| match token {
+            None | Some(Value::Nil) => Ok(None),
+            Some(Value::Int(token)) => Ok(Some(*token)),
+            Some(other) => Err(operation.bad("token", other, "a whole number")),
+        };
+        let received = |result: &Value| {
+            let named = match result {
+                Value::Map(_) => owner::token(result),
+                _ => Some(result),
+            };
+            let expected =
+                "a token (a whole number, or a map with one under token), or false (it was held)";
+            token(named)?.ok_or_else(|| operation.bad_result(expected))
+        };
+        Ok(Some(match &*operation.f {
+            "acquire" => match operation.result() {
+                None => FencedLockOp::Acquire(owner()?, None),
+                Some(Value::Bool(false)) => FencedLockOp::AcquireRefused(owner()?),
+                Some(result) => FencedLockOp::Acquire(owner()?, Some(received(result)?)),
+            },
+            "release" => match (owner()?, owner::is_granted(operation, "")?) {
+                (by, true) => FencedLockOp::Release(by, token(owner::token(&operation.input))?),
+                (by, false) => FencedLockOp::ReleaseRefused(by),
+            },
+            "write" => return Ok(None),
+            _ => return Err(operation.unknown("acquire, release or write")),
+        }))
     }
 
     fn part(&self, operation: &Operation, _op: &FencedLockOp) -> Option<Value> {
-        Some(operation.key.clone().unwrap_or_default())
+        Some(key_of(operation))
     }
 
     fn initial(&self, _part: Option<&Value>) -> Fence {
@@ -173,96 +134,64 @@ impl Model for FencedLock {
     }
 
     fn is_observer(&self, op: &FencedLockOp) -> bool {
-        match op {
-            FencedLockOp::AcquireRefused(_) | FencedLockOp::ReleaseRefused(_) => true,
-            FencedLockOp::Acquire(..) | FencedLockOp::Release(..) => false,
-        }
+        granted(op).is_none()
     }
 
-    /// An open acquire can be dropped if all releases of its owner are open too. The matching
-    /// release is dropped with it, so the lock is free in between and later tokens have a smaller
-    /// token to exceed. An open release can be dropped if its owner cannot hold the lock.
-    ///
-    /// Nothing is dropped if there is a refusal, which could reveal how long the lock was held.
+    /// Without an acquire, later tokens only have a smaller token to exceed.
     fn unobserved(
         &self,
-        starts: &[Self::State],
+        starts: &[Fence],
         completed: &[&FencedLockOp],
         open: &[&FencedLockOp],
     ) -> Vec<bool> {
-        let mut released = FxHashSet::default();
-        let mut holders: FxHashSet<&Owner> =
-            starts.iter().flat_map(|start| &start.holder).collect();
-        for op in completed {
-            match op {
-                FencedLockOp::Acquire(owner, _) => holders.insert(owner),
-                FencedLockOp::Release(owner, _) => released.insert(owner),
-                FencedLockOp::AcquireRefused(_) | FencedLockOp::ReleaseRefused(_) => {
-                    return vec![false; open.len()];
-                }
-            };
-        }
-        open.iter()
-            .map(|op| match op {
-                FencedLockOp::Acquire(owner, _) => !released.contains(owner),
-                FencedLockOp::Release(owner, _) => {
-                    !released.contains(owner) && !holders.contains(owner)
-                }
-                FencedLockOp::AcquireRefused(_) | FencedLockOp::ReleaseRefused(_) => true,
-            })
-            .collect()
+        let may_hold = |by: &Owner| starts.iter().any(|start| start.holder.as_ref() == Some(by));
+        owner::unobserved(completed, open, granted, may_hold)
     }
 
     fn leaves(&self, op: &FencedLockOp, _among: &[&FencedLockOp]) -> Option<Fence> {
-        match op {
-            FencedLockOp::Acquire(owner, Some(token)) => Some(Fence {
-                holder: Some(owner.clone()),
-                last: Some(*token),
-                at_least: false,
-            }),
-            FencedLockOp::Release(_, Some(token)) => Some(Fence {
-                holder: None,
-                last: Some(*token),
-                at_least: false,
-            }),
-            _ => None,
-        }
+        let (holder, token) = match op {
+            FencedLockOp::Acquire(owner, Some(token)) => (Some(owner.clone()), token),
+            FencedLockOp::Release(_, Some(token)) => (None, token),
+            _ => return None,
+        };
+        Some(Fence {
+            holder,
+            last: Some(*token),
+            at_least: false,
+        })
     }
 
     fn describe(&self, op: &FencedLockOp) -> String {
-        match op {
-            FencedLockOp::Acquire(owner, Some(token)) => {
-                format!(
-                    "{} with the token {token}",
-                    owner::describe("acquire", owner)
-                )
-            }
-            FencedLockOp::Acquire(owner, None) => {
-                format!(
-                    "{} with an unknown token",
-                    owner::describe("acquire", owner)
-                )
-            }
-            FencedLockOp::Release(owner, Some(token)) => {
-                format!("{} of the token {token}", owner::describe("release", owner))
-            }
-            FencedLockOp::Release(owner, None) => owner::describe("release", owner),
+        let what = match op {
+            FencedLockOp::Acquire(owner, _) => owner::describe("acquire", owner),
+            FencedLockOp::Release(owner, _) => owner::describe("release", owner),
             FencedLockOp::AcquireRefused(owner) => owner::describe("refused acquire", owner),
             FencedLockOp::ReleaseRefused(owner) => owner::describe("refused release", owner),
+        };
+        match op {
+            FencedLockOp::Acquire(_, Some(token)) => format!("{what} with the token {token}"),
+            FencedLockOp::Acquire(_, None) => format!("{what} with an unknown token"),
+            FencedLockOp::Release(_, Some(token)) => format!("{what} of the token {token}"),
+            _ => what,
         }
     }
 
     fn describe_state(&self, state: &Fence) -> String {
-        let holder = match &state.holder {
-            None => "the lock is free".to_owned(),
-            Some(owner) => format!("{owner} holds the lock"),
-        };
+        let holder = owner::describe_holder(state.holder.as_ref());
         match (state.last, state.at_least) {
             (None, _) => holder,
             (Some(i64::MIN), true) => format!("{holder}, the last token is not known"),
             (Some(least), true) => format!("{holder}, the last token is {least} or larger"),
             (Some(last), false) => format!("{holder}, the last token is {last}"),
         }
+    }
+}
+
+fn granted(op: &FencedLockOp) -> Option<(Request, &Owner)> {
+    match op {
+        FencedLockOp::Acquire(owner, _) => Some((Request::Acquire, owner)),
+        FencedLockOp::Release(owner, _) => Some((Request::Release, owner)),
+        FencedLockOp::AcquireRefused(_) | FencedLockOp::ReleaseRefused(_) => None,
     }
 }
 

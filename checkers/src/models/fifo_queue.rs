@@ -3,13 +3,11 @@
 use std::sync::Arc;
 
 use histories::{Operation, Value};
-use rustc_hash::FxHashSet;
 
-use crate::model::{brief, is_done, is_known};
-use crate::models::InitialError;
+use super::{InitialError, container, parse_initial};
+use crate::model::{Interval, Recorded, key_of, show};
 use crate::monitors::fifo_queue;
 use crate::monitors::pairing::{self, Discipline};
-use crate::oracle::Interval;
 use crate::{Model, ModelError, Monitored, Moves};
 
 /// The model `fifo-queue`: each key is a queue.
@@ -38,54 +36,9 @@ impl FifoQueue {
     ///
     /// Fails if `initial` is not a list or contains nil.
     pub fn new(initial: Option<&Value>) -> Result<Self, InitialError> {
-        let initial = match initial {
-            None | Some(Value::Nil) => Vec::new(),
-            Some(Value::List(values)) if !values.iter().any(Value::is_nil) => values.clone(),
-            Some(other) => {
-                return Err(InitialError {
-                    model: "fifo-queue",
-                    initial: other.to_string(),
-                    expected: "a list of values, the front first, as [1 2]",
-                });
-            }
-        };
-        Ok(FifoQueue {
-            initial: Arc::new(initial),
-        })
-    }
-
-    fn parse_enqueue(&self, operation: &Operation) -> Result<FifoQueueOp, ModelError> {
-        let value = &operation.input;
-        let error =
-            |found: String, expected| ModelError::new(self.name(), operation, found, expected);
-        if value.is_nil() {
-            let found = "an enqueue of nil".to_owned();
-            return Err(error(found, "a value (nil stands for an empty queue)"));
-        }
-        match &operation.output {
-            _ if is_done(operation) => Ok(FifoQueueOp::Enqueue(value.clone())),
-            output => Err(error(
-                format!("an enqueue of {value} with the result {output}"),
-                "nil, true or the value itself (one that was refused is a fail)",
-            )),
-        }
-    }
-
-    fn parse_dequeue(&self, operation: &Operation) -> Result<FifoQueueOp, ModelError> {
-        let (input, output) = (&operation.input, &operation.output);
-        if !input.is_nil() && input != output {
-            return Err(ModelError::new(
-                self.name(),
-                operation,
-                format!("a dequeue with the argument {input} and the result {output}"),
-                "no argument; the result is the value taken, or nil when the queue was empty",
-            ));
-        }
-        Ok(match output {
-            _ if !is_known(operation) => FifoQueueOp::DequeueUnknown,
-            Value::Nil => FifoQueueOp::DequeueEmpty,
-            value => FifoQueueOp::Dequeue(value.clone()),
-        })
+        let expected = "a list of values, the front first, as [1 2]";
+        let initial = parse_initial("fifo-queue", initial, expected, container::elements)?.into();
+        Ok(FifoQueue { initial })
     }
 }
 
@@ -99,25 +52,33 @@ impl Model for FifoQueue {
     }
 
     fn parse(&self, operation: &Operation) -> Result<Option<FifoQueueOp>, ModelError> {
-        match &*operation.f {
-            "enqueue" => self.parse_enqueue(operation).map(Some),
-            "dequeue" => self.parse_dequeue(operation).map(Some),
-            "drain" => Err(ModelError::unknown_f(
-                self.name(),
-                operation,
+        let operation = Recorded::new(self.name(), operation);
+        match (&*operation.f, &operation.input) {
+            ("enqueue", Value::Nil) => {
+                let expected = "a value (nil stands for an empty queue)";
+                Err(operation.error("an enqueue of nil", expected))
+            }
+            ("enqueue", _) => Ok(Some(FifoQueueOp::Enqueue(operation.update()?.clone()))),
+            ("dequeue", input) if input.is_nil() || *input == operation.output => {
+                Ok(Some(match operation.result() {
+                    None => FifoQueueOp::DequeueUnknown,
+                    Some(Value::Nil) => FifoQueueOp::DequeueEmpty,
+                    Some(front) => FifoQueueOp::Dequeue(front.clone()),
+                }))
+            }
+            ("dequeue", _) => Err(operation.bad_call(
+                "no argument; the result is the value taken, or nil when the queue was empty",
+            )),
+            ("drain", _) => Err(operation.unknown(
                 "enqueue or dequeue (hint: a drain is many dequeues: record them one by one, or \
                  judge it by the check queue)",
             )),
-            _ => Err(ModelError::unknown_f(
-                self.name(),
-                operation,
-                "enqueue or dequeue",
-            )),
+            _ => Err(operation.unknown("enqueue or dequeue")),
         }
     }
 
     fn part(&self, operation: &Operation, _op: &FifoQueueOp) -> Option<Value> {
-        Some(operation.key.clone().unwrap_or_default())
+        Some(key_of(operation))
     }
 
     fn initial(&self, _part: Option<&Value>) -> Self::State {
@@ -127,10 +88,7 @@ impl Model for FifoQueue {
     fn step(&self, state: &Self::State, op: &FifoQueueOp) -> Option<Self::State> {
         match op {
             FifoQueueOp::Enqueue(value) => {
-                let mut values = Vec::with_capacity(state.len() + 1);
-                values.extend_from_slice(state);
-                values.push(value.clone());
-                Some(Arc::new(values))
+                Some(Arc::new(state.iter().chain([value]).cloned().collect()))
             }
             FifoQueueOp::Dequeue(value) => {
                 (state.first() == Some(value)).then(|| without_front(state))
@@ -144,33 +102,13 @@ impl Model for FifoQueue {
         matches!(op, FifoQueueOp::DequeueEmpty)
     }
 
-    /// A value whose enqueue and dequeue are both open can be dropped from any linearization. The
-    /// other values keep their order, and the queue is only empty more often.
     fn unobserved(
         &self,
-        _starts: &[Self::State],
+        starts: &[Self::State],
         completed: &[&FifoQueueOp],
         open: &[&FifoQueueOp],
     ) -> Vec<bool> {
-        let mut enqueued: FxHashSet<&Value> = self.initial.iter().collect();
-        let mut dequeued: FxHashSet<&Value> = FxHashSet::default();
-        for op in completed {
-            match op {
-                FifoQueueOp::DequeueUnknown => return vec![false; open.len()],
-                FifoQueueOp::Enqueue(value) => _ = enqueued.insert(value),
-                FifoQueueOp::Dequeue(value) => _ = dequeued.insert(value),
-                FifoQueueOp::DequeueEmpty => {}
-            }
-        }
-        open.iter()
-            .map(|op| match op {
-                FifoQueueOp::Enqueue(value) => !dequeued.contains(value),
-                FifoQueueOp::Dequeue(value) => !enqueued.contains(value),
-                // Other operations may need it to remove a value that was certainly enqueued.
-                FifoQueueOp::DequeueUnknown => enqueued.is_empty(),
-                FifoQueueOp::DequeueEmpty => true,
-            })
-            .collect()
+        container::unobserved(self, starts, completed, open)
     }
 
     fn moves(&self, op: &FifoQueueOp) -> Option<Moves> {
@@ -236,10 +174,6 @@ fn without_front(state: &Arc<Vec<Value>>) -> Arc<Vec<Value>> {
         [] => Arc::clone(state),
         [_, rest @ ..] => Arc::new(rest.to_vec()),
     }
-}
-
-fn show(value: &Value) -> String {
-    brief(&value.to_string())
 }
 
 #[cfg(test)]

@@ -5,9 +5,8 @@ use std::sync::Arc;
 use histories::{Operation, Value};
 use rustc_hash::FxHashSet;
 
-use crate::model::{brief, cas_input, cas_swapped, is_known, require_no_argument, took_effect};
-use crate::models::InitialError;
-use crate::oracle::Interval;
+use super::{InitialError, parse_initial};
+use crate::model::{Interval, Recorded, brief, key_of};
 use crate::registers::{self, Step};
 use crate::{Access, Model, ModelError, NilReads, RegisterView, Touches};
 
@@ -50,53 +49,8 @@ pub enum KvOp {
 impl Kv {
     /// Creates the model. Keys start as `initial`: a string, a number, or missing (`None` or nil).
     pub fn new(initial: Option<&Value>, nil_reads: NilReads) -> Result<Self, InitialError> {
-        let initial = match initial {
-            None => None,
-            Some(value) => held(value).ok_or_else(|| InitialError {
-                model: "kv",
-                initial: value.to_string(),
-                expected: "nil, a string or a number",
-            })?,
-        };
+        let initial = parse_initial("kv", initial, "nil, a string or a number", held)?;
         Ok(Kv { initial, nil_reads })
-    }
-
-    fn text(&self, operation: &Operation, value: &Value) -> Result<Arc<str>, ModelError> {
-        match held(value) {
-            Some(Some(text)) => Ok(text),
-            _ => Err(ModelError::new(
-                self.name(),
-                operation,
-                format!("{} with the value {value}", operation.f),
-                "a string or a number",
-            )),
-        }
-    }
-
-    fn held(&self, operation: &Operation, value: &Value) -> Result<Held, ModelError> {
-        held(value).ok_or_else(|| {
-            ModelError::new(
-                self.name(),
-                operation,
-                format!("{} with the value {value}", operation.f),
-                "a string, a number, or nil for a missing key",
-            )
-        })
-    }
-
-    fn parse_delete(&self, operation: &Operation) -> Result<KvOp, ModelError> {
-        match &operation.output {
-            Value::Bool(true) => Ok(KvOp::DeleteFound),
-            Value::Bool(false) => Ok(KvOp::DeleteMissing),
-            Value::Nil => Ok(KvOp::Delete),
-            output if *output == operation.input => Ok(KvOp::Delete),
-            output => Err(ModelError::new(
-                self.name(),
-                operation,
-                format!("a delete with the result {output}"),
-                "true (it was there), false (it was missing) or nil",
-            )),
-        }
     }
 }
 
@@ -109,44 +63,42 @@ impl Model for Kv {
     }
 
     fn parse(&self, operation: &Operation) -> Result<Option<KvOp>, ModelError> {
-        let known = is_known(operation);
-        match &*operation.f {
-            "get" | "read" => {
-                require_no_argument(self.name(), operation)?;
-                let output = &operation.output;
-                if !known || (output.is_nil() && self.nil_reads == NilReads::Any) {
-                    return Ok(None);
+        let operation = Recorded::new(self.name(), operation);
+        let text = |value| {
+            let refused = || operation.bad("value", value, "a string or a number");
+            held(value).flatten().ok_or_else(refused)
+        };
+        let found = |value| {
+            let expected = "a string, a number, or nil for a missing key";
+            held(value).ok_or_else(|| operation.bad("value", value, expected))
+        };
+        Ok(Some(match &*operation.f {
+            "get" | "read" => match operation.read(self.nil_reads)? {
+                Some(value) => KvOp::Get(found(value)?),
+                None => return Ok(None),
+            },
+            "put" | "write" => KvOp::Put(text(operation.update()?)?),
+            "append" => KvOp::Append(text(operation.update()?)?),
+            "cas" => match (operation.cas()?, operation.swapped()?) {
+                ((old, new), true) => KvOp::Cas(found(old)?, text(new)?),
+                ((old, _), false) => KvOp::Mismatch(found(old)?),
+            },
+            "delete" => match operation.result() {
+                Some(Value::Bool(true)) => KvOp::DeleteFound,
+                Some(Value::Bool(false)) => KvOp::DeleteMissing,
+                None | Some(Value::Nil) => KvOp::Delete,
+                Some(result) if *result == operation.input => KvOp::Delete,
+                Some(_) => {
+                    let expected = "true (it was there), false (it was missing) or nil";
+                    return Err(operation.bad_result(expected));
                 }
-                Ok(Some(KvOp::Get(self.held(operation, output)?)))
-            }
-            "put" | "write" => {
-                took_effect(self.name(), operation)?;
-                Ok(Some(KvOp::Put(self.text(operation, &operation.input)?)))
-            }
-            "append" => {
-                took_effect(self.name(), operation)?;
-                Ok(Some(KvOp::Append(self.text(operation, &operation.input)?)))
-            }
-            "cas" => {
-                let (old, new) = cas_input(self.name(), operation)?;
-                let old = self.held(operation, old)?;
-                if known && !cas_swapped(self.name(), operation)? {
-                    return Ok(Some(KvOp::Mismatch(old)));
-                }
-                Ok(Some(KvOp::Cas(old, self.text(operation, new)?)))
-            }
-            "delete" if known => Ok(Some(self.parse_delete(operation)?)),
-            "delete" => Ok(Some(KvOp::Delete)),
-            _ => Err(ModelError::unknown_f(
-                self.name(),
-                operation,
-                "get (read), put (write), append, cas or delete",
-            )),
-        }
+            },
+            _ => return Err(operation.unknown("get (read), put (write), append, cas or delete")),
+        }))
     }
 
     fn part(&self, operation: &Operation, _op: &KvOp) -> Option<Value> {
-        Some(operation.key.clone().unwrap_or_default())
+        Some(key_of(operation))
     }
 
     fn initial(&self, _part: Option<&Value>) -> Held {
@@ -177,17 +129,13 @@ impl Model for Kv {
         }
     }
 
-    fn unobserved(
-        &self,
-        _starts: &[Self::State],
-        completed: &[&KvOp],
-        open: &[&KvOp],
-    ) -> Vec<bool> {
+    fn unobserved(&self, _starts: &[Held], completed: &[&KvOp], open: &[&KvOp]) -> Vec<bool> {
         // A mismatch, or a delete that found the key, may have observed almost any value.
         let vague = |op: &&KvOp| matches!(op, KvOp::Mismatch(_) | KvOp::DeleteFound);
-        let all = completed.iter().chain(open);
-        let appended: Vec<&str> = all.filter_map(|op| appends(op)).collect();
-        let bytes: usize = completed.iter().chain(open).map(|op| needs_bytes(op)).sum();
+        let all = || completed.iter().chain(open);
+        let appended: Vec<&str> = all().filter_map(|op| appends(op)).collect();
+        let size = |held: &Held| 1 + held.as_deref().map_or(0, str::len);
+        let bytes: usize = all().filter_map(|op| needs(op)).map(size).sum();
         let too_much = bytes.saturating_mul(open.len() + appended.len()) > COMPARED_BYTES_MAX;
         if completed.iter().any(vague) || too_much {
             return vec![false; open.len()];
@@ -214,19 +162,11 @@ impl Model for Kv {
     /// that `rest` mentions. One more string represents all others, which must be overwritten
     /// before they are read.
     fn states_after(&self, updates: &[&KvOp], rest: &[&KvOp]) -> Option<Vec<Held>> {
-        let leaves = |op: &&KvOp| match op {
-            KvOp::Put(text) | KvOp::Cas(_, text) => Some(Some(Arc::clone(text))),
-            KvOp::Delete | KvOp::DeleteFound => Some(None),
-            _ => None,
-        };
-        if !updates.iter().any(|op| matches!(op, KvOp::Append(_))) {
-            return Some(updates.iter().filter_map(leaves).collect());
+        let written = updates.iter().filter_map(|op| writes(op));
+        if !updates.iter().any(|op| appends(op).is_some()) {
+            return Some(written.collect());
         }
-        let mut states: FxHashSet<Held> = updates
-            .iter()
-            .filter_map(leaves)
-            .filter(Option::is_none)
-            .collect();
+        let mut states: FxHashSet<Held> = written.filter(Option::is_none).collect();
         let appended: FxHashSet<&str> = rest.iter().filter_map(|op| appends(op)).collect();
         let named: FxHashSet<&str> = rest.iter().filter_map(|op| names(op)).collect();
         let bytes: usize = named.iter().map(|text| 1 + text.len()).sum();
@@ -254,12 +194,7 @@ impl Model for Kv {
     }
 
     fn leaves(&self, op: &KvOp, _among: &[&KvOp]) -> Option<Held> {
-        match op {
-            KvOp::Get(held) => Some(held.clone()),
-            KvOp::Put(text) | KvOp::Cas(_, text) => Some(Some(Arc::clone(text))),
-            KvOp::Delete | KvOp::DeleteFound | KvOp::DeleteMissing => Some(None),
-            KvOp::Append(_) | KvOp::Mismatch(_) => None,
-        }
+        writes(op).or_else(|| needs(op).cloned())
     }
 
     fn state_bytes(&self, state: &Held) -> usize {
@@ -275,50 +210,34 @@ impl Model for Kv {
         let vague = |interval: &Interval<KvOp>| {
             interval.op == KvOp::DeleteFound && interval.ends.is_some() && !finds
         };
-        let allows_more = history.iter().any(vague);
-        let appends = |op: &KvOp| matches!(op, KvOp::Append(_));
-        if history.iter().any(|interval| appends(&interval.op)) {
+        let mut view = if history.iter().any(|call| appends(&call.op).is_some()) {
             let steps = history
                 .iter()
-                .map(|interval| (step_of(&interval.op), interval.ends.is_none()));
-            let view = registers::revealed(bytes(initial), steps)?;
-            return Some(RegisterView {
-                allows_more: view.allows_more || allows_more,
-                ..view
-            });
-        }
-        let view = RegisterView::of(initial.as_deref(), history, |interval| {
-            Some(match &interval.op {
-                KvOp::Get(held) => Access::Read(held.as_deref()),
-                KvOp::Put(text) => Access::Write(Some(text)),
-                KvOp::Cas(old, new) => Access::Cas(old.as_deref(), Some(new)),
-                KvOp::Mismatch(old) => Access::Not(old.as_deref()),
-                KvOp::Delete | KvOp::DeleteFound => Access::Write(None),
-                KvOp::DeleteMissing => Access::Read(None),
-                KvOp::Append(_) => return None,
-            })
-        })?;
-        Some(RegisterView {
-            allows_more,
-            ..view
-        })
+                .map(|call| (step_of(&call.op), call.ends.is_none()));
+            registers::revealed(bytes(initial), steps)?
+        } else {
+            RegisterView::of(initial.as_deref(), history, |interval| {
+                Some(match &interval.op {
+                    KvOp::Get(held) => Access::Read(held.as_deref()),
+                    KvOp::Put(text) => Access::Write(Some(text)),
+                    KvOp::Cas(old, new) => Access::Cas(old.as_deref(), Some(new)),
+                    KvOp::Mismatch(old) => Access::Not(old.as_deref()),
+                    KvOp::Delete | KvOp::DeleteFound => Access::Write(None),
+                    KvOp::DeleteMissing => Access::Read(None),
+                    KvOp::Append(_) => return None,
+                })
+            })?
+        };
+        view.allows_more |= history.iter().any(vague);
+        Some(view)
     }
 
     /// Applies only to keys without appends.
     fn touches(&self, op: &KvOp) -> Option<Touches> {
-        let there = |held: Option<&Held>| {
-            let held = held.map(value);
-            held.map(|value| (Value::Nil, value)).into_iter().collect()
-        };
-        let leaves = match op {
-            KvOp::Append(_) => return None,
-            KvOp::Put(text) | KvOp::Cas(_, text) => Some(&Some(Arc::clone(text))),
-            KvOp::Delete | KvOp::DeleteFound => Some(&None),
-            KvOp::Get(_) | KvOp::Mismatch(_) | KvOp::DeleteMissing => None,
-        };
-        Some(Touches {
-            finds: there(needs(op)),
-            leaves: there(leaves),
+        let there = |value: Option<Value>| Vec::from_iter(value.map(|value| (Value::Nil, value)));
+        appends(op).is_none().then(|| Touches {
+            finds: there(self.observed(op)),
+            leaves: there(self.written(op)),
         })
     }
 
@@ -347,11 +266,7 @@ impl Model for Kv {
     }
 
     fn written(&self, op: &KvOp) -> Option<Value> {
-        match op {
-            KvOp::Put(text) | KvOp::Cas(_, text) => Some(Value::Text(Arc::clone(text))),
-            KvOp::Delete | KvOp::DeleteFound => Some(Value::Nil),
-            KvOp::Append(_) | KvOp::Get(_) | KvOp::Mismatch(_) | KvOp::DeleteMissing => None,
-        }
+        writes(op).as_ref().map(value)
     }
 
     fn lacks(&self, observation: &KvOp, update: &KvOp) -> bool {
@@ -440,8 +355,13 @@ fn needs(op: &KvOp) -> Option<&Held> {
     }
 }
 
-fn needs_bytes(op: &KvOp) -> usize {
-    needs(op).map_or(0, |held| 1 + held.as_ref().map_or(0, |text| text.len()))
+/// Returns the value that the operation writes, whatever it found.
+fn writes(op: &KvOp) -> Option<Held> {
+    match op {
+        KvOp::Put(text) | KvOp::Cas(_, text) => Some(Some(Arc::clone(text))),
+        KvOp::Delete | KvOp::DeleteFound => Some(None),
+        _ => None,
+    }
 }
 
 /// Converts a value to the content of a key. Returns `None` for an unsupported type.
@@ -455,13 +375,11 @@ fn held(value: &Value) -> Option<Held> {
 }
 
 fn value(held: &Held) -> Value {
-    held.as_ref()
-        .map_or(Value::Nil, |text| Value::Text(Arc::clone(text)))
+    held.clone().map_or(Value::Nil, Value::Text)
 }
 
 fn show(held: &Held) -> String {
-    held.as_ref()
-        .map_or_else(|| "nothing".to_owned(), |text| quote(text))
+    held.as_deref().map_or_else(|| "nothing".to_owned(), quote)
 }
 
 fn quote(text: &str) -> String {

@@ -4,10 +4,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use histories::{Operation, Value};
-use rustc_hash::FxHashMap;
 
-use crate::model::{brief, is_blank, is_known, took_effect};
-use crate::models::InitialError;
+use super::{InitialError, parse_initial, reads_from};
+use crate::model::{Recorded, is_blank, is_known, key_of, show};
 use crate::{Model, ModelError, NilReads, Touches};
 
 const EXPECTED: &str = "txn with a list of [read register value] and [write register value], \
@@ -40,17 +39,14 @@ enum Step {
 impl MultiRegister {
     /// Registers start with the values of the map `initial`, all others with nil.
     pub fn new(initial: Option<&Value>, nil_reads: NilReads) -> Result<Self, InitialError> {
-        let initial = match initial {
-            None | Some(Value::Nil) => Vec::new(),
-            Some(Value::Map(entries)) => sorted(entries),
-            Some(other) => {
-                return Err(InitialError {
-                    model: "multi-register",
-                    initial: other.to_string(),
-                    expected: "a map from register to value, as {x 0, y 0}",
-                });
-            }
-        };
+        let expected = "a map from register to value, as {x 0, y 0}";
+        let mut initial = parse_initial("multi-register", initial, expected, |map| match map {
+            Value::Map(entries) => Some(entries.to_vec()),
+            _ => None,
+        })?;
+        // Keeps the first value of each register.
+        initial.sort_by(|a, b| a.0.cmp(&b.0));
+        initial.dedup_by(|a, b| a.0 == b.0);
         Ok(MultiRegister { initial, nil_reads })
     }
 
@@ -60,17 +56,18 @@ impl MultiRegister {
         (!is_uninformative).then(|| Step::Read(register.clone(), value.clone()))
     }
 
-    fn parse_step(&self, operation: &Operation, step: &Value) -> Result<Option<Step>, ModelError> {
+    fn parse_step(
+        &self,
+        operation: Recorded<'_>,
+        step: &Value,
+    ) -> Result<Option<Step>, ModelError> {
         match step.as_list() {
-            Some([f, _]) if !is_known(operation) && matches!(f.as_text(), Some("read" | "r")) => {
-                Ok(None)
+            Some([f, _]) if is_read(f) && !is_known(&operation) => Ok(None),
+            Some([f, register, value]) if is_read(f) => Ok(self.read(&operation, register, value)),
+            Some([f, register, value]) if matches!(f.as_text(), Some("write" | "w")) => {
+                Ok(Some(Step::Write(register.clone(), value.clone())))
             }
-            Some([f, register, value]) => match f.as_text() {
-                Some("read" | "r") => Ok(self.read(operation, register, value)),
-                Some("write" | "w") => Ok(Some(Step::Write(register.clone(), value.clone()))),
-                _ => Err(self.error(operation, step)),
-            },
-            _ => Err(self.error(operation, step)),
+            _ => Err(malformed(operation, step)),
         }
     }
 
@@ -78,58 +75,22 @@ impl MultiRegister {
     /// with those values filled in. A transaction without reads may omit the result.
     fn answered<'a>(
         &self,
-        operation: &'a Operation,
+        operation: Recorded<'a>,
         requested: &'a [Value],
     ) -> Result<&'a [Value], ModelError> {
-        let reads = |step: &Value| match step.as_list() {
-            Some([f, ..]) => matches!(f.as_text(), Some("read" | "r")),
-            _ => false,
-        };
-        let repeats =
-            |requested: &Value, returned: &Value| match (requested.as_list(), returned.as_list()) {
-                (Some([f, register, value]), Some([same_f, same_register, found])) => {
-                    let is_same_value = value == found || is_blank(value) && reads(requested);
-                    f == same_f && register == same_register && is_same_value
-                }
-                // A read without a placeholder for its value.
-                (Some([f, register]), Some([same_f, same_register, _])) => {
-                    reads(requested) && f == same_f && register == same_register
-                }
-                _ => false,
-            };
-        match &operation.output {
-            _ if !is_known(operation) => Ok(requested),
-            Value::Nil | Value::Bool(true)
-                if self.nil_reads == NilReads::Any || !requested.iter().any(reads) =>
-            {
-                Ok(requested)
-            }
-            Value::List(returned)
+        let reads = |step: &Value| matches!(step.as_list(), Some([f, ..]) if is_read(f));
+        let may_omit = self.nil_reads == NilReads::Any || !requested.iter().any(reads);
+        match operation.result() {
+            None => Ok(requested),
+            Some(Value::Nil | Value::Bool(true)) if may_omit => Ok(requested),
+            Some(Value::List(returned))
                 if returned.len() == requested.len()
-                    && requested
-                        .iter()
-                        .zip(returned)
-                        .all(|(requested, returned)| repeats(requested, returned)) =>
+                    && requested.iter().zip(returned).all(repeats) =>
             {
                 Ok(returned)
             }
-            output => {
-                let shown = |value: &Value| brief(&value.to_string());
-                let (input, output) = (shown(&operation.input), shown(output));
-                let found = format!("txn with the argument {input} and the result {output}");
-                let expected = "the argument again, with what its reads found";
-                Err(ModelError::new(self.name(), operation, found, expected))
-            }
+            Some(_) => Err(operation.bad_call("the argument again, with what its reads found")),
         }
-    }
-
-    fn error(&self, operation: &Operation, found: &Value) -> ModelError {
-        ModelError::new(
-            self.name(),
-            operation,
-            format!("{} with {found}", operation.f),
-            EXPECTED,
-        )
     }
 }
 
@@ -142,9 +103,9 @@ impl Model for MultiRegister {
     }
 
     fn parse(&self, operation: &Operation) -> Result<Option<Transaction>, ModelError> {
-        let (input, output) = (&operation.input, &operation.output);
+        let operation = Recorded::new(self.name(), operation);
         let mut steps = Vec::new();
-        match (&*operation.f, input, output) {
+        match (&*operation.f, &operation.input, &operation.output) {
             ("txn", Value::List(requested), _) => {
                 for step in self.answered(operation, requested)? {
                     steps.extend(self.parse_step(operation, step)?);
@@ -152,18 +113,18 @@ impl Model for MultiRegister {
             }
             ("read", _, Value::Map(entries)) => {
                 let found = entries.iter();
-                steps.extend(found.filter_map(|(r, v)| self.read(operation, r, v)));
+                steps.extend(found.filter_map(|(r, v)| self.read(&operation, r, v)));
             }
             ("write", Value::Map(entries), _) => {
-                took_effect(self.name(), operation)?;
+                operation.update()?;
                 let written = entries.iter();
                 steps.extend(written.map(|(r, v)| Step::Write(r.clone(), v.clone())));
             }
             ("read", _, Value::Nil) => {}
             ("read", _, found) | ("txn" | "write", found, _) => {
-                return Err(self.error(operation, found));
+                return Err(malformed(operation, found));
             }
-            _ => return Err(ModelError::unknown_f(self.name(), operation, EXPECTED)),
+            _ => return Err(operation.unknown(EXPECTED)),
         }
         Ok((!steps.is_empty()).then_some(Transaction { steps }))
     }
@@ -184,7 +145,7 @@ impl Model for MultiRegister {
 
     fn realm(&self, operation: &Operation, _op: &Transaction) -> Option<Value> {
         // A transaction may join any registers under the same key.
-        Some(operation.key.clone().unwrap_or_default())
+        Some(key_of(operation))
     }
 
     fn initial(&self, _part: Option<&Value>) -> Self::State {
@@ -194,23 +155,15 @@ impl Model for MultiRegister {
     fn step(&self, state: &Self::State, op: &Transaction) -> Option<Self::State> {
         let mut state = Arc::clone(state);
         for step in &op.steps {
-            match step {
-                Step::Read(register, value) => {
-                    let found = state.binary_search_by(|(r, _)| r.cmp(register));
-                    let held = found.map_or(&Value::Nil, |at| &state[at].1);
-                    if held != value {
-                        return None;
-                    }
-                }
-                Step::Write(register, value) => {
-                    let found = state.binary_search_by(|(r, _)| r.cmp(register));
-                    match found {
-                        Ok(at) => Arc::make_mut(&mut state)[at].1 = value.clone(),
-                        // A register not mentioned holds nil.
-                        Err(at) => {
-                            Arc::make_mut(&mut state).insert(at, (register.clone(), value.clone()))
-                        }
-                    }
+            let place = state.binary_search_by(|(register, _)| register.cmp(step.register()));
+            match (step, place) {
+                (Step::Read(_, value), Ok(at)) if state[at].1 == *value => {}
+                // A register without an entry holds nil.
+                (Step::Read(_, Value::Nil), Err(_)) => {}
+                (Step::Read(..), _) => return None,
+                (Step::Write(_, value), Ok(at)) => Arc::make_mut(&mut state)[at].1 = value.clone(),
+                (Step::Write(register, value), Err(at)) => {
+                    Arc::make_mut(&mut state).insert(at, (register.clone(), value.clone()));
                 }
             }
         }
@@ -227,24 +180,7 @@ impl Model for MultiRegister {
         completed: &[&Transaction],
         open: &[&Transaction],
     ) -> Vec<bool> {
-        let mut leaving: FxHashMap<(&Value, &Value), Vec<usize>> = FxHashMap::default();
-        for (place, op) in open.iter().enumerate() {
-            for left in op.left() {
-                leaving.entry(left).or_default().push(place);
-            }
-        }
-        let mut dead = vec![true; open.len()];
-        let mut seen: Vec<(&Value, &Value)> = completed.iter().flat_map(|op| op.found()).collect();
-        while let Some(found) = seen.pop() {
-            for place in leaving.remove(&found).unwrap_or_default() {
-                if dead[place] {
-                    dead[place] = false;
-                    // An open transaction has reads if it is a completed one that was weakened.
-                    seen.extend(open[place].found());
-                }
-            }
-        }
-        dead
+        reads_from::unobserved(completed, open, Transaction::found, Transaction::left)
     }
 
     /// Each register holds a value that `rest` reads from it, or a placeholder for any other value.
@@ -261,11 +197,12 @@ impl Model for MultiRegister {
             found.entry(register).or_default().insert(value);
         }
         let mut other = "something else".to_owned();
-        while found
-            .values()
-            .flatten()
-            .any(|value| value.as_text() == Some(&other))
-        {
+        let is_found = |text: &str| {
+            found
+                .values()
+                .any(|values| values.contains(&Value::from(text)))
+        };
+        while is_found(&other) {
             other.push('…');
         }
         let other = Value::from(other);
@@ -274,16 +211,13 @@ impl Model for MultiRegister {
             if states.len() * (1 + values.len()) > STATES_MAX {
                 return None;
             }
-            let with = |state: &Vec<(Value, Value)>| {
-                let values = values.iter().copied().chain([&other]);
-                let state = state.clone();
-                values.map(move |value| {
-                    let mut state = state.clone();
-                    state.push((register.clone(), value.clone()));
-                    state
-                })
-            };
-            states = states.iter().flat_map(with).collect();
+            let mut longer = Vec::new();
+            for state in &states {
+                for value in values.iter().copied().chain([&other]) {
+                    longer.push([&state[..], &[(register.clone(), value.clone())]].concat());
+                }
+            }
+            states = longer;
         }
         Some(states.into_iter().map(Arc::new).collect())
     }
@@ -335,15 +269,11 @@ impl Model for MultiRegister {
     }
 
     fn describe(&self, op: &Transaction) -> String {
-        let short = |value: &Value| brief(&value.to_string());
-        let steps: Vec<String> = op
-            .steps
-            .iter()
-            .map(|step| match step {
-                Step::Read(register, value) => format!("read {register} = {}", short(value)),
-                Step::Write(register, value) => format!("write {register} = {}", short(value)),
-            })
-            .collect();
+        let step = |step: &Step| match step {
+            Step::Read(register, value) => format!("read {register} = {}", show(value)),
+            Step::Write(register, value) => format!("write {register} = {}", show(value)),
+        };
+        let steps: Vec<String> = op.steps.iter().map(step).collect();
         format!("transaction ({})", steps.join(", "))
     }
 
@@ -379,18 +309,33 @@ impl Step {
     }
 }
 
+fn malformed(operation: Recorded<'_>, found: &Value) -> ModelError {
+    operation.error(format!("{} with {found}", operation.f), EXPECTED)
+}
+
+fn is_read(f: &Value) -> bool {
+    matches!(f.as_text(), Some("read" | "r"))
+}
+
+/// Returns whether a returned step repeats the requested one, with the value of a read filled in.
+fn repeats((requested, returned): (&Value, &Value)) -> bool {
+    let (Some([f, register, rest @ ..]), Some([same_f, same_register, found])) =
+        (requested.as_list(), returned.as_list())
+    else {
+        return false;
+    };
+    let fits = match rest {
+        [] => is_read(f),
+        [value] => value == found || is_read(f) && is_blank(value),
+        _ => false,
+    };
+    f == same_f && register == same_register && fits
+}
+
 /// Returns the part for a register. Each key has its own set of registers.
 fn place(operation: &Operation, register: &Value) -> Value {
     match &operation.key {
         None => register.clone(),
         Some(key) => Value::List(vec![key.clone(), register.clone()]),
     }
-}
-
-/// Sorts the entries by register and keeps the first value of each.
-fn sorted(entries: &[(Value, Value)]) -> Vec<(Value, Value)> {
-    let mut entries = entries.to_vec();
-    entries.sort_by(|a, b| a.0.cmp(&b.0));
-    entries.dedup_by(|a, b| a.0 == b.0);
-    entries
 }

@@ -1,13 +1,11 @@
 //! A lock for one holder at a time.
 
 use histories::{Operation, Value};
-use rustc_hash::FxHashSet;
 
-use crate::model::is_known;
-use crate::models::owner::{self, Owner, answered};
-use crate::models::{InitialError, starts_free};
+use super::InitialError;
+use super::owner::{self, Owner, Request};
+use crate::model::{Interval, key_of};
 use crate::monitors::mutex;
-use crate::oracle::Interval;
 use crate::{Access, Model, ModelError, Monitored, RegisterView};
 
 /// The model `mutex`: each key is an exclusive lock that only its holder can release.
@@ -34,8 +32,7 @@ impl Mutex {
     ///
     /// Fails unless `initial` is `None` or nil.
     pub fn new(initial: Option<&Value>) -> Result<Self, InitialError> {
-        starts_free("mutex", initial)?;
-        Ok(Mutex(()))
+        owner::starts_free("mutex", initial).map(Mutex)
     }
 }
 
@@ -49,23 +46,16 @@ impl Model for Mutex {
     }
 
     fn parse(&self, operation: &Operation) -> Result<Option<MutexOp>, ModelError> {
-        let hint = " (hint: the model fenced-lock knows tokens)";
-        let done = || Ok(!is_known(operation) || answered(self.name(), operation, hint)?);
-        let owner = || Owner::of(self.name(), operation);
-        Ok(Some(match &*operation.f {
-            "acquire" if done()? => MutexOp::Acquire(owner()?),
-            "acquire" => owner().map(|_| MutexOp::AcquireRefused)?,
-            "release" if done()? => MutexOp::Release(owner()?),
-            "release" => MutexOp::ReleaseRefused(owner()?),
-            _ => {
-                let expected = "acquire or release";
-                return Err(ModelError::unknown_f(self.name(), operation, expected));
-            }
+        Ok(Some(match owner::parse(self.name(), operation)? {
+            (Request::Acquire, true, owner) => MutexOp::Acquire(owner),
+            (Request::Release, true, owner) => MutexOp::Release(owner),
+            (Request::Acquire, false, _) => MutexOp::AcquireRefused,
+            (Request::Release, false, owner) => MutexOp::ReleaseRefused(owner),
         }))
     }
 
     fn part(&self, operation: &Operation, _op: &MutexOp) -> Option<Value> {
-        Some(operation.key.clone().unwrap_or_default())
+        Some(key_of(operation))
     }
 
     fn initial(&self, _part: Option<&Value>) -> Option<Owner> {
@@ -84,61 +74,29 @@ impl Model for Mutex {
     }
 
     fn is_observer(&self, op: &MutexOp) -> bool {
-        matches!(op, MutexOp::AcquireRefused | MutexOp::ReleaseRefused(_))
+        granted(op).is_none()
     }
 
-    /// An open acquire can be dropped, with the release after it, if all releases of its owner are
-    /// open. The lock is then only free more often. Such a release can be dropped if its owner also
-    /// has no completed acquire and the lock may start free: a free start allows everything that a
-    /// release by an initial holder allows.
-    ///
-    /// Nothing is dropped if there is a refusal, which could reveal that the lock was held.
+    /// A free start allows everything that a release by an initial holder allows.
     fn unobserved(
         &self,
         starts: &[Self::State],
         completed: &[&MutexOp],
         open: &[&MutexOp],
     ) -> Vec<bool> {
-        let (mut acquired, mut released) = (FxHashSet::default(), FxHashSet::default());
-        for op in completed {
-            match op {
-                MutexOp::Acquire(owner) => _ = acquired.insert(owner),
-                MutexOp::Release(owner) => _ = released.insert(owner),
-                MutexOp::AcquireRefused | MutexOp::ReleaseRefused(_) => {
-                    return vec![false; open.len()];
-                }
-            }
-        }
-        let may_be_free = starts.contains(&None);
-        let is_unobserved = |op: &&MutexOp| match op {
-            MutexOp::Acquire(owner) => !released.contains(owner),
-            MutexOp::Release(owner) => {
-                may_be_free && !released.contains(owner) && !acquired.contains(owner)
-            }
-            MutexOp::AcquireRefused | MutexOp::ReleaseRefused(_) => false,
-        };
-        open.iter().map(is_unobserved).collect()
+        let starts_held = !starts.contains(&None);
+        owner::unobserved(completed, open, granted, |_| starts_held)
     }
 
     fn states_after(&self, updates: &[&MutexOp], _rest: &[&MutexOp]) -> Option<Vec<Option<Owner>>> {
-        Some(
-            updates
-                .iter()
-                .filter_map(|op| match op {
-                    MutexOp::Acquire(owner) => Some(Some(owner.clone())),
-                    MutexOp::Release(_) => Some(None),
-                    MutexOp::AcquireRefused | MutexOp::ReleaseRefused(_) => None,
-                })
-                .collect(),
-        )
+        let requests = updates.iter().filter_map(|op| granted(op));
+        let holders =
+            requests.map(|(request, by)| (request == Request::Acquire).then(|| by.clone()));
+        Some(holders.collect())
     }
 
     fn round_trips(&self, history: &[Interval<MutexOp>]) -> Vec<[usize; 2]> {
-        owner::round_trips(history, |op| match op {
-            MutexOp::Acquire(owner) => Some((owner, true)),
-            MutexOp::Release(owner) => Some((owner, false)),
-            MutexOp::AcquireRefused | MutexOp::ReleaseRefused(_) => None,
-        })
+        owner::round_trips(history, granted)
     }
 
     /// Views the lock as a register that stores its holder.
@@ -174,10 +132,15 @@ impl Model for Mutex {
     }
 
     fn describe_state(&self, state: &Option<Owner>) -> String {
-        match state {
-            None => "the lock is free".to_owned(),
-            Some(owner) => format!("{owner} holds the lock"),
-        }
+        owner::describe_holder(state.as_ref())
+    }
+}
+
+fn granted(op: &MutexOp) -> Option<(Request, &Owner)> {
+    match op {
+        MutexOp::Acquire(owner) => Some((Request::Acquire, owner)),
+        MutexOp::Release(owner) => Some((Request::Release, owner)),
+        MutexOp::AcquireRefused | MutexOp::ReleaseRefused(_) => None,
     }
 }
 

@@ -1,19 +1,19 @@
-//! Lock owners: conventions shared by the lock models.
+//! Lock owners, and what the lock models share.
 
 use std::fmt;
 
 use histories::{Operation, Value};
-use rustc_hash::FxHashMap;
+use rustc_hash::{FxHashMap, FxHashSet};
 
+use super::{InitialError, parse_initial};
 use crate::ModelError;
-use crate::model::is_known;
-use crate::oracle::Interval;
+use crate::model::{Interval, Recorded};
 
 /// The map keys under which a lock operation's argument may name its owner.
 const NAMES: [&str; 2] = ["client", "owner"];
 
 /// The map keys under which the argument may name a fencing token instead.
-pub(super) const TOKENS: [&str; 2] = ["token", "fence"];
+const TOKENS: [&str; 2] = ["token", "fence"];
 
 /// The process or client that acquires and releases a lock.
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
@@ -41,49 +41,48 @@ impl Owner {
     /// Rejects a name that appears only in the result. An operation with an unknown outcome has no
     /// result, so it would get a different owner than the client's other operations.
     pub(crate) fn of(model: &'static str, operation: &Operation) -> Result<Self, ModelError> {
-        let error =
-            |found: String, expected: &str| Err(ModelError::new(model, operation, found, expected));
-        let owner = match &operation.input {
+        let operation = Recorded::new(model, operation);
+        let (f, input) = (&operation.f, &operation.input);
+        let name = match input {
             Value::Nil => None,
-            name @ (Value::Text(_) | Value::Int(_)) => Some(name),
-            map @ Value::Map(_) => {
-                let name = named(map);
-                if name.is_none() && TOKENS.into_iter().all(|token| map.get(token).is_none()) {
-                    return error(
-                        format!("{} with the argument {map}", operation.f),
-                        "a map with the client's name under client",
-                    );
-                }
-                name
+            Value::Text(_) | Value::Int(_) => Some(input),
+            Value::Map(_) if named(input).or(token(input)).is_some() => named(input),
+            Value::Map(_) => {
+                return Err(operation.bad_argument("a map with the client's name under client"));
             }
             Value::Bool(_) | Value::List(_) => {
-                return error(
-                    format!("{} with the argument {}", operation.f, operation.input),
-                    "nil, a client's name, or a map with the client's name under client",
-                );
+                let expected = "nil, a client's name, or a map with the client's name under client";
+                return Err(operation.bad_argument(expected));
             }
         };
-        match named(&operation.output).filter(|_| is_known(operation)) {
-            Some(answered) if Some(answered) != owner => error(
-                format!(
-                    "the client {answered} in the result of {}, which the argument {} does not \
-                     name",
-                    operation.f, operation.input
-                ),
-                "the invocation to name the client too",
-            ),
-            _ => Ok(owner.map_or(Owner::Process(operation.process), |name| {
-                Owner::Client(name.clone())
-            })),
+        if let Some(answered) = operation.result().and_then(named)
+            && Some(answered) != name
+        {
+            let found = format!(
+                "the client {answered} in the result of {f}, which the argument {input} does not \
+                 name"
+            );
+            return Err(operation.error(found, "the invocation to name the client too"));
         }
+        Ok(name
+            .cloned()
+            .map_or(Owner::Process(operation.process), Owner::Client))
     }
 }
 
 /// Describes a lock operation. Omits an owner that is the process, which is shown separately.
-pub(crate) fn describe(what: &str, owner: &Owner) -> String {
+pub(super) fn describe(what: &str, owner: &Owner) -> String {
     match owner {
         Owner::Process(_) => what.to_owned(),
         Owner::Client(_) => format!("{what} for {owner}"),
+    }
+}
+
+/// Describes the state of a lock.
+pub(super) fn describe_holder(holder: Option<&Owner>) -> String {
+    match holder {
+        None => "the lock is free".to_owned(),
+        Some(owner) => format!("{owner} holds the lock"),
     }
 }
 
@@ -93,38 +92,96 @@ fn named(map: &Value) -> Option<&Value> {
     (!name.is_nil()).then_some(name)
 }
 
-/// Returns whether the lock granted the request. `false` is a refusal because of the lock's state.
-/// Nil, `true`, a map and a copy of the argument mean success.
-pub(crate) fn answered(
+/// The fencing token that a map names.
+pub(super) fn token(map: &Value) -> Option<&Value> {
+    TOKENS.into_iter().find_map(|name| map.get(name))
+}
+
+/// Rejects any initial value other than nil, for locks that always start free.
+pub(super) fn starts_free(
+    model: &'static str,
+    initial: Option<&Value>,
+) -> Result<(), InitialError> {
+    parse_initial(model, initial, "nothing: a lock starts free", |_| None)
+}
+
+/// Returns whether the lock granted the request, or may have. `false` is a refusal because of the
+/// lock's state. Nil, `true`, a map and a copy of the argument mean success.
+pub(super) fn is_granted(operation: Recorded<'_>, hint: &str) -> Result<bool, ModelError> {
+    match operation.result() {
+        Some(Value::Bool(granted)) => Ok(*granted),
+        None | Some(Value::Nil | Value::Map(_)) => Ok(true),
+        Some(result) if *result == operation.input => Ok(true),
+        Some(_) => {
+            Err(operation.bad_result(&format!("nil, true, or false (it was refused){hint}")))
+        }
+    }
+}
+
+/// What an owner asks of a lock.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Request {
+    Acquire,
+    Release,
+}
+
+/// Parses an operation on a lock without tokens: the request, whether it was granted, and whose.
+pub(super) fn parse(
     model: &'static str,
     operation: &Operation,
-    hint: &str,
-) -> Result<bool, ModelError> {
-    match &operation.output {
-        Value::Bool(done) => Ok(*done),
-        Value::Nil | Value::Map(_) => Ok(true),
-        output if *output == operation.input => Ok(true),
-        output => Err(ModelError::new(
-            model,
-            operation,
-            format!("{} with the result {output}", operation.f),
-            format!("nil, true, or false (it was refused){hint}"),
-        )),
+) -> Result<(Request, bool, Owner), ModelError> {
+    let operation = Recorded::new(model, operation);
+    let request = match &*operation.f {
+        "acquire" => Request::Acquire,
+        "release" => Request::Release,
+        _ => return Err(operation.unknown("acquire or release")),
+    };
+    let granted = is_granted(operation, " (hint: the model fenced-lock knows tokens)")?;
+    Ok((request, granted, Owner::of(model, &operation)?))
+}
+
+/// Returns the request of an operation and its owner, or `None` for a refusal.
+pub(super) type Granted<Op> = fn(&Op) -> Option<(Request, &Owner)>;
+
+/// Implements `Model::unobserved` for a lock.
+///
+/// An open acquire can be dropped if all releases of its owner are open too, together with the
+/// release that undoes it. The lock is then only free more often. Such a release can be dropped if
+/// its owner also has no completed acquire, unless it is `needed_at_start` to free the lock.
+///
+/// Nothing is dropped if there is a refusal, which could reveal that the lock was held.
+pub(super) fn unobserved<Op>(
+    completed: &[&Op],
+    open: &[&Op],
+    granted: Granted<Op>,
+    needed_at_start: impl Fn(&Owner) -> bool,
+) -> Vec<bool> {
+    let (mut acquired, mut released) = (FxHashSet::default(), FxHashSet::default());
+    for op in completed {
+        match granted(op) {
+            Some((Request::Acquire, owner)) => acquired.insert(owner),
+            Some((Request::Release, owner)) => released.insert(owner),
+            None => return vec![false; open.len()],
+        };
     }
+    let is_unobserved = |op: &&Op| match granted(op) {
+        Some((Request::Acquire, owner)) => !released.contains(owner),
+        Some((Request::Release, owner)) => {
+            !released.contains(owner) && !acquired.contains(owner) && !needed_at_start(owner)
+        }
+        None => true,
+    };
+    open.iter().map(is_unobserved).collect()
 }
 
 /// Pairs each acquire with its owner's next operation, if that is a release and the owner's
 /// operations do not overlap.
 ///
-/// `change` returns an operation's owner and whether it acquires, or `None` for a refusal. A
-/// refusal may lie inside a pair, so a history with one has no pairs.
-pub(super) fn round_trips<Op>(
-    history: &[Interval<Op>],
-    change: impl Fn(&Op) -> Option<(&Owner, bool)>,
-) -> Vec<[usize; 2]> {
+/// A refusal may lie inside a pair, so a history with one has no pairs.
+pub(super) fn round_trips<Op>(history: &[Interval<Op>], granted: Granted<Op>) -> Vec<[usize; 2]> {
     let mut owners: FxHashMap<&Owner, Vec<usize>> = FxHashMap::default();
     for (call, interval) in history.iter().enumerate() {
-        let Some((owner, _)) = change(&interval.op) else {
+        let Some((_, owner)) = granted(&interval.op) else {
             return Vec::new();
         };
         owners.entry(owner).or_default().push(call);
@@ -143,7 +200,8 @@ pub(super) fn round_trips<Op>(
         // Skip the last of these calls if it overlaps the next one or has an unknown outcome.
         let is_clear = sequential == calls.len() && history[calls[sequential - 1]].ends.is_some();
         let calls = &calls[..sequential - usize::from(!is_clear)];
-        let acquires = |call: usize| matches!(change(&history[call].op), Some((_, true)));
+        let acquires =
+            |call: usize| matches!(granted(&history[call].op), Some((Request::Acquire, _)));
         let is_pair = |pair: &&[usize]| acquires(pair[0]) && !acquires(pair[1]);
         let found = calls.windows(2).filter(is_pair);
         pairs.extend(found.map(|pair| [pair[0], pair[1]]));

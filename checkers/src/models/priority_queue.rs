@@ -3,16 +3,11 @@
 use std::sync::Arc;
 
 use histories::{Operation, Value};
-use rustc_hash::FxHashSet;
 
-use crate::model::{brief, is_known, require_no_argument, took_effect};
-use crate::models::InitialError;
+use super::{InitialError, container, parse_initial};
+use crate::model::{Interval, Recorded, key_of};
 use crate::monitors::priority_queue;
-use crate::oracle::Interval;
-use crate::{Model, ModelError, Monitored, Moves};
-
-/// How many elements of a queue are shown.
-const SHOWN_MAX: usize = 20;
+use crate::{Model, ModelError, Monitored, Moves, NilReads};
 
 /// The model `priority-queue`: each key holds a multiset of integers. A pop removes the smallest,
 /// or returns nil if the queue is empty.
@@ -38,33 +33,12 @@ impl PriorityQueue {
     /// Creates the model. Queues start with the integers in the list `initial`, or empty if it is
     /// `None` or nil.
     pub fn new(initial: Option<&Value>) -> Result<Self, InitialError> {
-        let numbers = match initial {
-            None | Some(Value::Nil) => Some(Vec::new()),
-            Some(Value::List(elements)) => elements.iter().map(Value::as_int).collect(),
-            Some(_) => None,
-        };
-        let Some(mut numbers) = numbers else {
-            return Err(InitialError {
-                model: "priority-queue",
-                initial: initial.unwrap_or(&Value::Nil).to_string(),
-                expected: "a list of whole numbers",
-            });
-        };
+        let expected = "a list of whole numbers";
+        let parse = |list: &Value| list.as_list()?.iter().map(Value::as_int).collect();
+        let mut numbers: Vec<i64> = parse_initial("priority-queue", initial, expected, parse)?;
         numbers.sort_unstable_by(|a, b| b.cmp(a));
-        Ok(PriorityQueue {
-            initial: numbers.into(),
-        })
-    }
-
-    fn number(&self, operation: &Operation, value: &Value) -> Result<i64, ModelError> {
-        value.as_int().ok_or_else(|| {
-            ModelError::new(
-                self.name(),
-                operation,
-                format!("{} with the value {value}", operation.f),
-                "a whole number",
-            )
-        })
+        let initial = numbers.into();
+        Ok(PriorityQueue { initial })
     }
 }
 
@@ -78,30 +52,24 @@ impl Model for PriorityQueue {
     }
 
     fn parse(&self, operation: &Operation) -> Result<Option<PriorityQueueOp>, ModelError> {
-        match &*operation.f {
-            "push" | "insert" => {
-                took_effect(self.name(), operation)?;
-                let number = self.number(operation, &operation.input)?;
-                Ok(Some(PriorityQueueOp::Push(number)))
-            }
-            "pop" | "remove-min" if !is_known(operation) => Ok(Some(PriorityQueueOp::PopAny)),
-            "pop" | "remove-min" => {
-                require_no_argument(self.name(), operation)?;
-                Ok(Some(match &operation.output {
-                    Value::Nil => PriorityQueueOp::PopEmpty,
-                    least => PriorityQueueOp::Pop(self.number(operation, least)?),
-                }))
-            }
-            _ => Err(ModelError::unknown_f(
-                self.name(),
-                operation,
-                "push (insert) or pop (remove-min)",
-            )),
-        }
+        let operation = Recorded::new(self.name(), operation);
+        let number = |value: &Value| {
+            let refused = || operation.bad("value", value, "a whole number");
+            value.as_int().ok_or_else(refused)
+        };
+        Ok(Some(match &*operation.f {
+            "push" | "insert" => PriorityQueueOp::Push(number(operation.update()?)?),
+            "pop" | "remove-min" => match operation.read(NilReads::Observe)? {
+                None => PriorityQueueOp::PopAny,
+                Some(Value::Nil) => PriorityQueueOp::PopEmpty,
+                Some(least) => PriorityQueueOp::Pop(number(least)?),
+            },
+            _ => return Err(operation.unknown("push (insert) or pop (remove-min)")),
+        }))
     }
 
     fn part(&self, operation: &Operation, _op: &PriorityQueueOp) -> Option<Value> {
-        Some(operation.key.clone().unwrap_or_default())
+        Some(key_of(operation))
     }
 
     fn initial(&self, _part: Option<&Value>) -> Arc<[i64]> {
@@ -127,46 +95,13 @@ impl Model for PriorityQueue {
         matches!(op, PriorityQueueOp::PopEmpty)
     }
 
-    /// An open push can be dropped if no completed pop returned its number. The first open pop that
-    /// removes that number is dropped with it. Until that pop the queue lacks one number, which is
-    /// not the smallest at any other pop, so those pops return the same. After it the states agree.
-    ///
-    /// An open pop of a number that was not certainly pushed can be dropped too: the push is
-    /// dropped, or another pop removes the number.
     fn unobserved(
         &self,
-        _starts: &[Self::State],
+        starts: &[Self::State],
         completed: &[&PriorityQueueOp],
         open: &[&PriorityQueueOp],
     ) -> Vec<bool> {
-        if completed.contains(&&PriorityQueueOp::PopAny) {
-            return vec![false; open.len()];
-        }
-        let popped: FxHashSet<i64> = completed
-            .iter()
-            .filter_map(|op| match op {
-                PriorityQueueOp::Pop(number) => Some(*number),
-                _ => None,
-            })
-            .collect();
-        let pushed = completed.iter().filter_map(|op| match op {
-            PriorityQueueOp::Push(number) => Some(*number),
-            _ => None,
-        });
-        let pushed: FxHashSet<i64> = pushed.chain(self.initial.iter().copied()).collect();
-        // Pushes alone are always legal.
-        let only_pushes = completed
-            .iter()
-            .all(|op| matches!(op, PriorityQueueOp::Push(_)));
-        open.iter()
-            .map(|op| match op {
-                PriorityQueueOp::Push(number) => !popped.contains(number),
-                PriorityQueueOp::Pop(number) => {
-                    only_pushes || !pushed.contains(number) && !popped.contains(number)
-                }
-                _ => only_pushes,
-            })
-            .collect()
+        container::unobserved(self, starts, completed, open)
     }
 
     fn moves(&self, op: &PriorityQueueOp) -> Option<Moves> {
@@ -207,16 +142,8 @@ impl Model for PriorityQueue {
         if state.is_empty() {
             return "the queue is empty".to_owned();
         }
-        let mut shown: Vec<String> = state
-            .iter()
-            .rev()
-            .take(SHOWN_MAX)
-            .map(i64::to_string)
-            .collect();
-        if state.len() > SHOWN_MAX {
-            shown.push("…".to_owned());
-        }
-        format!("the queue holds [{}]", brief(&shown.join(" ")))
+        let numbers = container::show_first(state.iter().rev());
+        format!("the queue holds {numbers}")
     }
 }
 

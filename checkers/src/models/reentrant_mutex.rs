@@ -3,10 +3,9 @@
 use histories::{Operation, Value};
 use rustc_hash::FxHashSet;
 
-use crate::model::is_known;
-use crate::models::owner::{self, Owner, answered};
-use crate::models::{InitialError, starts_free};
-use crate::oracle::Interval;
+use super::InitialError;
+use super::owner::{self, Owner, Request};
+use crate::model::{Interval, key_of};
 use crate::{Model, ModelError};
 
 /// `states_after` gives up above this many states. Checking the updates themselves is then faster.
@@ -40,8 +39,7 @@ pub struct Hold {
 impl ReentrantMutex {
     /// Creates the model. All locks start free, so `initial` must be `None` or nil.
     pub fn new(initial: Option<&Value>) -> Result<Self, InitialError> {
-        starts_free("reentrant-mutex", initial)?;
-        Ok(ReentrantMutex(()))
+        owner::starts_free("reentrant-mutex", initial).map(ReentrantMutex)
     }
 }
 
@@ -55,23 +53,16 @@ impl Model for ReentrantMutex {
     }
 
     fn parse(&self, operation: &Operation) -> Result<Option<ReentrantMutexOp>, ModelError> {
-        let hint = " (hint: the model fenced-lock knows tokens)";
-        let done = || Ok(!is_known(operation) || answered(self.name(), operation, hint)?);
-        let owner = || Owner::of(self.name(), operation);
-        Ok(Some(match &*operation.f {
-            "acquire" if done()? => ReentrantMutexOp::Acquire(owner()?),
-            "acquire" => ReentrantMutexOp::AcquireRefused(owner()?),
-            "release" if done()? => ReentrantMutexOp::Release(owner()?),
-            "release" => ReentrantMutexOp::ReleaseRefused(owner()?),
-            _ => {
-                let expected = "acquire or release";
-                return Err(ModelError::unknown_f(self.name(), operation, expected));
-            }
+        Ok(Some(match owner::parse(self.name(), operation)? {
+            (Request::Acquire, true, owner) => ReentrantMutexOp::Acquire(owner),
+            (Request::Release, true, owner) => ReentrantMutexOp::Release(owner),
+            (Request::Acquire, false, owner) => ReentrantMutexOp::AcquireRefused(owner),
+            (Request::Release, false, owner) => ReentrantMutexOp::ReleaseRefused(owner),
         }))
     }
 
     fn part(&self, operation: &Operation, _op: &ReentrantMutexOp) -> Option<Value> {
-        Some(operation.key.clone().unwrap_or_default())
+        Some(key_of(operation))
     }
 
     fn initial(&self, _part: Option<&Value>) -> Option<Hold> {
@@ -79,70 +70,35 @@ impl Model for ReentrantMutex {
     }
 
     fn step(&self, state: &Option<Hold>, op: &ReentrantMutexOp) -> Option<Option<Hold>> {
-        let held_by = |owner: &Owner| state.as_ref().filter(|hold| hold.owner == *owner);
+        // The owner's hold count, or `None` if another owner holds the lock.
+        let depth = |owner: &Owner| match state {
+            None => Some(0),
+            Some(hold) => (hold.owner == *owner).then_some(hold.depth),
+        };
         match op {
-            ReentrantMutexOp::Acquire(owner) => match state {
-                None => Some(1),
-                Some(_) => held_by(owner).map(|hold| hold.depth.saturating_add(1)),
-            }
-            .map(|depth| {
-                let owner = owner.clone();
-                Some(Hold { owner, depth })
-            }),
-            ReentrantMutexOp::Release(owner) => held_by(owner).map(|hold| {
-                let depth = hold.depth - 1;
-                let owner = owner.clone();
-                (depth > 0).then_some(Hold { owner, depth })
-            }),
-            ReentrantMutexOp::AcquireRefused(owner) => {
-                let refuses = state.is_some() && held_by(owner).is_none();
-                refuses.then(|| state.clone())
-            }
-            ReentrantMutexOp::ReleaseRefused(owner) => {
-                held_by(owner).is_none().then(|| state.clone())
+            ReentrantMutexOp::Acquire(by) => Some(hold(by, depth(by)?.saturating_add(1))),
+            ReentrantMutexOp::Release(by) => Some(hold(by, depth(by)?.checked_sub(1)?)),
+            ReentrantMutexOp::AcquireRefused(by) => depth(by).is_none().then(|| state.clone()),
+            ReentrantMutexOp::ReleaseRefused(by) => {
+                matches!(depth(by), None | Some(0)).then(|| state.clone())
             }
         }
     }
 
     fn is_observer(&self, op: &ReentrantMutexOp) -> bool {
-        match op {
-            ReentrantMutexOp::AcquireRefused(_) | ReentrantMutexOp::ReleaseRefused(_) => true,
-            ReentrantMutexOp::Acquire(_) | ReentrantMutexOp::Release(_) => false,
-        }
+        granted(op).is_none()
     }
 
-    /// An open acquire can be dropped if all releases of its owner are open too. The next release
-    /// that frees the lock is dropped with it. In between, the hold count is one lower, and
-    /// afterwards the states agree. The releases of an owner without a completed operation can be
-    /// dropped too if the lock may start free, because that owner then never holds it.
-    ///
-    /// Nothing is dropped if there is a refusal, which could reveal how long the lock was held.
+    /// A dropped acquire lowers the hold count by one, until the release that would free the lock.
+    /// A free start allows everything that a release by an initial holder allows.
     fn unobserved(
         &self,
         starts: &[Self::State],
         completed: &[&ReentrantMutexOp],
         open: &[&ReentrantMutexOp],
     ) -> Vec<bool> {
-        let (mut acquired, mut released) = (FxHashSet::default(), FxHashSet::default());
-        for op in completed {
-            match op {
-                ReentrantMutexOp::Acquire(owner) => acquired.insert(owner),
-                ReentrantMutexOp::Release(owner) => released.insert(owner),
-                ReentrantMutexOp::AcquireRefused(_) | ReentrantMutexOp::ReleaseRefused(_) => {
-                    return vec![false; open.len()];
-                }
-            };
-        }
-        let may_be_free = starts.contains(&None);
-        open.iter()
-            .map(|op| match op {
-                ReentrantMutexOp::Acquire(owner) => !released.contains(owner),
-                ReentrantMutexOp::Release(owner) => {
-                    may_be_free && !released.contains(owner) && !acquired.contains(owner)
-                }
-                ReentrantMutexOp::AcquireRefused(_) | ReentrantMutexOp::ReleaseRefused(_) => true,
-            })
-            .collect()
+        let starts_held = !starts.contains(&None);
+        owner::unobserved(completed, open, granted, |_| starts_held)
     }
 
     /// The lock is free, or held by the owner of the last update. The hold count goes up to that
@@ -152,37 +108,25 @@ impl Model for ReentrantMutex {
         updates: &[&ReentrantMutexOp],
         rest: &[&ReentrantMutexOp],
     ) -> Option<Vec<Option<Hold>>> {
-        let holder = |op: &&ReentrantMutexOp| match op {
-            ReentrantMutexOp::Acquire(owner) | ReentrantMutexOp::Release(owner) => {
-                Some(owner.clone())
-            }
-            ReentrantMutexOp::AcquireRefused(_) | ReentrantMutexOp::ReleaseRefused(_) => None,
-        };
-        let owners: FxHashSet<Owner> = updates.iter().filter_map(holder).collect();
+        let requests = updates.iter().filter_map(|op| granted(op));
+        let owners: FxHashSet<&Owner> = requests.map(|(_, owner)| owner).collect();
         if owners.is_empty() {
             return Some(Vec::new());
         }
         let mut states = vec![None];
         for owner in owners {
-            let is_release = |op: &&&ReentrantMutexOp| matches!(op, ReentrantMutexOp::Release(by) if *by == owner);
-            let releases = rest.iter().filter(is_release).count();
+            let release = ReentrantMutexOp::Release(owner.clone());
+            let releases = rest.iter().filter(|op| ***op == release).count();
             if states.len() + releases >= STATES_MAX {
                 return None;
             }
-            states.extend((1..=releases as u64 + 1).map(|depth| {
-                let owner = owner.clone();
-                Some(Hold { owner, depth })
-            }));
+            states.extend((1..=releases as u64 + 1).map(|depth| hold(owner, depth)));
         }
         Some(states)
     }
 
     fn round_trips(&self, history: &[Interval<ReentrantMutexOp>]) -> Vec<[usize; 2]> {
-        owner::round_trips(history, |op| match op {
-            ReentrantMutexOp::Acquire(owner) => Some((owner, true)),
-            ReentrantMutexOp::Release(owner) => Some((owner, false)),
-            ReentrantMutexOp::AcquireRefused(_) | ReentrantMutexOp::ReleaseRefused(_) => None,
-        })
+        owner::round_trips(history, granted)
     }
 
     fn describe(&self, op: &ReentrantMutexOp) -> String {
@@ -195,11 +139,25 @@ impl Model for ReentrantMutex {
     }
 
     fn describe_state(&self, state: &Option<Hold>) -> String {
+        let holder = owner::describe_holder(state.as_ref().map(|hold| &hold.owner));
         match state {
-            None => "the lock is free".to_owned(),
-            Some(Hold { owner, depth: 1 }) => format!("{owner} holds the lock"),
-            Some(Hold { owner, depth }) => format!("{owner} holds the lock, taken {depth} times"),
+            Some(Hold { depth, .. }) if *depth > 1 => format!("{holder}, taken {depth} times"),
+            _ => holder,
         }
+    }
+}
+
+/// Returns the state in which `owner` has this hold count.
+fn hold(owner: &Owner, depth: u64) -> Option<Hold> {
+    let owner = owner.clone();
+    (depth > 0).then_some(Hold { owner, depth })
+}
+
+fn granted(op: &ReentrantMutexOp) -> Option<(Request, &Owner)> {
+    match op {
+        ReentrantMutexOp::Acquire(owner) => Some((Request::Acquire, owner)),
+        ReentrantMutexOp::Release(owner) => Some((Request::Release, owner)),
+        ReentrantMutexOp::AcquireRefused(_) | ReentrantMutexOp::ReleaseRefused(_) => None,
     }
 }
 

@@ -1,10 +1,9 @@
 //! A register: one value with read, write and (as cas-register) compare-and-set.
 
 use histories::{Operation, Value};
-use rustc_hash::FxHashMap;
 
-use crate::model::{brief, cas_input, cas_swapped, is_known, require_no_argument, took_effect};
-use crate::oracle::Interval;
+use super::reads_from;
+use crate::model::{Interval, Recorded, key_of, show};
 use crate::{Access, Model, ModelError, NilReads, RegisterView};
 
 /// The models `register` and `cas-register`: each key holds one value.
@@ -53,52 +52,36 @@ impl Model for Register {
     type Op = RegisterOp;
 
     fn name(&self) -> &'static str {
-        if self.with_cas {
-            "cas-register"
-        } else {
-            "register"
+        match self.with_cas {
+            true => "cas-register",
+            false => "register",
         }
     }
 
     fn parse(&self, operation: &Operation) -> Result<Option<RegisterOp>, ModelError> {
-        match &*operation.f {
-            "read" | "get" => {
-                require_no_argument(self.name(), operation)?;
-                let is_uninformative = !is_known(operation)
-                    || (operation.output.is_nil() && self.nil_reads == NilReads::Any);
-                Ok((!is_uninformative).then(|| RegisterOp::Read(operation.output.clone())))
+        let operation = Recorded::new(self.name(), operation);
+        match (&*operation.f, self.with_cas) {
+            ("read" | "get", _) => Ok(operation
+                .read(self.nil_reads)?
+                .cloned()
+                .map(RegisterOp::Read)),
+            ("write" | "put", _) => Ok(Some(RegisterOp::Write(operation.update()?.clone()))),
+            ("cas", true) => {
+                let (old, new) = operation.cas()?;
+                Ok(Some(match operation.swapped()? {
+                    true => RegisterOp::Cas(old.clone(), new.clone()),
+                    false => RegisterOp::Mismatch(old.clone()),
+                }))
             }
-            "write" | "put" => {
-                took_effect(self.name(), operation)?;
-                Ok(Some(RegisterOp::Write(operation.input.clone())))
-            }
-            "cas" if self.with_cas => {
-                let (old, new) = cas_input(self.name(), operation)?;
-                if is_known(operation) && !cas_swapped(self.name(), operation)? {
-                    return Ok(Some(RegisterOp::Mismatch(old.clone())));
-                }
-                Ok(Some(RegisterOp::Cas(old.clone(), new.clone())))
-            }
-            "cas" => Err(ModelError::unknown_f(
-                self.name(),
-                operation,
-                "read (get) or write (put) (hint: the model cas-register knows cas)",
-            )),
-            _ if self.with_cas => Err(ModelError::unknown_f(
-                self.name(),
-                operation,
-                "read (get), write (put) or cas",
-            )),
-            _ => Err(ModelError::unknown_f(
-                self.name(),
-                operation,
-                "read (get) or write (put)",
-            )),
+            ("cas", false) => Err(operation
+                .unknown("read (get) or write (put) (hint: the model cas-register knows cas)")),
+            (_, true) => Err(operation.unknown("read (get), write (put) or cas")),
+            (_, false) => Err(operation.unknown("read (get) or write (put)")),
         }
     }
 
     fn part(&self, operation: &Operation, _op: &RegisterOp) -> Option<Value> {
-        Some(operation.key.clone().unwrap_or_default())
+        Some(key_of(operation))
     }
 
     fn initial(&self, _part: Option<&Value>) -> Value {
@@ -124,42 +107,20 @@ impl Model for Register {
 
     fn unobserved(
         &self,
-        _starts: &[Self::State],
+        _starts: &[Value],
         completed: &[&RegisterOp],
         open: &[&RegisterOp],
     ) -> Vec<bool> {
         // A mismatch may have observed any other value, so no update can be dropped.
-        if completed
-            .iter()
-            .any(|op| matches!(op, RegisterOp::Mismatch(_)))
-        {
-            return vec![false; open.len()];
+        let is_mismatch = |op: &&RegisterOp| matches!(op, RegisterOp::Mismatch(_));
+        match completed.iter().any(is_mismatch) {
+            true => vec![false; open.len()],
+            false => reads_from::unobserved(completed, open, needs, leaves),
         }
-        let mut leaving: FxHashMap<&Value, Vec<usize>> = FxHashMap::default();
-        for (place, op) in open.iter().enumerate() {
-            if let Some(value) = leaves(op) {
-                leaving.entry(value).or_default().push(place);
-            }
-        }
-        let mut dead = vec![true; open.len()];
-        let mut seen: Vec<&Value> = completed.iter().filter_map(|op| needs(op)).collect();
-        while let Some(value) = seen.pop() {
-            for place in leaving.remove(value).unwrap_or_default() {
-                dead[place] = false;
-                // The expected value of an open cas counts only if that cas may be observed.
-                seen.extend(needs(open[place]));
-            }
-        }
-        dead
     }
 
     fn states_after(&self, updates: &[&RegisterOp], _rest: &[&RegisterOp]) -> Option<Vec<Value>> {
-        Some(
-            updates
-                .iter()
-                .filter_map(|op| leaves(op).cloned())
-                .collect(),
-        )
+        Some(updates.iter().filter_map(|op| self.written(op)).collect())
     }
 
     fn register_view(
@@ -228,8 +189,4 @@ fn leaves(op: &RegisterOp) -> Option<&Value> {
         RegisterOp::Write(value) | RegisterOp::Cas(_, value) => Some(value),
         RegisterOp::Read(_) | RegisterOp::Mismatch(_) => None,
     }
-}
-
-fn show(value: &Value) -> String {
-    brief(&value.to_string())
 }

@@ -6,10 +6,9 @@ use std::sync::Arc;
 use histories::{Operation, Value};
 use rustc_hash::{FxHashMap, FxHashSet};
 
-use crate::model::{brief, is_known};
-use crate::models::InitialError;
+use super::{InitialError, parse_initial};
+use crate::model::{Interval, Recorded, brief, key_of, show};
 use crate::monitors::set;
-use crate::oracle::Interval;
 use crate::{Access, Marks, Model, ModelError, Monitored, NilReads, RegisterView};
 
 /// How many elements that one read has and another lacks are tried to explain a violation.
@@ -67,6 +66,29 @@ impl SetOp {
             SetOp::ReadAll(..) => None,
         }
     }
+
+    /// Returns the set and the elements of a full read.
+    fn full_read(&self) -> Option<(&Value, &[Value])> {
+        match self {
+            SetOp::ReadAll(set, elements) => Some((set, elements)),
+            _ => None,
+        }
+    }
+
+    /// Returns whether it is an operation on this set.
+    fn is_on(&self, set: &Value) -> bool {
+        match self {
+            SetOp::ReadAll(other, _) => other == set,
+            op => op.element().is_some_and(|element| element.set == *set),
+        }
+    }
+}
+
+impl Element {
+    fn of(set: &Value, value: &Value) -> Self {
+        let (set, value) = (set.clone(), value.clone());
+        Element { set, value }
+    }
 }
 
 impl Set {
@@ -76,74 +98,12 @@ impl Set {
     ///
     /// Fails if `initial` is not a list.
     pub fn new(initial: Option<&Value>, nil_reads: NilReads) -> Result<Self, InitialError> {
-        let mut initial = match initial {
-            None | Some(Value::Nil) => Vec::new(),
-            Some(Value::List(elements)) => elements.clone(),
-            Some(other) => {
-                return Err(InitialError {
-                    model: "set",
-                    initial: other.to_string(),
-                    expected: "a list of elements, as [1 2] or #{1 2}",
-                });
-            }
-        };
+        let expected = "a list of elements, as [1 2] or #{1 2}";
+        let elements = |list: &Value| list.as_list().map(<[Value]>::to_vec);
+        let mut initial = parse_initial("set", initial, expected, elements)?;
         initial.sort_unstable();
         initial.dedup();
         Ok(Set { initial, nil_reads })
-    }
-
-    fn error(&self, operation: &Operation, expected: &str) -> ModelError {
-        let (f, input, output) = (&operation.f, &operation.input, &operation.output);
-        let found = match is_known(operation) {
-            true => format!("{f} with the argument {input} and the result {output}"),
-            false => format!("{f} with the argument {input}"),
-        };
-        ModelError::new(self.name(), operation, found, expected)
-    }
-
-    fn element(&self, operation: &Operation) -> Result<Element, ModelError> {
-        let value = operation.input.clone();
-        if value.is_nil() {
-            return Err(self.error(operation, "an element as argument"));
-        }
-        let set = set_of(operation);
-        Ok(Element { set, value })
-    }
-
-    /// Returns whether an update changed the set, or `None` if its result does not say.
-    fn changed(&self, operation: &Operation) -> Result<Option<bool>, ModelError> {
-        match &operation.output {
-            Value::Nil => Ok(None),
-            output if *output == operation.input => Ok(None),
-            Value::Bool(changed) => Ok(Some(*changed)),
-            _ => Err(self.error(
-                operation,
-                "nil, the element, or whether the set changed (true or false)",
-            )),
-        }
-    }
-
-    fn parse_contains(&self, operation: &Operation) -> Result<Option<SetOp>, ModelError> {
-        let element = self.element(operation)?;
-        match &operation.output {
-            _ if !is_known(operation) => Ok(None),
-            Value::Bool(found) => Ok(Some(SetOp::Contains(element, *found))),
-            _ => Err(self.error(operation, "true or false: whether the element was there")),
-        }
-    }
-
-    fn read_all(&self, operation: &Operation) -> Result<Option<SetOp>, ModelError> {
-        match &operation.output {
-            _ if !is_known(operation) => Ok(None),
-            Value::Nil if self.nil_reads == NilReads::Any => Ok(None),
-            Value::List(elements) => {
-                let mut elements = elements.clone();
-                elements.sort_unstable();
-                let set = set_of(operation);
-                Ok(Some(SetOp::ReadAll(set, elements.into())))
-            }
-            _ => Err(self.error(operation, "the list of all elements")),
-        }
     }
 
     fn starts_in(&self, element: &Element) -> bool {
@@ -174,18 +134,18 @@ impl Set {
         let differ = state.iter().filter(|element| element.set == *set);
         let (removed, added): (Vec<_>, Vec<_>) =
             differ.partition(|element| self.starts_in(element));
-        let is_in = |value: &Value| {
-            let (set, value) = (set.clone(), value.clone());
-            self.is_in(state, &Element { set, value })
-        };
+        let is_in = |value: &Value| self.is_in(state, &Element::of(set, value));
         elements.len() + removed.len() == self.initial.len() + added.len()
             && elements.windows(2).all(|pair| pair[0] != pair[1])
             && elements.iter().all(is_in)
     }
-}
 
-fn set_of(operation: &Operation) -> Value {
-    operation.key.clone().unwrap_or_default()
+    /// Returns the state in which `set` has exactly these elements.
+    fn holding(&self, set: &Value, elements: &BTreeSet<&Value>) -> Arc<Vec<Element>> {
+        let initial = self.initial.iter().collect();
+        let differ = elements.symmetric_difference(&initial);
+        Arc::new(differ.map(|value| Element::of(set, value)).collect())
+    }
 }
 
 impl Model for Set {
@@ -198,32 +158,46 @@ impl Model for Set {
     }
 
     fn parse(&self, operation: &Operation) -> Result<Option<SetOp>, ModelError> {
-        match &*operation.f {
-            "add" => {
-                let element = self.element(operation)?;
-                Ok(Some(match self.changed(operation)? {
-                    None => SetOp::Add(element),
-                    Some(true) => SetOp::AddNew(element),
-                    Some(false) => SetOp::Contains(element, true),
-                }))
-            }
-            "remove" => {
-                let element = self.element(operation)?;
-                Ok(Some(match self.changed(operation)? {
-                    None => SetOp::Remove(element),
-                    Some(true) => SetOp::RemoveFound(element),
-                    Some(false) => SetOp::Contains(element, false),
-                }))
-            }
-            "contains" => self.parse_contains(operation),
-            "read" if operation.input.is_nil() => self.read_all(operation),
-            "read" => self.parse_contains(operation),
-            _ => Err(ModelError::unknown_f(
-                self.name(),
-                operation,
-                "add, remove, contains, or read",
-            )),
-        }
+        let operation = Recorded::new(self.name(), operation);
+        let element = || match &operation.input {
+            Value::Nil => Err(operation.bad_argument("an element as argument")),
+            value => Ok(Element::of(&key_of(&operation), value)),
+        };
+        // Whether an update changed the set, or `None` if its result does not say.
+        let changed =
+            || match &operation.output {
+                output if output.is_nil() || *output == operation.input => Ok(None),
+                Value::Bool(changed) => Ok(Some(*changed)),
+                _ => Err(operation
+                    .bad_call("nil, the element, or whether the set changed (true or false)")),
+            };
+        Ok(Some(match &*operation.f {
+            "add" => match (element()?, changed()?) {
+                (element, None) => SetOp::Add(element),
+                (element, Some(true)) => SetOp::AddNew(element),
+                (element, Some(false)) => SetOp::Contains(element, true),
+            },
+            "remove" => match (element()?, changed()?) {
+                (element, None) => SetOp::Remove(element),
+                (element, Some(true)) => SetOp::RemoveFound(element),
+                (element, Some(false)) => SetOp::Contains(element, false),
+            },
+            "read" if operation.input.is_nil() => match operation.read(self.nil_reads)? {
+                None => return Ok(None),
+                Some(Value::List(elements)) => {
+                    let mut elements = elements.clone();
+                    elements.sort_unstable();
+                    SetOp::ReadAll(key_of(&operation), elements.into())
+                }
+                Some(_) => return Err(operation.bad_call("the list of all elements")),
+            },
+            "contains" | "read" => match (element()?, operation.result()) {
+                (_, None) => return Ok(None),
+                (element, Some(Value::Bool(found))) => SetOp::Contains(element, *found),
+                _ => return Err(operation.bad_call("true or false: whether the element was there")),
+            },
+            _ => return Err(operation.unknown("add, remove, contains, or read")),
+        }))
     }
 
     /// Elements are independent, except that a full read observes them together.
@@ -236,7 +210,7 @@ impl Model for Set {
     }
 
     fn realm(&self, operation: &Operation, _op: &SetOp) -> Option<Value> {
-        Some(set_of(operation))
+        Some(key_of(operation))
     }
 
     fn initial(&self, _part: Option<&Value>) -> Self::State {
@@ -271,13 +245,7 @@ impl Model for Set {
         let name = |set: &Value, value: &Value| Value::List(vec![set.clone(), value.clone()]);
         let named = ops.iter().filter_map(|op| op.element());
         let mut things: Vec<Value> = named.map(|of| name(&of.set, &of.value)).collect();
-        let reads: Vec<(&Value, &[Value])> = ops
-            .iter()
-            .filter_map(|op| match op {
-                SetOp::ReadAll(set, shown) => Some((set, &**shown)),
-                _ => None,
-            })
-            .collect();
+        let reads: Vec<_> = ops.iter().filter_map(|op| op.full_read()).collect();
         for pair in reads.windows(2) {
             for (one, other) in [(pair[0], pair[1]), (pair[1], pair[0])] {
                 let lacks = |value: &&Value| other.1.binary_search(value).is_err();
@@ -290,19 +258,16 @@ impl Model for Set {
 
     /// Projects a full read to a membership test.
     fn aspect(&self, op: &SetOp, thing: &Value) -> Option<SetOp> {
-        let [of, value] = thing.as_list()? else {
+        let [set, value] = thing.as_list()? else {
             return None;
         };
         match op {
-            SetOp::ReadAll(set, shown) => (set == of).then(|| {
-                let (set, value) = (set.clone(), value.clone());
-                let found = shown.binary_search(&value).is_ok();
-                SetOp::Contains(Element { set, value }, found)
-            }),
-            op => {
-                let element = op.element()?;
-                (element.set == *of && element.value == *value).then(|| op.clone())
+            _ if !op.is_on(set) => None,
+            SetOp::ReadAll(_, shown) => {
+                let found = shown.binary_search(value).is_ok();
+                Some(SetOp::Contains(Element::of(set, value), found))
             }
+            op => (op.element()?.value == *value).then(|| op.clone()),
         }
     }
 
@@ -374,55 +339,28 @@ impl Model for Set {
 
     /// A full read determines the state if there is only one set.
     fn leaves(&self, op: &SetOp, among: &[&SetOp]) -> Option<Self::State> {
-        let SetOp::ReadAll(set, elements) = op else {
-            return None;
-        };
-        let is_same_set = |op: &&SetOp| match op {
-            SetOp::ReadAll(other, _) => other == set,
-            op => op.element().is_some_and(|element| element.set == *set),
-        };
-        if elements.windows(2).any(|pair| pair[0] == pair[1]) || !among.iter().all(is_same_set) {
-            return None;
-        }
-        let removed = self.initial.iter();
-        let removed = removed.filter(|value| elements.binary_search(value).is_err());
-        let added = elements.iter();
-        let added = added.filter(|value| self.initial.binary_search(value).is_err());
-        let mut differ: Vec<Element> = removed
-            .chain(added)
-            .map(|value| Element {
-                set: set.clone(),
-                value: value.clone(),
-            })
-            .collect();
-        differ.sort_unstable();
-        Some(Arc::new(differ))
+        let (set, elements) = op.full_read()?;
+        let is_set = elements.windows(2).all(|pair| pair[0] != pair[1]);
+        (is_set && among.iter().all(|op| op.is_on(set)))
+            .then(|| self.holding(set, &elements.iter().collect()))
     }
 
     /// Starts from each full read in `rest`, and from one set that matches no read. Combines each
     /// with every membership of the elements that `rest` operates on. Returns `None` if the
     /// operations span several sets.
     fn states_after(&self, updates: &[&SetOp], rest: &[&SetOp]) -> Option<Vec<Self::State>> {
-        let set_of = |op: &SetOp| match op {
-            SetOp::ReadAll(set, _) => set.clone(),
-            op => op
-                .element()
-                .map_or(Value::Nil, |element| element.set.clone()),
+        let set = match updates.first() {
+            None => return Some(Vec::new()),
+            Some(SetOp::ReadAll(set, _)) => set,
+            Some(op) => &op.element()?.set,
         };
-        let Some(set) = updates.first().map(|op| set_of(op)) else {
-            return Some(Vec::new());
-        };
-        if rest.iter().chain(updates).any(|op| set_of(op) != set) {
+        if !rest.iter().chain(updates).all(|op| op.is_on(set)) {
             return None;
         }
         let elements = rest.iter().filter_map(|op| op.element());
         let elements: BTreeSet<&Value> = elements.map(|element| &element.value).collect();
-        let mut read: FxHashSet<&[Value]> = FxHashSet::default();
-        for op in rest {
-            if let SetOp::ReadAll(_, elements) = op {
-                read.insert(elements);
-            }
-        }
+        let read = rest.iter().filter_map(|op| op.full_read());
+        let mut read: FxHashSet<&[Value]> = read.map(|(_, elements)| elements).collect();
         let choices = 1_usize.checked_shl(elements.len() as u32)?;
         let named: usize = read.iter().map(|elements| 1 + elements.len()).sum();
         let named = named.saturating_add(self.initial.len() + elements.len() + 1);
@@ -430,10 +368,8 @@ impl Model for Set {
             return None;
         }
         let mut other = "something else".to_owned();
-        while read
-            .iter()
-            .any(|read| read.contains(&Value::from(other.clone())))
-        {
+        let is_read = |text: &str| read.iter().any(|read| read.contains(&text.into()));
+        while is_read(&other) {
             other.push('…');
         }
         let other = [Value::from(other)];
@@ -447,13 +383,7 @@ impl Model for Set {
                 let chosen = chosen.filter(|(place, _)| choice >> place & 1 == 1);
                 let mut held = untouched.clone();
                 held.extend(chosen.map(|(_, value)| *value));
-                let initial: BTreeSet<&Value> = self.initial.iter().collect();
-                let differ = held.symmetric_difference(&initial);
-                let element = |value: &&Value| Element {
-                    set: set.clone(),
-                    value: (*value).clone(),
-                };
-                states.push(Arc::new(differ.map(element).collect()));
+                states.push(self.holding(set, &held));
             }
         }
         states.sort_unstable();
@@ -496,14 +426,14 @@ impl Model for Set {
     }
 
     fn describe(&self, op: &SetOp) -> String {
-        let show = |element: &Element| brief(&element.value.to_string());
+        let name = |element: &Element| show(&element.value);
         match op {
-            SetOp::Add(element) => format!("addition of {}", show(element)),
-            SetOp::AddNew(element) => format!("addition of {}, which was not in,", show(element)),
-            SetOp::Remove(element) => format!("removal of {}", show(element)),
-            SetOp::RemoveFound(element) => format!("removal of {}, which was in,", show(element)),
-            SetOp::Contains(element, true) => format!("read of {} as present", show(element)),
-            SetOp::Contains(element, false) => format!("read of {} as missing", show(element)),
+            SetOp::Add(element) => format!("addition of {}", name(element)),
+            SetOp::AddNew(element) => format!("addition of {}, which was not in,", name(element)),
+            SetOp::Remove(element) => format!("removal of {}", name(element)),
+            SetOp::RemoveFound(element) => format!("removal of {}, which was in,", name(element)),
+            SetOp::Contains(element, true) => format!("read of {} as present", name(element)),
+            SetOp::Contains(element, false) => format!("read of {} as missing", name(element)),
             SetOp::ReadAll(_, elements) => {
                 let elements: Vec<String> = elements.iter().map(Value::to_string).collect();
                 format!("read of {{{}}}", brief(&elements.join(" ")))
@@ -512,30 +442,17 @@ impl Model for Set {
     }
 
     fn describe_state(&self, state: &Self::State) -> String {
-        let named: Vec<String> = state
-            .iter()
-            .take(SHOWN_MAX)
-            .map(|element| {
-                let is_in = if self.starts_in(element) {
-                    "not in"
-                } else {
-                    "in"
-                };
-                format!("{} is {is_in}", brief(&element.value.to_string()))
-            })
-            .collect();
-        let start = match self.initial.is_empty() {
-            true => "nothing is in",
-            false => "all is as at the start",
+        let change = |element: &Element| match self.starts_in(element) {
+            true => format!("{} is not in", show(&element.value)),
+            false => format!("{} is in", show(&element.value)),
         };
+        let named: Vec<String> = state.iter().take(SHOWN_MAX).map(change).collect();
+        let named = named.join(", ");
         match state.len() {
-            0 => start.to_owned(),
-            1..=SHOWN_MAX => named.join(", "),
-            more => format!(
-                "{}, and {} more changed",
-                named.join(", "),
-                more - SHOWN_MAX
-            ),
+            0 if self.initial.is_empty() => "nothing is in".to_owned(),
+            0 => "all is as at the start".to_owned(),
+            1..=SHOWN_MAX => named,
+            more => format!("{named}, and {} more changed", more - SHOWN_MAX),
         }
     }
 }

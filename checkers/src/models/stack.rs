@@ -5,17 +5,13 @@ use std::hash::{Hash, Hasher};
 use std::sync::Arc;
 
 use histories::{Operation, Value};
-use rustc_hash::{FxHashSet, FxHasher};
+use rustc_hash::FxHasher;
 
-use crate::model::{brief, is_known, require_no_argument, took_effect};
-use crate::models::InitialError;
+use super::{InitialError, container, parse_initial};
+use crate::model::{Interval, Recorded, key_of, show};
 use crate::monitors::pairing::{self, Discipline};
 use crate::monitors::stack;
-use crate::oracle::Interval;
-use crate::{Model, ModelError, Monitored, Moves};
-
-/// How many elements of a stack are shown.
-const SHOWN_MAX: usize = 20;
+use crate::{Model, ModelError, Monitored, Moves, NilReads};
 
 /// The model `stack`: each key holds a stack. A pop of an empty stack returns nil.
 #[derive(Debug, Clone)]
@@ -52,20 +48,9 @@ impl Stack {
     /// Creates the model. Stacks start as the list `initial`, bottom first, or empty if it is
     /// `None` or nil.
     pub fn new(initial: Option<&Value>) -> Result<Self, InitialError> {
-        let elements = match initial {
-            None | Some(Value::Nil) => &[],
-            Some(Value::List(elements)) if !elements.contains(&Value::Nil) => &**elements,
-            Some(other) => {
-                return Err(InitialError {
-                    model: "stack",
-                    initial: other.to_string(),
-                    expected: "a list of elements other than nil, the bottom first",
-                });
-            }
-        };
-        let initial = elements
-            .iter()
-            .fold(Pile::default(), |pile, element| pile.push(element.clone()));
+        let expected = "a list of elements other than nil, the bottom first";
+        let elements = parse_initial("stack", initial, expected, container::elements)?.into_iter();
+        let initial = elements.fold(Pile::default(), |pile, element| pile.push(element));
         Ok(Stack { initial })
     }
 }
@@ -79,31 +64,24 @@ impl Model for Stack {
     }
 
     fn parse(&self, operation: &Operation) -> Result<Option<StackOp>, ModelError> {
-        match &*operation.f {
-            "push" if operation.input.is_nil() => Err(ModelError::new(
-                self.name(),
-                operation,
-                "a push of nil",
-                "a value (nil is what a pop of an empty stack answers)",
-            )),
-            "push" => {
-                took_effect(self.name(), operation)?;
-                Ok(Some(StackOp::Push(operation.input.clone())))
+        let operation = Recorded::new(self.name(), operation);
+        Ok(Some(match &*operation.f {
+            "push" if operation.input.is_nil() => {
+                let expected = "a value (nil is what a pop of an empty stack answers)";
+                return Err(operation.error("a push of nil", expected));
             }
-            "pop" if !is_known(operation) => Ok(Some(StackOp::PopAny)),
-            "pop" => {
-                require_no_argument(self.name(), operation)?;
-                Ok(Some(match &operation.output {
-                    Value::Nil => StackOp::PopEmpty,
-                    top => StackOp::Pop(top.clone()),
-                }))
-            }
-            _ => Err(ModelError::unknown_f(self.name(), operation, "push or pop")),
-        }
+            "push" => StackOp::Push(operation.update()?.clone()),
+            "pop" => match operation.read(NilReads::Observe)? {
+                None => StackOp::PopAny,
+                Some(Value::Nil) => StackOp::PopEmpty,
+                Some(top) => StackOp::Pop(top.clone()),
+            },
+            _ => return Err(operation.unknown("push or pop")),
+        }))
     }
 
     fn part(&self, operation: &Operation, _op: &StackOp) -> Option<Value> {
-        Some(operation.key.clone().unwrap_or_default())
+        Some(key_of(operation))
     }
 
     fn initial(&self, _part: Option<&Value>) -> Pile {
@@ -125,44 +103,8 @@ impl Model for Stack {
         matches!(op, StackOp::PopEmpty)
     }
 
-    /// An open push can be dropped if no completed pop returned its value. The open pop that
-    /// removes the value, if any, is dropped with it. Each operation in between stays legal because
-    /// it touches only higher elements, or is an open pop that is dropped.
-    ///
-    /// An open pop of a value that was not certainly pushed can be dropped too: the push is
-    /// dropped, or another pop removes the value.
-    fn unobserved(
-        &self,
-        _starts: &[Self::State],
-        completed: &[&StackOp],
-        open: &[&StackOp],
-    ) -> Vec<bool> {
-        if completed.contains(&&StackOp::PopAny) {
-            return vec![false; open.len()];
-        }
-        let popped: FxHashSet<&Value> = completed
-            .iter()
-            .filter_map(|op| match op {
-                StackOp::Pop(value) => Some(value),
-                StackOp::Push(_) | StackOp::PopEmpty | StackOp::PopAny => None,
-            })
-            .collect();
-        let pushed = completed.iter().filter_map(|op| match op {
-            StackOp::Push(value) => Some(value),
-            StackOp::Pop(_) | StackOp::PopEmpty | StackOp::PopAny => None,
-        });
-        let pushed: FxHashSet<&Value> = pushed.chain(self.initial.elements()).collect();
-        // Pushes alone are always legal.
-        let only_pushes = completed.iter().all(|op| matches!(op, StackOp::Push(_)));
-        open.iter()
-            .map(|op| match op {
-                StackOp::Push(value) => !popped.contains(value),
-                StackOp::Pop(value) => {
-                    only_pushes || !pushed.contains(value) && !popped.contains(value)
-                }
-                StackOp::PopEmpty | StackOp::PopAny => only_pushes,
-            })
-            .collect()
+    fn unobserved(&self, starts: &[Pile], completed: &[&StackOp], open: &[&StackOp]) -> Vec<bool> {
+        container::unobserved(self, starts, completed, open)
     }
 
     fn moves(&self, op: &StackOp) -> Option<Moves> {
@@ -199,8 +141,8 @@ impl Model for Stack {
 
     fn describe(&self, op: &StackOp) -> String {
         match op {
-            StackOp::Push(value) => format!("push of {}", brief(&value.to_string())),
-            StackOp::Pop(value) => format!("pop of {}", brief(&value.to_string())),
+            StackOp::Push(value) => format!("push of {}", show(value)),
+            StackOp::Pop(value) => format!("pop of {}", show(value)),
             StackOp::PopEmpty => "pop that found the stack empty".to_owned(),
             StackOp::PopAny => "pop of unknown answer".to_owned(),
         }
@@ -210,15 +152,8 @@ impl Model for Stack {
         if state.0.is_none() {
             return "the stack is empty".to_owned();
         }
-        let mut shown: Vec<String> = state
-            .elements()
-            .take(SHOWN_MAX)
-            .map(Value::to_string)
-            .collect();
-        if state.height() > SHOWN_MAX {
-            shown.push("…".to_owned());
-        }
-        format!("the stack is [{}], the top first", brief(&shown.join(" ")))
+        let elements = container::show_first(state.elements());
+        format!("the stack is {elements}, the top first")
     }
 }
 
@@ -406,8 +341,8 @@ mod tests {
             ),
             (
                 "push 1 -> false",
-                "operation 0 has push with the argument 1 and the result false, but the model stack \
-                 expects nil, true or the argument (fail is for what did not take effect)",
+                "operation 0 has push with the argument 1 and the result false, but the model \
+                 stack expects nil, true or the argument (fail is for what did not take effect)",
             ),
         ];
         for (row, expected) in rows {

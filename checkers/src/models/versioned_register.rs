@@ -7,9 +7,8 @@ use std::sync::Arc;
 use histories::{Operation, Value};
 use rustc_hash::FxHashSet;
 
-use crate::model::{brief, cas_input, is_known, require_no_argument};
-use crate::models::InitialError;
-use crate::oracle::Interval;
+use super::{InitialError, parse_initial};
+use crate::model::{Interval, Recorded, key_of, show};
 use crate::{Marks, Model, ModelError, Monitored, NilReads};
 
 /// The model `versioned-register`: each key holds a value and a version that every update
@@ -50,82 +49,24 @@ impl VersionedRegister {
     /// Creates the model. Registers start as `initial`, a list of version and value. `None` or nil
     /// means version 0 and the value nil.
     pub fn new(initial: Option<&Value>, nil_reads: NilReads) -> Result<Self, InitialError> {
-        let pair = match initial {
-            None | Some(Value::Nil) => Some((0, Value::Nil)),
-            Some(value) => version_and_value(value),
-        };
-        let Some((version, value)) = pair else {
-            return Err(InitialError {
-                model: "versioned-register",
-                initial: initial.cloned().unwrap_or_default().to_string(),
-                expected: "a list of version and value",
-            });
-        };
+        let (name, expected) = ("versioned-register", "a list of version and value");
+        let (version, value) = parse_initial(name, initial, expected, version_and_value)?;
         let initial = Versioned::exactly(version, value);
         Ok(VersionedRegister { initial, nil_reads })
     }
+}
 
-    fn refused(&self, operation: &Operation, expected: &str) -> ModelError {
-        let found = format!("a {} with the result {}", operation.f, operation.output);
-        ModelError::new(self.name(), operation, found, expected)
-    }
-
-    /// Parses the new version from an update's result, alone or paired with the written value.
-    fn new_version(
-        &self,
-        operation: &Operation,
-        written: &Value,
-    ) -> Result<Option<u64>, ModelError> {
-        let refused = || {
-            self.refused(
-                operation,
-                "the version it made, or a list of that version and the value written",
-            )
-        };
-        if !is_known(operation) {
-            return Ok(None);
-        }
-        if let Some(version) = operation.output.as_u64() {
-            return Ok(Some(version));
-        }
-        match version_and_value(&operation.output) {
-            Some((version, value)) if value == *written => Ok(Some(version)),
-            _ => Err(refused()),
-        }
-    }
-
-    fn parse_read(&self, operation: &Operation) -> Result<Option<VersionedOp>, ModelError> {
-        require_no_argument(self.name(), operation)?;
-        match &operation.output {
-            _ if !is_known(operation) => Ok(None),
-            Value::Nil if self.nil_reads == NilReads::Any => Ok(None),
-            Value::Nil => Ok(Some(VersionedOp::Read(0, Value::Nil))),
-            output => match version_and_value(output) {
-                Some((version, value)) => Ok(Some(VersionedOp::Read(version, value))),
-                None => Err(self.refused(operation, "a list of version and value")),
-            },
-        }
-    }
-
-    fn parse_cas(&self, operation: &Operation) -> Result<VersionedOp, ModelError> {
-        let (expected, value) = cas_input(self.name(), operation)?;
-        let expected = expected.as_u64().ok_or_else(|| {
-            ModelError::new(
-                self.name(),
-                operation,
-                format!("a cas with the argument {}", operation.input),
-                "a list of the version expected and the new value",
-            )
-        })?;
-        if is_known(operation) && operation.output == Value::Bool(false) {
-            return Ok(VersionedOp::Mismatch(expected));
-        }
-        let new_version = match &operation.output {
-            Value::Bool(true) => None,
-            _ => self.new_version(operation, value)?,
-        };
-        Ok(VersionedOp::Cas(expected, value.clone(), new_version))
-    }
+/// Parses the new version from an update's result, alone or paired with the written value.
+fn new_version(operation: Recorded<'_>, written: &Value) -> Result<Option<u64>, ModelError> {
+    let Some(result) = operation.result() else {
+        return Ok(None);
+    };
+    let paired = version_and_value(result).filter(|(_, value)| value == written);
+    let version = result.as_u64().or(paired.map(|(version, _)| version));
+    let expected = "the version it made, or a list of that version and the value written";
+    version
+        .map(Some)
+        .ok_or_else(|| operation.bad_result(expected))
 }
 
 /// Parses a `[version value]` pair.
@@ -192,26 +133,38 @@ impl Model for VersionedRegister {
     }
 
     fn parse(&self, operation: &Operation) -> Result<Option<VersionedOp>, ModelError> {
-        match &*operation.f {
-            "read" | "get" => self.parse_read(operation),
+        let operation = Recorded::new(self.name(), operation);
+        Ok(Some(match &*operation.f {
+            "read" | "get" => match operation.read(self.nil_reads)? {
+                None => return Ok(None),
+                Some(Value::Nil) => VersionedOp::Read(0, Value::Nil),
+                Some(pair) => match version_and_value(pair) {
+                    Some((version, value)) => VersionedOp::Read(version, value),
+                    None => return Err(operation.bad_result("a list of version and value")),
+                },
+            },
             "write" | "put" => {
-                let new_version = self.new_version(operation, &operation.input)?;
-                Ok(Some(VersionedOp::Write(
-                    operation.input.clone(),
-                    new_version,
-                )))
+                let value = &operation.input;
+                VersionedOp::Write(value.clone(), new_version(operation, value)?)
             }
-            "cas" => self.parse_cas(operation).map(Some),
-            _ => Err(ModelError::unknown_f(
-                self.name(),
-                operation,
-                "read (get), write (put) or cas",
-            )),
-        }
+            "cas" => {
+                let (old, value) = operation.cas()?;
+                let expected = "a list of the version expected and the new value";
+                let old = old
+                    .as_u64()
+                    .ok_or_else(|| operation.bad_argument(expected))?;
+                match operation.result() {
+                    Some(Value::Bool(false)) => VersionedOp::Mismatch(old),
+                    Some(Value::Bool(true)) => VersionedOp::Cas(old, value.clone(), None),
+                    _ => VersionedOp::Cas(old, value.clone(), new_version(operation, value)?),
+                }
+            }
+            _ => return Err(operation.unknown("read (get), write (put) or cas")),
+        }))
     }
 
     fn part(&self, operation: &Operation, _op: &VersionedOp) -> Option<Value> {
-        Some(operation.key.clone().unwrap_or_default())
+        Some(key_of(operation))
     }
 
     fn initial(&self, _part: Option<&Value>) -> Versioned {
@@ -243,9 +196,7 @@ impl Model for VersionedRegister {
             | VersionedOp::Cas(_, value, Some(version)) => {
                 Some(Versioned::exactly(*version, value.clone()))
             }
-            VersionedOp::Write(_, None)
-            | VersionedOp::Cas(_, _, None)
-            | VersionedOp::Mismatch(_) => None,
+            _ => None,
         }
     }
 
@@ -300,36 +251,27 @@ impl Model for VersionedRegister {
     }
 
     fn describe(&self, op: &VersionedOp) -> String {
-        let short = |value: &Value| brief(&value.to_string());
-        let new_version = |version: &Option<u64>| {
-            version.map_or_else(String::new, |version| format!(" as version {version}"))
+        let update = |value: &Value, version: &Option<u64>| match version {
+            None => show(value),
+            Some(version) => format!("{} as version {version}", show(value)),
         };
         match op {
             VersionedOp::Read(version, value) => {
-                format!("read of {} in version {version}", short(value))
+                format!("read of {} in version {version}", show(value))
             }
-            VersionedOp::Write(value, version) => {
-                format!("write of {}{}", short(value), new_version(version))
+            VersionedOp::Write(value, version) => format!("write of {}", update(value, version)),
+            VersionedOp::Cas(old, value, version) => {
+                format!("cas from version {old} to {}", update(value, version))
             }
-            VersionedOp::Cas(expected, value, version) => format!(
-                "cas from version {expected} to {}{}",
-                short(value),
-                new_version(version)
-            ),
-            VersionedOp::Mismatch(expected) => {
-                format!("cas that found another version than {expected}")
-            }
+            VersionedOp::Mismatch(old) => format!("cas that found another version than {old}"),
         }
     }
 
     fn describe_state(&self, state: &Versioned) -> String {
-        let value = brief(&state.value.to_string());
+        let (value, version) = (show(&state.value), state.version);
         match &state.excluded {
-            None => format!("the value is {value} in version {}", state.version),
-            Some(_) => format!(
-                "the value is {value} in some version from {} on",
-                state.version
-            ),
+            None => format!("the value is {value} in version {version}"),
+            Some(_) => format!("the value is {value} in some version from {version} on"),
         }
     }
 }

@@ -3,58 +3,53 @@
 use histories::Value;
 use rustc_hash::{FxHashMap, FxHashSet};
 
-use super::{AppendListOp, CANDIDATES_MAX};
+use super::AppendListOp;
+
+/// How many candidates of each kind are tried to explain a violation.
+const CANDIDATES_MAX: usize = 6;
 
 /// Returns candidates of one or two elements, likely ones first: elements read more often than
 /// appended, elements that one read has and another lacks, appended elements, and pairs that two
 /// reads order differently.
-pub(super) fn of(
-    initial: &[Value],
-    ops: &[&AppendListOp],
-    among: &[&AppendListOp],
-) -> Vec<Vec<Value>> {
-    let reads: Vec<&[Value]> = ops.iter().copied().filter_map(found).collect();
-    let mut things: Vec<Vec<Value>> = Vec::new();
-    let mut add = |more: Vec<Vec<&Value>>| {
-        let owned = more.into_iter().take(CANDIDATES_MAX);
-        things.extend(owned.map(|thing| thing.into_iter().cloned().collect()));
-    };
-    add(surplus(initial, among));
-    add(missed(&reads));
-    let appended: Vec<&Value> = ops.iter().copied().filter_map(element).collect();
-    add(appended.iter().map(|element| vec![*element]).collect());
+pub(super) fn of(initial: &[Value], ops: &[&AppendListOp], among: &[&AppendListOp]) -> Vec<Value> {
+    let (own_reads, all_reads) = (reads(ops), reads(among));
+    let appended: Vec<&Value> = ops.iter().filter_map(|op| op.appended()).collect();
     let pairs = appended.windows(2).filter(|pair| pair[0] != pair[1]);
-    add(pairs.map(<[&Value]>::to_vec).collect());
-    add(reordered(&reads, among));
-    things
+    let supply = initial
+        .iter()
+        .chain(among.iter().filter_map(|op| op.appended()));
+    let kinds = [
+        surplus(supply, &all_reads),
+        missed(&own_reads),
+        appended.iter().map(|element| vec![*element]).collect(),
+        pairs.map(<[&Value]>::to_vec).collect(),
+        reordered(&own_reads, &all_reads),
+    ];
+    let first = kinds
+        .iter()
+        .flat_map(|kind| kind.iter().take(CANDIDATES_MAX));
+    let name = |thing: &Vec<&Value>| Value::List(thing.iter().copied().cloned().collect());
+    first.map(name).collect()
 }
 
-fn found(op: &AppendListOp) -> Option<&[Value]> {
-    match op {
-        AppendListOp::Read(found) => Some(found),
-        AppendListOp::Append(_) | AppendListOp::Shows { .. } => None,
-    }
-}
-
-fn element(op: &AppendListOp) -> Option<&Value> {
-    match op {
-        AppendListOp::Append(element) => Some(element),
-        AppendListOp::Read(_) | AppendListOp::Shows { .. } => None,
-    }
+/// Returns the results of the full reads.
+fn reads<'a>(ops: &[&'a AppendListOp]) -> Vec<&'a [Value]> {
+    let full = ops.iter().filter(|op| matches!(op, AppendListOp::Read(_)));
+    full.map(|op| op.found()).collect()
 }
 
 /// Returns elements that occur in some read more often than they were appended.
-fn surplus<'a>(initial: &'a [Value], among: &[&'a AppendListOp]) -> Vec<Vec<&'a Value>> {
+fn surplus<'a>(
+    supply: impl Iterator<Item = &'a Value>,
+    reads: &[&'a [Value]],
+) -> Vec<Vec<&'a Value>> {
     let mut appended: FxHashMap<&Value, usize> = FxHashMap::default();
-    for element in initial
-        .iter()
-        .chain(among.iter().copied().filter_map(element))
-    {
+    for element in supply {
         *appended.entry(element).or_default() += 1;
     }
     let mut surplus = Vec::new();
     let mut shown: FxHashMap<&Value, usize> = FxHashMap::default();
-    for read in among.iter().copied().filter_map(found) {
+    for &read in reads {
         shown.clear();
         for element in read {
             let count = shown.entry(element).or_default();
@@ -76,13 +71,8 @@ fn missed<'a>(reads: &[&'a [Value]]) -> Vec<Vec<&'a Value>> {
     for pair in reads.windows(2) {
         for (one, other) in [(pair[0], pair[1]), (pair[1], pair[0])] {
             let there: FxHashSet<&Value> = other.iter().collect();
-            let lacks = |element: &&Value| !there.contains(element);
-            missed.extend(
-                one.iter()
-                    .filter(lacks)
-                    .take(2)
-                    .map(|element| vec![element]),
-            );
+            let lacked = one.iter().filter(|element| !there.contains(element));
+            missed.extend(lacked.take(2).map(|element| vec![element]));
         }
     }
     missed
@@ -90,10 +80,10 @@ fn missed<'a>(reads: &[&'a [Value]]) -> Vec<Vec<&'a Value>> {
 
 /// Returns the first differing elements of a read in `reads` and a read in `among`. Each read shows
 /// its own element before the other one, or without it.
-fn reordered<'a>(reads: &[&'a [Value]], among: &[&'a AppendListOp]) -> Vec<Vec<&'a Value>> {
+fn reordered<'a>(reads: &[&'a [Value]], among: &[&'a [Value]]) -> Vec<Vec<&'a Value>> {
     let mut reordered = Vec::new();
     for read in reads {
-        for other in among.iter().copied().filter_map(found) {
+        for &other in among {
             let mut both = read.iter().zip(other);
             if let Some((here, there)) = both.find(|(here, there)| here != there)
                 && !reordered.contains(&vec![here, there])

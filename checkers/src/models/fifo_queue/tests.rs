@@ -86,7 +86,7 @@ fn malformed_input_is_refused() {
     let queue = FifoQueue::new(None).unwrap();
     let rows = [
         ("enqueue", Value::Nil, Value::Nil, "an enqueue of nil"),
-        ("enqueue", Value::Int(1), Value::Int(2), "with the result 2"),
+        ("enqueue", Value::Int(1), Value::Int(2), "and the result 2"),
         (
             "dequeue",
             Value::Int(1),

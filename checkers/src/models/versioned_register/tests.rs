@@ -74,22 +74,22 @@ fn malformed_input_is_refused() {
     let rows = [
         (
             "write a -> nil",
-            "operation 0 has a write with the result nil, but the model versioned-register \
+            "operation 0 has write with the result nil, but the model versioned-register \
              expects the version it made, or a list of that version and the value written",
         ),
         (
             "write a -> [3 b]",
-            "operation 0 has a write with the result [3 \"b\"], but the model versioned-register \
+            "operation 0 has write with the result [3 \"b\"], but the model versioned-register \
              expects the version it made, or a list of that version and the value written",
         ),
         (
             "read nil -> a",
-            "operation 0 has a read with the result \"a\", but the model versioned-register \
+            "operation 0 has read with the result \"a\", but the model versioned-register \
              expects a list of version and value",
         ),
         (
             "cas [a b] -> true",
-            "operation 0 has a cas with the argument [\"a\" \"b\"], but the model \
+            "operation 0 has cas with the argument [\"a\" \"b\"], but the model \
              versioned-register expects a list of the version expected and the new value",
         ),
         (
