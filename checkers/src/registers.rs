@@ -34,6 +34,63 @@ pub enum Access<V> {
     Not(V),
 }
 
+impl<V> Access<V> {
+    /// Returns the value that the register must hold before the access.
+    #[inline]
+    pub(crate) fn finds(self) -> Option<V> {
+        match self {
+            Access::Read(value) | Access::Cas(value, _) => Some(value),
+            Access::Write(_) | Access::Not(_) => None,
+        }
+    }
+
+    /// Returns the value that the access writes.
+    #[inline]
+    pub(crate) fn leaves(self) -> Option<V> {
+        match self {
+            Access::Write(value) | Access::Cas(_, value) => Some(value),
+            Access::Read(_) | Access::Not(_) => None,
+        }
+    }
+
+    /// Replaces each value, the expected one first.
+    pub(crate) fn map<W>(self, mut replace: impl FnMut(V) -> W) -> Access<W> {
+        match self {
+            Access::Read(value) => Access::Read(replace(value)),
+            Access::Write(value) => Access::Write(replace(value)),
+            Access::Cas(old, new) => Access::Cas(replace(old), replace(new)),
+            Access::Not(value) => Access::Not(replace(value)),
+        }
+    }
+}
+
+impl Access<u32> {
+    /// Returns the value that the register is known to hold after the access.
+    #[inline]
+    pub(crate) fn shows(self) -> Option<u32> {
+        self.leaves().or(self.finds())
+    }
+
+    /// Returns whether the access is legal when the register holds `value`.
+    #[inline]
+    pub(crate) fn accepts(self, value: u32) -> bool {
+        match self {
+            Access::Read(found) | Access::Cas(found, _) => found == value,
+            Access::Not(other) => other != value,
+            Access::Write(_) => true,
+        }
+    }
+
+    /// Turns a compare-and-set that changes nothing into a read.
+    #[inline]
+    pub(crate) fn plain(self) -> Self {
+        match self {
+            Access::Cas(old, new) if old == new => Access::Read(old),
+            other => other,
+        }
+    }
+}
+
 /// A part of a history, translated operation by operation into equivalent register accesses.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct RegisterView {
@@ -69,15 +126,7 @@ impl RegisterView {
         };
         let mut accesses = Vec::new();
         for operation in operations {
-            accesses.push(match access(operation)? {
-                Access::Read(value) => Access::Read(number(value)),
-                Access::Write(value) => Access::Write(number(value)),
-                Access::Cas(old, new) => {
-                    let old = number(old);
-                    Access::Cas(old, number(new))
-                }
-                Access::Not(value) => Access::Not(number(value)),
-            });
+            accesses.push(access(operation)?.map(&mut number));
         }
         Some(RegisterView {
             accesses,
@@ -118,16 +167,7 @@ pub(crate) struct RegisterHistory {
 impl RegisterHistory {
     /// Builds a history from intervals and their register view.
     pub(crate) fn from_view<Op>(view: &RegisterView, intervals: &[Interval<Op>]) -> Self {
-        let accesses: Vec<Interval<Access<u32>>> = intervals
-            .iter()
-            .zip(&view.accesses)
-            .map(|(interval, &op)| Interval {
-                op,
-                begins: interval.begins,
-                ends: interval.ends,
-            })
-            .collect();
-        RegisterHistory::from_intervals(&accesses, view.values).0
+        Self::from_moments(moments(intervals), |at| view.accesses[at], view.values).0
     }
 
     /// Builds a history from intervals, and also returns the interval index of each call.
@@ -137,31 +177,33 @@ impl RegisterHistory {
         intervals: &[Interval<Access<u32>>],
         values: u32,
     ) -> (Self, Vec<u32>) {
-        let mut stamped: Vec<(u64, u32, bool)> = Vec::with_capacity(intervals.len() * 2);
-        for (number, interval) in (0..).zip(intervals) {
-            stamped.push((interval.begins, number, false));
-            stamped.extend(interval.ends.map(|ends| (ends, number, true)));
-        }
-        stamped.sort_unstable();
-        let mut calls: Vec<RegisterCall> = Vec::with_capacity(intervals.len());
-        let mut sources = Vec::with_capacity(intervals.len());
-        let mut moments = Vec::with_capacity(stamped.len());
-        let mut call_of = vec![0_u32; intervals.len()];
-        for (position, (_, interval, returns)) in (0..).zip(stamped) {
-            if returns {
-                let call = call_of[interval as usize];
-                calls[call as usize].returns = position;
-                moments.push(call << 1 | 1);
+        Self::from_moments(moments(intervals), |at| intervals[at].op, values)
+    }
+
+    /// Builds a history from the moments of calls that are numbered from 0 in any order. Also
+    /// returns the number that each call had.
+    pub(crate) fn from_moments(
+        mut moments: Vec<u32>,
+        access: impl Fn(usize) -> Access<u32>,
+        values: u32,
+    ) -> (Self, Vec<u32>) {
+        let invocations = moments.iter().filter(|&moment| moment & 1 == 0);
+        let sources: Vec<u32> = invocations.map(|moment| moment >> 1).collect();
+        let mut calls: Vec<RegisterCall> = Vec::with_capacity(sources.len());
+        let mut numbers = vec![0; sources.len()];
+        for (position, moment) in (0..).zip(&mut moments) {
+            let source = (*moment >> 1) as usize;
+            if *moment & 1 == 1 {
+                calls[numbers[source] as usize].returns = position;
             } else {
-                call_of[interval as usize] = calls.len() as u32;
-                moments.push((calls.len() as u32) << 1);
-                sources.push(interval);
+                numbers[source] = calls.len() as u32;
                 calls.push(RegisterCall {
-                    access: intervals[interval as usize].op,
+                    access: access(source),
                     begins: position,
                     returns: OPEN,
                 });
             }
+            *moment = numbers[source] << 1 | (*moment & 1);
         }
         let history = RegisterHistory {
             calls,
@@ -171,4 +213,15 @@ impl RegisterHistory {
         };
         (history, sources)
     }
+}
+
+/// Returns the moments of the intervals in time order.
+fn moments<Op>(intervals: &[Interval<Op>]) -> Vec<u32> {
+    let mut stamped = Vec::with_capacity(2 * intervals.len());
+    for (number, interval) in (0_u32..).zip(intervals) {
+        stamped.push((interval.begins, number << 1));
+        stamped.extend(interval.ends.map(|ends| (ends, number << 1 | 1)));
+    }
+    stamped.sort_unstable();
+    stamped.into_iter().map(|(_, moment)| moment).collect()
 }

@@ -1,6 +1,6 @@
 //! Finds, in one pass, a call that observed a value before any call could have written it.
 
-use super::{Access, RegisterHistory};
+use super::RegisterHistory;
 
 /// Returns the first call to complete with a value that is not a start value and has no writer
 /// invoked by then.
@@ -11,29 +11,22 @@ pub(crate) fn unwritten(history: &RegisterHistory) -> Option<u32> {
     }
     history.moments.iter().find_map(|&moment| {
         let number = moment >> 1;
-        let call = history.calls[number as usize];
-        let returns = moment & 1 == 1;
-        let (found, left) = match call.access {
-            Access::Read(value) => (Some(value), None),
-            Access::Write(value) => (None, Some(value)),
-            Access::Cas(old, new) => (Some(old), Some(new).filter(|_| old != new)),
-            Access::Not(_) => (None, None),
-        };
-        if let Some(value) = left.filter(|_| !returns) {
-            known[value as usize] = true;
+        let access = history.calls[number as usize].access.plain();
+        if moment & 1 == 1 {
+            return (!known[access.finds()? as usize]).then_some(number);
         }
-        let is_unknown = found.is_some_and(|value| !known[value as usize]);
-        (returns && is_unknown).then_some(number)
+        known[access.leaves()? as usize] = true;
+        None
     })
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::Monitored;
     use crate::monitors::compare::{Comparison, Tally, compare, every};
     use crate::oracle::Interval;
     use crate::testing::Plain;
+    use crate::{Access, Monitored};
 
     fn judge(history: &[Interval<Access<u32>>]) -> Comparison {
         let (registers, sources) = RegisterHistory::from_intervals(history, 3);

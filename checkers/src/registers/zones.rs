@@ -23,7 +23,7 @@
 //! Linearize each of their operations at the later of the zone's start and its own invocation. By 3
 //! it has not yet returned, and the order within the block is kept. Put a backward block at the
 //! start of its zone or, if that lies within a forward zone, right after that zone. By 5 its own
-//! zone extends that far. [`order`] builds exactly this linearization.
+//! zone extends that far. So [`order`] sorts the blocks by the start of their zones.
 //!
 //! An open write or compare-and-set *counts* only if its value is observed, by a read or by a
 //! compare-and-set that counts. Removing the other open calls keeps a linearization valid, because
@@ -32,14 +32,11 @@
 
 mod clusters;
 mod conflict;
-mod order;
 #[cfg(test)]
 mod tests;
 
-use super::{Access, RegisterHistory};
-use clusters::{Chains, Cluster, NEVER};
-
-pub(crate) use order::order;
+use super::{Access, OPEN, RegisterHistory};
+use clusters::{Clusters, NEVER};
 
 /// The result of the zone engine.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -54,232 +51,132 @@ pub(crate) enum Zones {
     },
 }
 
-/// The reason why a history is not linearizable. Times are *places*: moment indexes plus one.
-#[derive(Debug, Clone, Copy)]
-enum Conflict {
-    /// This value is read and nothing writes it.
-    Unwritten { value: u32 },
-    /// A compare-and-set wrote this value, and its chain leads back to an unwritten value or forms
-    /// a cycle.
-    WithoutFirst { left: u32 },
-    /// Two compare-and-sets replaced the same value with these values.
-    Forked { left: [u32; 2] },
-    /// The call that returns at `returns` must follow the call invoked later, at `begins`.
-    Early { returns: u32, begins: u32 },
-    /// The zone of another block overlaps a forward zone, or is backward and within it.
-    Zones { forward: Zone, other: Zone },
-}
-
 /// Decides the history in linear time.
 ///
 /// Returns `None` if zones do not apply: a value may be written twice (the initial value counts as
 /// written), a `Not` call completed, or there are several start values.
 pub(crate) fn decide(history: &RegisterHistory) -> Option<Zones> {
-    decide_without(history, None)
+    Some(match check(&mut Clusters::of(history)?) {
+        Ok(()) => Zones::Linearizable,
+        Err(mut calls) => {
+            calls.sort_unstable();
+            calls.dedup();
+            Zones::Violated { calls }
+        }
+    })
 }
 
-fn decide_without(history: &RegisterHistory, without: Option<Rule>) -> Option<Zones> {
-    let blocks = Blocks::of(history, without)?;
-    Some(match blocks.conflict(without) {
-        None => Zones::Linearizable,
-        Some(conflict) => Zones::Violated {
-            calls: conflict::calls(history, &blocks.clusters, &conflict),
-        },
-    })
+/// Returns a linearization of all completed calls and observed open updates, as call numbers, in
+/// `O(n log n)` time. Returns `None` if there is none or [`decide`] does not apply.
+pub(crate) fn order(history: &RegisterHistory) -> Option<Vec<u32>> {
+    let mut clusters = Clusters::of(history)?;
+    check(&mut clusters).ok()?;
+    let mut firsts = Vec::new();
+    for first in (0..history.values).filter(|&value| clusters.is_first(value)) {
+        let (from, to) = zone(&clusters, first, |_| {}).ok()?;
+        firsts.extend((to != NEVER).then_some((from, first)));
+    }
+    firsts.sort_unstable();
+    let reads = (0..)
+        .zip(&history.calls)
+        .filter_map(|(number, call)| match call.access.plain() {
+            Access::Read(value) if call.returns != OPEN => Some((number, value as usize)),
+            _ => None,
+        });
+    // For each value, first the number of its reads, then the index of the next one in the order.
+    let mut room = vec![0; history.values as usize];
+    reads.clone().for_each(|(_, value)| room[value] += 1);
+    let mut order = Vec::with_capacity(history.calls.len());
+    for value in firsts
+        .into_iter()
+        .flat_map(|(_, first)| clusters.block(first))
+    {
+        order.extend(clusters.call_at(clusters.of_value(value).write_begins));
+        let reads = std::mem::replace(&mut room[value as usize], order.len());
+        order.resize(order.len() + reads, 0);
+    }
+    for (number, value) in reads {
+        order[room[value]] = number;
+        room[value] += 1;
+    }
+    Some(order)
 }
 
 /// Adds a witness for each compare-and-set in `calls`. The witness is a completed call, not itself
 /// a compare-and-set, that observed the new value or a later value in its chain.
 pub(crate) fn add_witnesses(history: &RegisterHistory, calls: &mut Vec<u32>) {
-    let Some(blocks) = Blocks::of(history, None) else {
+    let Some(clusters) = Clusters::of(history) else {
         return;
     };
-    let is_cas = |call: &u32| matches!(history.calls[*call as usize].access, Access::Cas(..));
-    let swaps: Vec<u32> = calls.iter().copied().filter(is_cas).collect();
-    for call in swaps {
-        calls.extend(conflict::plain_witness(history, &blocks.clusters, call));
+    let is_cas = |access| matches!(access, Access::Cas(..));
+    for call in calls.clone() {
+        if is_cas(history.calls[call as usize].access) {
+            calls.extend(conflict::witness(&clusters, call, |access| !is_cas(access)));
+        }
     }
     calls.sort_unstable();
     calls.dedup();
 }
 
-/// A rule of the algorithm. Tests disable each one to show that it is needed.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-enum Rule {
-    /// Every value read was written.
-    ReadIsWritten,
-    /// A block starts with a plain write or the initial value.
-    BlockHasFirst,
-    /// No two compare-and-sets replace the same value.
-    OneSuccessor,
-    /// A write does not return before an operation on an earlier value of its block begins.
-    WriteAfterEarlier,
-    /// A read does not return before its write, or an operation on an earlier value, begins.
-    ReadAfterEarlier,
-    /// Forward zones do not overlap.
-    ForwardDisjoint,
-    /// No backward zone lies within a forward zone.
-    BackwardOutside,
-    /// The initial value precedes all operations.
-    StartIsFirst,
-    /// An open compare-and-set counts only if its value was observed.
-    OpenIfObserved,
-    /// A compare-and-set that counts observes its expected value.
-    ObservedByChain,
+/// Checks the five conditions. Returns the conflicting calls if one of them fails.
+fn check(clusters: &mut Clusters<'_>) -> Result<(), Vec<u32>> {
+    let history = clusters.history;
+    let mut unreached = match clusters.link() {
+        Ok(linked) => linked,
+        Err(fork) => return Err(conflict::calls_at(clusters, &fork)),
+    };
+    // The end of the zone that starts at each place, or 0.
+    let mut ends = vec![0; history.moments.len() + 1];
+    for value in 0..history.values {
+        let cluster = clusters.of_value(value);
+        if clusters.is_first(value) {
+            let (from, to) = zone(clusters, value, |later| unreached[later as usize] = false)?;
+            ends[from as usize] = to;
+        } else if cluster.write_begins == NEVER && cluster.is_read() {
+            return Err(conflict::calls_at(clusters, &[cluster.first_read_returns]));
+        }
+    }
+    if let Some(value) = clusters.linked().find(|&value| unreached[value as usize]) {
+        return Err(conflict::chain_to(clusters, value));
+    }
+    let (mut forward_from, mut forward_to) = (0, 0);
+    for (from, &to) in (0_u32..).zip(&ends).filter(|(_, to)| **to != 0) {
+        // A forward zone starts at a return, and a backward zone at an invocation.
+        let is_forward = from == 0 || history.moments[from as usize - 1] & 1 == 1;
+        if to < forward_to || (is_forward && from < forward_to) {
+            let places = [forward_from, forward_to, from, to];
+            return Err(conflict::calls_at(clusters, &places));
+        }
+        if is_forward {
+            (forward_from, forward_to) = (from, to);
+        }
+    }
+    Ok(())
 }
 
-/// The zone of a block, bounded by its first return and its last invocation.
-#[derive(Debug, Clone, Copy)]
-struct Zone {
-    first_return: u32,
-    last_begin: u32,
-}
-
-impl Zone {
-    fn is_forward(self) -> bool {
-        self.first_return < self.last_begin
-    }
-}
-
-/// A history in clusters and blocks.
-struct Blocks {
-    clusters: Vec<Cluster>,
-    chains: Chains,
-    /// A conflict within a block.
-    inner_conflict: Option<Conflict>,
-    /// The zone that starts at each place: [`NONE`], the end of a forward zone, or [`BACKWARD`]
-    /// plus the end of a backward zone. A place is a moment index plus one, and 0 precedes all.
-    marks: Vec<u32>,
-}
-
-const NONE: u32 = 0;
-const BACKWARD: u32 = 1 << 31;
-
-impl Blocks {
-    /// Groups a history into blocks. Returns `None` if zones do not apply.
-    fn of(history: &RegisterHistory, without: Option<Rule>) -> Option<Self> {
-        // The high bit of a mark is reserved for `BACKWARD`.
-        if history.moments.len() >= BACKWARD as usize - 1 {
-            return None;
-        }
-        let (clusters, cas) = clusters::gather(history, without)?;
-        let chains = Chains::of(history, &clusters, &cas, without);
-        let mut blocks = Blocks {
-            clusters,
-            inner_conflict: chains.as_ref().err().copied(),
-            chains: chains.unwrap_or_default(),
-            marks: vec![NONE; history.moments.len() + 1],
-        };
-        if blocks.inner_conflict.is_none() {
-            blocks.inner_conflict = blocks.mark_zones(without).err();
-        }
-        Some(blocks)
-    }
-
-    /// Returns a conflict if the history is not linearizable.
-    fn conflict(&self, without: Option<Rule>) -> Option<Conflict> {
-        self.inner_conflict.or_else(|| self.zone_conflict(without))
-    }
-
-    fn mark_zones(&mut self, without: Option<Rule>) -> Result<(), Conflict> {
-        let mut links = 0;
-        for value in 0..self.clusters.len() as u32 {
-            let cluster = &self.clusters[value as usize];
-            if cluster.write_begins == NEVER {
-                if cluster.is_read() && without != Some(Rule::ReadIsWritten) {
-                    return Err(Conflict::Unwritten { value });
-                }
-            } else if !self.chains.is_written_by_cas(value) {
-                let zone = self.zone(value, &mut links, without)?;
-                self.mark(zone);
+/// Returns the start and end of the zone of the block that starts with `first`, and passes each
+/// later value of the block to `reach`. Returns two calls instead if they violate condition 3.
+fn zone(
+    clusters: &Clusters<'_>,
+    first: u32,
+    mut reach: impl FnMut(u32),
+) -> Result<(u32, u32), Vec<u32>> {
+    let (mut first_return, mut last_begin) = (NEVER, 0);
+    for value in clusters.block(first) {
+        let cluster = clusters.of_value(value);
+        let write = (cluster.write_begins, cluster.write_returns);
+        let reads = (cluster.last_read_begins, cluster.first_read_returns);
+        for (begins, returns) in [write, reads] {
+            if returns < last_begin {
+                // The returning call is already a witness for the other.
+                let calls = [returns, last_begin].map(|place| clusters.call_at(place));
+                return Err(calls.into_iter().flatten().collect());
             }
+            (first_return, last_begin) = (first_return.min(returns), last_begin.max(begins));
         }
-        if links < self.chains.links && without != Some(Rule::BlockHasFirst) {
-            return Err(self.chains.without_first(&self.clusters));
-        }
-        Ok(())
-    }
-
-    /// Computes the zone of the block that starts with the value `first`, in one pass. Adds the
-    /// number of compare-and-sets in the block to `links`.
-    fn zone(&self, first: u32, links: &mut u32, without: Option<Rule>) -> Result<Zone, Conflict> {
-        let mut zone = Zone {
-            first_return: NEVER,
-            last_begin: 0,
-        };
-        let mut value = first;
-        loop {
-            let cluster = self.clusters[value as usize];
-            if cluster.write_returns < zone.last_begin && without != Some(Rule::WriteAfterEarlier) {
-                return Err(Conflict::Early {
-                    returns: cluster.write_returns,
-                    begins: zone.last_begin,
-                });
-            }
-            zone.last_begin = zone.last_begin.max(cluster.write_begins);
-            if cluster.first_read_returns < zone.last_begin
-                && without != Some(Rule::ReadAfterEarlier)
-            {
-                return Err(Conflict::Early {
-                    returns: cluster.first_read_returns,
-                    begins: zone.last_begin,
-                });
-            }
-            zone.last_begin = zone.last_begin.max(cluster.last_read_begins);
-            let returns = cluster.write_returns.min(cluster.first_read_returns);
-            zone.first_return = zone.first_return.min(returns);
-            match self.chains.next(value) {
-                Some(next) => value = next,
-                None => return Ok(zone),
-            }
-            *links += 1;
+        if value != first {
+            reach(value);
         }
     }
-
-    fn mark(&mut self, zone: Zone) {
-        if zone.is_forward() {
-            self.marks[zone.first_return as usize] = zone.last_begin;
-        } else if zone.first_return != NEVER && zone.last_begin > 0 {
-            self.marks[zone.last_begin as usize] = BACKWARD | zone.first_return;
-        }
-        // Otherwise the block has no call that counts, or only the initial value.
-    }
-
-    /// Returns the first conflict between two zones.
-    fn zone_conflict(&self, without: Option<Rule>) -> Option<Conflict> {
-        let (mut begun, mut ends) = (0, 0);
-        for (place, &mark) in (0_u32..).zip(&self.marks) {
-            if mark == NONE {
-                continue;
-            }
-            let is_backward = mark & BACKWARD != 0;
-            let (last, rule) = if is_backward {
-                (mark & !BACKWARD, Rule::BackwardOutside)
-            } else {
-                (place, Rule::ForwardDisjoint)
-            };
-            if last < ends && without != Some(rule) {
-                return Some(Conflict::Zones {
-                    forward: Zone {
-                        first_return: begun,
-                        last_begin: ends,
-                    },
-                    other: match is_backward {
-                        true => Zone {
-                            first_return: last,
-                            last_begin: place,
-                        },
-                        false => Zone {
-                            first_return: place,
-                            last_begin: mark,
-                        },
-                    },
-                });
-            }
-            if !is_backward {
-                (begun, ends) = (place, mark);
-            }
-        }
-        None
-    }
+    Ok((first_return.min(last_begin), first_return.max(last_begin)))
 }

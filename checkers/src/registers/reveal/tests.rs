@@ -6,7 +6,6 @@ use histories::Value;
 use seeds::Stream;
 
 use super::*;
-use crate::models::step_of;
 use crate::oracle::{self, Interval};
 use crate::testing::{Plain, chance, each_history, random_intervals};
 use crate::{Kv, KvOp, Model, NilReads};
@@ -198,12 +197,21 @@ fn random_history(chance: &mut Stream, plain: bool) -> Vec<Interval<KvOp>> {
 }
 
 #[test]
-#[ignore = "slow"]
 fn random_histories_have_the_verdicts_of_their_views() {
+    compare_random(1);
+}
+
+#[test]
+#[ignore = "slow"]
+fn many_random_histories_have_the_verdicts_of_their_views() {
+    compare_random(5);
+}
+
+fn compare_random(rounds: u32) {
     let mut chance = chance(1);
     for plain in [true, false] {
         let mut seen = Seen::default();
-        for _ in 0..3_000 {
+        for _ in 0..600 * rounds {
             let intervals = random_history(&mut chance, plain);
             let model = store(["-", "", "a"][chance.below(3) as usize]);
             seen.compare_prefixes(&model, &intervals);
@@ -213,8 +221,8 @@ fn random_histories_have_the_verdicts_of_their_views() {
             });
             seen.compare(&model, &weak);
         }
-        assert!(seen.valid > 5_000 && seen.invalid > 5_000, "{seen:?}");
-        assert!(plain || seen.has_more > 100, "{seen:?}");
+        assert!(seen.valid.min(seen.invalid) > 1_000 * rounds, "{seen:?}");
+        assert!(plain || seen.has_more > 20 * rounds, "{seen:?}");
     }
 }
 
@@ -317,47 +325,5 @@ fn histories_with_appends_are_judged_and_violations_confirmed() {
             ),
             ("append a -> nil @0 1; get nil -> nil @2 3", Invalid),
         ],
-    );
-}
-
-/// Disabling any one condition gives some view a different verdict from its history.
-#[test]
-fn every_condition_is_needed() {
-    let conditions = [
-        Condition::OneSource,
-        Condition::NothingOrEmpty,
-        Condition::NamedIsClear,
-    ];
-    let mut chance = chance(2);
-    let mut mistakes = [0_u32; 3];
-    for _ in 0..6_000 {
-        let intervals = random_history(&mut chance, false);
-        let model = store(["-", "", "a"][chance.below(3) as usize]);
-        let initial = model.initial(None);
-        let finds_something = |interval: &Interval<KvOp>| interval.op == KvOp::DeleteFound;
-        if intervals.iter().any(finds_something) {
-            continue;
-        }
-        let steps = intervals
-            .iter()
-            .map(|interval| (step_of(&interval.op), interval.ends.is_none()));
-        let start = initial.as_deref().map(str::as_bytes);
-        if view(start, steps.clone()).is_some_and(|view| !view.allows_more) {
-            continue;
-        }
-        let expected = oracle::is_linearizable(&model, &initial, &intervals, NODES_MAX).unwrap();
-        for (condition, mistakes) in conditions.into_iter().zip(&mut mistakes) {
-            if let Some(view) = view_without(start, steps.clone(), Some(condition)) {
-                let view_verdict =
-                    oracle::is_linearizable(&Plain, &0, &to_accesses(&intervals, &view), NODES_MAX);
-                let view_verdict = view_verdict.unwrap();
-                let has_more = view.allows_more && view_verdict;
-                *mistakes += u32::from(view_verdict != expected && !has_more);
-            }
-        }
-    }
-    assert!(
-        mistakes.iter().all(|mistakes| *mistakes > 0),
-        "{mistakes:?}"
     );
 }

@@ -1,12 +1,13 @@
 //! Groups operations by value, and links values into compare-and-set chains.
+//!
+//! Times are *places*: moment indexes plus one, so that 0 precedes all moments.
 
-use super::{Conflict, Rule};
-use crate::registers::{Access, OPEN, RegisterCall, RegisterHistory};
+use crate::registers::{Access, OPEN, RegisterHistory};
 
-/// The place of a missing write, or of a return that never happens.
+/// The place of a missing write, or of a return that never happens. It also marks a missing link.
 pub(super) const NEVER: u32 = OPEN;
 
-/// The time bounds of the operations on one value, as places (moment indexes plus one).
+/// The time bounds of the operations on one value.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Cluster {
     /// [`NEVER`] if the value is never written, and 0 for the initial value.
@@ -20,175 +21,122 @@ pub(super) struct Cluster {
 }
 
 impl Cluster {
-    pub(super) fn is_read(&self) -> bool {
+    pub(super) fn is_read(self) -> bool {
         self.first_read_returns != NEVER
     }
 }
 
-/// Converts a moment index to a place.
-pub(super) fn place(moment: u32) -> u32 {
-    moment.saturating_add(1)
-}
-
-/// Returns the call's access, treating a compare-and-set that changes nothing as a read.
-pub(super) fn access(call: &RegisterCall) -> Access<u32> {
-    match call.access {
-        Access::Cas(old, new) if old == new => Access::Read(old),
-        access => access,
-    }
-}
-
-/// Returns the clusters and the compare-and-set calls. Returns `None` if values repeat or an
-/// operation is not a read, write or compare-and-set.
-pub(super) fn gather(
-    history: &RegisterHistory,
-    without: Option<Rule>,
-) -> Option<(Vec<Cluster>, Vec<u32>)> {
-    let &[start] = history.starts.as_slice() else {
-        return None;
-    };
-    let nothing = Cluster {
-        write_begins: NEVER,
-        write_returns: NEVER,
-        first_read_returns: NEVER,
-        last_read_begins: 0,
-    };
-    let mut clusters = vec![nothing; history.values as usize];
-    let mut cas = Vec::new();
-    let initial = clusters.get_mut(start as usize)?;
-    initial.write_begins = 0;
-    if without != Some(Rule::StartIsFirst) {
-        initial.write_returns = 0;
-    }
-    for (number, call) in (0_u32..).zip(&history.calls) {
-        let (begins, returns) = (place(call.begins), place(call.returns));
-        let value = match access(call) {
-            Access::Read(_) | Access::Not(_) if call.returns == OPEN => continue,
-            Access::Read(value) => {
-                let cluster = clusters.get_mut(value as usize)?;
-                cluster.first_read_returns = cluster.first_read_returns.min(returns);
-                cluster.last_read_begins = cluster.last_read_begins.max(begins);
-                continue;
-            }
-            Access::Not(_) => return None,
-            Access::Write(value) => value,
-            Access::Cas(old, new) => {
-                clusters.get(old as usize)?;
-                cas.push(number);
-                new
-            }
-        };
-        let cluster = clusters.get_mut(value as usize)?;
-        if cluster.write_begins != NEVER {
-            return None;
-        }
-        cluster.write_begins = begins;
-        cluster.write_returns = returns;
-    }
-    Some((clusters, cas))
-}
-
-/// The links between the expected and new values of the compare-and-sets that count.
-#[derive(Default)]
-pub(super) struct Chains {
-    /// How many compare-and-sets count.
-    pub links: u32,
-    /// Maps the new value of every compare-and-set, even one that does not count, to its expected
-    /// value. Other entries are [`NEVER`]. Empty if there are no compare-and-sets.
+/// The clusters of a history, and the links between them.
+pub(super) struct Clusters<'h> {
+    pub history: &'h RegisterHistory,
+    clusters: Vec<Cluster>,
+    /// The expected and the new value of each compare-and-set, in invocation order.
+    swaps: Vec<(u32, u32)>,
+    /// Maps the new value of every compare-and-set to its expected value. Empty if there is none.
     previous: Vec<u32>,
-    /// Maps the expected value of each compare-and-set that counts to its new value. Other entries
-    /// are [`NEVER`].
+    /// The inverse, for the compare-and-sets that count. [`link`](Clusters::link) fills it.
     next: Vec<u32>,
 }
 
-impl Chains {
-    pub(super) fn of(
-        history: &RegisterHistory,
-        clusters: &[Cluster],
-        cas: &[u32],
-        without: Option<Rule>,
-    ) -> Result<Self, Conflict> {
-        let values = if cas.is_empty() { 0 } else { clusters.len() };
-        let mut chains = Chains {
-            links: 0,
-            previous: vec![NEVER; values],
-            next: vec![NEVER; values],
+impl<'h> Clusters<'h> {
+    /// Returns `None` if zones do not apply.
+    pub(super) fn of(history: &'h RegisterHistory) -> Option<Self> {
+        let &[start] = history.starts.as_slice() else {
+            return None;
         };
-        let ends = |number: u32| match history.calls[number as usize].access {
-            Access::Cas(old, new) => (old, new),
-            Access::Read(value) | Access::Write(value) | Access::Not(value) => (value, value),
+        let nothing = Cluster {
+            write_begins: NEVER,
+            write_returns: NEVER,
+            first_read_returns: NEVER,
+            last_read_begins: 0,
         };
-        for &number in cas {
-            let (old, new) = ends(number);
-            chains.previous[new as usize] = old;
-        }
-        let mut counts = vec![false; values];
-        for &number in cas {
-            let (_, mut value) = ends(number);
-            let is_observed = history.calls[number as usize].returns != OPEN
-                || clusters[value as usize].is_read()
-                || without == Some(Rule::OpenIfObserved);
-            while is_observed && chains.is_written_by_cas(value) && !counts[value as usize] {
-                counts[value as usize] = true;
-                if without == Some(Rule::ObservedByChain) {
-                    break;
+        let mut clusters = vec![nothing; history.values as usize];
+        let (mut swaps, mut previous) = (Vec::new(), Vec::new());
+        let initial = clusters.get_mut(start as usize)?;
+        (initial.write_begins, initial.write_returns) = (0, 0);
+        for call in &history.calls {
+            let (begins, returns) = (call.begins + 1, call.returns.saturating_add(1));
+            let access = call.access.plain();
+            if let Some(value) = access.leaves() {
+                let cluster = &mut clusters[value as usize];
+                if cluster.write_begins != NEVER {
+                    return None;
                 }
-                value = chains.previous[value as usize];
+                (cluster.write_begins, cluster.write_returns) = (begins, returns);
+            } else if returns != NEVER {
+                // A `Not` call finds no certain value.
+                let cluster = &mut clusters[access.finds()? as usize];
+                cluster.first_read_returns = cluster.first_read_returns.min(returns);
+                cluster.last_read_begins = cluster.last_read_begins.max(begins);
+            }
+            if let Access::Cas(old, new) = access {
+                swaps.push((old, new));
+                previous.resize(clusters.len(), NEVER);
+                previous[new as usize] = old;
             }
         }
-        for &number in cas {
-            let (old, new) = ends(number);
-            if !counts[new as usize] {
-                continue;
-            }
-            let other = std::mem::replace(&mut chains.next[old as usize], new);
-            if other == NEVER {
-                chains.links += 1;
-            } else if without != Some(Rule::OneSuccessor) {
-                return Err(Conflict::Forked { left: [other, new] });
-            }
-        }
-        Ok(chains)
+        Some(Clusters {
+            history,
+            clusters,
+            swaps,
+            next: vec![NEVER; previous.len()],
+            previous,
+        })
     }
 
-    pub(super) fn is_written_by_cas(&self, value: u32) -> bool {
-        self.previous(value).is_some()
+    /// Links the values of the compare-and-sets that count, and returns which values they write.
+    /// If two of them replace the same value, returns the places of their invocations instead.
+    pub(super) fn link(&mut self) -> Result<Vec<bool>, [u32; 2]> {
+        let mut counts = vec![false; self.previous.len()];
+        for &(_, mut value) in &self.swaps {
+            let cluster = self.of_value(value);
+            if cluster.write_returns != NEVER || cluster.is_read() {
+                while let Some(old) = self.previous(value)
+                    && !std::mem::replace(&mut counts[value as usize], true)
+                {
+                    value = old;
+                }
+            }
+        }
+        for &(old, new) in self.swaps.iter().filter(|(_, new)| counts[*new as usize]) {
+            let other = std::mem::replace(&mut self.next[old as usize], new);
+            if other != NEVER {
+                return Err([other, new].map(|value| self.of_value(value).write_begins));
+            }
+        }
+        Ok(counts)
+    }
+
+    pub(super) fn of_value(&self, value: u32) -> Cluster {
+        self.clusters[value as usize]
+    }
+
+    /// Returns whether a block starts with `value`: it is the initial value or has a plain write.
+    pub(super) fn is_first(&self, value: u32) -> bool {
+        self.of_value(value).write_begins != NEVER && self.previous(value).is_none()
+    }
+
+    /// Returns the values of the block that starts with `first`.
+    pub(super) fn block(&self, first: u32) -> impl Iterator<Item = u32> {
+        std::iter::successors(Some(first), |&value| follow(&self.next, value))
+    }
+
+    /// Returns the new values of the compare-and-sets that count.
+    pub(super) fn linked(&self) -> impl Iterator<Item = u32> {
+        self.next.iter().copied().filter(|&value| value != NEVER)
     }
 
     /// Returns the expected value of the compare-and-set that wrote `value`.
     pub(super) fn previous(&self, value: u32) -> Option<u32> {
-        known(&self.previous, value)
+        follow(&self.previous, value)
     }
 
-    /// Returns the new value of the compare-and-set that replaced `value`, if it counts.
-    pub(super) fn next(&self, value: u32) -> Option<u32> {
-        known(&self.next, value)
-    }
-
-    /// Returns the conflict for a block that does not start with a write. Its values are
-    /// unreachable from any plain write.
-    pub(super) fn without_first(&self, clusters: &[Cluster]) -> Conflict {
-        let mut reached = vec![false; clusters.len()];
-        for first in 0..clusters.len() as u32 {
-            let has_write = clusters[first as usize].write_begins != NEVER;
-            let mut value = (has_write && !self.is_written_by_cas(first)).then_some(first);
-            while let Some(current) = value {
-                reached[current as usize] = true;
-                value = self.next(current);
-            }
-        }
-        let links = (0..clusters.len() as u32).filter_map(|old| self.next(old));
-        let last = links.into_iter().find(|new| !reached[*new as usize]);
-        // The caller guarantees an unreached value. If there were none, the fallback would name no
-        // real conflict, and confirming the calls would reveal that.
-        Conflict::WithoutFirst {
-            left: last.unwrap_or(0),
-        }
+    /// Returns the call that is invoked or returns at `place`.
+    pub(super) fn call_at(&self, place: u32) -> Option<u32> {
+        Some(self.history.moments.get(place.checked_sub(1)? as usize)? >> 1)
     }
 }
 
-fn known(list: &[u32], value: u32) -> Option<u32> {
-    list.get(value as usize)
-        .copied()
-        .filter(|&other| other != NEVER)
+fn follow(links: &[u32], value: u32) -> Option<u32> {
+    links.get(value as usize).copied().filter(|&to| to != NEVER)
 }

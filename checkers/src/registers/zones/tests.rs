@@ -210,7 +210,6 @@ fn random_history(chance: &mut Stream) -> Intervals {
 }
 
 #[test]
-#[ignore = "slow"]
 fn random_histories_match_the_oracle() {
     let mut chance = chance(1);
     let mut valid = 0;
@@ -231,12 +230,7 @@ fn renumbering_values_and_calls_preserves_the_verdict() {
         names.insert(0, 0);
         let name = |value: u32| names[value as usize];
         for interval in &mut intervals {
-            interval.op = match interval.op {
-                Access::Read(value) => Access::Read(name(value)),
-                Access::Write(value) => Access::Write(name(value)),
-                Access::Cas(old, new) => Access::Cas(name(old), name(new)),
-                Access::Not(value) => Access::Not(name(value)),
-            };
+            interval.op = interval.op.map(name);
             interval.begins *= 7;
             interval.ends = interval.ends.map(|ends| ends * 7);
         }
@@ -274,40 +268,6 @@ fn widening_an_interval_preserves_linearizability() {
 
 fn is_linearizable(intervals: &[Interval<Access<u32>>]) -> bool {
     decide(&history(intervals).0).unwrap() == Zones::Linearizable
-}
-
-/// Leaving out any one of the rules gives a wrong verdict on some small history.
-#[test]
-#[ignore = "slow"]
-fn every_rule_is_needed() {
-    let rules = [
-        Rule::ReadIsWritten,
-        Rule::BlockHasFirst,
-        Rule::OneSuccessor,
-        Rule::WriteAfterEarlier,
-        Rule::ReadAfterEarlier,
-        Rule::ForwardDisjoint,
-        Rule::BackwardOutside,
-        Rule::StartIsFirst,
-        Rule::OpenIfObserved,
-        Rule::ObservedByChain,
-    ];
-    let mut chance = chance(4);
-    let mut mistakes = [0_u32; 10];
-    for _ in 0..20_000 {
-        let (history, _) = history(&random_history(&mut chance));
-        let right = decide(&history).unwrap() == Zones::Linearizable;
-        for (rule, mistakes) in rules.into_iter().zip(&mut mistakes) {
-            let conflict = Blocks::of(&history, Some(rule))
-                .unwrap()
-                .conflict(Some(rule));
-            *mistakes += u32::from(conflict.is_none() != right);
-        }
-    }
-    assert!(
-        mistakes.iter().all(|mistakes| *mistakes > 0),
-        "{mistakes:?}"
-    );
 }
 
 fn check(ops: &[(Access<u32>, u64, Option<u64>)]) -> Option<Zones> {
@@ -362,6 +322,16 @@ fn the_start_may_be_any_one_value() {
         history.starts = starts;
         assert_eq!(decide(&history), expected);
     }
+}
+
+#[test]
+fn a_witness_observed_a_later_value_of_the_chain() {
+    use Access::{Cas, Read, Write};
+    let ops = [Cas(0, 1), Read(0), Cas(1, 2), Read(2), Write(3), Read(3)];
+    let shape: Vec<_> = (0..6).map(|at| (2 * at, Some(2 * at + 1))).collect();
+    let mut calls = vec![4, 0];
+    add_witnesses(&history(&with_shape(&ops, &shape)).0, &mut calls);
+    assert_eq!(calls, [0, 3, 4]);
 }
 
 #[test]
