@@ -7,9 +7,9 @@ use histories::Operations;
 
 use crate::columns::{self, RegisterPart};
 use crate::limits::{Budget, Exhausted};
-use crate::registers::overwrite::{self, Options};
+use crate::registers::overwrite;
 use crate::registers::zones::{self, Zones};
-use crate::search::Decision;
+use crate::search::{Decision, LookAhead};
 use crate::{Cancel, Limits, ModelOptions, Verdict};
 
 pub use agree::disagreement;
@@ -56,24 +56,16 @@ impl Registers {
 /// Runs the exact configuration set engine, then a widening beam if that runs out of nodes.
 fn by_set(part: &RegisterPart, budget: &Budget) -> Verdict {
     let first = budget.with_nodes(part.history.moments.len() as u64 * 64 + 100_000);
-    let verdict = |decision| match decision {
-        Decision::Linearizable => Verdict::Valid,
-        Decision::NotLinearizable { .. } => Verdict::Invalid,
-        Decision::Undecided { .. } => Verdict::Unknown,
-    };
-    match overwrite::decide(&part.history, &Options::exact(true), &first).decision {
+    let decision = match overwrite::decide(&part.history, LookAhead::On, &first).0 {
         Decision::Undecided {
             limit: Exhausted::Nodes,
             ..
-        } => {}
-        decision => return verdict(decision),
-    }
-    let mut search = overwrite::widening(&part.history, budget);
-    loop {
-        match search.advance(1 << 20) {
-            crate::search::Progress::Done(decision) => return verdict(decision),
-            crate::search::Progress::Paused if budget.check().is_ok() => {}
-            _ => return Verdict::Unknown,
-        }
+        } => overwrite::widening(&part.history, budget).advance(u64::MAX),
+        decision => decision,
+    };
+    match decision {
+        Decision::Linearizable => Verdict::Valid,
+        Decision::NotLinearizable { .. } => Verdict::Invalid,
+        Decision::Undecided { .. } => Verdict::Unknown,
     }
 }

@@ -13,18 +13,20 @@
 mod depth;
 mod facts;
 mod mask;
+mod outlook;
 mod problem;
 mod race;
-mod supply;
+mod stale;
 mod transitions;
-mod under_way;
+mod used;
 mod window;
 
-pub(crate) use depth::{LookAhead, decide, decide_in_order, order, search};
-pub(crate) use facts::stale;
-pub(crate) use mask::{Fixed, Mask, Spilled};
+pub(crate) use depth::{decide, decide_in_order, order, search};
+pub(crate) use mask::Mask;
 pub(crate) use problem::{Call, Moment, Problem, Timeline};
 pub(crate) use race::{Search, race};
+pub(crate) use stale::stale;
+pub(crate) use used::{NONE_USED, Used, UsedSets};
 
 use crate::limits::Exhausted;
 
@@ -40,14 +42,11 @@ pub(crate) enum Decision {
     Undecided { limit: Exhausted, event: usize },
 }
 
-/// The result of one turn of a search.
+/// Whether a search uses look-ahead (R6).
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Progress {
-    Done(Decision),
-    /// The turn is over; the search can go on.
-    Paused,
-    /// The search cannot go on.
-    GaveUp(Exhausted),
+pub(crate) enum LookAhead {
+    On,
+    Off,
 }
 
 #[cfg(test)]

@@ -2,15 +2,14 @@
 
 use histories::Value;
 
-use super::{Engine, Registers};
-use crate::columns::RegisterPart;
 use crate::limits::Budget;
-use crate::normalise::{Member, Part};
+use crate::monitors::{self, Replayed};
+use crate::normalise::Part;
 use crate::oracle::{self, Interval};
-use crate::registers::overwrite::{self, Options};
-use crate::registers::{Access, OPEN, RegisterHistory, zones};
-use crate::search::{self, Decision};
-use crate::{Cancel, Limits, NilReads, Register, RegisterOp, Verdict};
+use crate::registers::zones::{self, Zones};
+use crate::registers::{Access, RegisterHistory, overwrite};
+use crate::search::{self, Decision, LookAhead};
+use crate::{Cancel, Limits, NilReads, Register, RegisterOp};
 
 /// The maximum number of operations in a history.
 const OPERATIONS_MAX: usize = 14;
@@ -25,38 +24,20 @@ const WIDTH_MAX: usize = 7;
 pub fn disagreement(bytes: &[u8]) -> Option<String> {
     let intervals = intervals(bytes);
     let values = 2 * OPERATIONS_MAX as u32 + 4;
-    let (history, sources) = RegisterHistory::from_intervals(&intervals, values);
+    // The intervals are in invocation order, so each has the number of its call.
+    let (history, _) = RegisterHistory::from_intervals(&intervals, values);
     let model = Register::with_cas(Value::Int(0), NilReads::Observe);
     let named: Vec<Interval<RegisterOp>> = intervals.iter().map(named).collect();
     let truth = oracle::is_linearizable(&model, &Value::Int(0), &named, u64::MAX)?;
-    let (limits, cancel) = (Limits::default(), Cancel::new());
-    let budget = Budget::new(&limits, &cancel);
+    let budget = Budget::new(&Limits::default(), &Cancel::new());
     let mut answers: Vec<(&str, Option<bool>)> = Vec::new();
-    for look_ahead in [false, true] {
-        let outcome = overwrite::decide(&history, &Options::exact(look_ahead), &budget);
-        answers.push(("set of configurations", known(outcome.decision)));
+    for ahead in [LookAhead::Off, LookAhead::On] {
+        let (decision, _) = overwrite::decide(&history, ahead, &budget);
+        answers.push(("set of configurations", known(decision)));
     }
-    let registers = Registers(vec![RegisterPart {
-        key: None,
-        sources: sources.clone(),
-        history: history.clone(),
-    }]);
-    let by_zones = registers.decide(Engine::Zones, &limits, &cancel);
-    answers.extend(by_zones.map(|verdict| ("zones", Some(verdict == Verdict::Valid))));
-    let part = Part {
-        key: None,
-        members: sources
-            .iter()
-            .zip(&history.calls)
-            .map(|(&source, call)| Member {
-                source,
-                op: named[source as usize].op.clone(),
-                open: call.returns == OPEN,
-            })
-            .collect(),
-        moments: history.moments.clone(),
-    };
-    let problem = part.problem(&model, true);
+    let by_zones = zones::decide(&history);
+    answers.extend(by_zones.map(|zones| ("zones", Some(zones == Zones::Linearizable))));
+    let problem = Part::of_intervals(None, &named).problem(&model, true);
     let (decision, _) = search::decide(&problem, &budget);
     answers.push(("depth search", known(decision)));
     let in_order = search::decide_in_order(&problem, &budget);
@@ -66,12 +47,11 @@ pub fn disagreement(bytes: &[u8]) -> Option<String> {
             "{mismatch:?}, but the truth is {truth}: {intervals:#?}"
         ));
     }
-    let by_zones = by_zones.and_then(|_| zones::order(&history));
-    let orders = [by_zones, overwrite::order(&history, &budget)];
-    let wrong = orders
-        .iter()
-        .flatten()
-        .find(|order| !is_order(&history, order));
+    let orders = [zones::order(&history), overwrite::order(&history, &budget)];
+    let wrong = orders.iter().flatten().find(|order| {
+        let order: Vec<usize> = order.iter().map(|&call| call as usize).collect();
+        monitors::replay(&model, &Value::Int(0), &named, &order) != Replayed::Explains
+    });
     wrong.map(|order| format!("{order:?} is no order of {intervals:#?}"))
 }
 
@@ -146,28 +126,6 @@ fn named(interval: &Interval<Access<u32>>) -> Interval<RegisterOp> {
     }
 }
 
-/// Checks that `order` is legal, respects real-time order and contains every completed call.
-fn is_order(history: &RegisterHistory, order: &[u32]) -> bool {
-    let mut placed = vec![false; history.calls.len()];
-    let (mut value, mut begun) = (0, 0);
-    for &number in order {
-        let call = history.calls[number as usize];
-        if std::mem::replace(&mut placed[number as usize], true) || call.returns < begun {
-            return false;
-        }
-        begun = begun.max(call.begins);
-        match call.access {
-            Access::Read(found) if found != value => return false,
-            Access::Not(other) if other == value => return false,
-            Access::Cas(old, _) if old != value => return false,
-            Access::Write(new) | Access::Cas(_, new) => value = new,
-            Access::Read(_) | Access::Not(_) => {}
-        }
-    }
-    let mut calls = history.calls.iter().zip(placed);
-    calls.all(|(call, placed)| placed || call.returns == OPEN)
-}
-
 #[cfg(test)]
 mod tests {
     use rayon::prelude::*;
@@ -189,8 +147,10 @@ mod tests {
         assert!(inputs >= 3);
     }
 
-    /// The default number of histories to compare.
-    const HISTORIES: u64 = 30_000;
+    #[test]
+    fn engines_agree_on_some_histories() {
+        compare(0, 3_000);
+    }
 
     /// `CHECKERS_HISTORIES=10000000 cargo test --release -p checkers all_engines_agree -- --include-ignored` compares
     /// ten million histories. `CHECKERS_SEED` selects another range of seeds.
@@ -198,8 +158,12 @@ mod tests {
     #[ignore = "slow"]
     fn all_engines_agree() {
         let number = |name: &str| std::env::var(name).ok()?.parse::<u64>().ok();
-        let histories = number("CHECKERS_HISTORIES").unwrap_or(HISTORIES);
-        let first = number("CHECKERS_SEED").unwrap_or(1) << 32;
+        let histories = number("CHECKERS_HISTORIES").unwrap_or(30_000);
+        compare(number("CHECKERS_SEED").unwrap_or(1) << 32, histories);
+    }
+
+    /// Compares the engines on as many histories, with seeds from `first` on.
+    fn compare(first: u64, histories: u64) {
         let valid: u64 = (first..first + histories)
             .into_par_iter()
             .map(|seed| {

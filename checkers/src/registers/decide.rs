@@ -3,12 +3,12 @@
 //! The configuration set engine always runs. The zone engine also runs if values are unique.
 //! Otherwise a single pass looks for reads of values that no call can have written.
 
-use super::overwrite::{self, Options};
-use super::unwritten;
+use super::overwrite;
+use super::unwritten::unwritten;
 use super::zones::{self, Zones};
 use super::{Access, Excerpt, OPEN, RegisterCall, RegisterHistory};
 use crate::limits::{Budget, Exhausted};
-use crate::search::Decision;
+use crate::search::{Decision, LookAhead};
 
 /// Above this many calls, the engines may run on two threads.
 const CALLS_ALONE_MAX: usize = 20_000;
@@ -50,53 +50,43 @@ pub(crate) fn decide(
     budget: &Budget,
     in_parallel: bool,
 ) -> (Opinion, u64) {
-    let nodes = (history.moments.len() as u64)
-        .saturating_mul(SET_NODES_PER_MOMENT)
-        .max(SET_NODES_MIN);
-    let nodes = match has_open_cas(history) {
-        true => SET_NODES_HARD,
-        false => nodes,
+    let first = match has_open_cas(history) {
+        true => share(history, 0, SET_NODES_HARD, budget),
+        false => share(history, SET_NODES_PER_MOMENT, SET_NODES_MIN, budget),
     };
-    let first = budget.with_nodes(nodes.min(budget.nodes));
-    let by_zones = || zones::decide(history).or_else(|| out_of_thin_air(history));
-    let by_set = || overwrite::decide(history, &Options::exact(true), &first);
-    let (zones, set) = match in_parallel && history.calls.len() > CALLS_ALONE_MAX {
+    let out_of_thin_air = || unwritten(history).map(|call| Zones::Violated { calls: vec![call] });
+    let by_zones = || zones::decide(history).or_else(out_of_thin_air);
+    let by_set = || overwrite::decide(history, LookAhead::On, &first);
+    let (zones, (set, nodes)) = match in_parallel && history.calls.len() > CALLS_ALONE_MAX {
         true => rayon::join(by_zones, by_set),
         false => (by_zones(), by_set()),
     };
-    let opinion = match (zones, set.decision) {
-        (Some(Zones::Linearizable) | None, Decision::Linearizable)
-        | (Some(Zones::Linearizable), Decision::Undecided { .. }) => Opinion::Linearizable,
-        (Some(Zones::Violated { calls }), Decision::NotLinearizable { .. })
-        | (Some(Zones::Violated { calls }), Decision::Undecided { .. }) => {
-            Opinion::Violated(Some(calls))
-        }
-        (None, Decision::NotLinearizable { .. }) => Opinion::Violated(None),
-        (None, Decision::Undecided { limit, event }) => Opinion::Undecided(limit, event),
+    let opinion = match (zones, set) {
         (Some(Zones::Linearizable), Decision::NotLinearizable { .. })
         | (Some(Zones::Violated { .. }), Decision::Linearizable) => Opinion::Disagreement,
+        (Some(Zones::Linearizable), _) | (None, Decision::Linearizable) => Opinion::Linearizable,
+        (Some(Zones::Violated { calls }), _) => Opinion::Violated(Some(calls)),
+        (None, Decision::NotLinearizable { .. }) => Opinion::Violated(None),
+        (None, Decision::Undecided { limit, event }) => Opinion::Undecided(limit, event),
     };
-    (opinion, set.nodes)
+    (opinion, nodes)
 }
 
 /// Returns a linearization as call numbers, if one is found within the budget.
 pub(crate) fn order(history: &RegisterHistory, budget: &Budget) -> Option<Vec<u32>> {
-    zones::order(history).or_else(|| {
-        let nodes = ORDER_NODES_PER_MOMENT.saturating_mul(history.moments.len() as u64);
-        let nodes = nodes.max(ORDER_NODES_MIN).min(budget.nodes);
-        overwrite::order(history, &budget.with_nodes(nodes))
-    })
+    let budget = share(history, ORDER_NODES_PER_MOMENT, ORDER_NODES_MIN, budget);
+    zones::order(history).or_else(|| overwrite::order(history, &budget))
 }
 
-/// Looks for a read of a value that no call can have written. Used when zones do not apply.
-fn out_of_thin_air(history: &RegisterHistory) -> Option<Zones> {
-    let call = unwritten::unwritten(history)?;
-    Some(Zones::Violated { calls: vec![call] })
+/// Returns a share of the budget that grows with the history.
+fn share(history: &RegisterHistory, per_moment: u64, least: u64, budget: &Budget) -> Budget {
+    let nodes = per_moment * history.moments.len() as u64;
+    budget.with_nodes(nodes.max(least).min(budget.nodes))
 }
 
 /// Returns whether there are open compare-and-sets over few values, the hardest case for the
 /// configuration set engine. With many values, they rarely form chains.
-pub(crate) fn has_open_cas(history: &RegisterHistory) -> bool {
+fn has_open_cas(history: &RegisterHistory) -> bool {
     let is_one =
         |call: &&RegisterCall| call.returns == OPEN && matches!(call.access, Access::Cas(..));
     let open = history.calls.iter().filter(is_one).count();
@@ -108,12 +98,12 @@ pub(crate) fn decide_excerpt(excerpt: &Excerpt, budget: &Budget) -> Decision {
     let history = &excerpt.history;
     let last = history.moments.len().saturating_sub(1);
     if last < EXACT_MOMENTS_MAX {
-        return overwrite::decide(history, &Options::exact(false), budget).decision;
+        return overwrite::decide(history, LookAhead::Off, budget).0;
     }
     match zones::decide(history) {
         Some(Zones::Linearizable) => Decision::Linearizable,
         Some(Zones::Violated { .. }) => Decision::NotLinearizable { event: last },
-        None => match overwrite::decide(history, &Options::exact(true), budget).decision {
+        None => match overwrite::decide(history, LookAhead::On, budget).0 {
             Decision::NotLinearizable { .. } => Decision::NotLinearizable { event: last },
             other => other,
         },
@@ -125,10 +115,8 @@ pub(crate) fn shortest_bad_prefix(history: &RegisterHistory, budget: &Budget) ->
     if has_open_cas(history) {
         return None;
     }
-    let moments = history.moments.len() as u64;
-    let nodes = SET_NODES_MIN.max(moments.saturating_mul(PREFIX_NODES_PER_MOMENT));
-    let nodes = nodes.min(budget.nodes);
-    match overwrite::shortest_bad_prefix(history, &budget.with_nodes(nodes)).decision {
+    let budget = share(history, PREFIX_NODES_PER_MOMENT, SET_NODES_MIN, budget);
+    match overwrite::decide(history, LookAhead::Off, &budget).0 {
         Decision::NotLinearizable { event } => Some(event),
         Decision::Linearizable | Decision::Undecided { .. } => None,
     }

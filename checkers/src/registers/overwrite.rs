@@ -23,11 +23,11 @@
 //! non-linearizable prefix. R4 and R5 are valid in both modes, because a value that is unobserved
 //! in the whole history is unobserved in every prefix.
 
+mod beam;
 mod closure;
 mod config;
 mod engine;
 mod force;
-mod order;
 mod prune;
 mod run;
 mod supply;
@@ -36,102 +36,80 @@ mod unobserved;
 mod window;
 
 use run::Run;
-use trail::{NullTrail, RecordingTrail};
 
-use super::RegisterHistory;
+use super::{Access, OPEN, RegisterHistory};
 use crate::limits::Budget;
-use crate::search::{Decision, Fixed, Mask, Progress, Search, Spilled};
+use crate::search::{Decision, LookAhead, Search};
 
-/// Engine options.
-#[derive(Debug, Clone, Copy)]
-pub(crate) struct Options {
-    /// Whether to drop doomed configurations. This is faster, but a violation is then reported
-    /// where it was detected, before the return that causes it.
-    pub look_ahead: bool,
-    /// Keeps only this many of the most promising configurations. A `Linearizable` result is still
-    /// sound, but the history may stay undecided.
-    pub beam: Option<usize>,
-}
-
-impl Options {
-    /// Returns the options for an exact search, without a beam.
-    pub(crate) fn exact(look_ahead: bool) -> Self {
-        Options {
-            look_ahead,
-            beam: None,
-        }
-    }
-}
-
-/// The decision and its cost.
+/// How the engine runs.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) struct Outcome {
-    /// Events are positions in `moments`.
-    pub decision: Decision,
-    /// Work units.
-    pub nodes: u64,
-    /// The peak number of configurations.
-    pub configs_max: usize,
+enum Mode {
+    /// It keeps every configuration.
+    Exact(LookAhead),
+    /// It looks ahead and keeps a beam of configurations.
+    Beam,
+    /// Like `Beam`, and it records the order.
+    Order,
 }
 
-/// Decides whether the history is linearizable. With look-ahead the event of a violation is where
-/// it was noticed, not later than where the history went wrong.
-pub(crate) fn decide(history: &RegisterHistory, options: &Options, budget: &Budget) -> Outcome {
-    let width = run::width(history);
-    match width {
-        0..=64 => Run::<Fixed<1>, NullTrail>::new(history, width, options, budget).finish(budget),
-        65..=256 => Run::<Fixed<4>, NullTrail>::new(history, width, options, budget).finish(budget),
-        _ => Run::<Spilled, NullTrail>::new(history, width, options, budget).finish(budget),
-    }
+/// A call that has been invoked and has not returned.
+#[derive(Debug, Clone, Copy)]
+struct Pending {
+    number: u32,
+    /// Never a compare-and-set that changes nothing.
+    access: Access<u32>,
+    begins: u32,
+    returns: u32,
+    /// The call's slot, or its class if it is open.
+    index: u32,
+}
+
+/// Decides whether the history is linearizable, and also returns the nodes spent. With look-ahead
+/// the event of a violation is where it was noticed, not later than where the history went wrong.
+/// Without, it ends the shortest non-linearizable prefix.
+pub(crate) fn decide(
+    history: &RegisterHistory,
+    ahead: LookAhead,
+    budget: &Budget,
+) -> (Decision, u64) {
+    let mut search = start(history, Mode::Exact(ahead), budget);
+    (search.advance(budget.nodes), search.nodes())
 }
 
 /// Returns a beam search to race against other searches. The beam widens whenever it runs empty,
 /// until the search is exact. It is fast when many configurations are equally good, as with many
 /// open calls over few values.
 pub(crate) fn widening<'h>(history: &'h RegisterHistory, budget: &Budget) -> Box<dyn Search + 'h> {
-    let options = Options::exact(true);
-    let width = run::width(history);
-    match width {
-        0..=64 => {
-            Box::new(Run::<Fixed<1>, NullTrail>::new(history, width, &options, budget).widening())
-        }
-        65..=256 => {
-            Box::new(Run::<Fixed<4>, NullTrail>::new(history, width, &options, budget).widening())
-        }
-        _ => Box::new(Run::<Spilled, NullTrail>::new(history, width, &options, budget).widening()),
-    }
-}
-
-/// Decides without look-ahead, so a violation's event ends the shortest non-linearizable prefix.
-pub(crate) fn shortest_bad_prefix(history: &RegisterHistory, budget: &Budget) -> Outcome {
-    decide(history, &Options::exact(false), budget)
+    start(history, Mode::Beam, budget)
 }
 
 /// Returns a linearization as call numbers: all completed calls and the open calls that took
 /// effect. Returns `None` if there is none or the budget runs out.
 pub(crate) fn order(history: &RegisterHistory, budget: &Budget) -> Option<Vec<u32>> {
-    let width = run::width(history);
-    match width {
-        0..=64 => order_with::<Fixed<1>>(history, width, budget),
-        65..=256 => order_with::<Fixed<4>>(history, width, budget),
-        _ => order_with::<Spilled>(history, width, budget),
+    let mut search = start(history, Mode::Order, budget);
+    (search.advance(budget.nodes) == Decision::Linearizable).then(|| search.order())?
+}
+
+fn start<'h>(history: &'h RegisterHistory, mode: Mode, budget: &Budget) -> Box<dyn Search + 'h> {
+    match width(history) {
+        width @ 0..=64 => Box::new(Run::<[u64; 1]>::new(history, width, mode, budget)),
+        width @ 65..=256 => Box::new(Run::<[u64; 4]>::new(history, width, mode, budget)),
+        width => Box::new(Run::<Box<[u64]>>::new(history, width, mode, budget)),
     }
 }
 
-fn order_with<M: Mask>(
-    history: &RegisterHistory,
-    width: usize,
-    budget: &Budget,
-) -> Option<Vec<u32>> {
-    let options = Options::exact(true);
-    let mut run = Run::<M, RecordingTrail>::new(history, width, &options, budget).widening();
-    match run.advance(budget.nodes) {
-        Progress::Done(Decision::Linearizable) => {}
-        _ => return None,
+/// Returns the peak number of pending calls, not counting open ones.
+fn width(history: &RegisterHistory) -> usize {
+    let (mut width, mut most) = (0_usize, 0);
+    for moment in &history.moments {
+        if moment & 1 == 1 {
+            width -= 1;
+        } else if history.calls[(moment >> 1) as usize].returns != OPEN {
+            width += 1;
+            most = most.max(width);
+        }
     }
-    let mark = run.engine.current.first()?.mark;
-    let (start, steps) = run.engine.trail.steps(mark);
-    order::replay(history, start, &steps)
+    most
 }
 
 #[cfg(test)]

@@ -4,15 +4,14 @@
 //! linearizations, but must visit every configuration if there is none. It tracks the current path,
 //! so it can also return the linearization.
 
+use std::cmp::Reverse;
+
 use rustc_hash::FxHashSet;
 
-use super::mask::{Fixed, Mask, Spilled};
-use super::race::Search;
-use super::supply::{NONE_USED, Supply, Used};
+use super::outlook::Outlook;
 use super::transitions::{StateId, Transitions};
-use super::under_way::Pending;
-use super::window::Window;
-use super::{Decision, Problem, Progress, Timeline};
+use super::window::{Open, Pending, Window};
+use super::{Decision, LookAhead, Mask, NONE_USED, Problem, Search, Timeline, Used, UsedSets};
 use crate::Model;
 use crate::limits::{Account, Budget, Exhausted};
 
@@ -20,46 +19,17 @@ use crate::limits::{Account, Budget, Exhausted};
 const NODES_PER_CHECK: u64 = 256;
 /// Trying this many classes of open calls costs as much as one node.
 const OPEN_PER_NODE: u64 = 16;
-/// No call.
-const NO_CALL: u32 = u32::MAX;
 
 /// Decides whether the problem is linearizable. Also returns the nodes spent.
 pub(crate) fn decide<M: Model>(problem: &Problem<'_, M>, budget: &Budget) -> (Decision, u64) {
-    finish(search(problem, LookAhead::On, budget), budget)
+    let mut search = search(problem, LookAhead::On, budget);
+    (search.advance(budget.nodes), search.nodes())
 }
 
 /// Decides without look-ahead (R6). This is slower, but a violation's event ends the shortest
 /// non-linearizable prefix.
 pub(crate) fn decide_in_order<M: Model>(problem: &Problem<'_, M>, budget: &Budget) -> Decision {
-    finish(search(problem, LookAhead::Off, budget), budget).0
-}
-
-/// Returns a resumable search that can take turns with others.
-pub(crate) fn search<'s, M: Model>(
-    problem: &'s Problem<'_, M>,
-    ahead: LookAhead,
-    budget: &Budget,
-) -> Box<dyn Search + 's> {
-    match problem.width {
-        0..=64 => Box::new(DepthSearch::<Fixed<1>>::new(problem, ahead, budget)),
-        65..=256 => Box::new(DepthSearch::<Fixed<4>>::new(problem, ahead, budget)),
-        _ => Box::new(DepthSearch::<Spilled>::new(problem, ahead, budget)),
-    }
-}
-
-fn finish(mut search: Box<dyn Search + '_>, budget: &Budget) -> (Decision, u64) {
-    let decision = match search.advance(budget.nodes) {
-        Progress::Done(decision) => decision,
-        Progress::Paused => Decision::Undecided {
-            limit: Exhausted::Nodes,
-            event: search.position(),
-        },
-        Progress::GaveUp(limit) => Decision::Undecided {
-            limit,
-            event: search.position(),
-        },
-    };
-    (decision, search.nodes())
+    search(problem, LookAhead::Off, budget).advance(budget.nodes)
 }
 
 /// Returns a linearization, or `Ok(None)` if there is none. It contains every completed call once
@@ -71,37 +41,38 @@ pub(crate) fn order<M: Model>(
     problem: &Problem<'_, M>,
     budget: &Budget,
 ) -> Result<Option<Vec<u32>>, Exhausted> {
-    match problem.width {
-        0..=64 => DepthSearch::<Fixed<1>>::new(problem, LookAhead::On, budget).order(),
-        65..=256 => DepthSearch::<Fixed<4>>::new(problem, LookAhead::On, budget).order(),
-        _ => DepthSearch::<Spilled>::new(problem, LookAhead::On, budget).order(),
+    let mut search = search(problem, LookAhead::On, budget);
+    match search.advance(budget.nodes) {
+        Decision::Linearizable => Ok(search.order()),
+        Decision::NotLinearizable { .. } => Ok(None),
+        Decision::Undecided { limit, .. } => Err(limit),
     }
 }
 
-/// Whether a search uses look-ahead (R6).
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum LookAhead {
-    On,
-    Off,
-}
-
-/// The state and the placed calls. Calls that have returned are always placed, so they are omitted.
-#[derive(Debug, Clone, PartialEq, Eq, Hash)]
-struct Config<K> {
-    /// The slots of the pending updates that are placed.
-    updates: K,
-    /// The slots of the pending observers that are placed.
-    observers: K,
-    state: StateId,
-    /// Open calls that are placed.
-    used: Used,
+/// Returns a resumable search that can take turns with others.
+pub(crate) fn search<'s, M: Model>(
+    problem: &'s Problem<'_, M>,
+    ahead: LookAhead,
+    budget: &Budget,
+) -> Box<dyn Search + 's> {
+    let (steps, starts) = Transitions::new(problem.model, &problem.classes, &problem.starts);
+    let start = match problem.width {
+        0..=64 => DepthSearch::<[u64; 1]>::start,
+        65..=256 => DepthSearch::<[u64; 4]>::start,
+        _ => DepthSearch::<Box<[u64]>>::start,
+    };
+    start(&problem.timeline, steps, &starts, ahead, budget)
 }
 
 /// A configuration just before the moment at `position`, which is a return (or the end).
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
 struct Node<K> {
     position: u32,
-    config: Config<K>,
+    /// The slots of the pending calls that are placed. Calls that have returned always are.
+    placed: K,
+    state: StateId,
+    /// Open calls that are placed.
+    used: Used,
 }
 
 /// A node to be visited, and how it is reached.
@@ -110,27 +81,27 @@ struct Step<K> {
     node: Node<K>,
     /// How many calls the order has before this step.
     before: u32,
-    /// The call that this step places, or [`NO_CALL`].
-    places: u32,
+    /// The call that this step places.
+    places: Option<u32>,
 }
 
 /// The search, resumable between turns.
-pub(crate) struct DepthSearch<'p, K: Mask> {
+struct DepthSearch<'p, K> {
     timeline: &'p Timeline,
     transitions: Transitions<'p>,
-    supply: Supply,
-    window: Window<'p>,
-    /// For each moment, the position of the first return at or after it.
+    used: UsedSets,
+    /// How many moments `window` and `outlook` have passed.
+    position: usize,
+    window: Window,
+    /// The future reads and writes, if look-ahead is enabled and the model has facts.
+    outlook: Option<Outlook<'p>>,
+    /// For each position, including the end, the first return at or after it.
     next_returns: Vec<u32>,
-    /// The open calls of each class, in invocation order.
-    open_calls: Vec<Vec<u32>>,
     stack: Vec<Step<K>>,
     seen: FxHashSet<Node<K>>,
-    /// The successors of the current node, each with the call that it places.
-    successors: Vec<(Node<K>, u32)>,
     /// The calls placed on the way to the node visited last.
     order: Vec<u32>,
-    furthest: u32,
+    furthest: usize,
     budget: Budget,
     account: Account,
     nodes: u64,
@@ -139,258 +110,199 @@ pub(crate) struct DepthSearch<'p, K: Mask> {
 }
 
 impl<K: Mask> Search for DepthSearch<'_, K> {
-    fn advance(&mut self, nodes: u64) -> Progress {
+    fn advance(&mut self, nodes: u64) -> Decision {
         let turn = self.nodes.saturating_add(nodes);
         while let Some(step) = self.stack.pop() {
             self.order.truncate(step.before as usize);
-            if step.places != NO_CALL {
-                self.order.push(step.places);
+            self.order.extend(step.places);
+            if step.node.position as usize >= self.timeline.moments.len() {
+                return Decision::Linearizable;
             }
-            let node = step.node;
-            if node.position as usize >= self.timeline.moments.len() {
-                return Progress::Done(Decision::Linearizable);
-            }
-            self.furthest = self.furthest.max(node.position);
-            self.visit(node);
-            self.nodes += 1;
-            self.work += 1 + self.window.under_way.open.len() as u64 / OPEN_PER_NODE;
-            if self.work >= NODES_PER_CHECK {
-                self.work = 0;
-                self.account.set(self.bytes());
-                if let Err(limit) = self.budget.check() {
-                    return Progress::GaveUp(limit);
-                }
-            }
-            if self.nodes >= turn {
-                return Progress::Paused;
+            self.visit(step.node);
+            if let Err(limit) = self.count(turn) {
+                let event = self.furthest;
+                return Decision::Undecided { limit, event };
             }
         }
         // With look-ahead, the violation may lie beyond the furthest position reached.
-        let event = match self.window.outlook {
+        let event = match self.outlook {
             Some(_) => self.timeline.moments.len().saturating_sub(1),
-            None => self.furthest as usize,
+            None => self.furthest,
         };
-        Progress::Done(Decision::NotLinearizable { event })
-    }
-
-    fn position(&self) -> usize {
-        self.furthest as usize
+        Decision::NotLinearizable { event }
     }
 
     fn nodes(&self) -> u64 {
         self.nodes
     }
+
+    fn order(&self) -> Option<Vec<u32>> {
+        Some(self.order.clone())
+    }
 }
 
 impl<'p, K: Mask> DepthSearch<'p, K> {
-    pub(crate) fn new<M: Model>(
-        problem: &'p Problem<'_, M>,
-        ahead: LookAhead,
-        budget: &Budget,
-    ) -> Self {
-        let (transitions, starts) =
-            Transitions::new(problem.model, &problem.classes, &problem.starts);
-        Self::of(&problem.timeline, transitions, &starts, ahead, budget)
-    }
-
-    fn of(
+    fn start(
         timeline: &'p Timeline,
         transitions: Transitions<'p>,
         starts: &[StateId],
         ahead: LookAhead,
         budget: &Budget,
-    ) -> Self {
-        let next_returns = next_returns(timeline);
-        let stack = starts
-            .iter()
-            .map(|&state| Step {
-                node: Node {
-                    position: next_returns[0],
-                    config: Config {
-                        updates: K::empty(timeline.width),
-                        observers: K::empty(timeline.width),
-                        state,
-                        used: NONE_USED,
-                    },
-                },
-                before: 0,
-                places: NO_CALL,
-            })
-            .collect();
-        DepthSearch {
+    ) -> Box<dyn Search + 'p> {
+        let mut next_returns: Vec<u32> = (0..=timeline.moments.len() as u32).collect();
+        for (position, moment) in timeline.moments.iter().enumerate().rev() {
+            if !moment.returns {
+                next_returns[position] = next_returns[position + 1];
+            }
+        }
+        let facts = timeline.facts.as_ref().filter(|_| ahead == LookAhead::On);
+        let mut search = DepthSearch {
             timeline,
             transitions,
-            supply: Supply::new(),
-            window: match ahead {
-                LookAhead::On => Window::new(timeline).looking_ahead(),
-                LookAhead::Off => Window::new(timeline),
-            },
+            used: UsedSets::default(),
+            position: 0,
+            window: Window::default(),
+            outlook: facts.map(|facts| Outlook::new(facts, &timeline.calls)),
             next_returns,
-            open_calls: open_calls(timeline),
-            stack,
+            stack: Vec::new(),
             seen: FxHashSet::default(),
-            successors: Vec::new(),
             order: Vec::new(),
             furthest: 0,
             budget: budget.clone(),
             account: Account::new(budget),
             nodes: 0,
             work: 0,
+        };
+        for &state in starts {
+            let node = Node {
+                position: search.next_returns[0],
+                placed: K::empty(timeline.width),
+                state,
+                used: NONE_USED,
+            };
+            search.push(node, None);
         }
-    }
-
-    /// Runs the search to completion and returns the linearization, if there is one.
-    fn order(mut self) -> Result<Option<Vec<u32>>, Exhausted> {
-        match self.advance(self.budget.nodes) {
-            Progress::Done(Decision::Linearizable) => Ok(Some(self.order)),
-            Progress::Done(_) => Ok(None),
-            Progress::Paused => Err(Exhausted::Nodes),
-            Progress::GaveUp(limit) => Err(limit),
-        }
+        Box::new(search)
     }
 
     /// Pushes the node's successors, with the most promising on top.
     fn visit(&mut self, mut node: Node<K>) {
-        self.window.seek(node.position as usize);
-        let call = self.timeline.moments[node.position as usize].call as usize;
-        let (class, slot) = (self.timeline.calls[call].class, self.timeline.slots[call]);
-        let observes = self.timeline.observers[class as usize];
-        self.absorb(&mut node.config);
-        if node.config.updates.has(slot) || node.config.observers.has(slot) {
-            node.config.updates.remove(slot);
-            node.config.observers.remove(slot);
-            node.position = self.next_returns[node.position as usize + 1];
-            self.push(node, NO_CALL);
+        self.seek(node.position as usize);
+        let call = self.timeline.moments[self.position].call;
+        let class = self.timeline.calls[call as usize].class;
+        let slot = self.timeline.slots[call as usize];
+        // R1: place every pending observer that is legal now.
+        for pending in &self.window.observers {
+            if !node.placed.has(pending.slot) && self.transitions.allows(node.state, pending.class)
+            {
+                node.placed.flip(pending.slot);
+                self.order.push(pending.call);
+            }
+        }
+        if node.placed.has(slot) {
+            self.push_return(node, slot, None);
             return;
         }
-        let goal = self.transitions.step(node.config.state, class);
-        if goal.is_none() || !observes {
-            self.successors_open(&node, class);
-            self.successors_updates(&node, class, slot);
-        }
+        let goal = self.transitions.step(node.state, class);
+        self.push_open(&node, class);
+        self.push_updates(&node, class);
         if let Some(state) = goal {
-            let position = self.next_returns[node.position as usize + 1];
-            let config = Config {
-                state,
-                ..node.config
-            };
-            if !self.is_doomed(class, &config, Some(slot)) {
-                self.successors
-                    .push((Node { position, config }, call as u32));
-            }
-        }
-        let mut successors = std::mem::take(&mut self.successors);
-        for (successor, places) in successors.drain(..) {
-            self.push(successor, places);
-        }
-        self.successors = successors;
-    }
-
-    /// R1: places every pending observer that is legal now.
-    fn absorb(&mut self, config: &mut Config<K>) {
-        let before = config.observers.clone();
-        self.window
-            .under_way
-            .absorb(&mut self.transitions, config.state, &mut config.observers);
-        for pending in &self.window.under_way.observers {
-            if config.observers.has(pending.slot) && !before.has(pending.slot) {
-                self.order.push(self.call_of(pending));
+            node.state = state;
+            node.placed.flip(slot);
+            if !self.is_doomed(class, &node) {
+                self.push_return(node, slot, Some(call));
             }
         }
     }
 
-    /// Looks up a pending call's number by the position of its return.
-    fn call_of(&self, pending: &Pending) -> u32 {
-        self.timeline.moments[pending.deadline as usize].call
+    /// Moves the window and the outlook to where exactly `position` moments have passed.
+    fn seek(&mut self, position: usize) {
+        self.furthest = self.furthest.max(position);
+        while self.position != position {
+            let forward = self.position < position;
+            let moment = self.timeline.moments[self.position - usize::from(!forward)];
+            self.window.flip(self.timeline, moment.call);
+            if let Some(outlook) = &mut self.outlook {
+                let call = self.timeline.calls[moment.call as usize];
+                outlook.pass(call, moment.returns, forward);
+            }
+            match forward {
+                true => self.position += 1,
+                false => self.position -= 1,
+            }
+        }
     }
 
-    fn successors_open(&mut self, node: &Node<K>, returning: u32) {
-        for at in (0..self.window.under_way.open.len()).rev() {
-            let open = self.window.under_way.open[at];
-            let bounded = || {
-                let updates = &self.window.under_way.updates;
-                let from = updates.partition_point(|pending| pending.class < open.class);
-                updates[from..]
-                    .iter()
-                    .take_while(|pending| pending.class == open.class)
-                    .any(|pending| !node.config.updates.has(pending.slot))
-            };
-            let used = self.supply.count(node.config.used, open.class);
-            if used >= open.count || open.class == returning || bounded() {
-                continue;
-            }
-            match self.transitions.step(node.config.state, open.class) {
-                Some(state) if state != node.config.state => {
-                    // Calls of one class are interchangeable: the earliest that is left will do.
-                    let call = self.open_calls[open.class as usize][used as usize];
-                    let used = self.supply.plus_one(node.config.used, open.class);
-                    let config = Config {
-                        state,
-                        used,
-                        ..node.config.clone()
-                    };
-                    if !self.is_doomed(open.class, &config, None) {
-                        self.successors.push((Node { config, ..*node }, call));
-                    }
+    /// Tries the earliest unused open call of each class.
+    fn push_open(&mut self, node: &Node<K>, returning: u32) {
+        for at in (0..self.window.open.len()).rev() {
+            let Open { class, ref calls } = self.window.open[at];
+            // R2: an equal call that must return goes first.
+            let is_placed = |pending: &Pending| node.placed.has(pending.slot);
+            if let Some(&call) = calls.get(self.used.count(node.used, class) as usize)
+                && class != returning
+                && self.window.updates_of(class).all(is_placed)
+                && let Some(state) = self.transitions.step(node.state, class)
+                && state != node.state
+            {
+                let mut next = node.clone();
+                next.state = state;
+                next.used = self.used.plus_one(node.used, class, |_| false);
+                if !self.is_doomed(class, &next) {
+                    self.push(next, Some(call));
                 }
-                _ => {}
             }
         }
     }
 
-    fn successors_updates(&mut self, node: &Node<K>, returning: u32, slot: u32) {
-        let mut candidates = Vec::new();
-        let mut class_done = None;
-        // R2: in each class, try only the call that must return first.
-        for pending in &self.window.under_way.updates {
-            if pending.slot == slot || node.config.updates.has(pending.slot) {
-                continue;
+    /// R2: tries the pending update of each class that must return first.
+    fn push_updates(&mut self, node: &Node<K>, returning: u32) {
+        let mut firsts: Vec<Pending> = Vec::new();
+        for pending in &self.window.updates {
+            let is_first = firsts.last().is_none_or(|last| last.class != pending.class);
+            if is_first && pending.class != returning && !node.placed.has(pending.slot) {
+                firsts.push(*pending);
             }
-            if class_done == Some(pending.class) || pending.class == returning {
-                continue;
-            }
-            class_done = Some(pending.class);
-            candidates.push(*pending);
         }
         // The earliest deadline last, so that it is tried first.
-        candidates.sort_unstable_by_key(|pending| std::cmp::Reverse(pending.deadline));
-        for pending in candidates {
-            if let Some(state) = self.transitions.step(node.config.state, pending.class) {
-                let mut config = Config {
-                    state,
-                    ..node.config.clone()
-                };
-                config.updates.add(pending.slot);
-                let call = self.call_of(&pending);
-                if !self.is_doomed(pending.class, &config, None) {
-                    self.successors.push((Node { config, ..*node }, call));
+        firsts.sort_unstable_by_key(|pending| Reverse(pending.deadline));
+        for pending in firsts {
+            if let Some(state) = self.transitions.step(node.state, pending.class) {
+                let mut next = node.clone();
+                next.state = state;
+                next.placed.flip(pending.slot);
+                if !self.is_doomed(pending.class, &next) {
+                    self.push(next, Some(pending.call));
                 }
             }
         }
     }
 
-    /// R6: returns whether `config` cannot be completed after placing a call of `class`.
-    /// `returning` is that call's slot if it returns now.
-    fn is_doomed(&mut self, class: u32, config: &Config<K>, returning: Option<u32>) -> bool {
-        let Window {
-            under_way, outlook, ..
-        } = &self.window;
-        let Some(outlook) = outlook else {
+    /// R6: returns whether `node` cannot be completed after placing a call of `class`.
+    fn is_doomed(&mut self, class: u32, node: &Node<K>) -> bool {
+        let Some(outlook) = &self.outlook else {
             return false;
         };
-        let mut observers = config.observers.clone();
-        under_way.absorb(&mut self.transitions, config.state, &mut observers);
-        let is_placed =
-            |slot: u32| config.updates.has(slot) || observers.has(slot) || returning == Some(slot);
-        let has_open = |class: u32| {
-            let mut open = under_way.open.iter().filter(|open| open.class == class);
-            open.any(|open| self.supply.count(config.used, class) < open.count)
-        };
-        outlook.is_doomed(class, under_way, is_placed, has_open)
+        let mut placed = node.placed.clone();
+        for pending in &self.window.observers {
+            if !placed.has(pending.slot) && self.transitions.allows(node.state, pending.class) {
+                placed.flip(pending.slot);
+            }
+        }
+        let used = |open: &Open| self.used.count(node.used, open.class) as usize;
+        let has_more = |open: &Open| used(open) < open.calls.len();
+        outlook.is_doomed(class, &self.window, |call| !placed.has(call.slot), has_more)
+    }
+
+    /// Pushes `node` after the return of the call in `slot`, which it has placed.
+    fn push_return(&mut self, mut node: Node<K>, slot: u32, places: Option<u32>) {
+        node.placed.flip(slot);
+        node.position = self.next_returns[node.position as usize + 1];
+        self.push(node, places);
     }
 
     /// Pushes `node`, reached by placing the call `places`, unless it was seen before.
-    fn push(&mut self, node: Node<K>, places: u32) {
+    fn push(&mut self, node: Node<K>, places: Option<u32>) {
         if self.seen.insert(node.clone()) {
             let before = self.order.len() as u32;
             self.stack.push(Step {
@@ -401,39 +313,21 @@ impl<'p, K: Mask> DepthSearch<'p, K> {
         }
     }
 
-    fn bytes(&self) -> u64 {
-        let heap = self
-            .stack
-            .first()
-            .map_or(0, |step| 2 * step.node.config.updates.heap_bytes());
-        let nodes = (self.seen.capacity() + self.stack.capacity()) * (size_of::<Step<K>>() + heap);
-        (nodes + self.transitions.bytes() + self.supply.bytes()) as u64
-    }
-}
-
-/// Returns the open calls of each class, in invocation order.
-fn open_calls(timeline: &Timeline) -> Vec<Vec<u32>> {
-    let mut calls = vec![Vec::new(); timeline.observers.len()];
-    for moment in timeline.moments.iter().filter(|moment| !moment.returns) {
-        let call = timeline.calls[moment.call as usize];
-        if call.open {
-            calls[call.class as usize].push(moment.call);
+    /// Counts one node, and enforces the limits and the end of the turn.
+    fn count(&mut self, turn: u64) -> Result<(), Exhausted> {
+        self.nodes += 1;
+        self.work += 1 + self.window.open.len() as u64 / OPEN_PER_NODE;
+        if self.work >= NODES_PER_CHECK {
+            self.work = 0;
+            let node_bytes = size_of::<Step<K>>() + K::heap_bytes(self.timeline.width);
+            let nodes = (self.seen.capacity() + self.stack.capacity()) * node_bytes;
+            let bytes = nodes + self.transitions.bytes() + self.used.bytes;
+            self.account.set(bytes as u64);
+            self.budget.check()?;
+        }
+        match self.nodes < turn {
+            true => Ok(()),
+            false => Err(Exhausted::Nodes),
         }
     }
-    calls
-}
-
-/// Maps each position, including the end, to the first return at or after it.
-fn next_returns(timeline: &Timeline) -> Vec<u32> {
-    let end = timeline.moments.len();
-    let mut next = vec![end as u32; end + 1];
-    for position in (0..end).rev() {
-        let returns = timeline.moments[position].returns;
-        next[position] = if returns {
-            position as u32
-        } else {
-            next[position + 1]
-        };
-    }
-    next
 }

@@ -3,7 +3,7 @@
 //! Taking turns on one thread, rather than racing on two, makes a verdict and its cost the same on
 //! every run.
 
-use super::{Decision, Progress};
+use super::Decision;
 use crate::limits::{Budget, Exhausted};
 
 /// The factor by which turns grow each round.
@@ -12,12 +12,12 @@ const TURN_NODES_MIN: u64 = 4096;
 
 /// A resumable search of one history.
 pub(crate) trait Search {
-    /// Works for about `nodes` units.
-    fn advance(&mut self, nodes: u64) -> Progress;
+    /// Works for about `nodes` units. If they run out ([`Exhausted::Nodes`]), it can be resumed.
+    fn advance(&mut self, nodes: u64) -> Decision;
     /// Returns the nodes spent so far.
     fn nodes(&self) -> u64;
-    /// Returns the length of the prefix linearized so far, in moments.
-    fn position(&self) -> usize;
+    /// Returns the linearization that it found, as call numbers, if it recorded one.
+    fn order(&self) -> Option<Vec<u32>>;
 }
 
 /// Runs the searches in turns until one decides, all give up or the budget runs out.
@@ -32,16 +32,17 @@ pub(crate) fn race(
         let mut number = 0;
         while let Some(search) = searches.get_mut(number) {
             let before = search.nodes();
-            let progress = search.advance(turn.min(budget.nodes.saturating_sub(spent)));
+            let decision = search.advance(turn.min(budget.nodes.saturating_sub(spent)));
             spent += search.nodes() - before;
-            explained = explained.max(search.position());
-            match progress {
-                Progress::Done(decision) => return decision,
-                Progress::Paused => number += 1,
-                Progress::GaveUp(why) => {
-                    limit = why;
-                    searches.remove(number);
-                }
+            let Decision::Undecided { limit: why, event } = decision else {
+                return decision;
+            };
+            explained = explained.max(event);
+            if why == Exhausted::Nodes {
+                number += 1;
+            } else {
+                limit = why;
+                searches.remove(number);
             }
         }
         turn = turn.saturating_mul(TURN_GROWTH);

@@ -6,6 +6,7 @@ use seeds::Stream;
 use super::{Decision, Problem, decide, decide_in_order};
 use crate::limits::{Budget, Exhausted};
 use crate::models::{Kv, KvOp, MultiRegister, Transaction};
+use crate::monitors::{Replayed, replay};
 use crate::oracle::{self, Interval};
 use crate::testing::{chance, problem, random_intervals, register_ops, shapes};
 use crate::{Cancel, Limits, Model, NilReads, Register, RegisterOp};
@@ -38,6 +39,14 @@ fn agrees<M: Model>(model: &M, intervals: &[Interval<M::Op>]) {
                 Decision::Undecided { .. } => panic!("undecided: {intervals:?}"),
             };
             assert_eq!(verdict, expected, "{intervals:#?}");
+        }
+        let order = super::order(&problem, &budget()).unwrap();
+        assert_eq!(order.is_some(), expected, "{intervals:#?}");
+        if let Some(order) = order {
+            let source = |call: u32| problem.calls[call as usize].source as usize;
+            let order: Vec<usize> = order.into_iter().map(source).collect();
+            let replayed = replay(model, &model.initial(None), intervals, &order);
+            assert_eq!(replayed, Replayed::Explains, "{order:?} {intervals:#?}");
         }
         if let Decision::NotLinearizable { event } = in_order {
             assert_shortest(&problem, event, intervals);
@@ -126,10 +135,26 @@ fn all_histories_of_four_operations_on_two_values() {
 }
 
 #[test]
+fn random_histories_match_the_oracle() {
+    random_histories(1_000);
+}
+
+#[test]
 #[ignore = "slow"]
-fn random_register_histories() {
+fn many_random_histories_match_the_oracle() {
+    random_histories(20_000);
+}
+
+fn random_histories(count: u64) {
+    random_register_histories(3 * count);
+    random_kv_histories(2 * count);
+    random_multi_register_histories(count);
+    random_histories_of_deletes(count);
+}
+
+fn random_register_histories(count: u64) {
     let model = register();
-    (0..60_000_u64).into_par_iter().for_each(|seed| {
+    (0..count).into_par_iter().for_each(|seed| {
         let mut chance = chance(seed);
         let values = 1 + chance.below(3) as i64;
         let with_cas = chance.chance(2, 3);
@@ -142,12 +167,10 @@ fn random_register_histories() {
     });
 }
 
-#[test]
-#[ignore = "slow"]
-fn random_kv_histories() {
+fn random_kv_histories(count: u64) {
     let model = Kv::new(None, NilReads::Observe).unwrap();
     let texts = ["", "a", "b", "ab", "ba", "aa", "aba"];
-    (0..40_000_u64).into_par_iter().for_each(|seed| {
+    (0..count).into_par_iter().for_each(|seed| {
         let mut chance = chance(seed);
         let (count, width) = (2 + chance.below(7) as usize, 1 + chance.below(5) as usize);
         let intervals = random_intervals(&mut chance, count, width, |chance| {
@@ -196,11 +219,9 @@ fn transactions(chance: &mut Stream, registers: u64, values: u64) -> Vec<Interva
     intervals
 }
 
-#[test]
-#[ignore = "slow"]
-fn random_multi_register_histories() {
+fn random_multi_register_histories(count: u64) {
     let model = MultiRegister::new(None, NilReads::Observe).unwrap();
-    (0..20_000_u64).into_par_iter().for_each(|seed| {
+    (0..count).into_par_iter().for_each(|seed| {
         let mut chance = chance(seed);
         let intervals = transactions(&mut chance, 2, 3 + seed % 3);
         agrees(&model, &intervals);
@@ -225,11 +246,9 @@ fn deletes(chance: &mut Stream) -> Vec<Interval<KvOp>> {
     intervals
 }
 
-#[test]
-#[ignore = "slow"]
-fn random_histories_of_deletes() {
+fn random_histories_of_deletes(count: u64) {
     let model = Kv::new(None, NilReads::Observe).unwrap();
-    (0..20_000_u64).into_par_iter().for_each(|seed| {
+    (0..count).into_par_iter().for_each(|seed| {
         let mut chance = chance(seed);
         let intervals = deletes(&mut chance);
         agrees(&model, &intervals);
@@ -239,7 +258,6 @@ fn random_histories_of_deletes() {
 /// Goal: `stale` finds many violations and only real ones. Method: check the history and the
 /// reported calls alone with the oracle.
 #[test]
-#[ignore = "slow"]
 fn a_stale_fact_is_a_violation() {
     fn seen<M: Model>(model: &M, intervals: &[Interval<M::Op>]) -> u64 {
         let problem = problem(model, intervals, false);

@@ -30,9 +30,6 @@ trait Steps {
     /// Returns the state after an operation of `class`, or [`ILLEGAL`].
     fn step(&mut self, state: StateId, class: u32) -> u32;
 
-    /// Returns the number of interned states.
-    fn states(&self) -> usize;
-
     /// Estimates the memory in use.
     fn bytes(&self) -> usize;
 }
@@ -68,7 +65,7 @@ impl<'p> Transitions<'p> {
         let next = if let Some(classes) = self.row_classes {
             let at = state as usize * classes + class as usize;
             if at >= self.rows.len() {
-                self.rows.resize(self.steps.states() * classes, UNTRIED);
+                self.rows.resize((state as usize + 1) * classes, UNTRIED);
             }
             if self.rows[at] == UNTRIED {
                 self.rows[at] = self.steps.step(state, class);
@@ -80,6 +77,11 @@ impl<'p> Transitions<'p> {
             *tried.or_insert_with(|| steps.step(state, class))
         };
         (next != ILLEGAL).then_some(next)
+    }
+
+    /// Returns whether an operation of `class` is legal in `state`.
+    pub(crate) fn allows(&mut self, state: StateId, class: u32) -> bool {
+        self.step(state, class).is_some()
     }
 
     /// Estimates the memory in use.
@@ -115,10 +117,6 @@ impl<M: Model> Steps for Numbered<'_, M> {
         let state = &self.states[state as usize];
         let next = self.model.step(state, &self.classes[class as usize]);
         next.map_or(ILLEGAL, |next| self.intern(next))
-    }
-
-    fn states(&self) -> usize {
-        self.states.len()
     }
 
     fn bytes(&self) -> usize {

@@ -1,79 +1,74 @@
 //! Tracks the pending calls as the search moves forward and backward through the history.
 
-use super::facts::Outlook;
-use super::under_way::{Pending, UnderWay};
-use super::{Moment, Timeline};
+use super::Timeline;
 
-/// A cursor in the moments of a timeline.
+/// A pending call that will return.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) struct Pending {
+    pub class: u32,
+    /// The position of the call's return.
+    pub deadline: u32,
+    pub slot: u32,
+    pub call: u32,
+}
+
+/// The open calls of one class that have begun, in invocation order.
 #[derive(Debug)]
-pub(crate) struct Window<'p> {
-    timeline: &'p Timeline,
-    /// How many moments have passed.
-    pub position: usize,
-    /// The calls pending at `position`.
-    pub under_way: UnderWay,
-    /// The future reads and writes, if look-ahead is enabled.
-    pub outlook: Option<Outlook>,
+pub(super) struct Open {
+    pub class: u32,
+    pub calls: Vec<u32>,
 }
 
-impl<'p> Window<'p> {
-    pub(crate) fn new(timeline: &'p Timeline) -> Self {
-        Window {
-            timeline,
-            position: 0,
-            under_way: UnderWay::default(),
-            outlook: None,
-        }
-    }
+/// The calls that are pending at one moment.
+#[derive(Debug, Default)]
+pub(super) struct Window {
+    /// Updates, by class, then deadline.
+    pub updates: Vec<Pending>,
+    pub observers: Vec<Pending>,
+    /// Open calls, by class in order of first appearance. A class may be empty after going back.
+    pub open: Vec<Open>,
+    /// The index in `open` of each class.
+    places: Vec<Option<u32>>,
+}
 
-    /// Enables look-ahead (R6) if the timeline has facts.
-    pub(crate) fn looking_ahead(mut self) -> Self {
-        let timeline = self.timeline;
-        let calls = timeline.calls.iter().map(|call| (call.class, call.open));
-        let facts = timeline.facts.as_ref();
-        self.outlook = facts.map(|facts| Outlook::new(facts, calls));
-        self
-    }
-
-    /// Moves to where exactly `position` moments have passed.
-    pub(crate) fn seek(&mut self, position: usize) {
-        while self.position < position.min(self.timeline.moments.len()) {
-            let moment = self.timeline.moments[self.position];
-            self.pass(moment, true);
-            self.position += 1;
-        }
-        while self.position > position {
-            self.position -= 1;
-            let moment = self.timeline.moments[self.position];
-            self.pass(moment, false);
-        }
-    }
-
-    fn pass(&mut self, moment: Moment, forward: bool) {
-        let enters = moment.returns != forward;
-        apply(self.timeline, &mut self.under_way, moment.call, enters);
-        if let Some(outlook) = &mut self.outlook {
-            let call = self.timeline.calls[moment.call as usize];
-            match moment.returns {
-                true => outlook.end(call.class, forward),
-                false => outlook.begin(call.class, call.open, forward),
+impl Window {
+    /// Adds a call that is not in the window, or removes one that is.
+    pub(super) fn flip(&mut self, timeline: &Timeline, call: u32) {
+        let class = timeline.calls[call as usize].class;
+        if timeline.calls[call as usize].open {
+            self.places.resize(timeline.observers.len(), None);
+            let place = *self.places[class as usize].get_or_insert_with(|| {
+                let calls = Vec::new();
+                self.open.push(Open { class, calls });
+                self.open.len() as u32 - 1
+            });
+            let calls = &mut self.open[place as usize].calls;
+            if calls.pop_if(|last| *last == call).is_none() {
+                calls.push(call);
             }
+            return;
+        }
+        let pending = Pending {
+            class,
+            deadline: timeline.returns[call as usize],
+            slot: timeline.slots[call as usize],
+            call,
+        };
+        let list = match timeline.observers[class as usize] {
+            true => &mut self.observers,
+            false => &mut self.updates,
+        };
+        match list.binary_search(&pending) {
+            Ok(at) => _ = list.remove(at),
+            Err(at) => list.insert(at, pending),
         }
     }
-}
 
-/// Adds a call to `under_way` if `enters` is set, and removes it otherwise.
-pub(crate) fn apply(timeline: &Timeline, under_way: &mut UnderWay, call: u32, enters: bool) {
-    let number = call as usize;
-    let class = timeline.calls[number].class;
-    if timeline.calls[number].open {
-        under_way.count_open(class, enters);
-        return;
+    /// Returns the pending updates of one class.
+    pub(super) fn updates_of(&self, class: u32) -> impl Iterator<Item = &Pending> {
+        let from = self.updates.partition_point(|call| call.class < class);
+        self.updates[from..]
+            .iter()
+            .take_while(move |call| call.class == class)
     }
-    let pending = Pending {
-        class,
-        deadline: u64::from(timeline.returns[number]),
-        slot: timeline.slots[number],
-    };
-    under_way.count(pending, timeline.observers[class as usize], enters);
 }

@@ -1,7 +1,10 @@
 //! Configurations, and a set that drops dominated ones.
 
-use super::supply::{Supply, Used};
-use crate::search::Mask;
+use std::hash::BuildHasher;
+
+use rustc_hash::{FxBuildHasher, FxHashMap};
+
+use crate::search::{Mask, Used, UsedSets};
 
 /// The state that represents all values that no remaining call can distinguish (R5).
 pub(super) const DEAD: u32 = u32::MAX;
@@ -10,222 +13,165 @@ pub(super) const DEAD: u32 = u32::MAX;
 const REPLACED: Used = Used::MAX;
 /// Up to this many configurations a scan is faster than a table.
 const SCANNED_MAX: usize = 12;
-const NO_NEXT: u32 = u32::MAX;
+/// A table keeps room for this many configurations.
+const ROOM_KEPT: usize = 4096;
 
 /// A family of linearizations of the history so far. Any unplaced pending write invoked before
 /// `cover` can still be linearized just before the last write, along with the observers that it
 /// satisfies.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) struct Config<M, K> {
+pub(super) struct Config<M> {
     /// The slots of the pending calls that are placed.
     pub placed: M,
     /// The moment at which the last write was placed; 0 if there was none.
-    pub cover: u64,
+    pub cover: u32,
     /// The value, or [`DEAD`].
     pub state: u32,
     /// Open calls that are placed.
     pub used: Used,
-    /// The trail of decisions that led here.
-    pub mark: K,
+    /// The last decision that led here, if there is a trail.
+    pub mark: u32,
 }
 
 /// A set of configurations. Among those with equal placed calls and state, it drops the dominated
 /// ones: a later cover and fewer used open calls are better (R3).
 #[derive(Debug)]
-pub(super) struct ConfigSet<M, K> {
-    configs: Vec<Config<M, K>>,
-    /// The next configuration with the same calls placed and the same state.
-    next: Vec<u32>,
-    /// Hash buckets of `(generation, first configuration)`. A bucket from another generation is
-    /// empty.
-    heads: Vec<(u32, u32)>,
-    generation: u32,
-    /// Whether `heads` is in use.
-    hashed: bool,
+pub(super) struct ConfigSet<M> {
+    configs: Vec<Config<M>>,
+    /// The last configuration with each hash of placed calls and state. Empty for a small set.
+    lasts: FxHashMap<u64, u32>,
+    /// For each configuration in that table, the one before it with the same hash.
+    earlier: Vec<Option<u32>>,
+    /// How many configurations [`visit`](ConfigSet::visit) has passed.
+    visited: usize,
 }
 
-impl<M: Mask, K: Copy> ConfigSet<M, K> {
+impl<M: Mask> ConfigSet<M> {
     pub(super) fn new() -> Self {
         ConfigSet {
             configs: Vec::new(),
-            next: Vec::new(),
-            heads: Vec::new(),
-            generation: 0,
-            hashed: false,
+            lasts: FxHashMap::default(),
+            earlier: Vec::new(),
+            visited: 0,
         }
     }
 
+    #[inline]
     pub(super) fn clear(&mut self) {
+        if !self.earlier.is_empty() {
+            // Clearing takes time in proportion to the capacity, so keep that near the need.
+            self.lasts.clear();
+            self.lasts.shrink_to(ROOM_KEPT.max(4 * self.earlier.len()));
+            self.earlier.clear();
+        }
         self.configs.clear();
-        self.next.clear();
-        self.hashed = false;
-    }
-
-    /// Returns the number of insertions since the last `clear`, including replaced configurations.
-    pub(super) fn inserted(&self) -> usize {
-        self.configs.len()
-    }
-
-    /// Returns the configuration with this insertion index, unless it was replaced.
-    pub(super) fn get(&self, number: usize) -> Option<&Config<M, K>> {
-        self.configs
-            .get(number)
-            .filter(|config| config.used != REPLACED)
+        self.visited = 0;
     }
 
     /// Inserts a configuration unless the set has one that is at least as good.
     #[inline]
-    pub(super) fn insert(&mut self, config: Config<M, K>, supply: &Supply) {
-        if !self.hashed {
-            for at in 0..self.configs.len() {
-                if self.settle(at, &config, supply) {
-                    return;
-                }
-            }
-            self.configs.push(config);
-            if self.configs.len() > SCANNED_MAX {
-                self.index();
+    pub(super) fn insert(&mut self, config: Config<M>, used: &UsedSets) {
+        if self.configs.len() <= SCANNED_MAX {
+            if !self
+                .configs
+                .iter_mut()
+                .any(|old| old.absorbs(&config, used))
+            {
+                self.configs.push(config);
             }
             return;
         }
-        let head = self.head(&config);
-        let mut at = match self.heads[head] {
-            (generation, first) if generation == self.generation => first,
-            _ => NO_NEXT,
-        };
-        let first = at;
-        while at != NO_NEXT {
-            if self.settle(at as usize, &config, supply) {
+        for at in self.earlier.len()..self.configs.len() {
+            let earlier = self.lasts.insert(self.configs[at].key(), at as u32);
+            self.earlier.push(earlier);
+        }
+        // A new key has no list to search, so it can be entered at once.
+        let new = self.configs.len() as u32;
+        let last = self.lasts.entry(config.key()).or_insert(new);
+        let earlier = (*last != new).then_some(*last);
+        let mut next = earlier;
+        while let Some(at) = next {
+            if self.configs[at as usize].absorbs(&config, used) {
                 return;
             }
-            at = self.next[at as usize];
+            next = self.earlier[at as usize];
         }
-        self.heads[head] = (self.generation, self.configs.len() as u32);
+        *last = new;
+        self.earlier.push(earlier);
         self.configs.push(config);
-        self.next.push(first);
-        if self.configs.len() * 2 > self.heads.len() {
-            self.index();
-        }
+    }
+
+    /// Returns the next configuration in insertion order, skipping replaced ones.
+    pub(super) fn visit(&mut self) -> Option<Config<M>> {
+        let mut rest = self.configs[self.visited..]
+            .iter()
+            .inspect(|_| self.visited += 1);
+        rest.find(|config| config.used != REPLACED).cloned()
     }
 
     /// Moves the surviving configurations into `other` and reuses its buffer.
-    pub(super) fn swap(&mut self, other: &mut Vec<Config<M, K>>) {
+    pub(super) fn swap(&mut self, other: &mut Vec<Config<M>>) {
         self.configs.retain(|config| config.used != REPLACED);
         std::mem::swap(&mut self.configs, other);
         self.clear();
     }
 
-    pub(super) fn bytes(&self) -> usize {
-        let heap: usize = match self.configs.first() {
-            Some(config) => config.placed.heap_bytes() * self.configs.len(),
-            None => 0,
-        };
-        self.configs.capacity() * size_of::<Config<M, K>>()
-            + heap
-            + self.next.capacity() * 4
-            + self.heads.capacity() * 8
-    }
-
-    /// Returns whether the entry at `at` is at least as good as `config`. Marks the entry as
-    /// replaced if it is worse.
-    #[inline]
-    fn settle(&mut self, at: usize, config: &Config<M, K>, supply: &Supply) -> bool {
-        let old = &mut self.configs[at];
-        if old.state != config.state || old.placed != config.placed || old.used == REPLACED {
-            return false;
-        }
-        if old.cover >= config.cover && supply.is_within(old.used, config.used) {
-            return true;
-        }
-        if config.cover >= old.cover && supply.is_within(config.used, old.used) {
-            old.used = REPLACED;
-        }
-        false
-    }
-
-    /// Rebuilds the hash table.
-    fn index(&mut self) {
-        self.hashed = true;
-        let wanted = (self.configs.len() * 4).next_power_of_two();
-        if self.heads.len() < wanted {
-            self.heads = vec![(0, 0); wanted];
-            self.generation = 0;
-        }
-        if self.generation == u32::MAX {
-            self.heads.fill((0, 0));
-            self.generation = 0;
-        }
-        self.generation += 1;
-        self.next.clear();
-        for at in 0..self.configs.len() {
-            let head = self.head(&self.configs[at]);
-            let first = match self.heads[head] {
-                (generation, first) if generation == self.generation => first,
-                _ => NO_NEXT,
-            };
-            self.next.push(first);
-            self.heads[head] = (self.generation, at as u32);
-        }
-    }
-
-    /// Probes for the bucket that holds the configuration's list, or for the first empty bucket.
-    fn head(&self, config: &Config<M, K>) -> usize {
-        let last = self.heads.len() - 1;
-        let mut at = hash(config) as usize & last;
-        loop {
-            let (generation, first) = self.heads[at];
-            if generation != self.generation {
-                return at;
-            }
-            let other = &self.configs[first as usize];
-            if other.state == config.state && other.placed == config.placed {
-                return at;
-            }
-            at = (at + 1) & last;
-        }
+    pub(super) fn bytes(&self, width: usize) -> usize {
+        self.configs.capacity() * (size_of::<Config<M>>() + M::heap_bytes(width))
+            + self.lasts.capacity() * size_of::<(u64, u32)>()
+            + self.earlier.capacity() * size_of::<Option<u32>>()
     }
 }
 
-fn hash<M: Mask, K>(config: &Config<M, K>) -> u64 {
-    const FACTOR: u64 = 0xf135_7aea_2e62_a9c5;
-    let mut sum = u64::from(config.state).wrapping_mul(FACTOR);
-    for &word in config.placed.words() {
-        sum = (sum.rotate_left(29) ^ word).wrapping_mul(FACTOR);
+impl<M: Mask> Config<M> {
+    fn key(&self) -> u64 {
+        FxBuildHasher.hash_one((self.state, &self.placed))
     }
-    sum ^ sum >> 32
+
+    /// Returns whether this is at least as good as `new`. Marks it as replaced if it is worse.
+    #[inline]
+    fn absorbs(&mut self, new: &Self, used: &UsedSets) -> bool {
+        if self.state != new.state || self.placed != new.placed || self.used == REPLACED {
+            return false;
+        }
+        if self.cover >= new.cover && used.is_within(self.used, new.used) {
+            return true;
+        }
+        if new.cover >= self.cover && used.is_within(new.used, self.used) {
+            self.used = REPLACED;
+        }
+        false
+    }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::search::Fixed;
 
-    fn config(slot: u32, state: u32, cover: u64, used: Used) -> Config<Fixed<1>, ()> {
-        let mut placed = Fixed::empty(64);
-        placed.add(slot);
+    fn config(slot: u32, state: u32, cover: u32, used: Used) -> Config<[u64; 1]> {
         Config {
-            placed,
+            placed: [1 << slot],
             cover,
             state,
             used,
-            mark: (),
+            mark: 0,
         }
     }
 
     /// Scanned and hashed sets both keep only the best entries for given placed calls and state.
     #[test]
     fn dominated_configurations_are_dropped() {
-        let mut supply = Supply::new();
-        let one = supply.plus_one(0, 3, |_, _| false);
+        let mut sets = UsedSets::default();
+        let one = sets.plus_one(0, 3, |_| false);
         for kinds in [2, 10, 500] {
             let mut set = ConfigSet::new();
             for round in 0..3 {
                 for kind in 0..kinds {
                     let (slot, state) = (kind % 64, kind / 64);
-                    set.insert(config(slot, state, round, 0), &supply);
-                    set.insert(config(slot, state, round, one), &supply);
+                    set.insert(config(slot, state, round, 0), &sets);
+                    set.insert(config(slot, state, round, one), &sets);
                     // This has a later cover but uses more open calls, so neither dominates.
-                    set.insert(config(slot, state, 9, one), &supply);
+                    set.insert(config(slot, state, 9, one), &sets);
                 }
             }
             let mut kept = Vec::new();
@@ -234,7 +180,7 @@ mod tests {
             for config in kept {
                 assert_eq!(config.cover, if config.used == one { 9 } else { 2 });
             }
-            assert_eq!(set.inserted(), 0);
+            assert_eq!(set.visit(), None);
         }
     }
 }

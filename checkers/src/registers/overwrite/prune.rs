@@ -3,9 +3,8 @@
 use std::cmp::Reverse;
 
 use super::config::Config;
-use super::supply::Supply;
 use super::window::Window;
-use crate::search::Mask;
+use crate::search::{Mask, UsedSets};
 
 /// The maximum number of comparisons per configuration. It avoids quadratic time on large sets.
 const COMPARED_MAX: usize = 512;
@@ -22,19 +21,15 @@ const COMPARED_MAX: usize = 512;
 /// A can then follow any completion of B. It skips the observers that it has already placed, and
 /// hides B's extra writes when they return. Hiding is possible because a write is placed as a cover
 /// or behind one, so it was invoked before the cover of every configuration that has placed it.
-pub(super) fn prune<M: Mask, K: Copy>(
-    configs: &mut Vec<Config<M, K>>,
-    window: &Window<M>,
-    supply: &Supply,
-) {
+pub(super) fn prune<M: Mask>(configs: &mut Vec<Config<M>>, window: &Window<M>, used: &UsedSets) {
     // Sort each configuration before those that it dominates.
     configs.sort_unstable_by_key(|config| {
         (
             config.state,
             Reverse(config.cover),
-            config.placed.and(&window.writes).len(),
-            Reverse(config.placed.len()),
-            supply.total(config.used),
+            config.placed.and(&window.writes).count(),
+            Reverse(config.placed.count()),
+            used.total(config.used),
         )
     });
     let mut kept = 0;
@@ -45,30 +40,18 @@ pub(super) fn prune<M: Mask, K: Copy>(
         }
         let from = group.max(kept.saturating_sub(COMPARED_MAX));
         let config = &configs[at];
-        let is_dominated = configs[from..kept]
-            .iter()
-            .any(|better| dominates(better, config, window, supply));
-        if !is_dominated {
+        let dominates = |better: &Config<M>| {
+            // The calls that only one of them has placed.
+            let more = better.placed.without(&config.placed);
+            let fewer = config.placed.without(&better.placed);
+            window.observers.contains_all(&more)
+                && window.writes.contains_all(&fewer)
+                && used.is_within(better.used, config.used)
+        };
+        if !configs[from..kept].iter().any(dominates) {
             configs.swap(kept, at);
             kept += 1;
         }
     }
     configs.truncate(kept);
-}
-
-fn dominates<M: Mask, K>(
-    better: &Config<M, K>,
-    config: &Config<M, K>,
-    window: &Window<M>,
-    supply: &Supply,
-) -> bool {
-    let (mine, its) = (&better.placed, &config.placed);
-    let more = mine.without(its);
-    let fewer = its.without(mine);
-    more.and(&window.writes).is_empty()
-        && fewer.and(&window.reads).is_empty()
-        && fewer.and(&window.nots).is_empty()
-        && more.and(&window.cas).is_empty()
-        && fewer.and(&window.cas).is_empty()
-        && supply.is_within(better.used, config.used)
 }

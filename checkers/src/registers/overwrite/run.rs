@@ -1,280 +1,249 @@
-//! Drives the configuration set engine through a whole history.
+//! Advances the set of configurations through a history, one invocation or return at a time.
 
+use super::beam::Beam;
 use super::config::Config;
-use super::engine::{Engine, Stopped};
+use super::engine::Engine;
+use super::prune::prune;
 use super::trail::Trail;
 use super::unobserved::unobserved;
-use super::window::{Slot, plain};
-use super::{Options, Outcome};
+use super::window::Window;
+use super::{Mode, Pending};
 use crate::limits::{Budget, Exhausted};
 use crate::registers::{Access, OPEN, RegisterHistory};
-use crate::search::{Decision, Mask, Progress, Search};
+use crate::search::{Decision, Mask, Search};
 
-/// Sentinel slots for calls that are open or dropped.
-const OPEN_SLOT: u32 = u32::MAX;
-const LEFT_OUT: u32 = u32::MAX - 1;
-
-/// How many moments lie between two checkpoints.
-const CHECKPOINT_MOMENTS: usize = 1000;
-/// The initial beam width, its growth factor, and the width beyond which the search is exact.
-const BEAM_FIRST: usize = 4;
-const BEAM_GROWTH: usize = 8;
-const BEAM_LAST: usize = 1 << 14;
-/// The growth factor for the number of checkpoints that each retry rewinds.
-const BACK_GROWTH: usize = 4;
+/// The slot of a call that is dropped (R4).
+const LEFT_OUT: u32 = u32::MAX;
 
 /// A run along a history, resumable between turns.
 #[derive(Debug)]
-pub(super) struct Run<'h, M: Mask, T: Trail> {
+pub(super) struct Run<'h, M> {
     history: &'h RegisterHistory,
-    pub engine: Engine<M, T>,
+    engine: Engine<M>,
+    /// The configurations before the moment at `position`.
+    current: Vec<Config<M>>,
+    position: usize,
     /// The slot that each call holds while it is pending.
     slots: Vec<u32>,
-    position: usize,
-    widening: Option<Widening<M, T::Mark>>,
+    beam: Option<Beam<M>>,
 }
 
-/// The state of a beam that widens whenever it runs empty.
-#[derive(Debug)]
-struct Widening<M, K> {
-    /// In order of position; the first is at 0.
-    checkpoints: Vec<Checkpoint<M, K>>,
-    /// How often the beam has run empty without passing `stuck_until`.
-    attempts: u32,
-    /// A position shortly after the furthest point where the beam ran empty.
-    stuck_until: usize,
-}
-
-/// The configurations at a moment.
-#[derive(Debug)]
-struct Checkpoint<M, K> {
-    position: usize,
-    configs: Vec<Config<M, K>>,
-    /// Whether the beam had dropped no configurations up to here.
-    exact: bool,
-}
-
-impl<M: Mask, T: Trail> Search for Run<'_, M, T> {
-    fn advance(&mut self, nodes: u64) -> Progress {
+impl<M: Mask> Search for Run<'_, M> {
+    fn advance(&mut self, nodes: u64) -> Decision {
         self.engine.nodes_turn = self.engine.nodes.saturating_add(nodes);
-        while self.position < self.history.moments.len() {
-            self.save();
-            match self.step() {
-                Ok(true) => self.position += 1,
-                Ok(false) if !self.engine.is_truncated() => {
-                    let event = self.position;
-                    return Progress::Done(Decision::NotLinearizable { event });
-                }
-                Ok(false) if self.widening.is_none() => return Progress::GaveUp(Exhausted::Nodes),
-                Ok(false) => self.widen(),
-                Err(Stopped::TurnOver) => return Progress::Paused,
-                Err(Stopped::Exhausted(limit)) => return Progress::GaveUp(limit),
+        while let Some(&moment) = self.history.moments.get(self.position) {
+            let event = self.position;
+            if let Some(beam) = &mut self.beam {
+                beam.reach(event, &self.current, self.engine.truncated);
+                self.engine.beam = beam.width();
+                self.engine.caller_bytes = size_of_val(&self.slots[..]) + beam.bytes;
             }
-            if self.engine.wants_compaction() {
-                let checkpoints = self.widening.iter_mut().flat_map(|of| &mut of.checkpoints);
-                self.engine
-                    .compact(checkpoints.flat_map(|checkpoint| &mut checkpoint.configs));
+            if let Err(limit) = self.step(moment) {
+                return Decision::Undecided { limit, event };
             }
+            self.position += 1;
+            if self.current.is_empty() && !self.retry() {
+                return Decision::NotLinearizable { event };
+            }
+            self.compact();
         }
-        Progress::Done(Decision::Linearizable)
+        Decision::Linearizable
     }
 
     fn nodes(&self) -> u64 {
         self.engine.nodes
     }
 
-    fn position(&self) -> usize {
-        self.position
+    fn order(&self) -> Option<Vec<u32>> {
+        let trail = self.engine.trail.as_ref()?;
+        trail.order(self.current.first()?.mark, self.history)
     }
 }
 
-impl<'h, M: Mask, T: Trail> Run<'h, M, T> {
+impl<'h, M: Mask> Run<'h, M> {
     pub(super) fn new(
         history: &'h RegisterHistory,
         width: usize,
-        options: &Options,
+        mode: Mode,
         budget: &Budget,
     ) -> Self {
-        let values = history.values as usize;
-        let mut engine: Engine<M, T> = Engine::new(width, values, options.look_ahead, budget);
-        engine.beam = options.beam;
-        engine.caller_bytes = history.calls.len() * size_of::<u32>();
-        let mut slots = vec![OPEN_SLOT; history.calls.len()];
+        let mut slots = vec![0; history.calls.len()];
         for call in unobserved(history) {
             slots[call as usize] = LEFT_OUT;
         }
+        let mut window = Window::new(width, history.values as usize);
         for (call, &slot) in history.calls.iter().zip(&slots) {
             if slot != LEFT_OUT {
-                let open = call.returns == OPEN;
-                engine.window.expect(plain(call.access), open);
+                window.expect(call.access.plain(), call.returns == OPEN);
             }
         }
+        let mut engine = Engine::new(window, mode, budget);
+        engine.caller_bytes = size_of_val(&slots[..]);
+        let mut current: Vec<Config<M>> = Vec::new();
         for &start in &history.starts {
-            engine.start(start, width);
+            let config = engine.start(start);
+            if !current.iter().any(|other| other.state == config.state) {
+                current.push(config);
+            }
         }
         Run {
             history,
             engine,
-            slots,
+            current,
             position: 0,
-            widening: None,
+            slots,
+            beam: (!matches!(mode, Mode::Exact(_))).then(Beam::new),
         }
     }
 
-    /// Switches to a beam that widens whenever it runs empty.
-    pub(super) fn widening(mut self) -> Self {
-        self.engine.beam = Some(BEAM_FIRST);
-        self.widening = Some(Widening {
-            checkpoints: Vec::new(),
-            attempts: 0,
-            stuck_until: 0,
-        });
-        self
+    /// Returns the call that a moment belongs to, unless it is dropped.
+    #[inline]
+    fn call(&self, moment: u32) -> Option<Pending> {
+        let number = moment >> 1;
+        let (call, slot) = (
+            self.history.calls[number as usize],
+            self.slots[number as usize],
+        );
+        (slot != LEFT_OUT).then_some(Pending {
+            number,
+            access: call.access.plain(),
+            begins: call.begins,
+            returns: call.returns,
+            index: slot,
+        })
     }
 
-    /// Runs to the end, or for as many nodes as the budget has.
-    pub(super) fn finish(&mut self, budget: &Budget) -> Outcome {
-        let limit = match self.advance(budget.nodes) {
-            Progress::Done(decision) => return self.outcome(decision),
-            Progress::Paused => Exhausted::Nodes,
-            Progress::GaveUp(limit) => limit,
+    /// Applies the moment at `position`. On error nothing has changed, so it can be retried.
+    #[inline]
+    fn step(&mut self, moment: u32) -> Result<(), Exhausted> {
+        let Some(call) = self.call(moment) else {
+            return Ok(());
         };
-        let event = self.position;
-        self.outcome(Decision::Undecided { limit, event })
+        self.engine.now = self.position as u32;
+        self.engine.count(1)?;
+        match moment & 1 {
+            0 => self.begin(call),
+            _ => self.end(call)?,
+        }
+        Ok(())
     }
 
-    fn outcome(&self, decision: Decision) -> Outcome {
-        Outcome {
-            decision,
-            nodes: self.engine.nodes,
-            configs_max: self.engine.configs_max,
+    fn begin(&mut self, mut call: Pending) {
+        let engine = &mut self.engine;
+        engine
+            .window
+            .shift_ahead(call.access, call.returns == OPEN, -1);
+        if call.returns == OPEN {
+            return engine.supply.begin(call);
         }
-    }
-
-    /// Processes the current moment. Returns `false` if no configuration is left.
-    fn step(&mut self) -> Result<bool, Stopped> {
-        let moment = self.history.moments[self.position];
-        let call = moment >> 1;
-        let slot = self.slots[call as usize];
-        if slot == LEFT_OUT {
-            return Ok(true);
+        call.index = engine.window.free_slot();
+        self.slots[call.number as usize] = call.index;
+        engine.window.flip(call);
+        if call.access.leaves().is_some() {
+            return;
         }
-        self.engine.now = self.position as u64;
-        if moment & 1 == 1 {
-            return self.engine.end(slot);
-        }
-        self.engine.count()?;
-        let of = &self.history.calls[call as usize];
-        if of.returns == OPEN {
-            self.engine.begin_open(call, of.access);
-        } else if let Some(slot) = self.engine.window.free_slot() {
-            self.slots[call as usize] = slot;
-            self.engine
-                .begin(slot, call, of.access, u64::from(of.returns));
-        }
-        Ok(!self.engine.current.is_empty())
-    }
-
-    /// Rewinds the window and the supply to `position`. The caller restores the configurations.
-    fn rewind(&mut self, position: usize) {
-        while self.position > position {
-            self.position -= 1;
-            let moment = self.history.moments[self.position];
-            let (number, returned) = (moment >> 1, moment & 1 == 1);
-            let call = &self.history.calls[number as usize];
-            let (slot, access) = (self.slots[number as usize], plain(call.access));
-            let window = &mut self.engine.window;
-            if slot == LEFT_OUT {
-                continue;
-            }
-            if returned {
-                let call = Slot {
-                    access,
-                    begins: u64::from(call.begins),
-                    deadline: u64::from(call.returns),
-                    call: number,
-                };
-                window.occupy(slot, call);
-                if matches!(access, Access::Not(_)) {
-                    window.shift_nots(1);
+        // R1: an observer is placed as soon as it is legal.
+        for config in &mut self.current {
+            if call.access.accepts(config.state) {
+                config.placed.flip(call.index);
+                if let Access::Read(_) = call.access {
+                    engine.canonicalise(config);
                 }
-                continue;
-            }
-            let open = call.returns == OPEN;
-            window.undo_invoked(access, open);
-            match window.class(access, &self.engine.supply) {
-                Some(class) if open => self.engine.supply.unbegin(class),
-                _ if open => {}
-                _ => window.vacate(slot),
             }
         }
     }
 
-    /// Saves a checkpoint if one is due, and narrows the beam again once it is past `stuck_until`.
-    fn save(&mut self) {
-        let Some(widening) = &mut self.widening else {
-            return;
-        };
-        let last = widening.checkpoints.last().map(|last| last.position);
-        if last.is_none_or(|last| self.position >= last + CHECKPOINT_MOMENTS) {
-            let configs = self.engine.current.clone();
-            self.engine.caller_bytes += configs.len() * size_of::<Config<M, T::Mark>>();
-            widening.checkpoints.push(Checkpoint {
-                position: self.position,
-                configs,
-                exact: !self.engine.truncated,
-            });
-        }
-        if self.position > widening.stuck_until && widening.attempts > 0 {
-            widening.attempts = 0;
-            self.engine.beam = Some(BEAM_FIRST);
-        }
-    }
-
-    /// Rewinds and retries with a wider beam after a truncated set has run empty. If the widest
-    /// beam fails too, resumes without a beam from the last exact checkpoint.
-    fn widen(&mut self) {
-        let Some(widening) = &mut self.widening else {
-            return;
-        };
-        widening.stuck_until = widening.stuck_until.max(self.position + CHECKPOINT_MOMENTS);
-        widening.attempts += 1;
-        let beam = BEAM_FIRST.saturating_mul(BEAM_GROWTH.saturating_pow(widening.attempts));
-        let checkpoints = &mut widening.checkpoints;
-        let back = if beam > BEAM_LAST {
-            self.engine.beam = None;
-            let missing = checkpoints.partition_point(|checkpoint| checkpoint.exact);
-            checkpoints.len() - missing
+    /// Places the returning call, and any calls it needs, in every configuration.
+    fn end(&mut self, call: Pending) -> Result<(), Exhausted> {
+        if self
+            .current
+            .iter()
+            .all(|config| config.placed.has(call.index))
+        {
+            // Dead values and dominance were already handled when the call was placed.
+            for config in &mut self.current {
+                config.placed.flip(call.index);
+            }
         } else {
-            self.engine.beam = Some(beam);
-            BACK_GROWTH.pow(widening.attempts - 1) - 1
-        };
-        let kept = checkpoints.len().saturating_sub(back).max(1);
-        for gone in checkpoints.drain(kept..) {
-            self.engine.caller_bytes -= gone.configs.len() * size_of::<Config<M, T::Mark>>();
+            self.force(call)?;
+            self.settle();
         }
-        let Some(last) = checkpoints.last() else {
-            return;
-        };
-        self.engine.current = last.configs.clone();
-        self.engine.truncated = !last.exact;
-        let position = last.position;
-        // The return that emptied the set was already applied, so rewind it too.
-        self.position += 1;
-        self.rewind(position);
+        self.engine.window.flip(call);
+        Ok(())
     }
-}
 
-/// Returns the peak number of pending calls, not counting open ones.
-pub(super) fn width(history: &RegisterHistory) -> usize {
-    let (mut width, mut most) = (0_usize, 0);
-    for moment in &history.moments {
-        if moment & 1 == 1 {
-            width -= 1;
-        } else if history.calls[(moment >> 1) as usize].returns != OPEN {
-            width += 1;
-            most = most.max(width);
+    /// Fills the engine's next set with every way to have placed the returning call.
+    fn force(&mut self, call: Pending) -> Result<(), Exhausted> {
+        let engine = &mut self.engine;
+        engine.after.clear();
+        for config in &self.current {
+            let is_placed = config.placed.has(call.index);
+            if is_placed {
+                let mut kept = config.clone();
+                kept.placed.flip(call.index);
+                engine.after.insert(kept, &engine.supply.used);
+            } else if !(call.begins < config.cover && engine.hide(config, call)) {
+                engine.close(config, call)?;
+            }
+            engine.count(u64::from(is_placed))?;
+        }
+        Ok(())
+    }
+
+    /// Makes the engine's next set the current one, prunes it and applies the beam.
+    fn settle(&mut self) {
+        let (engine, current) = (&mut self.engine, &mut self.current);
+        let used = &engine.supply.used;
+        engine.after.swap(current);
+        if current.len() > 1 {
+            prune(current, &engine.window, used);
+        }
+        if let Some(width) = engine.beam.filter(|&width| current.len() > width) {
+            current.sort_by_key(|config| (used.total(config.used), u32::MAX - config.cover));
+            current.truncate(width);
+            engine.truncated = true;
         }
     }
-    most
+
+    /// Returns to a checkpoint with a wider beam after the set has run empty. Returns `false` if no
+    /// configuration was dropped, so that the history is not linearizable.
+    fn retry(&mut self) -> bool {
+        let Some(beam) = self.beam.as_mut().filter(|_| self.engine.truncated) else {
+            return false;
+        };
+        let checkpoint = beam.widen(self.position - 1);
+        self.current.clone_from(&checkpoint.configs);
+        self.engine.truncated = checkpoint.truncated;
+        let undone = &self.history.moments[checkpoint.position..self.position];
+        self.position = checkpoint.position;
+        for &moment in undone.iter().rev() {
+            let Some(call) = self.call(moment) else {
+                continue;
+            };
+            let open = call.returns == OPEN;
+            if moment & 1 == 0 {
+                self.engine.window.shift_ahead(call.access, open, 1);
+            }
+            match open {
+                true => self.engine.supply.unbegin(call.access),
+                false => self.engine.window.flip(call),
+            }
+        }
+        true
+    }
+
+    /// Frees the supply and trail entries that no configuration uses, once enough have built up.
+    #[inline]
+    fn compact(&mut self) {
+        let Engine { supply, trail, .. } = &mut self.engine;
+        if supply.wants_compaction() || trail.as_ref().is_some_and(Trail::wants_compaction) {
+            let checkpoints = self.beam.iter_mut().flat_map(|beam| &mut beam.checkpoints);
+            let saved = checkpoints.flat_map(|checkpoint| &mut checkpoint.configs);
+            let mut alive: Vec<_> = self.current.iter_mut().chain(saved).collect();
+            supply.compact(&mut alive);
+            if let Some(trail) = trail {
+                trail.compact(&mut alive);
+            }
+        }
+    }
 }

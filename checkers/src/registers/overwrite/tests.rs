@@ -7,8 +7,6 @@ use seeds::Stream as Chance;
 use super::*;
 use crate::limits::{Cancel, Limits};
 use crate::oracle::{self, Interval};
-use crate::registers::{Access, OPEN};
-use crate::search::Progress;
 use crate::testing::{chance, random_intervals, shapes};
 use crate::{NilReads, Register, RegisterOp};
 
@@ -116,16 +114,16 @@ fn agrees(intervals: &[Interval<Access<u32>>], starts: &[u32]) -> bool {
     let expected = truth(intervals, starts);
     let history = history_of(intervals, starts);
     let budget = budget();
-    let ahead = decide(&history, &Options::exact(true), &budget).decision;
+    let ahead = decide(&history, LookAhead::On, &budget).0;
     assert_eq!(
         verdict(ahead),
         expected,
         "look-ahead {starts:?} {intervals:#?}"
     );
-    let plain = shortest_bad_prefix(&history, &budget).decision;
+    let plain = decide(&history, LookAhead::Off, &budget).0;
     assert_eq!(verdict(plain), expected, "{starts:?} {intervals:#?}");
     let wide = widening(&history, &budget).advance(u64::MAX);
-    assert!(matches!(wide, Progress::Done(decision) if verdict(decision) == expected));
+    assert_eq!(verdict(wide), expected, "beam {starts:?} {intervals:#?}");
     match order(&history, &budget) {
         Some(order) => assert_explains(&history, &order),
         None => assert!(!expected, "no order of {intervals:#?}"),

@@ -1,157 +1,136 @@
-//! Optionally records the decisions that led to each configuration.
+//! Records the decisions that led to each configuration, and turns them into a linearization.
 
-/// One decision.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) struct Step {
-    /// The call that is placed.
-    pub call: u32,
-    /// Whether it is placed just before the last write rather than after everything.
-    pub hidden: bool,
-    /// The moment at which that was decided.
-    pub moment: u64,
-}
-
-/// A store for the decisions that led to each configuration.
-pub(super) trait Trail: Default + std::fmt::Debug {
-    /// A handle to one configuration's decisions.
-    type Mark: Copy + std::fmt::Debug;
-
-    /// Starts an empty trail at a start value.
-    fn start(&mut self, value: u32) -> Self::Mark;
-    /// Appends a decision.
-    fn add(&mut self, before: Self::Mark, step: Step) -> Self::Mark;
-    /// Returns whether enough was added to make [`compact`](Trail::compact) worthwhile.
-    fn wants_compaction(&self) -> bool;
-    /// Drops the decisions that are unreachable from `marks`, and updates the marks.
-    fn compact(&mut self, marks: &mut [&mut Self::Mark]);
-    /// Returns the memory in use.
-    fn bytes(&self) -> usize;
-}
-
-/// A trail that records nothing.
-#[derive(Debug, Default)]
-pub(super) struct NullTrail;
-
-impl Trail for NullTrail {
-    type Mark = ();
-
-    fn start(&mut self, _value: u32) {}
-
-    #[inline(always)]
-    fn add(&mut self, _before: (), _step: Step) {}
-
-    fn wants_compaction(&self) -> bool {
-        false
-    }
-
-    fn compact(&mut self, _marks: &mut [&mut ()]) {}
-
-    fn bytes(&self) -> usize {
-        0
-    }
-}
+use super::config::Config;
+use crate::registers::{Access, OPEN, RegisterHistory};
 
 /// The parent of a root.
 const NONE: u32 = u32::MAX;
 /// The minimum number of decisions before compaction.
 const KEPT_MIN: usize = 1 << 16;
 
-/// A trail that stores decisions as a tree. Compaction drops the unused branches.
+/// A tree of decisions. Compaction drops the unused branches.
 #[derive(Debug, Default)]
-pub(super) struct RecordingTrail {
+pub(super) struct Trail {
     decisions: Vec<Decided>,
     /// The number of decisions that survived the last compaction.
     in_use: usize,
 }
 
-/// A decision and the one before it.
+/// The decision to place an update.
 #[derive(Debug, Clone, Copy)]
 struct Decided {
+    /// The decision before this one.
     before: u32,
     /// `call << 1 | hidden`, or the start value for a root.
     call: u32,
     moment: u32,
 }
 
-impl Trail for RecordingTrail {
-    type Mark = u32;
-
-    fn start(&mut self, value: u32) -> u32 {
-        self.push(Decided {
-            before: NONE,
-            call: value,
-            moment: 0,
-        })
+impl Trail {
+    /// Starts a branch at a start value, and returns its mark.
+    pub(super) fn start(&mut self, value: u32) -> u32 {
+        self.push(NONE, value, 0)
     }
 
-    fn add(&mut self, before: u32, step: Step) -> u32 {
-        self.push(Decided {
+    /// Extends the branch that ends at the mark `before`, and returns the new mark.
+    pub(super) fn add(&mut self, before: u32, call: u32, hidden: bool, moment: u32) -> u32 {
+        self.push(before, call << 1 | u32::from(hidden), moment)
+    }
+
+    fn push(&mut self, before: u32, call: u32, moment: u32) -> u32 {
+        self.decisions.push(Decided {
             before,
-            call: step.call << 1 | u32::from(step.hidden),
-            moment: step.moment as u32,
-        })
-    }
-
-    fn wants_compaction(&self) -> bool {
-        self.decisions.len() > KEPT_MIN + 2 * self.in_use
-    }
-
-    fn compact(&mut self, marks: &mut [&mut u32]) {
-        let mut numbers = vec![NONE; self.decisions.len()];
-        for mark in marks.iter() {
-            numbers[**mark as usize] = 0;
-        }
-        // Parents precede their children, so one backward pass marks all ancestors.
-        for at in (0..self.decisions.len()).rev() {
-            let before = self.decisions[at].before;
-            if numbers[at] != NONE && before != NONE {
-                numbers[before as usize] = 0;
-            }
-        }
-        let mut kept = 0;
-        for at in 0..self.decisions.len() {
-            if numbers[at] != NONE {
-                let mut decided = self.decisions[at];
-                if decided.before != NONE {
-                    decided.before = numbers[decided.before as usize];
-                }
-                self.decisions[kept] = decided;
-                numbers[at] = kept as u32;
-                kept += 1;
-            }
-        }
-        self.decisions.truncate(kept);
-        self.in_use = kept;
-        for mark in marks.iter_mut() {
-            **mark = numbers[**mark as usize];
-        }
-    }
-
-    fn bytes(&self) -> usize {
-        self.decisions.capacity() * size_of::<Decided>()
-    }
-}
-
-impl RecordingTrail {
-    fn push(&mut self, decided: Decided) -> u32 {
-        self.decisions.push(decided);
+            call,
+            moment,
+        });
         self.decisions.len() as u32 - 1
     }
 
-    /// Returns the start value and the decisions in time order.
-    pub(super) fn steps(&self, mark: u32) -> (u32, Vec<Step>) {
-        let mut steps = Vec::new();
-        let mut at = self.decisions[mark as usize];
-        while at.before != NONE {
-            steps.push(Step {
-                call: at.call >> 1,
-                hidden: at.call & 1 == 1,
-                moment: u64::from(at.moment),
-            });
-            at = self.decisions[at.before as usize];
+    /// Returns the marks of a branch, from `mark` back to its root.
+    fn branch(&self, mark: u32) -> impl Iterator<Item = u32> {
+        let before = |&at: &u32| Some(self.decisions[at as usize].before).filter(|&at| at != NONE);
+        std::iter::successors(Some(mark), before)
+    }
+
+    /// Returns whether enough was added to make compaction worthwhile.
+    pub(super) fn wants_compaction(&self) -> bool {
+        self.decisions.len() > KEPT_MIN + 2 * self.in_use
+    }
+
+    /// Drops the decisions that led to no configuration in `alive`, and updates the marks.
+    pub(super) fn compact<M>(&mut self, alive: &mut [&mut Config<M>]) {
+        let old = std::mem::take(self);
+        let mut marks = vec![NONE; old.decisions.len()];
+        for config in alive {
+            let branch = old.branch(config.mark);
+            let new: Vec<u32> = branch
+                .take_while(|&at| marks[at as usize] == NONE)
+                .collect();
+            for &at in new.iter().rev() {
+                let decided = old.decisions[at as usize];
+                let before = marks.get(decided.before as usize).copied().unwrap_or(NONE);
+                marks[at as usize] = self.push(before, decided.call, decided.moment);
+            }
+            config.mark = marks[config.mark as usize];
         }
-        steps.reverse();
-        (at.call, steps)
+        self.in_use = self.decisions.len();
+    }
+
+    pub(super) fn bytes(&self) -> usize {
+        self.decisions.capacity() * size_of::<Decided>()
+    }
+
+    /// Returns the linearization that the branch to `mark` describes, as call numbers. Each
+    /// observer is placed as soon as it is legal. Returns `None` if one never is.
+    pub(super) fn order(&self, mark: u32, history: &RegisterHistory) -> Option<Vec<u32>> {
+        let access = |call: u32| history.calls[call as usize].access.plain();
+        let (mut state, updates) = self.updates(mark, history)?;
+        let mut updates = updates.into_iter().peekable();
+        let mut order = Vec::with_capacity(history.calls.len());
+        // The pending observers that are not yet satisfied.
+        let mut waiting: Vec<u32> = Vec::new();
+        for (position, &moment) in (0..).zip(&history.moments) {
+            let call = moment >> 1;
+            let is_open = history.calls[call as usize].returns == OPEN;
+            if moment & 1 == 0 && access(call).leaves().is_none() && !is_open {
+                match access(call).accepts(state) {
+                    true => order.push(call),
+                    false => waiting.push(call),
+                }
+            }
+            while let Some((_, update)) = updates.next_if(|&(moment, _)| moment == position) {
+                state = access(update).leaves()?;
+                order.push(update);
+                order.extend(waiting.extract_if(.., |call| access(*call).accepts(state)));
+            }
+        }
+        waiting.is_empty().then_some(order)
+    }
+
+    /// Returns the start value of a branch and its updates in order, each with the moment at which
+    /// it takes effect. A hidden write takes effect just before the write that covers it.
+    fn updates(&self, mark: u32, history: &RegisterHistory) -> Option<(u32, Vec<(u32, u32)>)> {
+        let mut branch: Vec<_> = self
+            .branch(mark)
+            .map(|at| self.decisions[at as usize])
+            .collect();
+        let start = branch.pop()?.call;
+        // The updates before the last write, and those from it on.
+        let (mut covered, mut rest, mut cover) = (Vec::new(), Vec::new(), 0);
+        for decided in branch.into_iter().rev() {
+            let call = decided.call >> 1;
+            if decided.call & 1 == 1 {
+                covered.push((cover, call));
+                continue;
+            }
+            if let Access::Write(_) = history.calls[call as usize].access {
+                covered.append(&mut rest);
+                cover = decided.moment;
+            }
+            rest.push((decided.moment, call));
+        }
+        covered.append(&mut rest);
+        Some((start, covered))
     }
 }
 
@@ -162,23 +141,28 @@ mod tests {
     /// Compaction keeps exactly the branches in use.
     #[test]
     fn branches_in_use_are_kept() {
-        let step = |call| Step {
-            call,
-            hidden: call % 2 == 1,
-            moment: u64::from(call) * 3,
-        };
-        let mut trail = RecordingTrail::default();
+        let mut trail = Trail::default();
         let start = trail.start(7);
         let (mut kept, mut lost) = (start, start);
         for call in 0..100 {
-            lost = trail.add(lost, step(1000 + call));
-            kept = trail.add(kept, step(call));
+            lost = trail.add(lost, 1000 + call, false, call);
+            kept = trail.add(kept, call, call % 2 == 1, 3 * call);
         }
-        let branch = trail.add(kept, step(100));
-        let (mut mark, mut other) = (kept, branch);
-        trail.compact(&mut [&mut mark, &mut other]);
+        let branch = trail.add(kept, 100, false, 300);
+        let [mut a, mut b] = [kept, branch].map(|mark| Config {
+            placed: (),
+            cover: 0,
+            state: 0,
+            used: 0,
+            mark,
+        });
+        let steps = |trail: &Trail, mark| -> Vec<(u32, u32)> {
+            let branch = trail.branch(mark).map(|at| trail.decisions[at as usize]);
+            branch.map(|step| (step.call, step.moment)).collect()
+        };
+        let before = [steps(&trail, a.mark), steps(&trail, b.mark)];
+        trail.compact(&mut [&mut a, &mut b]);
         assert_eq!(trail.decisions.len(), 102);
-        assert_eq!(trail.steps(mark), (7, (0..100).map(step).collect()));
-        assert_eq!(trail.steps(other), (7, (0..101).map(step).collect()));
+        assert_eq!([steps(&trail, a.mark), steps(&trail, b.mark)], before);
     }
 }

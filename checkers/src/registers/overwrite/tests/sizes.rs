@@ -40,8 +40,8 @@ fn medium_histories_agree_with_the_search() {
             let budget = budget();
             let problem = problem(&model, &intervals_of(&history), true);
             let (expected, _) = crate::search::decide(&problem, &budget.with_nodes(100_000));
-            let ahead = decide(&history, &Options::exact(true), &budget).decision;
-            let plain = shortest_bad_prefix(&history, &budget).decision;
+            let ahead = decide(&history, LookAhead::On, &budget).0;
+            let plain = decide(&history, LookAhead::Off, &budget).0;
             if !matches!(expected, Decision::Undecided { .. }) {
                 assert_eq!(verdict(ahead), verdict(expected), "{seed}");
             }
@@ -84,20 +84,18 @@ fn any_number_of_calls_may_be_pending() {
     for width in [1, 62, 63, 64, 65, 200, 255, 256, 300, 600] {
         let budget = budget();
         let good = wide(width, false);
-        assert_eq!(run::width(&good) as u32, width + 1);
-        for look_ahead in [true, false] {
-            let outcome = decide(&good, &Options::exact(look_ahead), &budget);
-            assert_eq!(outcome.decision, Decision::Linearizable, "{width}");
+        assert_eq!(super::width(&good) as u32, width + 1);
+        for ahead in [LookAhead::On, LookAhead::Off] {
+            let (decision, _) = decide(&good, ahead, &budget);
+            assert_eq!(decision, Decision::Linearizable, "{width}");
         }
         assert_explains(&good, &order(&good, &budget).unwrap());
         if width > 1 {
             let bad = wide(width, true);
             let last = bad.calls.last().unwrap().returns as usize;
             let expected = Decision::NotLinearizable { event: last };
-            assert_eq!(shortest_bad_prefix(&bad, &budget).decision, expected);
-            assert!(!verdict(
-                decide(&bad, &Options::exact(true), &budget).decision
-            ));
+            assert_eq!(decide(&bad, LookAhead::Off, &budget).0, expected);
+            assert!(!verdict(decide(&bad, LookAhead::On, &budget).0));
             assert_eq!(order(&bad, &budget), None);
         }
     }
@@ -131,44 +129,52 @@ fn no_calls_one_call_and_open_ones_only() {
     assert!(agrees(&all_open, &[0]));
 }
 
+/// Runs the beam in short turns. Also returns whether it went back to a checkpoint.
+fn in_short_turns(history: &RegisterHistory) -> (bool, bool) {
+    let mut beam = widening(history, &budget());
+    let (mut reached, mut turn, mut went_back) = (0, 200, false);
+    loop {
+        match beam.advance(turn) {
+            Decision::Undecided { event, .. } => {
+                went_back |= event < reached;
+                turn = if event == reached { 2 * turn } else { 200 };
+                reached = event;
+            }
+            decision => return (verdict(decision), went_back),
+        }
+    }
+}
+
 /// An empty truncated beam proves no violation, so the search widens until it can decide.
 #[test]
 fn a_beam_widens_until_it_decides() {
     let load = simulate::Load {
-        calls: 4_000,
+        calls: 700,
         clients: 10,
-        values: 4,
-        cas_percent: 0,
-        open_percent: 2,
+        values: 8,
+        cas_percent: 40,
+        open_percent: 1,
     };
-    let (mut good, mut truncated) = (0, 0);
-    for seed in 0..6 {
-        let chance = &mut chance(seed);
-        let mut history = simulate::simulate(&load, chance);
-        if seed % 2 == 0 {
-            corrupt_read(&mut history, chance);
+    // How often the beam went back, in invalid and in valid histories.
+    let mut retried = [0; 2];
+    for seed in 0..8 {
+        let mut history = simulate::simulate(&load, &mut chance(seed));
+        let expected = seed % 4 != 0;
+        if !expected {
+            let mut calls = history.calls.iter_mut();
+            let last = calls.rfind(|call| call.returns != OPEN).unwrap();
+            last.access = Access::Read(history.values);
+            history.values += 1;
         }
-        let budget = budget();
-        let expected = verdict(decide(&history, &Options::exact(true), &budget).decision);
-        let narrow = Options {
-            beam: Some(1),
-            ..Options::exact(true)
-        };
-        match decide(&history, &narrow, &budget).decision {
-            Decision::Undecided { .. } => truncated += 1,
-            decided => assert_eq!(verdict(decided), expected),
-        }
-        let Progress::Done(decision) = widening(&history, &budget).advance(u64::MAX) else {
-            panic!("undecided")
-        };
-        assert_eq!(verdict(decision), expected);
-        match order(&history, &budget) {
+        let (is_valid, went_back) = in_short_turns(&history);
+        assert_eq!(is_valid, expected, "{seed}");
+        retried[usize::from(expected)] += u32::from(went_back);
+        match order(&history, &budget()) {
             Some(order) => assert_explains(&history, &order),
             None => assert!(!expected),
         }
-        good += u32::from(expected);
     }
-    assert!(good >= 3 && truncated >= 1, "{good} {truncated}");
+    assert!(!retried.contains(&0), "{retried:?}");
 }
 
 /// The turn length does not affect the decision, and reaching a limit gives no decision.
@@ -183,21 +189,23 @@ fn work_can_be_done_in_turns() {
     };
     let history = simulate::simulate(&load, &mut chance(3));
     let budget = budget();
-    let whole = decide(&history, &Options::exact(true), &budget);
+    let (whole, _) = decide(&history, LookAhead::On, &budget);
     for turn in [50_000, 70_000] {
         let mut search = widening(&history, &budget);
         let mut turns = 1;
         let decision = loop {
             match search.advance(turn) {
-                Progress::Done(decision) => break decision,
-                Progress::Paused => turns += 1,
-                Progress::GaveUp(limit) => panic!("{limit:?}"),
+                Decision::Undecided { limit, event } => {
+                    assert!(limit == Exhausted::Nodes && event > 0, "{limit:?}");
+                }
+                decision => break decision,
             }
-            assert!(search.nodes() <= turns * (turn + 1) && search.position() > 0);
+            turns += 1;
+            assert!(search.nodes() <= turns * (turn + 1));
         };
-        assert_eq!(verdict(decision), verdict(whole.decision));
+        assert_eq!(verdict(decision), verdict(whole));
     }
-    let few = decide(&history, &Options::exact(true), &budget.with_nodes(100)).decision;
+    let few = decide(&history, LookAhead::On, &budget.with_nodes(100)).0;
     assert!(matches!(
         few,
         Decision::Undecided {
@@ -210,7 +218,7 @@ fn work_can_be_done_in_turns() {
         ..Limits::default()
     };
     let starved = Budget::new(&no_memory, &Cancel::new());
-    let outcome = decide(&history, &Options::exact(true), &starved).decision;
+    let outcome = decide(&history, LookAhead::On, &starved).0;
     assert!(matches!(
         outcome,
         Decision::Undecided {

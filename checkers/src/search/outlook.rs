@@ -1,0 +1,112 @@
+//! Look-ahead (R6) for models that have facts (`checker.md` section 2).
+//!
+//! A configuration cannot be completed if some call must still read a destroyed fact and no
+//! remaining call writes it.
+
+use super::Call;
+use super::facts::{Fact, Facts};
+use super::window::{Open, Pending, Window};
+
+/// Counts the future reads and writes of each fact as the search moves forward and backward.
+#[derive(Debug)]
+pub(super) struct Outlook<'p> {
+    facts: &'p Facts,
+    counts: Vec<Counts>,
+    /// For each location, the facts that must still be read and that no future call writes.
+    scarce: Vec<Vec<Fact>>,
+}
+
+/// The calls on one fact.
+#[derive(Debug, Clone, Copy, Default)]
+struct Counts {
+    /// The future calls that must read it.
+    finders: i32,
+    /// The future and pending calls that must read it.
+    unreturned: i32,
+    /// The future calls that may write it.
+    sources: i32,
+}
+
+impl<'p> Outlook<'p> {
+    /// Creates the outlook at the start of the history.
+    pub(super) fn new(facts: &'p Facts, calls: &[Call]) -> Self {
+        let mut outlook = Outlook {
+            facts,
+            counts: vec![Counts::default(); facts.places.len()],
+            scarce: vec![Vec::new(); facts.places_len()],
+        };
+        for &call in calls {
+            outlook.shift(call, false, 1);
+            outlook.shift(call, true, 1);
+        }
+        for fact in 0..facts.places.len() as Fact {
+            outlook.update_scarce(fact);
+        }
+        outlook
+    }
+
+    /// Passes the invocation or return of a call, forward or backward.
+    pub(super) fn pass(&mut self, call: Call, returns: bool, forward: bool) {
+        self.shift(call, returns, if forward { -1 } else { 1 });
+        let (facts, class) = (self.facts, call.class as usize);
+        for &fact in facts.finds[class].iter().chain(&facts.leaves[class]) {
+            self.update_scarce(fact);
+        }
+    }
+
+    fn shift(&mut self, call: Call, returns: bool, by: i32) {
+        let class = call.class as usize;
+        for &fact in self.facts.finds[class].iter().filter(|_| !call.open) {
+            match returns {
+                true => self.counts[fact as usize].unreturned += by,
+                false => self.counts[fact as usize].finders += by,
+            }
+        }
+        for &fact in self.facts.leaves[class].iter().filter(|_| !returns) {
+            self.counts[fact as usize].sources += by;
+        }
+    }
+
+    /// Updates the fact's membership in `scarce`.
+    fn update_scarce(&mut self, fact: Fact) {
+        let counts = self.counts[fact as usize];
+        let is_scarce = counts.sources == 0 && counts.unreturned > 0;
+        let scarce = &mut self.scarce[self.facts.places[fact as usize] as usize];
+        match (scarce.iter().position(|other| *other == fact), is_scarce) {
+            (None, true) => scarce.push(fact),
+            (Some(at), false) => _ = scarce.swap_remove(at),
+            _ => {}
+        }
+    }
+
+    /// Returns whether the call just placed, of `class`, destroyed a needed fact that cannot be
+    /// restored. `is_left` tells the unplaced calls, and `has_more` the classes with unused calls.
+    pub(super) fn is_doomed(
+        &self,
+        class: u32,
+        window: &Window,
+        is_left: impl Fn(&Pending) -> bool,
+        has_more: impl Fn(&Open) -> bool,
+    ) -> bool {
+        let facts = self.facts;
+        let left = &facts.leaves[class as usize];
+        let rivals = |&fact: &Fact| &self.scarce[facts.places[fact as usize] as usize];
+        let mut gone = left.iter().flat_map(rivals).filter(|f| !left.contains(f));
+        gone.any(|fact| {
+            let finds = |class: u32| facts.finds[class as usize].contains(fact);
+            let leaves = |class: u32| facts.leaves[class as usize].contains(fact);
+            let mut pending = window.updates.iter().chain(&window.observers);
+            let is_needed = self.counts[*fact as usize].finders > 0
+                || pending.any(|call| is_left(call) && finds(call.class));
+            is_needed
+                && !window
+                    .updates
+                    .iter()
+                    .any(|call| is_left(call) && leaves(call.class))
+                && !window
+                    .open
+                    .iter()
+                    .any(|open| leaves(open.class) && has_more(open))
+        })
+    }
+}
