@@ -53,88 +53,89 @@ pub(crate) fn register_parts(
 ) -> Option<Vec<RegisterPart>> {
     let mut reader = Reader {
         operations,
-        register,
+        nil_reads: register.nil_reads,
         roles: roles(operations, register.with_cas),
         numbers: Numbers::new(operations),
         parts: Vec::new(),
-        lasts: Vec::new(),
         part_of_key: FxHashMap::default(),
-        last: (Packed::NIL, u32::MAX),
-        tied: Vec::new(),
+        last: None,
     };
-    let initial = reader.numbers.of_value(&register.initial);
+    // The initial value is number 0.
+    reader.numbers.of_value(&register.initial);
     reader.read()?;
-    let Reader {
-        mut parts,
-        numbers,
-        tied,
-        ..
-    } = reader;
-    for (part, tied) in tied {
-        parts[part as usize].widen_at_tie(tied, operations);
-    }
-    let mut reordered = false;
-    for part in &mut parts {
-        reordered |= part.number_by_invocation();
-    }
-    if let ([part], false) = (&mut parts[..], reordered) {
-        // The values are already numbered in order of appearance, with the initial value first.
-        part.history.values = numbers.count;
-        part.history.starts = vec![initial];
-        return Some(parts);
-    }
-    let mut local = vec![(u32::MAX, 0); numbers.count as usize];
-    for (number, part) in (0..).zip(&mut parts) {
-        renumber_values(&mut part.history, initial, number, &mut local);
-    }
-    Some(parts)
+    let is_alone = reader.parts.len() == 1;
+    let mut local = Vec::new();
+    let finish = |(number, mut growing): (u32, Growing)| {
+        let reordered = growing.widen_ties(operations);
+        let mut part = growing.part;
+        // The values of a single part are already numbered in order of appearance.
+        part.history.values = reader.numbers.count;
+        if reordered || !is_alone {
+            local.resize(reader.numbers.count as usize, (u32::MAX, 0));
+            renumber_values(&mut part.history, number, &mut local);
+        }
+        part
+    };
+    Some((0..).zip(reader.parts).map(finish).collect())
 }
 
-impl RegisterPart {
-    /// Moves invocations before the returns of other processes, as [`order_moments`] describes.
-    /// All moments in `tied` have the same timestamp.
-    fn widen_at_tie(&mut self, tied: Range<usize>, operations: &Operations<'_>) {
-        let from = tied.start;
-        let stamped = (0..).zip(&self.history.moments[tied.clone()]);
-        let stamped = stamped.map(|(index, &moment)| {
-            let source = self.sources[(moment >> 1) as usize];
-            Stamped {
+/// A part that is being read.
+struct Growing {
+    part: RegisterPart,
+    /// The time of its last moment.
+    time_ns: Option<u64>,
+    /// Its runs of consecutive moments with the same time.
+    ties: Vec<Range<usize>>,
+}
+
+impl Growing {
+    /// Adds the invocation or the return of a call.
+    #[inline]
+    fn add_moment(&mut self, call: u32, ends: bool, time_ns: u64) {
+        let RegisterHistory { calls, moments, .. } = &mut self.part.history;
+        let position = moments.len();
+        match (&mut calls[call as usize], ends) {
+            (call, false) => call.begins = position as u32,
+            (call, true) if call.returns == OPEN => return,
+            (call, true) => call.returns = position as u32,
+        }
+        moments.push(call << 1 | u32::from(ends));
+        if self.time_ns.replace(time_ns) == Some(time_ns) {
+            match self.ties.last_mut() {
+                Some(tie) if tie.end == position => tie.end += 1,
+                _ => self.ties.push(position - 1..position + 1),
+            }
+        }
+    }
+
+    /// Moves invocations before the returns of other processes at the same time, as
+    /// [`order_moments`] describes. Returns whether that changed the order of the calls.
+    fn widen_ties(&mut self, operations: &Operations<'_>) -> bool {
+        let (sources, history) = (&mut self.part.sources, &mut self.part.history);
+        let mut moved = false;
+        for tie in self.ties.drain(..) {
+            let tied = &mut history.moments[tie];
+            let stamped = (0..).zip(&*tied).map(|(index, &moment)| Stamped {
                 index,
                 time_ns: 0,
                 moment,
-                process: operations.packed(source as usize).process,
-            }
-        });
-        let moments = order_moments(stamped.collect());
-        for (position, &moment) in (from as u32..).zip(&moments) {
-            let call = &mut self.history.calls[(moment >> 1) as usize];
-            match moment & 1 {
-                0 => call.begins = position,
-                _ => call.returns = position,
-            }
+                process: operations
+                    .packed(sources[(moment >> 1) as usize] as usize)
+                    .process,
+            });
+            let widened = order_moments(stamped.collect());
+            moved |= widened != tied;
+            tied.copy_from_slice(&widened);
         }
-        self.history.moments[tied].copy_from_slice(&moments);
-    }
-
-    /// Renumbers the calls in invocation order if ties changed it. Returns whether they did.
-    fn number_by_invocation(&mut self) -> bool {
-        let RegisterHistory { calls, moments, .. } = &mut self.history;
-        if calls.is_sorted_by_key(|call| call.begins) {
+        if !moved {
             return false;
         }
-        let mut order: Vec<u32> = (0..calls.len() as u32).collect();
-        order.sort_unstable_by_key(|&call| calls[call as usize].begins);
-        let mut number = vec![0_u32; calls.len()];
-        for (new, &old) in (0..).zip(&order) {
-            number[old as usize] = new;
-        }
-        for moment in moments {
-            *moment = number[(*moment >> 1) as usize] << 1 | (*moment & 1);
-        }
-        *calls = order.iter().map(|&old| calls[old as usize]).collect();
-        let sources = &mut self.sources;
-        *sources = order.iter().map(|&old| sources[old as usize]).collect();
-        true
+        let moments = std::mem::take(&mut history.moments);
+        let (widened, old) =
+            RegisterHistory::from_moments(moments, |at| history.calls[at].access, 0);
+        *history = widened;
+        *sources = old.iter().map(|&call| sources[call as usize]).collect();
+        !old.is_sorted()
     }
 }
 
@@ -170,110 +171,58 @@ fn roles(operations: &Operations<'_>, with_cas: bool) -> Vec<Role> {
 
 struct Reader<'a> {
     operations: &'a Operations<'a>,
-    register: &'a PlainRegister,
+    nil_reads: NilReads,
     roles: Vec<Role>,
     numbers: Numbers<'a>,
-    parts: Vec<RegisterPart>,
-    /// The last moment of each part.
-    lasts: Vec<Last>,
+    parts: Vec<Growing>,
     part_of_key: FxHashMap<Packed, u32>,
     /// The most recently looked-up key and its part.
-    last: (Packed, u32),
-    /// Runs of consecutive moments with the same timestamp, each with its part.
-    tied: Vec<(u32, Range<usize>)>,
+    last: Option<(Packed, u32)>,
 }
-
-/// The last moment of a part.
-#[derive(Debug, Clone, Copy)]
-struct Last {
-    time_ns: u64,
-    /// The index in `tied` of the part's last tie.
-    tie: usize,
-}
-
-/// The `(part, call)` pair of an operation that belongs to no part.
-const NO_PART: (u32, u32) = (u32::MAX, u32::MAX);
 
 impl Reader<'_> {
     /// Fills the parts in one pass over the events.
     fn read(&mut self) -> Option<()> {
         let operations = self.operations;
         let times_ns = operations.events().times_ns();
-        let mut under_way = vec![NO_PART; operations.berths_len()];
+        let mut under_way = vec![None; operations.berths_len()];
         for turn in operations.turns() {
             let pending = &mut under_way[turn.berth as usize];
-            let pending = if turn.ends {
-                std::mem::replace(pending, NO_PART)
-            } else {
+            if !turn.ends {
                 *pending = self.begin(turn.number)?;
-                *pending
-            };
-            if pending != NO_PART {
-                self.add_moment(pending, turn.ends, times_ns[turn.position as usize]);
+            }
+            if let Some((part, call)) = if turn.ends { pending.take() } else { *pending } {
+                let time_ns = times_ns[turn.position as usize];
+                self.parts[part as usize].add_moment(call, turn.ends, time_ns);
             }
         }
         Some(())
     }
 
-    /// Adds the call of an operation to its part, if it constrains anything.
+    /// Adds the call of an operation to its part, and returns the numbers of both. Returns
+    /// `Some(None)` if it constrains nothing, and `None` if it is irregular.
     #[inline]
-    fn begin(&mut self, number: u32) -> Option<(u32, u32)> {
+    fn begin(&mut self, number: u32) -> Option<Option<(u32, u32)>> {
         let (invoked, ended) = self.operations.positions(number as usize);
         if ended.is_some_and(|ended| ended < invoked) {
             return None;
         }
         let (outcome, output) = self.operations.outcome(number as usize);
-        if outcome == Outcome::Fail {
-            return Some(NO_PART);
-        }
-        let Some(access) = self.access(invoked, outcome, output)? else {
-            return Some(NO_PART);
-        };
-        let part = self.part(self.operations.events().key(invoked));
-        let RegisterPart {
-            sources, history, ..
-        } = &mut self.parts[part as usize];
-        let call = history.calls.len() as u32;
-        sources.push(number);
-        history.calls.push(RegisterCall {
-            access,
-            begins: 0,
-            // 0 is a placeholder until `add_moment` sees the return.
-            returns: if outcome == Outcome::Ok { 0 } else { OPEN },
-        });
-        Some((part, call))
+        Some(self.access(invoked, outcome, output)?.map(|access| {
+            let part = self.part(self.operations.events().key(invoked));
+            let to = &mut self.parts[part as usize].part;
+            to.sources.push(number);
+            to.history.calls.push(RegisterCall {
+                access,
+                begins: 0,
+                // 0 is a placeholder until `add_moment` sees the return.
+                returns: if outcome == Outcome::Ok { 0 } else { OPEN },
+            });
+            (part, to.sources.len() as u32 - 1)
+        }))
     }
 
-    /// Adds the invocation or the return of a call.
-    #[inline]
-    fn add_moment(&mut self, (part, number): (u32, u32), ends: bool, time_ns: u64) {
-        let RegisterHistory { calls, moments, .. } = &mut self.parts[part as usize].history;
-        let position = moments.len() as u32;
-        let call = &mut calls[number as usize];
-        if !ends {
-            call.begins = position;
-        } else if call.returns == OPEN {
-            return;
-        } else {
-            call.returns = position;
-        }
-        moments.push(number << 1 | u32::from(ends));
-        let last = &mut self.lasts[part as usize];
-        if last.time_ns == time_ns {
-            let position = position as usize;
-            match self.tied.get_mut(last.tie) {
-                Some((_, range)) if range.end == position => range.end += 1,
-                _ => {
-                    last.tie = self.tied.len();
-                    self.tied.push((part, position - 1..position + 1));
-                }
-            }
-        }
-        last.time_ns = time_ns;
-    }
-
-    /// Parses the operation invoked at position `invoked`. Returns `Some(None)` if it constrains
-    /// nothing, and `None` if it is irregular.
+    /// Parses the operation invoked at position `invoked`. The result is as for `begin`.
     fn access(
         &mut self,
         invoked: usize,
@@ -285,37 +234,23 @@ impl Reader<'_> {
         let input = events.values()[invoked];
         let numbers = &mut self.numbers;
         Some(match self.roles[events.fs()[invoked].number()] {
+            _ if outcome == Outcome::Fail => None,
             Role::Read if !known => None,
             // An unexpected argument or result may be meaningful, so leave it to the model.
             Role::Read if !(input.is_nil() || input == output) => return None,
             Role::Write if known && !(is_plain_ack(output) || input == output) => return None,
-            Role::Read if output.is_nil() && self.register.nil_reads == NilReads::Any => None,
+            Role::Read if output.is_nil() && self.nil_reads == NilReads::Any => None,
             Role::Read => Some(Access::Read(numbers.of(output))),
             Role::Write => Some(Access::Write(numbers.of(input))),
             Role::Cas => {
-                let failed = known && output.as_bool() == Some(false);
-                if known && output.as_bool().is_none() {
-                    return None;
-                }
-                let numbers = &mut self.numbers;
-                match input.as_pair() {
-                    Some((old, _)) if failed => Some(Access::Not(numbers.of_int(old))),
-                    Some((old, new)) => {
-                        let old = numbers.of_int(old);
-                        Some(Access::Cas(old, numbers.of_int(new)))
-                    }
-                    None => {
-                        let input = self.operations.value_of(input);
-                        let [old, new] = input.as_list()? else {
-                            return None;
-                        };
-                        let old = numbers.of_value(old);
-                        match failed {
-                            true => Some(Access::Not(old)),
-                            false => Some(Access::Cas(old, numbers.of_value(new))),
-                        }
-                    }
-                }
+                let failed = known && !output.as_bool()?;
+                Some(match input.as_pair() {
+                    Some((old, new)) => cas(old, new, failed).map(|int| numbers.of_int(int)),
+                    None => match self.operations.value_of(input).as_list()? {
+                        [old, new] => cas(old, new, failed).map(|value| numbers.of_value(value)),
+                        _ => return None,
+                    },
+                })
             }
             Role::Unknown => return None,
         })
@@ -323,32 +258,39 @@ impl Reader<'_> {
 
     /// Returns the part for `key`, creating it if needed.
     fn part(&mut self, key: Packed) -> u32 {
-        if self.last.1 != u32::MAX && self.last.0 == key {
-            return self.last.1;
+        if let Some((_, number)) = self.last.filter(|(last, _)| *last == key) {
+            return number;
         }
-        let (parts, lasts) = (&mut self.parts, &mut self.lasts);
-        // Preallocate only for a keyless history. With keys, the size of each part is unknown.
-        let keyless = key.is_nil() && parts.is_empty();
-        let room = if keyless { self.operations.len() } else { 0 };
         let number = *self.part_of_key.entry(key).or_insert_with(|| {
-            parts.push(RegisterPart {
+            // Preallocate only for a keyless history. With keys, the size of each part is unknown.
+            let keyless = key.is_nil() && self.parts.is_empty();
+            let room = if keyless { self.operations.len() } else { 0 };
+            let part = RegisterPart {
                 key: Some(self.operations.value_of(key)),
                 sources: Vec::with_capacity(room),
                 history: RegisterHistory {
                     calls: Vec::with_capacity(room),
                     moments: Vec::with_capacity(2 * room),
                     values: 0,
-                    starts: Vec::new(),
+                    starts: vec![0],
                 },
+            };
+            self.parts.push(Growing {
+                part,
+                time_ns: None,
+                ties: Vec::new(),
             });
-            lasts.push(Last {
-                time_ns: u64::MAX,
-                tie: usize::MAX,
-            });
-            parts.len() as u32 - 1
+            self.parts.len() as u32 - 1
         });
-        self.last = (key, number);
+        self.last = Some((key, number));
         number
+    }
+}
+
+fn cas<V>(old: V, new: V, failed: bool) -> Access<V> {
+    match failed {
+        true => Access::Not(old),
+        false => Access::Cas(old, new),
     }
 }
 
@@ -359,34 +301,19 @@ fn is_plain_ack(output: Packed) -> bool {
 
 /// Numbers the values of one register from 0, the initial one first. `local` holds, for each value
 /// of the whole history, the part that numbered it last, and its number there.
-fn renumber_values(
-    history: &mut RegisterHistory,
-    initial: u32,
-    part: u32,
-    local: &mut [(u32, u32)],
-) {
-    let mut values = 0;
-    let mut number = |value: &mut u32| {
-        let known = &mut local[*value as usize];
-        if known.0 != part {
-            *known = (part, values);
-            values += 1;
-        }
-        *value = known.1;
-    };
-    let mut start = initial;
-    number(&mut start);
+fn renumber_values(history: &mut RegisterHistory, part: u32, local: &mut [(u32, u32)]) {
+    local[0] = (part, 0);
+    history.values = 1;
     for call in &mut history.calls {
-        match &mut call.access {
-            Access::Read(value) | Access::Write(value) | Access::Not(value) => number(value),
-            Access::Cas(old, new) => {
-                number(old);
-                number(new);
+        call.access = call.access.map(|value| {
+            let known = &mut local[value as usize];
+            if known.0 != part {
+                *known = (part, history.values);
+                history.values += 1;
             }
-        }
+            known.1
+        });
     }
-    history.values = values;
-    history.starts = vec![start];
 }
 
 /// Interns the values of a history as numbers.

@@ -4,15 +4,13 @@
 //! a part, no search is needed. The positions are untrusted: the order is verified like any other,
 //! and an order that does not fit proves nothing.
 
-use std::collections::VecDeque;
-
 use histories::{Operations, Position};
 
 use crate::Model;
 use crate::limits::Budget;
 use crate::monitors::{self, Replayed};
 use crate::normalise::{Member, Part};
-use crate::oracle::Interval;
+use crate::repair::Walk;
 
 /// An illegal step may reveal that an open operation took effect earlier. That operation may be
 /// inserted up to this many steps back.
@@ -46,12 +44,23 @@ pub(crate) fn of<M: Model>(
     };
     let history = part.intervals();
     let initial = model.initial(part.key.as_ref());
-    let order = order(model, &initial, &history, &places, budget);
-    match order.map(|order| monitors::replay(model, &initial, &history, &order)) {
-        Ok(Replayed::Explains) => Witness::Explains,
-        Ok(Replayed::DoesNot) => Witness::DoesNotFit,
-        Ok(Replayed::TooLarge) => Witness::Absent,
-        Err(witness) => witness,
+    let (mut placed, mut unknown): (Vec<usize>, Vec<usize>) =
+        (0..history.len()).partition(|&call| places[call].is_some());
+    // An observer follows the change that it saw. The stable sort keeps ties in invocation order.
+    placed.sort_by_key(|&call| (places[call], model.is_observer(&history[call].op)));
+    let mut walk = Walk::new(model, &initial, &history, BACK_MAX);
+    for call in placed {
+        if model.state_bytes(walk.back(0).0) > STATE_BYTES_MAX || budget.check().is_err() {
+            return Witness::Absent;
+        }
+        if walk.take(call).is_none() && take_with_open(&mut walk, call, &mut unknown).is_none() {
+            return Witness::DoesNotFit;
+        }
+    }
+    match monitors::replay(model, &initial, &history, &walk.order) {
+        Replayed::Explains => Witness::Explains,
+        Replayed::DoesNot => Witness::DoesNotFit,
+        Replayed::TooLarge => Witness::Absent,
     }
 }
 
@@ -93,122 +102,47 @@ fn places<M: Model>(
     Some(places)
 }
 
-/// Orders the operations by rank, and inserts open operations where they are needed.
-fn order<M: Model>(
-    model: &M,
-    initial: &M::State,
-    history: &[Interval<M::Op>],
-    places: &[Option<usize>],
-    budget: &Budget,
-) -> Result<Vec<usize>, Witness> {
-    let (mut placed, mut unknown): (Vec<usize>, Vec<usize>) =
-        (0..history.len()).partition(|&call| places[call].is_some());
-    // An observer follows the change that it saw. The stable sort keeps ties in invocation order.
-    placed.sort_by_key(|&call| (places[call], model.is_observer(&history[call].op)));
-    let mut walk = Walk {
-        model,
-        history,
-        order: Vec::with_capacity(history.len()),
-        states: VecDeque::from([initial.clone()]),
-    };
-    for call in placed {
-        let bytes = walk.states.back().map(|state| model.state_bytes(state));
-        if bytes > Some(STATE_BYTES_MAX) || budget.check().is_err() {
-            return Err(Witness::Absent);
-        }
-        if !walk.take(call) {
-            let (back, missing) = walk
-                .missing_before(call, &unknown)
-                .ok_or(Witness::DoesNotFit)?;
-            unknown.retain(|call| !missing.contains(call));
-            let again = walk.go_back(back);
-            for call in missing.into_iter().chain(again).chain([call]) {
-                walk.take(call).then_some(()).ok_or(Witness::DoesNotFit)?;
-            }
-        }
-    }
-    Ok(walk.order)
+/// Takes `call` after inserting the fewest open operations that make it legal, as late as possible.
+fn take_with_open<M: Model>(
+    walk: &mut Walk<'_, M>,
+    call: usize,
+    unknown: &mut Vec<usize>,
+) -> Option<()> {
+    let (back, calls) = (1..=UNKNOWN_IN_A_ROW_MAX).find_map(|count| {
+        (0..=walk.undoable()).find_map(|back| {
+            let (state, again) = walk.back(back);
+            let after = [again, &[call]].concat();
+            Some((back, preceded(walk, state, &after, unknown, count)?))
+        })
+    })?;
+    unknown.retain(|call| !calls.contains(call));
+    walk.replace(back, &calls)
 }
 
-/// The steps taken so far.
-struct Walk<'a, M: Model> {
-    model: &'a M,
-    history: &'a [Interval<M::Op>],
-    order: Vec<usize>,
-    /// The states before the most recent steps, followed by the current state.
-    states: VecDeque<M::State>,
-}
-
-impl<M: Model> Walk<'_, M> {
-    /// Appends the call if it is legal. Returns whether it was.
-    fn take(&mut self, call: usize) -> bool {
-        let next = self.states.back();
-        let next = next.and_then(|state| self.model.step(state, &self.history[call].op));
-        next.is_some_and(|next| {
-            self.order.push(call);
-            self.states.push_back(next);
-            if self.states.len() > BACK_MAX + 1 {
-                self.states.pop_front();
-            }
-            true
-        })
-    }
-
-    /// Undoes the last `steps` steps and returns their calls.
-    fn go_back(&mut self, steps: usize) -> Vec<usize> {
-        self.states.truncate(self.states.len() - steps);
-        self.order.split_off(self.order.len() - steps)
-    }
-
-    /// Finds the fewest open operations that make `call` legal, inserted as late as possible.
-    /// Returns the number of steps to undo and the operations to insert.
-    fn missing_before(&self, call: usize, unknown: &[usize]) -> Option<(usize, Vec<usize>)> {
-        let places = || 0..self.states.len();
-        (1..=UNKNOWN_IN_A_ROW_MAX).find_map(|count| {
-            places().find_map(|back| {
-                let after = self.order[self.order.len() - back..].iter().chain([&call]);
-                let after: Vec<usize> = after.copied().collect();
-                let state = &self.states[self.states.len() - 1 - back];
-                let missing = self.missing(state, &after, unknown, count)?;
-                Some((back, missing))
-            })
-        })
-    }
-
-    /// Finds `count` open operations that, applied to `state`, make the sequence `after` legal.
-    fn missing(
-        &self,
-        state: &M::State,
-        after: &[usize],
-        unknown: &[usize],
-        count: usize,
-    ) -> Option<Vec<usize>> {
-        let step = |state: &M::State, call: usize| self.model.step(state, &self.history[call].op);
-        if count == 0 {
-            let (first, rest) = after.split_first()?;
-            let mut state = step(state, *first)?;
-            for &call in rest {
-                state = step(&state, call)?;
-            }
-            return Some(Vec::new());
-        }
-        let end = self.history[after[0]].ends;
-        let has_begun = |&&call: &&usize| end.is_none_or(|end| self.history[call].begins < end);
-        let tried = unknown
+/// Returns `after` preceded by `count` open operations, such that all are legal from `state`.
+fn preceded<M: Model>(
+    walk: &Walk<'_, M>,
+    state: &M::State,
+    after: &[usize],
+    unknown: &[usize],
+    count: usize,
+) -> Option<Vec<usize>> {
+    if count == 0 {
+        let step = |state, &call| walk.step(&state, call);
+        after[1..]
             .iter()
-            .rev()
-            .filter(has_begun)
-            .take(UNKNOWN_TRIED_MAX);
-        tried.copied().find_map(|call| {
-            let others: Vec<usize> = unknown
-                .iter()
-                .copied()
-                .filter(|&other| other != call)
-                .collect();
-            let rest = self.missing(&step(state, call)?, after, &others, count - 1)?;
-            Some([&[call], &rest[..]].concat())
-        })
+            .try_fold(walk.step(state, after[0])?, step)?;
+        return Some(after.to_vec());
     }
+    let end = walk.history[after[0]].ends;
+    let has_begun = |&call: &usize| end.is_none_or(|end| walk.history[call].begins < end);
+    let tried = unknown.iter().copied().rev().filter(has_begun);
+    tried.take(UNKNOWN_TRIED_MAX).find_map(|call| {
+        let mut others = unknown.to_vec();
+        others.retain(|&other| other != call);
+        let rest = preceded(walk, &walk.step(state, call)?, after, &others, count - 1)?;
+        Some([&[call], &rest[..]].concat())
+    })
 }
 
 #[cfg(test)]

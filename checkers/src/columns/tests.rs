@@ -114,12 +114,17 @@ fn end(chance: &mut Stream, operation: &mut Operation, at: Point) {
 }
 
 #[test]
-#[ignore = "slow"]
 fn random_histories_read_the_same_both_ways() {
     for seed in 0..20_000 {
         let mut chance = chance(seed);
         let register = register(&mut chance);
-        same(&history(&mut chance), &register);
+        let mut history = history(&mut chance);
+        if seed % 4 == 0 {
+            history
+                .iter_mut()
+                .for_each(|operation| operation.key = None);
+        }
+        same(&history, &register);
     }
 }
 

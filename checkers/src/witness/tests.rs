@@ -117,7 +117,6 @@ fn row(chance: &mut Stream) -> String {
 
 /// Goal: positions never change a verdict. Method: random positions in valid and invalid histories.
 #[test]
-#[ignore = "slow"]
 fn no_position_changes_a_verdict() {
     let mut seen = [0; 2];
     let mut explained = 0;
