@@ -5,10 +5,10 @@
 //!
 //! [`Model::monitor`]: crate::Model::monitor
 
+mod container;
 mod cores;
 pub(crate) mod counter;
 pub(crate) mod fifo_queue;
-mod gaps;
 pub(crate) mod mutex;
 pub(crate) mod pairing;
 pub(crate) mod priority_queue;
@@ -16,8 +16,8 @@ mod replay;
 pub(crate) mod set;
 pub(crate) mod stack;
 pub(crate) mod sums;
-mod takers;
 
+use crate::Monitored;
 pub(crate) use replay::{Replayed, replay};
 
 #[cfg(test)]
@@ -25,6 +25,20 @@ pub(crate) mod compare;
 
 /// The end time of an operation that never returns.
 pub(crate) const NEVER: u64 = u64::MAX;
+
+/// Blames calls, each once and in order.
+fn violated(mut calls: Vec<usize>) -> Monitored {
+    calls.sort_unstable();
+    calls.dedup();
+    Monitored::Violated(calls)
+}
+
+/// Collects items in the order of their keys.
+fn sorted<T, K: Ord>(items: impl IntoIterator<Item = T>, key: impl FnMut(&T) -> K) -> Vec<T> {
+    let mut items: Vec<T> = items.into_iter().collect();
+    items.sort_by_key(key);
+    items
+}
 
 /// The interval in which an operation may take effect.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

@@ -7,15 +7,16 @@
 //! This module detects conflicts between two elements itself. The monitor reports larger ones,
 //! which are recorded so that a rejected combination is not tried again.
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::VecDeque;
 
 use histories::Value;
 use rustc_hash::{FxHashMap, FxHashSet};
 use seeds::{Purpose, Stream};
 
-use super::{NEVER, Span};
+use super::container::{Action, Container};
+use super::{NEVER, sorted};
 use crate::oracle::Interval;
-use crate::{Model, Monitored, Moves};
+use crate::{Model, Monitored};
 
 /// How many other operations a conflict scan visits in each direction.
 const SCAN_MAX: usize = 256;
@@ -39,26 +40,6 @@ pub(crate) enum Discipline {
     Lifo,
 }
 
-/// A put or take of a value.
-#[derive(Debug, Clone, Copy)]
-struct Move {
-    /// The ID of the value.
-    value: u32,
-    span: Span,
-    /// The call, or `None` for an initial element.
-    call: Option<usize>,
-}
-
-impl Move {
-    fn middle(&self) -> u64 {
-        self.span.begins.saturating_add(self.span.ends)
-    }
-
-    fn is_open(&self) -> bool {
-        self.span.ends == NEVER
-    }
-}
-
 /// Searches for a linearization of a history with repeated values. `held` is the initial contents,
 /// oldest first. `with_name` replaces an operation's value with a unique name.
 pub(crate) fn decide_by_pairing<M: Model>(
@@ -69,44 +50,12 @@ pub(crate) fn decide_by_pairing<M: Model>(
     with_name: impl Fn(&M::Op, Value) -> M::Op,
     decide: impl Fn(&[Value], &[Interval<M::Op>]) -> Option<Monitored>,
 ) -> Option<Monitored> {
-    let mut numbers: FxHashMap<Value, u32> = FxHashMap::default();
-    let mut number = |value: Value| {
-        let next = numbers.len() as u32;
-        *numbers.entry(value).or_insert(next)
-    };
-    let mut puts: Vec<Move> = Vec::new();
-    for (begins, value) in (0..).step_by(2).zip(held) {
-        let ends = begins + 1;
-        puts.push(Move {
-            value: number(value.clone()),
-            span: Span { begins, ends },
-            call: None,
-        });
-    }
-    let (mut takes, mut empties, mut vanish) = (Vec::new(), Vec::new(), false);
-    for (call, interval) in history.iter().enumerate() {
-        let after = |time: u64| time.saturating_add(2 * held.len() as u64);
-        let begins = after(interval.begins);
-        let ends = interval.ends.map_or(NEVER, after);
-        let span = Span { begins, ends };
-        let mut of = |value| Move {
-            value: number(value),
-            span,
-            call: Some(call),
-        };
-        match model.moves(&interval.op) {
-            Some(Moves::Puts(value)) => puts.push(of(value)),
-            Some(Moves::Takes(value)) if ends != NEVER => takes.push(of(value)),
-            Some(Moves::Takes(_) | Moves::TakesAny) => vanish = true,
-            None if ends != NEVER => empties.push(span),
-            None => {}
-        }
-    }
-    if puts.len() == numbers.len() {
+    let container = Container::of(held, history, |op| model.moves(op));
+    if container.values.iter().all(|ops| ops.puts.len() <= 1) {
         return None;
     }
     let initial_names: Vec<Value> = (0..held.len() as i64).map(Value::Int).collect();
-    Pairing::new(discipline, puts, takes, empties, vanish).find(|pairing| {
+    Pairing::new(discipline, container).find(|pairing| {
         let named = history.iter().zip(pairing.names(history.len()));
         let renamed: Vec<Interval<M::Op>> = named
             .map(|(interval, name)| Interval {
@@ -122,17 +71,16 @@ pub(crate) fn decide_by_pairing<M: Model>(
 struct Pairing {
     discipline: Discipline,
     /// Sorted by start time.
-    puts: Vec<Move>,
-    takes: Vec<Move>,
-    /// The spans of the takes that found the container empty.
-    empties: Vec<Span>,
+    puts: Vec<Action>,
+    takes: Vec<Action>,
+    /// The takes that found the container empty.
+    empties: Vec<Action>,
     /// Whether an open take may have removed elements that have no known take.
     vanish: bool,
     taken_by: Vec<Option<usize>>,
     took: Vec<Option<usize>>,
-    /// The puts of each value. `places` holds each put's index in its list.
+    /// The puts of each value, sorted.
     mates: Vec<Vec<usize>>,
-    places: Vec<usize>,
     /// The combinations of pairs that the monitor rejected. `refused_with` indexes them by put.
     refused: Vec<Vec<(usize, Option<usize>)>>,
     refused_with: FxHashMap<usize, Vec<usize>>,
@@ -142,24 +90,15 @@ struct Pairing {
 
 impl Pairing {
     /// Creates the initial guess.
-    fn new(
-        discipline: Discipline,
-        mut puts: Vec<Move>,
-        mut takes: Vec<Move>,
-        mut empties: Vec<Span>,
-        vanish: bool,
-    ) -> Self {
-        puts.sort_by_key(|put| put.span.begins);
-        takes.sort_by_key(|take| take.span.begins);
-        empties.sort_by_key(|empty| empty.begins);
-        let values = puts.iter().chain(&takes).map(|of| of.value as usize + 1);
-        let mut mates = vec![Vec::new(); values.max().unwrap_or(0)];
-        let mut places = Vec::with_capacity(puts.len());
+    fn new(discipline: Discipline, container: Container) -> Self {
+        let (values, begins) = (&container.values, |action: &Action| action.begins);
+        let puts = sorted(values.iter().flat_map(|ops| &ops.puts).copied(), begins);
+        let takes = sorted(values.iter().flat_map(|ops| &ops.takes).copied(), begins);
+        let mut mates = vec![Vec::new(); values.len()];
         for (number, put) in puts.iter().enumerate() {
-            let mates: &mut Vec<usize> = &mut mates[put.value as usize];
-            places.push(mates.len());
-            mates.push(number);
+            mates[put.value].push(number);
         }
+        let has_open_take = values.iter().any(|ops| ops.open_take.is_some());
         let mut pairing = Pairing {
             discipline,
             taken_by: vec![None; puts.len()],
@@ -167,10 +106,9 @@ impl Pairing {
             steps_left: STEPS_PER_PUT * puts.len(),
             puts,
             takes,
-            empties,
-            vanish,
+            empties: sorted(container.empties, begins),
+            vanish: has_open_take || !container.takers.is_empty(),
             mates,
-            places,
             refused: Vec::new(),
             refused_with: FxHashMap::default(),
             chance: Stream::new(0, Purpose::Client, 0),
@@ -181,46 +119,39 @@ impl Pairing {
 
     /// Pairs the operations as if each took effect at the midpoint of its span.
     fn guess(&mut self) {
-        let mut waiting: BTreeMap<u32, (VecDeque<usize>, VecDeque<usize>)> = BTreeMap::new();
-        let puts = self.puts.iter().enumerate();
-        let puts = puts.filter(|(_, put)| !put.is_open());
-        let puts = puts.map(|(number, put)| (put.middle(), false, number));
-        let takes = self.takes.iter().enumerate();
-        let takes = takes.map(|(number, take)| (take.middle(), true, number));
-        let mut all: Vec<(u64, bool, usize)> = puts.chain(takes).collect();
-        all.sort_unstable();
-        for (_, takes, number) in all {
-            let value = match takes {
-                true => self.takes[number].value,
-                false => self.puts[number].value,
+        let mut events = Vec::new();
+        for (is_take, actions) in [(false, &self.puts), (true, &self.takes)] {
+            let ended = actions.iter().enumerate().filter(|(_, it)| !it.is_open());
+            events.extend(ended.map(|(at, it)| (it.begins + it.ends, is_take, at, it.value)));
+        }
+        events.sort_unstable();
+        // For each value, the puts without a take and the takes without a put.
+        let mut waiting = vec![(VecDeque::new(), VecDeque::new()); self.mates.len()];
+        for (_, is_take, number, value) in events {
+            let (held, early) = &mut waiting[value];
+            let (put, take) = match (is_take, self.discipline) {
+                (true, Discipline::Fifo) => (held.pop_front(), Some(number)),
+                (true, Discipline::Lifo) => (held.pop_back(), Some(number)),
+                (false, _) => (Some(number), early.pop_front()),
             };
-            let (held, early) = waiting.entry(value).or_default();
-            let (put, take) = match takes {
-                true => match self.discipline {
-                    Discipline::Fifo => (held.pop_front(), Some(number)),
-                    Discipline::Lifo => (held.pop_back(), Some(number)),
-                },
-                false => (Some(number), early.pop_front()),
-            };
-            match (put, take) {
-                (Some(put), Some(take)) => self.pair(put, take),
-                (Some(put), None) => held.push_back(put),
-                (None, Some(take)) => early.push_back(take),
-                (None, None) => {}
+            match put.zip(take) {
+                Some((put, take)) => self.pair(put, take),
+                None if is_take => early.push_back(number),
+                None => held.push_back(number),
             }
         }
         // A take whose put is missing or too late may have taken the value of an open put.
         for take in 0..self.takes.len() {
             let of = self.takes[take];
             if let Some(put) = self.took[take]
-                && self.puts[put].span.begins < of.span.ends
+                && self.puts[put].begins < of.ends
             {
                 continue;
             }
-            let mates = self.mates[of.value as usize].iter().copied();
+            let mates = self.mates[of.value].iter().copied();
             let mut open = mates.filter(|&mate| {
                 let put = &self.puts[mate];
-                put.is_open() && put.span.begins < of.span.ends && self.taken_by[mate].is_none()
+                put.is_open() && put.begins < of.ends && self.taken_by[mate].is_none()
             });
             if let Some(put) = open.next() {
                 if let Some(late) = self.took[take] {
@@ -314,11 +245,11 @@ impl Pairing {
     /// Returns the swap partner that lowers the cost most, unless every swap raises it. Picks a
     /// random partner if `is_random` is set.
     fn best_swap(&mut self, moved: usize, is_random: bool) -> Option<usize> {
-        let mates = &self.mates[self.puts[moved].value as usize];
-        let take_span = self.take_span(moved);
-        let taken = mates.partition_point(|&mate| self.puts[mate].span.begins < take_span.ends);
+        let mates = &self.mates[self.puts[moved].value];
+        let take = self.take_of(moved);
+        let taken = mates.partition_point(|&mate| self.puts[mate].begins < take.ends);
         let mut others: Vec<usize> = Vec::new();
-        for place in [self.places[moved], taken] {
+        for place in [mates.partition_point(|&mate| mate < moved), taken] {
             let from = place.saturating_sub(SWAP_CANDIDATES);
             let upto = mates.len().min(place + SWAP_CANDIDATES + 1);
             others.extend(&mates[from..upto]);
@@ -367,42 +298,36 @@ impl Pairing {
         puts
     }
 
-    fn take_span(&self, put: usize) -> Span {
-        self.taken_by[put].map_or(
-            Span {
-                begins: NEVER,
-                ends: NEVER,
-            },
-            |take| self.takes[take].span,
-        )
+    fn take_of(&self, put: usize) -> &Action {
+        self.taken_by[put].map_or(&Action::MISSING, |take| &self.takes[take])
     }
 
     /// Returns the conflict cost of this put and its take, and appends the conflicting puts to
     /// `conflicts`. Appends `put` itself for a conflict that involves no other put.
     fn conflicts(&self, put: usize, conflicts: &mut Vec<usize>) -> u64 {
-        let (put_span, take_span) = (self.puts[put].span, self.take_span(put));
-        if take_span.begins == NEVER && (self.vanish || put_span.ends == NEVER) {
+        let (added, taken) = (&self.puts[put], self.take_of(put));
+        if taken.begins == NEVER && (self.vanish || added.ends == NEVER) {
             return 0;
         }
         let known = conflicts.len();
         let mut early = 0;
-        if take_span.ends < put_span.begins {
+        if taken.ends < added.begins {
             conflicts.push(put);
-            early = EARLY_TAKE_COST + (put_span.begins - take_span.ends) / EARLY_TAKE_TIME_PER_COST;
+            early = EARLY_TAKE_COST + (added.begins - taken.ends) / EARLY_TAKE_TIME_PER_COST;
         }
-        let stays = |time: u64| put_span.ends < time && time < take_span.begins;
+        let stays = |time: u64| added.ends < time && time < taken.begins;
         // The puts that begin while this element is certainly present.
         let from = self
             .puts
-            .partition_point(|other| other.span.begins <= put_span.ends);
+            .partition_point(|other| other.begins <= added.ends);
         let later = (from..self.puts.len()).take(SCAN_MAX);
-        for other in later.take_while(|&other| stays(self.puts[other].span.begins)) {
-            let (came, left) = (self.puts[other].span, self.take_span(other));
+        for other in later.take_while(|&other| stays(self.puts[other].begins)) {
+            let (came, left) = (&self.puts[other], self.take_of(other));
             let crosses = match self.discipline {
-                Discipline::Fifo => left.ends < take_span.begins,
+                Discipline::Fifo => left.ends < taken.begins,
                 Discipline::Lifo => {
-                    came.ends < take_span.begins
-                        && take_span.ends < left.begins
+                    came.ends < taken.begins
+                        && taken.ends < left.begins
                         && !(left.begins == NEVER && (self.vanish || came.ends == NEVER))
                 }
             };
@@ -411,26 +336,26 @@ impl Pairing {
             }
         }
         let after = match self.discipline {
-            Discipline::Fifo => take_span.ends,
-            Discipline::Lifo => put_span.ends,
+            Discipline::Fifo => taken.ends,
+            Discipline::Lifo => added.ends,
         };
-        let from = self.takes.partition_point(|take| take.span.begins <= after);
+        let from = self.takes.partition_point(|take| take.begins <= after);
         for take in (from..self.takes.len()).take(SCAN_MAX) {
-            let left = self.takes[take].span;
+            let left = &self.takes[take];
             if self.discipline == Discipline::Lifo && !stays(left.begins) {
                 break;
             }
-            let ends_before = self.discipline == Discipline::Fifo || left.ends < take_span.begins;
+            let ends_before = self.discipline == Discipline::Fifo || left.ends < taken.begins;
             if let Some(other) = self.took[take]
                 && ends_before
-                && self.puts[other].span.ends < put_span.begins
+                && self.puts[other].ends < added.begins
             {
                 conflicts.push(other);
             }
         }
         let from = self
             .empties
-            .partition_point(|empty| empty.begins <= put_span.ends);
+            .partition_point(|empty| empty.begins <= added.ends);
         let empties = self.empties[from..].iter().take(SCAN_MAX);
         let while_present = empties.take_while(|empty| stays(empty.begins));
         conflicts.extend(while_present.filter(|empty| stays(empty.ends)).map(|_| put));

@@ -2,7 +2,7 @@
 
 use histories::Value;
 
-use super::decide;
+use super::{MaxTree, decide};
 use crate::Model;
 use crate::models::{Stack, StackOp};
 use crate::monitors::compare::{Comparison, compare, every, in_order, random, simulate_history};
@@ -127,4 +127,14 @@ fn random_histories() {
         arbitrary.assert_right();
         assert!(arbitrary.applicable_percent() >= 40, "{arbitrary:?}");
     }
+}
+
+#[test]
+fn the_first_number_above_a_bound_is_found() {
+    let mut tree = MaxTree::of([5, 3, 8, 1, 9].into_iter());
+    let found = [0, 5, 8, 9].map(|bound| tree.first_above(bound));
+    assert_eq!(found, [Some(0), Some(2), Some(4), None]);
+    tree.clear(2);
+    assert_eq!((tree.first_above(5), tree.get(2)), (Some(4), 0));
+    assert_eq!(MaxTree::of([].into_iter()).first_above(0), None);
 }
