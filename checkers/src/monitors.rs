@@ -39,12 +39,3 @@ fn sorted<T, K: Ord>(items: impl IntoIterator<Item = T>, key: impl FnMut(&T) -> 
     items.sort_by_key(key);
     items
 }
-
-/// The interval in which an operation may take effect.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) struct Span {
-    /// The start time.
-    pub begins: u64,
-    /// The end time, or [`NEVER`].
-    pub ends: u64,
-}

@@ -34,7 +34,7 @@
 use std::cmp::Reverse;
 use std::collections::BinaryHeap;
 
-use super::NEVER;
+use super::{NEVER, sorted, violated};
 use crate::Monitored;
 use crate::models::CounterOp;
 use crate::oracle::Interval;
@@ -42,33 +42,29 @@ use crate::oracle::Interval;
 /// Decides the history of a counter that starts at `initial`. May return `None` if the changes have
 /// different amounts or an open change has a result.
 pub(crate) fn decide(initial: i128, history: &[Interval<CounterOp>]) -> Option<Monitored> {
-    let calls = Calls::of(initial, history);
-    let Some(amount) = calls.amount() else {
-        let found = bounds(&calls);
-        return found.map(Monitored::Violated);
-    };
-    if calls
-        .changes
-        .iter()
-        .any(|change| change.is_open() && change.result.is_some())
-    {
+    let calls = calls(initial, history);
+    let changes: Vec<&Call> = calls.iter().filter(|call| call.amount != 0).collect();
+    let amount = changes.first().map_or(1, |change| change.amount);
+    if changes.iter().any(|change| change.amount != amount) {
+        let found = out_of_range(&calls, 1).or_else(|| out_of_range(&calls, -1));
+        return found.map(violated);
+    }
+    let is_open_with_result = |change: &&Call| change.ends == NEVER && change.result.is_some();
+    if changes.iter().any(is_open_with_result) {
         return None;
     }
-    let found = match Places::of(&calls, amount) {
-        Ok(places) => places.contradiction(&calls),
+    let found = match Places::of(&calls, amount, changes.len()) {
+        Ok(places) => places.contradiction(&changes),
         Err(contradiction) => Some(contradiction),
     };
-    Some(found.map_or(Monitored::Linearizable, |mut found| {
-        found.sort_unstable();
-        found.dedup();
-        Monitored::Violated(found)
-    }))
+    Some(found.map_or(Monitored::Linearizable, violated))
 }
 
-/// A change of the counter.
+/// A change or a completed read. All times are above 0.
 #[derive(Debug, Clone, Copy)]
-struct Change {
+struct Call {
     call: usize,
+    /// 0 for a read.
     amount: i128,
     /// The count that it returned, minus the initial count.
     result: Option<i128>,
@@ -76,74 +72,24 @@ struct Change {
     ends: u64,
 }
 
-impl Change {
-    fn is_open(&self) -> bool {
-        self.ends == NEVER
-    }
-}
-
-/// A read that completed.
-#[derive(Debug, Clone, Copy)]
-struct Read {
-    call: usize,
-    /// The count that it returned, minus the initial count.
-    found: i128,
-    begins: u64,
-    ends: u64,
-}
-
-/// The history, split into changes and reads. All times are above 0.
-struct Calls {
-    changes: Vec<Change>,
-    reads: Vec<Read>,
-}
-
-impl Calls {
-    fn of(initial: i128, history: &[Interval<CounterOp>]) -> Self {
-        let mut calls = Calls {
-            changes: Vec::new(),
-            reads: Vec::new(),
+fn calls(initial: i128, history: &[Interval<CounterOp>]) -> Vec<Call> {
+    let calls = history.iter().enumerate().filter_map(|(call, interval)| {
+        let (amount, result) = match interval.op {
+            CounterOp::Add(amount) => (amount, None),
+            CounterOp::AddAndGet(amount, result) => (amount, Some(result)),
+            CounterOp::Read(found) => (0, Some(found)),
+            // `Model::monitor` leaves histories with these operations to the search.
+            CounterOp::Reached(_) | CounterOp::Below(_) => return None,
         };
-        for (call, interval) in history.iter().enumerate() {
-            let (begins, ends) = (
-                interval.begins.saturating_add(1),
-                interval.ends.map_or(NEVER, |ends| ends.saturating_add(1)),
-            );
-            let (amount, result) = match interval.op {
-                CounterOp::Add(amount) => (amount, None),
-                CounterOp::AddAndGet(amount, result) => (amount, Some(result)),
-                CounterOp::Read(found) => (0, Some(found)),
-                // `Model::monitor` leaves histories with these operations to the search.
-                CounterOp::Reached(_) | CounterOp::Below(_) => (0, None),
-            };
-            let result = result.map(|result| i128::from(result) - initial);
-            match (i128::from(amount), result) {
-                (0, None) => {}
-                (0, Some(_)) if ends == NEVER => {}
-                (0, Some(found)) => calls.reads.push(Read {
-                    call,
-                    found,
-                    begins,
-                    ends,
-                }),
-                (amount, result) => calls.changes.push(Change {
-                    call,
-                    amount,
-                    result,
-                    begins,
-                    ends,
-                }),
-            }
-        }
-        calls
-    }
-
-    /// The amount of all changes (1 when there are none), unless they differ.
-    fn amount(&self) -> Option<i128> {
-        let first = self.changes.first().map_or(1, |change| change.amount);
-        let one = self.changes.iter().all(|change| change.amount == first);
-        one.then_some(first)
-    }
+        (amount != 0 || interval.ends.is_some()).then(|| Call {
+            call,
+            amount: i128::from(amount),
+            result: result.map(|result| i128::from(result) - initial),
+            begins: interval.begins.saturating_add(1),
+            ends: interval.ends.map_or(NEVER, |ends| ends.saturating_add(1)),
+        })
+    });
+    calls.collect()
 }
 
 /// A bound of a place, and the call that sets it.
@@ -161,100 +107,49 @@ struct Places {
     floors: Vec<Option<Bound>>,
     /// The latest time of each place.
     ceilings: Vec<Bound>,
-    /// For each place, the change that its result pins there, if any.
+    /// For each place up to the highest observed one, the change that its result pins there.
     pinned: Vec<Option<usize>>,
 }
 
 impl Places {
-    /// Derives the bounds of the places, or returns conflicting calls.
-    fn of(calls: &Calls, amount: i128) -> Result<Self, Vec<usize>> {
-        let most = calls.changes.len();
-        // A value that no number of changes can produce is a violation by itself.
-        let level = |value: i128, least: i128, call: usize| {
-            let level = value / amount;
-            let exact = value % amount == 0;
-            match usize::try_from(level) {
-                Ok(places) if exact && level >= least && places <= most => Ok(places),
-                _ => Err(vec![call]),
-            }
-        };
-        let (mut floors, mut ceilings) = (Vec::new(), Vec::new());
-        for read in &calls.reads {
-            let (call, level) = (read.call, level(read.found, 0, read.call)?);
-            let (begins, ends) = (read.begins, read.ends);
-            floors.push((
-                level + 1,
-                Bound {
-                    time: begins,
-                    call,
-                    level,
-                },
-            ));
-            ceilings.push((
-                level,
-                Bound {
-                    time: ends,
-                    call,
-                    level,
-                },
-            ));
-        }
-        let mut pins: Vec<(usize, usize)> = Vec::new();
-        for change in &calls.changes {
-            let Some(result) = change.result else {
+    /// Derives the bounds of at most `most` places, or returns conflicting calls.
+    fn of(calls: &[Call], amount: i128, most: usize) -> Result<Self, Vec<usize>> {
+        let bound = |time, call, level| Bound { time, call, level };
+        let mut floors = vec![None; most + 2];
+        let mut ceilings = vec![bound(NEVER, 0, 0); most + 1];
+        let mut pinned = vec![None; most + 1];
+        let mut last = 0;
+        for of in calls {
+            let Some(result) = of.result else {
                 continue;
             };
-            let (call, place) = (change.call, level(result, 1, change.call)?);
-            let (begins, ends) = (change.begins, change.ends);
-            floors.push((
-                place,
-                Bound {
-                    time: begins,
-                    call,
-                    level: place - 1,
-                },
-            ));
-            ceilings.push((
-                place,
-                Bound {
-                    time: ends,
-                    call,
-                    level: place,
-                },
-            ));
-            pins.push((place, call));
+            let own = usize::from(of.amount != 0);
+            // A value that no number of changes can produce is a violation by itself.
+            let level = usize::try_from(result / amount).ok();
+            let level = level.filter(|level| result % amount == 0 && (own..=most).contains(level));
+            let level = level.ok_or_else(|| vec![of.call])?;
+            let before = level - own;
+            floors[before + 1] = floors[before + 1].max(Some(bound(of.begins, of.call, before)));
+            ceilings[level] = ceilings[level].min(bound(of.ends, of.call, level));
+            if own == 1
+                && let Some(other) = pinned[level].replace(of.call)
+            {
+                return Err(vec![other, of.call]);
+            }
+            last = last.max(level);
         }
-        let last = ceilings.iter().map(|(place, _)| *place).max().unwrap_or(0);
-        let mut places = Places {
-            floors: vec![None; last + 2],
-            ceilings: vec![
-                Bound {
-                    time: NEVER,
-                    call: 0,
-                    level: 0
-                };
-                last + 1
-            ],
-            pinned: vec![None; last + 1],
-        };
-        for (place, floor) in floors {
-            places.floors[place] = places.floors[place].max(Some(floor));
-        }
-        for (place, ceiling) in ceilings {
-            places.ceilings[place] = places.ceilings[place].min(ceiling);
-        }
+        pinned.truncate(last + 1);
         for place in 1..=last + 1 {
-            places.floors[place] = places.floors[place].max(places.floors[place - 1]);
+            floors[place] = floors[place].max(floors[place - 1]);
         }
         for place in (0..last).rev() {
-            places.ceilings[place] = places.ceilings[place].min(places.ceilings[place + 1]);
+            ceilings[place] = ceilings[place].min(ceilings[place + 1]);
         }
-        for (place, call) in pins {
-            if let Some(other) = places.pinned[place].replace(call) {
-                return Err(vec![other, call]);
-            }
-        }
-        Ok(places)
+        Ok(Places {
+            floors,
+            ceilings,
+            pinned,
+        })
     }
 
     fn last(&self) -> usize {
@@ -266,7 +161,7 @@ impl Places {
     }
 
     /// Gives each place in turn the change that ends first. Returns conflicting calls on failure.
-    fn contradiction(&self, calls: &Calls) -> Option<Vec<usize>> {
+    fn contradiction(&self, changes: &[&Call]) -> Option<Vec<usize>> {
         for place in 1..=self.last() {
             if let Some(floor) = self.floors[place]
                 && floor.time > self.ceilings[place].time
@@ -274,14 +169,12 @@ impl Places {
                 return Some(vec![floor.call, self.ceilings[place].call]);
             }
         }
-        let changes = &calls.changes;
-        let free = |change: &usize| changes[*change].result.is_none();
-        let mut upcoming: Vec<usize> = (0..changes.len()).filter(free).collect();
-        upcoming.sort_unstable_by_key(|&change| changes[change].begins);
+        let free = (0..changes.len()).filter(|&change| changes[change].result.is_none());
+        let upcoming = sorted(free, |&change| changes[change].begins);
         let mut upcoming = upcoming.into_iter().peekable();
         // The changes that have begun and have no place yet, earliest end first.
         let mut begun = BinaryHeap::new();
-        let mut placed: Vec<(usize, &Change)> = Vec::new();
+        let mut placed: Vec<(usize, &Call)> = Vec::new();
         for place in (1..=self.last()).filter(|place| self.pinned[*place].is_none()) {
             let ceiling = self.ceilings[place];
             while let Some(change) = upcoming.next_if(|&next| changes[next].begins < ceiling.time) {
@@ -291,7 +184,7 @@ impl Places {
                 // All changes that began before the ceiling are needed for earlier places.
                 return Some(vec![ceiling.call]);
             };
-            let change = &changes[change];
+            let change = changes[change];
             if change.ends < self.floor_time(place) {
                 return Some(self.competing_calls(place, change, &placed));
             }
@@ -302,7 +195,7 @@ impl Places {
             .into_iter()
             .map(|Reverse((_, change))| change)
             .chain(upcoming)
-            .map(|change| &changes[change])
+            .map(|change| changes[change])
             .find(|change| change.ends < self.floor_time(behind))
             .map(|change| self.competing_calls(behind, change, &placed))
     }
@@ -312,12 +205,7 @@ impl Places {
     /// Take `late` and the changes that began after some place `before` and ended before `place`.
     /// They outnumber the places in between by one. `before` is the last place at which none of
     /// them was available.
-    fn competing_calls(
-        &self,
-        place: usize,
-        late: &Change,
-        placed: &[(usize, &Change)],
-    ) -> Vec<usize> {
+    fn competing_calls(&self, place: usize, late: &Call, placed: &[(usize, &Call)]) -> Vec<usize> {
         let floor = self.floor_time(place);
         let competitors = placed
             .iter()
@@ -338,98 +226,43 @@ impl Places {
     }
 }
 
-/// Finds an observation outside the range of possible counts. The maximum includes all additions
-/// that have begun and only the subtractions that must have happened. The minimum is symmetric.
-fn bounds(calls: &Calls) -> Option<Vec<usize>> {
-    let up = Sums::of(calls, |amount| amount.max(0));
-    let down = Sums::of(calls, |amount| amount.min(0));
-    let reads = calls.reads.iter().map(|read| (*read, 0));
-    let answers = calls.changes.iter().filter(|change| !change.is_open());
-    let answers = answers.filter_map(|change| {
-        let read = Read {
-            call: change.call,
-            found: change.result?,
-            begins: change.begins,
-            ends: change.ends,
-        };
-        Some((read, change.amount))
-    });
-    reads.chain(answers).find_map(|(read, own)| {
+/// Finds an observation above the highest possible count, with all numbers multiplied by `sign`.
+/// That count has all additions that have begun, and only the subtractions that have ended. Returns
+/// the observation and the fewest such subtractions.
+fn out_of_range(calls: &[Call], sign: i128) -> Option<Vec<usize>> {
+    let adds = |call: &Call| (sign * call.amount).max(0);
+    let subtracts = |call: &Call| (-sign * call.amount).max(0);
+    let added = sum_before(calls.iter().map(|call| (call.begins, adds(call))));
+    let subtracted = sum_before(calls.iter().map(|call| (call.ends, subtracts(call))));
+    let mut ended = calls.iter().filter(|call| call.ends != NEVER);
+    let (read, mut slack) = ended.find_map(|read| {
         // The count before the operation's own change.
-        let found = read.found - own;
-        let most = up.begun_before(read.ends) - own.max(0);
-        let least = down.begun_before(read.ends) - own.min(0);
-        if found > most + down.ended_before(read.begins) {
-            Some(minimal_conflict(&read, found - most, calls, -1))
-        } else if found < least + up.ended_before(read.begins) {
-            Some(minimal_conflict(&read, found - least, calls, 1))
-        } else {
-            None
+        let found = sign * (read.result? - read.amount);
+        let slack = added(read.ends) - adds(read) - found;
+        (slack < subtracted(read.begins)).then_some((read, slack))
+    })?;
+    let mut found = vec![read.call];
+    let earlier = calls.iter().filter(|call| call.ends < read.begins);
+    for call in sorted(earlier, |call| Reverse(subtracts(call))) {
+        if slack < 0 {
+            break;
         }
-    })
+        slack -= subtracts(call);
+        found.push(call.call);
+    }
+    Some(found)
 }
 
-/// Returns the observation, and the fewest changes in `direction` that ended before it and together
-/// exceed `limit`.
-fn minimal_conflict(read: &Read, limit: i128, calls: &Calls, direction: i128) -> Vec<usize> {
-    let mut ended: Vec<&Change> = calls
-        .changes
-        .iter()
-        .filter(|change| change.ends < read.begins && change.amount * direction > 0)
-        .collect();
-    ended.sort_unstable_by_key(|change| Reverse(change.amount * direction));
-    let (mut found, mut sum) = (vec![read.call], 0);
-    let mut ended = ended.into_iter();
-    while sum <= limit * direction
-        && let Some(change) = ended.next()
-    {
-        sum += change.amount * direction;
-        found.push(change.call);
+/// Takes times and amounts. Returns a function that sums the amounts before a time.
+fn sum_before(amounts: impl Iterator<Item = (u64, i128)>) -> impl Fn(u64) -> i128 {
+    let mut sums = sorted(amounts, |(time, _)| *time);
+    for at in 1..sums.len() {
+        sums[at].1 += sums[at - 1].1;
     }
-    found.sort_unstable();
-    found
-}
-
-/// Prefix sums of the amounts, by start time and by end time.
-struct Sums {
-    begun: Vec<(u64, i128)>,
-    ended: Vec<(u64, i128)>,
-}
-
-impl Sums {
-    fn of(calls: &Calls, part: impl Fn(i128) -> i128) -> Self {
-        let up_to = |time: fn(&Change) -> u64| {
-            let mut sums: Vec<(u64, i128)> = calls
-                .changes
-                .iter()
-                .map(|change| (time(change), part(change.amount)))
-                .collect();
-            sums.sort_unstable();
-            let mut sum = 0;
-            for (_, amount) in &mut sums {
-                sum += *amount;
-                *amount = sum;
-            }
-            sums
-        };
-        Sums {
-            begun: up_to(|change| change.begins),
-            ended: up_to(|change| change.ends),
-        }
+    move |time| {
+        let count = sums.partition_point(|(at, _)| *at < time);
+        sums[..count].last().map_or(0, |(_, sum)| *sum)
     }
-
-    fn begun_before(&self, time: u64) -> i128 {
-        before(&self.begun, time)
-    }
-
-    fn ended_before(&self, time: u64) -> i128 {
-        before(&self.ended, time)
-    }
-}
-
-fn before(sums: &[(u64, i128)], time: u64) -> i128 {
-    let count = sums.partition_point(|(at, _)| *at < time);
-    count.checked_sub(1).map_or(0, |last| sums[last].1)
 }
 
 #[cfg(test)]

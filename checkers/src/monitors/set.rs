@@ -31,9 +31,9 @@
 //! Jepsen's `set-full` and lattice agreement also rely on reads of a growing set forming a chain.
 
 use histories::Value;
-use rustc_hash::FxHashMap;
+use rustc_hash::{FxHashMap, FxHashSet};
 
-use super::NEVER;
+use super::{NEVER, sorted, violated};
 use crate::Monitored;
 use crate::models::{Element, SetOp};
 use crate::oracle::Interval;
@@ -49,30 +49,45 @@ pub(crate) fn decide(
     if history.iter().any(|interval| removes(&interval.op)) {
         return None;
     }
-    let mut found = match Moments::of(starts_in, history) {
-        Ok(moments) => moments.contradiction(initial, history),
-        Err(contradiction) => Some(contradiction),
-    };
-    if let Some(calls) = &mut found {
-        calls.sort_unstable();
-        calls.dedup();
-    }
-    Some(found.map_or(Monitored::Linearizable, Monitored::Violated))
+    let checked = by_set(starts_in, history)
+        .and_then(|sets| sets.into_iter().try_for_each(|set| set.check(initial)));
+    Some(checked.map_or_else(violated, |()| Monitored::Linearizable))
 }
 
-/// A time bound and the call that sets it. Without a call, the time is the start of an add that
-/// need not have completed, the start of the history, or [`NEVER`].
-#[derive(Debug, Clone, Copy)]
-struct Bound {
-    time: u64,
-    call: Option<usize>,
-}
+/// The error is calls that contradict each other.
+type Checked<T = ()> = Result<T, Vec<usize>>;
 
-/// The bounds on the time at which an element enters the set.
+/// A time bound and the call that sets it. Time 0 is the start, and all events come later. Without
+/// a call, the time is 0, [`NEVER`], or the start of an add that need not have completed.
+type Bound = (u64, Option<usize>);
+
+/// The bounds on the time at which something takes effect.
 #[derive(Debug, Clone, Copy)]
-struct Moment {
+struct Span {
     after: Bound,
     before: Bound,
+}
+
+impl Span {
+    const ANY: Span = Span {
+        after: (0, None),
+        before: (NEVER, None),
+    };
+
+    /// Returns the later start and the earlier end.
+    fn and(self, other: Span) -> Span {
+        Span {
+            after: self.after.max(other.after),
+            before: self.before.min(other.before),
+        }
+    }
+}
+
+/// What is known about the time at which an element enters the set.
+#[derive(Debug, Clone, Copy)]
+struct Moment {
+    /// The bounds from completed calls.
+    observed: Span,
     /// The start time of the earliest add.
     added: u64,
     /// The add that reported the element as new.
@@ -80,32 +95,44 @@ struct Moment {
 }
 
 impl Moment {
-    fn not_before(&mut self, time: u64, call: usize) {
-        if self.after.time < time {
-            self.after = Bound {
-                time,
-                call: Some(call),
-            };
-        }
-    }
-
-    fn not_after(&mut self, time: u64, call: usize) {
-        if time < self.before.time {
-            self.before = Bound {
-                time,
-                call: Some(call),
-            };
-        }
-    }
-
     /// Creates the bounds of an initial element, or of one with no known operations.
     fn new(starts_in: bool) -> Self {
-        let none = |time| Bound { time, call: None };
+        let added = if starts_in { 0 } else { NEVER };
+        let mut observed = Span::ANY;
+        observed.before = (added, None);
         Moment {
-            after: none(0),
-            before: none(if starts_in { 0 } else { NEVER }),
-            added: if starts_in { 0 } else { NEVER },
+            observed,
+            added,
             new: None,
+        }
+    }
+
+    /// Updates the bounds with one call, whose span is `own`.
+    fn learn(&mut self, op: &SetOp, own: Span) -> Checked {
+        if matches!(op, SetOp::Add(_) | SetOp::AddNew(_)) {
+            self.added = self.added.min(own.after.0);
+        }
+        let Some(call) = own.before.1 else {
+            return Ok(());
+        };
+        let both = self.observed.and(own);
+        match op {
+            SetOp::Add(_) | SetOp::Contains(_, true) => self.observed.before = both.before,
+            SetOp::Contains(_, false) => self.observed.after = both.after,
+            SetOp::AddNew(_) => match self.new.replace(call) {
+                Some(other) => return Err(vec![other, call]),
+                None => self.observed = both,
+            },
+            _ => {}
+        }
+        Ok(())
+    }
+
+    fn span(&self) -> Span {
+        let after = self.observed.after.max((self.added, None));
+        Span {
+            after,
+            ..self.observed
         }
     }
 }
@@ -114,229 +141,116 @@ impl Moment {
 struct Read<'a> {
     call: usize,
     shown: &'a [Value],
-    begins: u64,
-    ends: u64,
+    span: Span,
 }
 
-/// The history, grouped by element and by set. Time 0 is the start, and all events come later.
-struct Moments<'a> {
-    elements: FxHashMap<(&'a Value, &'a Value), Moment>,
-    reads: FxHashMap<&'a Value, Vec<Read<'a>>>,
+/// The operations on one set.
+#[derive(Default)]
+struct SetOps<'a> {
+    moments: FxHashMap<&'a Value, Moment>,
+    reads: Vec<Read<'a>>,
 }
 
-impl<'a> Moments<'a> {
-    /// Computes the bounds of each element separately, or returns conflicting calls.
-    fn of(
-        starts_in: impl Fn(&Element) -> bool,
-        history: &'a [Interval<SetOp>],
-    ) -> Result<Self, Vec<usize>> {
-        let mut moments = Moments {
-            elements: FxHashMap::default(),
-            reads: FxHashMap::default(),
+/// Groups the history by set, in the order of their first reads.
+fn by_set(
+    starts_in: impl Fn(&Element) -> bool,
+    history: &[Interval<SetOp>],
+) -> Checked<Vec<SetOps<'_>>> {
+    let mut sets: FxHashMap<&Value, SetOps<'_>> = FxHashMap::default();
+    for (call, interval) in history.iter().enumerate() {
+        let bound = |time: u64| (time.saturating_add(1), Some(call));
+        let span = Span {
+            after: bound(interval.begins),
+            before: interval.ends.map_or(Span::ANY.before, bound),
         };
-        for (call, interval) in history.iter().enumerate() {
-            let begins = interval.begins.saturating_add(1);
-            let ends = interval.ends.map(|ends| ends.saturating_add(1));
-            if let Some(element) = interval.op.element() {
-                let starts_in = starts_in(element);
-                let moment = moments
-                    .elements
-                    .entry((&element.set, &element.value))
-                    .or_insert_with(|| Moment::new(starts_in));
-                moment.learn(call, &interval.op, begins, ends)?;
-            } else if let (SetOp::ReadAll(set, shown), Some(ends)) = (&interval.op, ends) {
-                if shown.windows(2).any(|pair| pair[0] == pair[1]) {
-                    return Err(vec![call]);
-                }
-                moments.reads.entry(set).or_default().push(Read {
-                    call,
-                    shown,
-                    begins,
-                    ends,
-                });
+        if let Some(element) = interval.op.element() {
+            let moments = &mut sets.entry(&element.set).or_default().moments;
+            let moment = moments.entry(&element.value);
+            let moment = moment.or_insert_with(|| Moment::new(starts_in(element)));
+            moment.learn(&interval.op, span)?;
+        } else if let (SetOp::ReadAll(set, shown), Some(_)) = (&interval.op, interval.ends) {
+            if shown.windows(2).any(|pair| pair[0] == pair[1]) {
+                return Err(vec![call]);
             }
+            let reads = &mut sets.entry(set).or_default().reads;
+            reads.push(Read { call, shown, span });
         }
-        for moment in moments.elements.values_mut() {
-            if moment.after.time < moment.added {
-                moment.after = Bound {
-                    time: moment.added,
-                    call: None,
-                };
-            }
-            if moment.after.time > moment.before.time {
-                let calls = [moment.after.call, moment.before.call];
-                return Err(calls.into_iter().flatten().collect());
-            }
+    }
+    let first_read = |set: &SetOps<'_>| set.reads.first().map(|read| read.span.after);
+    Ok(sorted(sets.into_values(), first_read))
+}
+
+/// Elements or reads that must take effect after all earlier layers.
+struct Layer {
+    /// The latest start and the earliest end among the members.
+    span: Span,
+    /// For elements, a read that shows them but no element of a later layer.
+    link: Option<usize>,
+    is_reads: bool,
+}
+
+impl Layer {
+    fn of_elements(moments: impl Iterator<Item = Moment>, link: Option<usize>) -> Self {
+        let spans = moments.map(|moment| moment.span());
+        Layer {
+            span: spans.fold(Span::ANY, Span::and),
+            link,
+            is_reads: false,
         }
-        Ok(moments)
     }
 }
 
-impl Moment {
-    /// Updates the bounds with one call.
-    fn learn(
-        &mut self,
-        call: usize,
-        op: &SetOp,
-        begins: u64,
-        ends: Option<u64>,
-    ) -> Result<(), Vec<usize>> {
-        match (op, ends) {
-            (SetOp::Add(_) | SetOp::AddNew(_), None) => self.added = self.added.min(begins),
-            (SetOp::Add(_), Some(ends)) => {
-                self.added = self.added.min(begins);
-                self.not_after(ends, call);
+impl<'a> SetOps<'a> {
+    /// Checks that every element has a span, and that no layer ends before an earlier one begins.
+    fn check(self, initial: &'a [Value]) -> Checked {
+        for Span { after, before } in self.moments.values().map(Moment::span) {
+            if after.0 > before.0 {
+                return Err(after.1.into_iter().chain(before.1).collect());
             }
-            (SetOp::AddNew(_), Some(ends)) => {
-                self.added = self.added.min(begins);
-                self.not_after(ends, call);
-                self.not_before(begins, call);
-                if let Some(other) = self.new.replace(call) {
-                    return Err(vec![other, call]);
-                }
+        }
+        let (mut after, mut link) = (Span::ANY.after, None);
+        for layer in self.layers(initial)? {
+            if after.0 > layer.span.before.0 {
+                let link = link.filter(|_| !layer.is_reads);
+                let calls = [after.1, link, layer.span.before.1];
+                return Err(calls.into_iter().flatten().collect());
             }
-            (SetOp::Contains(_, false), Some(_)) => self.not_before(begins, call),
-            (SetOp::Contains(_, true), Some(ends)) => self.not_after(ends, call),
-            _ => {}
+            if after.0 < layer.span.after.0 {
+                (after, link) = (layer.span.after, layer.link);
+            }
         }
         Ok(())
     }
-}
 
-/// An element or a read in a layer.
-#[derive(Clone, Copy)]
-struct Node {
-    after: Bound,
-    before: Bound,
-    /// For an element, a read that shows it but no element of a later layer.
-    link: Option<usize>,
-    is_element: bool,
-}
-
-impl Moments<'_> {
-    /// Returns conflicting calls, if there are any.
-    fn contradiction(&self, initial: &[Value], history: &[Interval<SetOp>]) -> Option<Vec<usize>> {
-        let mut unseen: FxHashMap<&Value, Vec<(&Value, Moment)>> = FxHashMap::default();
-        for ((set, value), moment) in &self.elements {
-            unseen.entry(set).or_default().push((value, *moment));
-        }
-        let no_entries = Vec::new();
-        let mut sets: Vec<(&Value, &Vec<Read<'_>>)> = self
-            .reads
-            .iter()
-            .map(|(set, reads)| (*set, reads))
-            .collect();
-        // Check the sets in the order of their first reads.
-        sets.sort_unstable_by_key(|(_, reads)| reads.first().map(|read| history[read.call].begins));
-        sets.into_iter().find_map(|(set, reads)| {
-            let moments_of_set = unseen.get(set).unwrap_or(&no_entries);
-            Layers::of(initial, moments_of_set, reads).map_or_else(Some, |layers| layers.missed())
-        })
-    }
-}
-
-/// The elements and reads of one set, in layers that must take effect in order.
-struct Layers {
-    layers: Vec<Vec<Node>>,
-}
-
-impl Layers {
     /// Builds the layers, or returns two reads such that neither contains the other.
-    fn of(
-        initial: &[Value],
-        moments_of_set: &[(&Value, Moment)],
-        reads: &[Read<'_>],
-    ) -> Result<Self, Vec<usize>> {
-        let start = initial.iter();
-        let mut unseen: FxHashMap<&Value, Moment> =
-            start.map(|value| (value, Moment::new(true))).collect();
-        unseen.extend(moments_of_set.iter().copied());
-        let mut order: Vec<&Read<'_>> = reads.iter().collect();
-        order.sort_by_key(|read| read.shown.len());
-        let mut seen: rustc_hash::FxHashSet<&Value> = rustc_hash::FxHashSet::default();
-        let mut layers = Vec::new();
-        let mut last: Option<&Read<'_>> = None;
-        for read in order {
-            let known = read
-                .shown
-                .iter()
-                .filter(|value| seen.contains(value))
-                .count();
-            if let Some(last) = last.filter(|_| known < seen.len()) {
-                return Err(vec![last.call, read.call]);
+    fn layers(self, initial: &'a [Value]) -> Checked<Vec<Layer>> {
+        let mut unseen = self.moments;
+        for value in initial {
+            unseen.entry(value).or_insert(Moment::new(true));
+        }
+        let mut seen: FxHashSet<&Value> = FxHashSet::default();
+        let mut layers: Vec<Layer> = Vec::new();
+        let mut last = None;
+        for Read { call, shown, span } in sorted(self.reads, |read| read.shown.len()) {
+            let new: Vec<&Value> = shown.iter().filter(|value| seen.insert(value)).collect();
+            if let Some(last) = last.replace(call).filter(|_| shown.len() < seen.len()) {
+                return Err(vec![last, call]);
             }
-            let mut elements = Vec::new();
-            for value in read.shown.iter().filter(|value| !seen.contains(value)) {
-                let moment = unseen.remove(value).unwrap_or_else(|| {
-                    let never = Bound {
-                        time: NEVER,
-                        call: None,
-                    };
-                    Moment {
-                        after: never,
-                        ..Moment::new(false)
-                    }
-                });
-                elements.push(Node {
-                    after: moment.after,
-                    before: moment.before,
-                    link: Some(read.call),
-                    is_element: true,
-                });
+            if let Some(reads) = layers.last_mut().filter(|_| new.is_empty()) {
+                reads.span = reads.span.and(span);
+                continue;
             }
-            seen.extend(read.shown);
-            let bound = |time| Bound {
-                time,
-                call: Some(read.call),
-            };
-            let node = Node {
-                after: bound(read.begins),
-                before: bound(read.ends),
+            let moment = |value| unseen.remove(value).unwrap_or(Moment::new(false));
+            layers.push(Layer::of_elements(new.into_iter().map(moment), Some(call)));
+            layers.push(Layer {
+                span,
                 link: None,
-                is_element: false,
-            };
-            match layers.last_mut() {
-                Some(reads) if elements.is_empty() && last.is_some() => Vec::push(reads, node),
-                _ => layers.extend([elements, vec![node]]),
-            }
-            last = Some(read);
+                is_reads: true,
+            });
         }
         // No layer follows these elements, so their start times need no evidence.
-        layers.push(
-            unseen
-                .into_values()
-                .map(|moment| Node {
-                    after: moment.after,
-                    before: moment.before,
-                    link: None,
-                    is_element: true,
-                })
-                .collect(),
-        );
-        Ok(Layers { layers })
-    }
-
-    /// Finds a node that ends before a node of an earlier layer begins. Returns the calls that set
-    /// those bounds and force that order.
-    fn missed(&self) -> Option<Vec<usize>> {
-        let mut latest: Option<Node> = None;
-        for layer in &self.layers {
-            let first = layer.iter().min_by_key(|node| node.before.time);
-            if let (Some(earlier), Some(later)) = (latest, first)
-                && earlier.after.time > later.before.time
-            {
-                let link = earlier.link.filter(|_| later.is_element);
-                let calls = [earlier.after.call, link, later.before.call];
-                return Some(calls.into_iter().flatten().collect());
-            }
-            let last = layer.iter().max_by_key(|node| node.after.time);
-            if let Some(node) = last
-                && latest.is_none_or(|latest| latest.after.time < node.after.time)
-            {
-                latest = Some(*node);
-            }
-        }
-        None
+        layers.push(Layer::of_elements(unseen.into_values(), None));
+        Ok(layers)
     }
 }
 
