@@ -14,12 +14,12 @@ mod follow;
 mod readings;
 mod words;
 
-use histories::{Operations, Position};
+use histories::Operations;
 
 pub use follow::OnlinePositions;
 
 use super::AnalysisContext;
-use super::tally::Tally;
+use super::tally::{KEPT_MAX, Tally};
 use crate::Check;
 
 /// Two changes have one position.
@@ -29,15 +29,7 @@ const MOVED: &str = "two positions";
 /// A position is lower than that of an operation that had already completed.
 const BACK: &str = "went back";
 
-const COUNTS: [&str; 7] = [
-    "acknowledged",
-    "with position",
-    "compared",
-    "changes",
-    SHARED,
-    MOVED,
-    BACK,
-];
+const COUNTS: [&str; 4] = ["acknowledged", "with position", "compared", "changes"];
 
 /// The number of reads whose position must look like `as_of` before that reading is accepted.
 const RECOGNISED_MIN: u64 = 10;
@@ -46,7 +38,7 @@ const RECOGNISED_MIN: u64 = 10;
 pub(super) fn check(operations: &Operations<'_>, context: &AnalysisContext<'_>) -> Check {
     let events = operations.events();
     let mut positions = events.log_positions().peekable();
-    let mut tally = Tally::new("positions", &COUNTS);
+    let mut tally = Tally::new("positions", &[&COUNTS[..], &[SHARED, MOVED, BACK]].concat());
     if positions.peek().is_none() {
         tally.unknown("no operation has a position in the system's log");
         return tally.finish().with_hint(
@@ -57,34 +49,25 @@ pub(super) fn check(operations: &Operations<'_>, context: &AnalysisContext<'_>) 
     let mut follower = OnlinePositions::new(context.initial);
     for (at, event) in events.iter().enumerate() {
         let position = positions.next_if(|(event, _)| *event == at);
-        follower.push(
-            &event,
-            position.map_or_else(Position::default, |(_, it)| it),
-        );
+        follower.push(&event, position.unwrap_or_default().1);
     }
     judge(&follower, operations, tally)
 }
 
 /// Returns the verdict on the events that `follower` has processed.
 fn judge(follower: &OnlinePositions, operations: &Operations<'_>, mut tally: Tally) -> Check {
-    let counts = follower.counts();
-    tally.add("acknowledged", counts.acknowledged);
-    tally.add("with position", counts.with_position);
-    tally.add("compared", counts.compared);
-    tally.add("changes", follower.changes_len());
-    let readings = follower.readings();
-    let Some(first) = readings.documented.first.first() else {
-        if counts.compared == 0 {
-            tally.unknown("no two operations have positions that could be compared");
-        }
+    let (readings, words) = (&follower.readings, &follower.words);
+    tally.add("acknowledged", follower.acknowledged);
+    tally.add("with position", follower.with_position);
+    tally.add("compared", follower.compared);
+    tally.add("changes", follower.changes.len());
+    let Some(first) = readings.documented.kept.first() else {
+        let otherwise = "no two operations have positions that could be compared";
+        tally.require("compared", otherwise);
         return tally.finish();
     };
-    let first = first.message();
-    let as_of_like_reads = readings.as_of_like_reads();
-    if readings.may_reads_be_states() && as_of_like_reads >= RECOGNISED_MIN {
-        return with_reads_as_states(tally.finish());
-    }
-    if readings.may_reads_be_states() {
+    let first = words.message(first);
+    if readings.may_reads_be_states() && readings.as_of_like_reads < RECOGNISED_MIN {
         tally.unknown(format!(
             "{first}, unless a read's position is the applied index"
         ));
@@ -92,7 +75,7 @@ fn judge(follower: &OnlinePositions, operations: &Operations<'_>, mut tally: Tal
             "if it is, name it \"as_of\" instead of \"position\"; if not, record \"as_of\" besides",
         );
     }
-    if readings.seem_counted_by_key() {
+    if !readings.may_reads_be_states() && readings.seem_counted_by_key() {
         tally.unknown(format!(
             "{first}, but positions do not grow from one key to another: they seem to be counted key \
              by key"
@@ -102,26 +85,21 @@ fn judge(follower: &OnlinePositions, operations: &Operations<'_>, mut tally: Tal
         );
     }
     let ledger = readings.likely();
-    for one in &ledger.first {
-        let shown = one.shown_by.map(|number| operations.get(number as usize));
-        // The tally adds the key to the message.
-        tally.violation(one.kind, &one.key, || one.text.clone(), &shown.each_ref());
+    for found @ (kind, earlier, later) in &ledger.kept {
+        let shown = [earlier, later].map(|mark| operations.get(mark.by.number as usize));
+        let (key, text) = words.describe(found);
+        tally.violation(kind, &key, || text, &shown.each_ref());
     }
-    for (kind, count) in ledger.not_kept() {
-        tally.add(kind, count as usize);
+    for (kind, count) in &ledger.counts {
+        tally.add(kind, count.saturating_sub(KEPT_MAX) as usize);
     }
-    match readings.are_reads_likely_states() {
-        true => with_reads_as_states(tally.finish()),
-        false => tally.finish(),
+    let mut check = tally.finish();
+    if readings.are_reads_likely_states() {
+        check.details.push(
+            "a read's position is the applied index here, and not that of the change which wrote \
+             the value: judged as \"as_of\", the name it should have"
+                .to_owned(),
+        );
     }
-}
-
-/// Adds a note that the positions of reads were interpreted as `as_of`.
-fn with_reads_as_states(mut check: Check) -> Check {
-    check.details.push(
-        "a read's position is the applied index here, and not that of the change which wrote \
-         the value: judged as \"as_of\", the name it should have"
-            .to_owned(),
-    );
     check
 }

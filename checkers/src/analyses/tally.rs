@@ -10,7 +10,7 @@ use crate::Check;
 use crate::findings::{Anomaly, Findings, Latency, Witness};
 
 /// How many anomalies of each kind are kept; all are counted.
-const KEPT_MAX: u64 = 20;
+pub(super) const KEPT_MAX: u64 = 20;
 /// Maximum number of anomalies described in the details of a result.
 const DETAILS_MAX: usize = 5;
 

@@ -1,12 +1,11 @@
 //! Tracks the system's log response by response and detects contradictions.
 
-use histories::{Event, EventType, Packed, Position, Process, Value};
+use histories::{Event, EventType, Events, Packed, Position, Process, Value};
 use rustc_hash::FxHashMap;
 
-use super::readings::{Contradiction, HoldsUnder, Readings};
-use super::words::{Response, Words};
+use super::readings::Readings;
+use super::words::{Contradiction, Mark, Response, Words};
 use super::{BACK, MOVED, SHARED};
-use crate::model::brief;
 
 /// Checks the log positions of a history incrementally.
 ///
@@ -14,7 +13,7 @@ use crate::model::brief;
 /// response may contradict it.
 #[derive(Debug, Default)]
 pub struct OnlinePositions {
-    words: Words,
+    pub(super) words: Words,
     initial: Option<Packed>,
     /// The state of each key, indexed by key number.
     keys: Vec<Key>,
@@ -23,23 +22,17 @@ pub struct OnlinePositions {
     /// The pending operation of each process.
     begun: FxHashMap<u64, Begun>,
     /// A response that describes the change at each position.
-    changes: FxHashMap<u64, Response>,
+    pub(super) changes: FxHashMap<u64, Response>,
     /// The writes of each value, by key number and value.
     values: FxHashMap<(u32, Packed), Written>,
     /// The largest position that a completed operation wrote or observed.
     newest: Option<Mark>,
-    readings: Readings,
-    counts: Counts,
-}
-
-/// Operation counts.
-#[derive(Debug, Clone, Copy, Default)]
-pub(super) struct Counts {
-    pub begun: u32,
-    pub acknowledged: usize,
-    pub with_position: usize,
-    /// Operations whose position was compared with another position.
-    pub compared: usize,
+    pub(super) readings: Readings,
+    invoked: u32,
+    pub(super) acknowledged: usize,
+    pub(super) with_position: usize,
+    /// The number of operations whose position was compared with another position.
+    pub(super) compared: usize,
 }
 
 /// The tracked state of a key.
@@ -55,15 +48,6 @@ struct Key {
     is_opaque: bool,
 }
 
-/// A position and the response that reported it.
-#[derive(Debug, Clone, Copy)]
-struct Mark {
-    position: u64,
-    response: Response,
-    /// Whether the position belongs to a change of `response.key`.
-    is_of_key: bool,
-}
-
 /// A pending operation.
 #[derive(Debug, Clone, Copy)]
 struct Begun {
@@ -73,6 +57,15 @@ struct Begun {
     /// The largest position known at invocation.
     newest: Option<Mark>,
     newest_of_key: Option<Mark>,
+}
+
+impl Begun {
+    /// Takes `mark` as the position of the responding state, which must include every position
+    /// known at invocation.
+    fn lag(&self, mark: Mark) -> Option<Contradiction> {
+        let newest = self.newest?;
+        (mark.position < newest.position).then_some((BACK, newest, mark.of_state()))
+    }
 }
 
 /// The intended effect of an operation.
@@ -102,14 +95,14 @@ struct Written {
     /// Whether the value may have been replaced with itself.
     is_rewritten: bool,
     /// The position of the write, once it is known.
-    mark: Option<(u64, Response)>,
+    mark: Option<Mark>,
 }
 
 impl OnlinePositions {
     /// Creates a checker. `initial` is the initial value of every key.
     pub fn new(initial: Option<&Value>) -> Self {
         let mut new = OnlinePositions::default();
-        new.initial = initial.map(|initial| new.words.value(initial));
+        new.initial = initial.map(|initial| new.words.values.pack(initial));
         new
     }
 
@@ -119,26 +112,27 @@ impl OnlinePositions {
             return;
         };
         if event.kind == EventType::Invoke {
-            let begun = self.begin(event);
-            self.begun.insert(process, begun);
-            return;
+            return self.begin(process, event);
         }
         let Some(begun) = self.begun.remove(&process) else {
             return;
         };
-        match event.kind {
-            EventType::Ok => self.end(&begun, event, position),
-            EventType::Fail => self.retract(&begun),
-            EventType::Info | EventType::Invoke => {}
+        let is_ok = event.kind == EventType::Ok;
+        if (event.kind == EventType::Fail || is_ok && event.value == Value::Bool(false))
+            && let Call::Write(value) | Call::Add(value) = begun.call
+        {
+            self.written(begun.key, value).writers -= 1;
+        }
+        self.acknowledged += usize::from(is_ok);
+        if is_ok && position.change.or(position.as_of).is_some() {
+            self.end(&begun, event, position);
         }
     }
 
     /// Describes the first contradiction that a misconfigured position field cannot explain.
     /// Later events cannot undo a violation.
     pub fn violation(&self) -> Option<String> {
-        let first = || self.readings.likely().first.first();
-        let first = self.readings.are_all_contradicted().then(first)??;
-        Some(first.message())
+        Some(self.words.message(self.readings.violation()?))
     }
 
     /// Returns the approximate memory use in bytes.
@@ -148,351 +142,193 @@ impl OnlinePositions {
         changes + values + self.keys.capacity() * size_of::<Key>() + self.words.bytes()
     }
 
-    pub(super) fn counts(&self) -> Counts {
-        self.counts
-    }
-
-    /// Returns the number of positions known to belong to a change.
-    pub(super) fn changes_len(&self) -> usize {
-        self.changes.len()
-    }
-
-    pub(super) fn readings(&self) -> &Readings {
-        &self.readings
-    }
-
-    fn begin(&mut self, event: &Event) -> Begun {
-        let number = self.counts.begun;
-        self.counts.begun += 1;
+    fn begin(&mut self, process: u64, event: &Event) {
         let key = self.words.key(event.key.as_ref());
         if self.keys.len() <= key as usize {
             self.keys.push(Key::default());
         }
-        let call = call(event, &mut self.words);
+        let call = call(event, &mut self.words.values);
+        match call {
+            Call::Write(value) | Call::Add(value) => self.written(key, value).writers += 1,
+            Call::Rewrite(value) => self.written(key, value).is_rewritten = true,
+            _ => {}
+        }
         let known = &mut self.keys[key as usize];
         known.changes += u64::from(!matches!(call, Call::Read | Call::Nothing));
-        match call {
-            Call::Write(value) => self.values.entry((key, value)).or_default().writers += 1,
-            Call::Rewrite(value) => {
-                self.values.entry((key, value)).or_default().is_rewritten = true
-            }
-            Call::Add(value) => {
-                known.is_composed = true;
-                self.values.entry((key, value)).or_default().writers += 1;
-            }
-            Call::Opaque => match event.key {
-                Some(_) => known.is_opaque = true,
-                None => self.is_any_opaque = true,
-            },
-            Call::Read | Call::Take | Call::Nothing => {}
-        }
-        Begun {
-            number,
+        known.is_composed |= matches!(call, Call::Add(_));
+        known.is_opaque |= call == Call::Opaque;
+        self.is_any_opaque |= call == Call::Opaque && event.key.is_none();
+        let begun = Begun {
+            number: self.invoked,
             key,
             call,
             newest: self.newest,
-            newest_of_key: self.keys[key as usize].newest,
-        }
+            newest_of_key: known.newest,
+        };
+        self.begun.insert(process, begun);
+        self.invoked += 1;
     }
 
-    /// Records that an operation did not write its value.
-    fn retract(&mut self, begun: &Begun) {
-        if let Call::Write(value) | Call::Add(value) = begun.call
-            && let Some(written) = self.values.get_mut(&(begun.key, value))
-        {
-            written.writers -= 1;
-        }
-    }
-
+    /// Checks the positions of an acknowledged operation, and makes them known.
     fn end(&mut self, begun: &Begun, event: &Event, position: Position) {
-        self.counts.acknowledged += 1;
-        let is_refused = event.value == Value::Bool(false);
-        if is_refused {
-            self.retract(begun);
+        self.with_position += 1;
+        self.compared += usize::from(begun.newest.is_some());
+        let by = self.response(begun, event);
+        let mark = |position| Mark { position, by };
+        let state = position.as_of.map(mark);
+        if let Some(found) = state.and_then(|state| begun.lag(state))
+            && !position.stale
+        {
+            self.readings.note(found, true, false);
         }
-        if position.change.is_none() && position.as_of.is_none() {
-            return;
-        }
-        self.counts.with_position += 1;
-        let value = match begun.call {
-            Call::Write(value) | Call::Add(value) => value,
-            // A delete returns whether the key existed.
-            Call::Take if matches!(event.value, Value::Bool(_)) => Packed::NIL,
-            Call::Read | Call::Take => self.words.value(&event.value),
-            Call::Rewrite(_) | Call::Nothing | Call::Opaque => Packed::NIL,
-        };
-        let is_change = match begun.call {
-            // Writing the current value again may not count as a change.
-            Call::Write(value) | Call::Add(value) => {
-                !is_refused && self.has_single_writer(begun.key, value)
+        if let Some(change) = position.change.map(mark)
+            && (by.is_change || begun.call == Call::Read)
+        {
+            match by.is_change {
+                true => self.judge_change(begun, change),
+                false => self.judge_read(begun, change, position),
             }
-            Call::Take => !is_refused && !event.value.is_nil(),
-            Call::Read | Call::Rewrite(_) | Call::Nothing | Call::Opaque => false,
-        };
-        let mut response = self.words.response(event, begun.number, begun.key, value);
-        response.is_change = is_change;
-        response.is_whole = match begun.call {
-            Call::Write(_) => true,
-            Call::Read => is_scalar(&event.value),
-            _ => false,
-        };
-        let known = [begun.newest, begun.newest_of_key];
-        self.counts.compared += usize::from(known.iter().any(Option::is_some));
-        if let Some(as_of) = position.as_of.filter(|_| !position.stale) {
-            self.judge_state(begun, &response, as_of, false);
-        }
-        match position.change {
-            Some(change) if is_change => self.judge_change(begun, &response, change),
-            Some(change) if begun.call == Call::Read => {
-                self.judge_read(begun, &response, change, position);
+            raise(&mut self.newest, change);
+            if by.is_change || by.value != Packed::NIL {
+                raise(&mut self.keys[by.key as usize].newest, change);
             }
-            _ => {}
         }
-        let change = position
-            .change
-            .filter(|_| is_change || begun.call == Call::Read);
-        for (position, is_of_key) in [(change, true), (position.as_of, false)] {
-            let Some(position) = position else { continue };
-            let mark = Mark {
-                position,
-                response,
-                is_of_key,
-            };
-            raise(&mut self.newest, mark);
-            if is_of_key && (is_change || !event.value.is_nil()) {
-                raise(&mut self.keys[begun.key as usize].newest, mark);
-            }
+        if let Some(state) = state {
+            raise(&mut self.newest, state.of_state());
         }
     }
 
-    /// Checks that the responding state includes every position known at invocation.
-    fn judge_state(
-        &mut self,
-        begun: &Begun,
-        response: &Response,
-        as_of: u64,
-        is_read_as_state: bool,
-    ) {
-        let Some(newest) = begun.newest.filter(|newest| as_of < newest.position) else {
-            return;
+    /// Works out what an acknowledged operation did or saw.
+    fn response(&mut self, begun: &Begun, event: &Event) -> Response {
+        let mut response = self.words.response(event, begun.number, begun.key);
+        let (result, values) = (&event.value, &mut self.words.values);
+        let is_refused = *result == Value::Bool(false);
+        (response.value, response.is_change) = match (begun.call, result) {
+            // Writing the current value again may not count as a change.
+            (Call::Write(value) | Call::Add(value), _) => {
+                let is_change = !is_refused && self.has_single_writer(begun.key, value);
+                (value, is_change)
+            }
+            // A delete returns whether the key existed.
+            (Call::Take, Value::Bool(existed)) => (Packed::NIL, *existed),
+            (Call::Take, _) => (values.pack(result), !result.is_nil()),
+            (Call::Read, _) => (values.pack(result), false),
+            _ => (Packed::NIL, false),
         };
-        let holds_under = HoldsUnder {
-            as_documented: !is_read_as_state,
-            if_reads_are_states: true,
-            if_counted_by_key: false,
-        };
-        let words = &self.words;
-        self.readings.note(BACK, holds_under, || {
-            let with_keys = newest.response.key != response.key;
-            let text = format!(
-                "{}{} was answered from the state as of position {as_of}, though {} was known before \
-                 it began, from {}{}",
-                words.operation(response, with_keys),
-                words.place(response),
-                newest.position,
-                words.operation(&newest.response, with_keys),
-                words.place(&newest.response)
-            );
-            contradiction(words, BACK, text, [&newest.response, response])
-        });
+        // Only a scalar has a unique representation. A list may represent a set in any order.
+        response.is_whole = matches!(
+            (begun.call, result),
+            (Call::Write(_), _) | (Call::Read, Value::Bool(_) | Value::Int(_) | Value::Text(_))
+        );
+        response
     }
 
     /// Checks that a change has a unique position, above every position known at its invocation.
-    fn judge_change(&mut self, begun: &Begun, response: &Response, change: u64) {
-        if change > self.keys[begun.key as usize].changes {
-            self.readings.note_above_count();
-        }
-        let before = self.changes.insert(change, *response);
-        let is_shared =
-            before.is_some_and(|other| self.judge_shared(&other, response, change, true));
+    fn judge_change(&mut self, begun: &Begun, change: Mark) {
+        let Mark { position, by } = change;
+        self.readings.is_above_count |= position > self.keys[by.key as usize].changes;
+        let before = self.changes.insert(position, by);
+        let is_shared = before.is_some_and(|other| self.judge_shared(other, change, true));
         if let Some(newest) = begun.newest {
-            if !newest.is_of_key || newest.response.key != response.key {
-                self.readings.vote(change > newest.position);
+            if newest.by.is_state || newest.by.key != by.key {
+                self.readings.vote(position > newest.position);
             }
-            if change <= newest.position && !is_shared {
-                let of_key = begun
-                    .newest_of_key
-                    .filter(|newest| change <= newest.position);
-                self.judge_order(
-                    &of_key.unwrap_or(newest),
-                    response,
-                    change,
-                    of_key.is_some(),
-                    true,
-                );
+            if position <= newest.position && !is_shared {
+                let of_key = begun.newest_of_key.filter(|it| position <= it.position);
+                let found = (BACK, of_key.unwrap_or(newest), change);
+                self.readings.note(found, true, of_key.is_some());
             }
         }
-        if response.is_whole {
-            self.judge_value(response, change, true);
-        }
+        self.judge_value(change, true);
     }
 
     /// Checks that the value read has a single position, and that no later change of the key was
     /// known at invocation.
-    fn judge_read(&mut self, begun: &Begun, response: &Response, change: u64, position: Position) {
-        if position.as_of.is_some_and(|as_of| change < as_of) {
-            self.readings.note_distinct_as_of();
-        }
-        let is_fresh = begun.newest.is_none_or(|newest| newest.position <= change);
-        if !position.stale {
-            self.judge_state(begun, response, change, true);
+    fn judge_read(&mut self, begun: &Begun, read: Mark, Position { as_of, stale, .. }: Position) {
+        self.readings.has_distinct_as_of |= Some(read.position) < as_of;
+        let lag = begun.lag(read);
+        if let Some(found) = lag.filter(|_| !stale) {
+            self.readings.states.add(found);
         }
         // No change wrote a missing value.
-        if self.words.value_of(response).is_nil() {
+        if read.by.value == Packed::NIL {
             return;
         }
-        let of_key = begun
-            .newest_of_key
-            .filter(|newest| change < newest.position);
-        if let Some(newest) = of_key.filter(|_| !position.stale) {
-            self.judge_order(&newest, response, change, true, false);
+        let of_key = begun.newest_of_key.filter(|it| read.position < it.position);
+        if let Some(newest) = of_key.filter(|_| !stale) {
+            self.readings.note((BACK, newest, read), false, true);
         }
-        match self.changes.get(&change).copied() {
-            Some(other) => {
-                self.judge_shared(&other, response, change, is_fresh);
-            }
-            None => {
-                self.changes.insert(change, *response);
-            }
-        }
-        if response.is_whole {
-            self.judge_value(response, change, is_fresh);
-        }
+        // A response does not contradict itself.
+        let first = *self.changes.entry(read.position).or_insert(read.by);
+        self.judge_shared(first, read, lag.is_none());
+        self.judge_value(read, lag.is_none());
     }
 
     /// Compares two responses with the same position. Returns whether they contradict each other.
-    fn judge_shared(
-        &mut self,
-        one: &Response,
-        other: &Response,
-        position: u64,
-        is_fresh: bool,
-    ) -> bool {
+    fn judge_shared(&mut self, one: Response, mark: Mark, is_fresh: bool) -> bool {
+        let (other, both) = (mark.by, [one, mark.by]);
         let are_changes = one.is_change && other.is_change;
-        let is_any_change = one.is_change || other.is_change;
         let same_key = one.key == other.key;
-        let differs = match (same_key, are_changes) {
-            (_, true) => true,
-            (true, false) => {
-                let is_opaque = self.is_any_opaque || self.keys[one.key as usize].is_opaque;
-                !is_opaque && one.is_whole && other.is_whole && one.value != other.value
-            }
+        let differs = if are_changes {
+            true
+        } else if same_key {
+            !self.is_opaque(one.key) && one.is_whole && other.is_whole && one.value != other.value
+        } else {
             // One operation may have changed both keys, unless the writers are known.
-            (false, false) => {
-                let has_keys =
-                    [one, other].map(|response| !self.words.key_of(response.key).is_nil());
-                let are_written = || {
-                    [one, other]
-                        .iter()
-                        .all(|response| self.is_written(response))
-                };
-                has_keys == [true; 2] && (is_any_change || !self.is_any_opaque && are_written())
-            }
+            let are_written = !self.is_any_opaque && both.iter().all(|it| self.is_written(it));
+            both.iter().all(|it| !self.words.key_of(it).is_nil())
+                && (one.is_change || other.is_change || are_written)
         };
         if !differs {
             return false;
         }
-        let holds_under = HoldsUnder {
-            as_documented: true,
-            // Reads as of one position must agree on each key, but may read different keys.
-            if_reads_are_states: are_changes || same_key,
-            if_counted_by_key: same_key,
-        };
+        // Reads as of one position must agree on each key, but may read different keys.
+        let if_states = are_changes || same_key;
         if are_changes && !same_key {
             self.readings.vote(false);
         }
-        if !holds_under.if_reads_are_states && is_fresh {
+        if !if_states && is_fresh {
             self.readings.note_as_of_like_read(other.number);
         }
-        let words = &self.words;
-        self.readings.note(SHARED, holds_under, || {
-            let text = format!(
-                "{} both have position {position}{}",
-                words.both(one, other),
-                words.places(one, other)
-            );
-            contradiction(words, SHARED, text, [one, other])
-        });
+        let found = (SHARED, Mark { by: one, ..mark }, mark);
+        self.readings.note(found, if_states, same_key);
         true
     }
 
-    /// Reports a position that is not above one known at invocation.
-    fn judge_order(
-        &mut self,
-        newest: &Mark,
-        response: &Response,
-        change: u64,
-        by_key: bool,
-        any: bool,
-    ) {
-        let holds_under = HoldsUnder {
-            as_documented: true,
-            if_reads_are_states: any,
-            if_counted_by_key: by_key,
-        };
-        let words = &self.words;
-        self.readings.note(BACK, holds_under, || {
-            let with_keys = newest.response.key != response.key;
-            let text = format!(
-                "{}{} has position {change}, though {} was known before it began, from {}{}",
-                words.operation(response, with_keys),
-                words.place(response),
-                newest.position,
-                words.operation(&newest.response, with_keys),
-                words.place(&newest.response)
-            );
-            contradiction(words, BACK, text, [&newest.response, response])
-        });
-    }
-
     /// Checks that a value with a single writer has a single position.
-    fn judge_value(&mut self, response: &Response, position: u64, is_fresh: bool) {
-        let key = self.keys[response.key as usize];
-        if key.is_composed || key.is_opaque || self.is_any_opaque {
+    fn judge_value(&mut self, mark: Mark, is_fresh: bool) {
+        let Mark { position, by } = mark;
+        let is_plain = !self.keys[by.key as usize].is_composed && !self.is_opaque(by.key);
+        if !(by.is_whole && is_plain && self.has_single_writer(by.key, by.value)) {
             return;
         }
-        if !self.has_single_writer(response.key, response.value) {
+        let known = self.written(by.key, by.value).mark.get_or_insert(mark);
+        let before = *known;
+        if before.position == position {
             return;
         }
-        let Some(written) = self.values.get_mut(&(response.key, response.value)) else {
-            return;
-        };
-        let Some((before, other)) = written.mark else {
-            written.mark = Some((position, *response));
-            return;
-        };
-        if before == position {
-            return;
-        }
-        if response.is_change {
-            written.mark = Some((position, *response));
+        if by.is_change {
+            *known = mark;
         }
         // A state cannot contain a value that was written at a later position.
-        let is_too_early = match (other.is_change, response.is_change) {
-            (true, _) => position < before,
-            (_, true) => before < position,
-            _ => false,
+        let is_too_early = match before.by.is_change {
+            true => position < before.position,
+            false => by.is_change && before.position < position,
         };
-        let holds_under = HoldsUnder {
-            as_documented: true,
-            if_reads_are_states: is_too_early,
-            if_counted_by_key: true,
-        };
-        let advances =
-            position > before && Words::same_node(&other, response) || response.is_change;
+        let advances = position > before.position && before.by.node == by.node || by.is_change;
         if !is_too_early && is_fresh && advances {
-            self.readings.note_as_of_like_read(response.number);
+            self.readings.note_as_of_like_read(by.number);
         }
-        let words = &self.words;
-        self.readings.note(MOVED, holds_under, || {
-            let text = format!(
-                "{} has position {before}{}, and {position}{}",
-                brief(&words.value_of(response).to_string()),
-                words.place(&other),
-                words.place(response)
-            );
-            contradiction(words, MOVED, text, [&other, response])
-        });
+        let found = (MOVED, before, mark);
+        self.readings.note(found, is_too_early, true);
+    }
+
+    fn written(&mut self, key: u32, value: Packed) -> &mut Written {
+        self.values.entry((key, value)).or_default()
+    }
+
+    fn is_opaque(&self, key: u32) -> bool {
+        self.is_any_opaque || self.keys[key as usize].is_opaque
     }
 
     /// Returns whether an operation in this history wrote the value.
@@ -510,53 +346,29 @@ impl OnlinePositions {
 }
 
 /// Classifies an invocation.
-fn call(event: &Event, words: &mut Words) -> Call {
+fn call(event: &Event, values: &mut Events) -> Call {
     let value = &event.value;
     match &*event.f {
         "read" | "get" if value.is_nil() => Call::Read,
-        "write" | "put" => Call::Write(words.value(value)),
+        "write" | "put" => Call::Write(values.pack(value)),
         "cas" => match value.as_list() {
-            Some([expected, new]) if expected != new => Call::Write(words.value(new)),
-            Some([_, same]) => Call::Rewrite(words.value(same)),
+            Some([expected, new]) if expected != new => Call::Write(values.pack(new)),
+            Some([_, same]) => Call::Rewrite(values.pack(same)),
             _ => Call::Opaque,
         },
         // Adding zero or an empty string changes nothing.
         "add" | "append" if matches!(value, Value::Int(0)) || value.as_text() == Some("") => {
             Call::Nothing
         }
-        "add" | "append" | "enqueue" | "push" | "broadcast" => Call::Add(words.value(value)),
+        "add" | "append" | "enqueue" | "push" | "broadcast" => Call::Add(values.pack(value)),
         "delete" | "dequeue" | "pop" if value.is_nil() => Call::Take,
         _ => Call::Opaque,
     }
-}
-
-/// Returns whether a value has a unique representation. A list may represent a set in any order.
-fn is_scalar(value: &Value) -> bool {
-    matches!(value, Value::Bool(_) | Value::Int(_) | Value::Text(_))
 }
 
 /// Keeps the larger position.
 fn raise(newest: &mut Option<Mark>, mark: Mark) {
     if newest.is_none_or(|newest| newest.position < mark.position) {
         *newest = Some(mark);
-    }
-}
-
-fn contradiction(
-    words: &Words,
-    kind: &'static str,
-    text: String,
-    [one, other]: [&Response; 2],
-) -> Contradiction {
-    let same_key = one.key == other.key;
-    Contradiction {
-        kind,
-        key: if same_key {
-            words.key_of(one.key)
-        } else {
-            Value::Nil
-        },
-        text,
-        shown_by: [one.number, other.number],
     }
 }

@@ -1,11 +1,9 @@
 //! The possible interpretations ("readings") of positions, and the evidence against each.
 
-use histories::Value;
+use std::collections::BTreeMap;
 
-use super::{BACK, MOVED, SHARED};
-
-/// How many contradictions of each kind are kept; all are counted.
-const KEPT_MAX: u64 = 20;
+use super::words::Contradiction;
+use crate::analyses::tally::KEPT_MAX;
 
 /// Per-key counters are ruled out once this many changes were in order across keys and few were out
 /// of order.
@@ -21,15 +19,15 @@ pub(super) struct Readings {
     /// Contradictions if a read's position is really `as_of`, the position of the whole state.
     pub states: Ledger,
     /// The number of reads whose position looks like `as_of`.
-    as_of_like_reads: u64,
+    pub as_of_like_reads: u64,
     /// The operation number of the last such read.
     last_as_of_like_read: Option<u32>,
-    /// Whether a read reported both a change position and a different `as_of`.
-    has_distinct_as_of: bool,
+    /// Whether a read reported both `as_of` and a lower change position.
+    pub has_distinct_as_of: bool,
     /// Whether per-key counters are ruled out as an explanation.
     rules_out_key_counters: bool,
     /// Whether a change's position exceeded the possible number of changes of its key.
-    is_above_count: bool,
+    pub is_above_count: bool,
     /// The numbers of changes whose position was, and was not, above that of a preceding change of
     /// another key.
     in_order: u64,
@@ -39,92 +37,54 @@ pub(super) struct Readings {
 /// The contradictions under one reading.
 #[derive(Debug, Default)]
 pub(super) struct Ledger {
-    counts: [u64; 3],
+    pub counts: BTreeMap<&'static str, u64>,
     /// The first `KEPT_MAX` contradictions of each kind.
-    pub first: Vec<Contradiction>,
+    pub kept: Vec<Contradiction>,
 }
 
-/// Two answers that cannot both be right.
-#[derive(Debug, Clone)]
-pub(super) struct Contradiction {
-    pub kind: &'static str,
-    /// The key that both operations share, or nil.
-    pub key: Value,
-    pub text: String,
-    /// The numbers of the operations.
-    pub shown_by: [u32; 2],
-}
-
-/// The readings under which a contradiction holds.
-#[derive(Debug, Clone, Copy)]
-pub(super) struct HoldsUnder {
-    pub as_documented: bool,
-    pub if_reads_are_states: bool,
-    pub if_counted_by_key: bool,
+impl Ledger {
+    pub fn add(&mut self, found: Contradiction) {
+        let count = self.counts.entry(found.0).or_default();
+        *count += 1;
+        self.kept.extend((*count <= KEPT_MAX).then_some(found));
+    }
 }
 
 impl Readings {
-    /// Records a contradiction.
-    pub fn note(
-        &mut self,
-        kind: &'static str,
-        holds_under: HoldsUnder,
-        of: impl Fn() -> Contradiction,
-    ) {
-        let ledgers = [
-            (&mut self.documented, holds_under.as_documented),
-            (&mut self.states, holds_under.if_reads_are_states),
-        ];
-        for (ledger, holds_under) in ledgers {
-            if holds_under {
-                ledger.add(kind, &of);
-            }
+    /// Records a contradiction of the documented reading, and whether it also holds if reads report
+    /// states, and if positions are counted by key.
+    pub fn note(&mut self, found: Contradiction, if_states: bool, if_by_key: bool) {
+        self.documented.add(found);
+        if if_states {
+            self.states.add(found);
         }
-        self.rules_out_key_counters |= holds_under.as_documented && holds_under.if_counted_by_key;
+        self.rules_out_key_counters |= if_by_key;
     }
 
     /// Records a read whose position looks like `as_of`.
     pub fn note_as_of_like_read(&mut self, number: u32) {
-        if self.last_as_of_like_read.replace(number) != Some(number) {
-            self.as_of_like_reads += 1;
-        }
-    }
-
-    /// Records a read that reported both `as_of` and a lower change position.
-    pub fn note_distinct_as_of(&mut self) {
-        self.has_distinct_as_of = true;
-    }
-
-    /// Records a change whose position exceeds the possible number of changes of its key.
-    pub fn note_above_count(&mut self) {
-        self.is_above_count = true;
+        let is_new = self.last_as_of_like_read.replace(number) != Some(number);
+        self.as_of_like_reads += u64::from(is_new);
     }
 
     /// Records whether a change was in order with a preceding change of another key.
     pub fn vote(&mut self, is_in_order: bool) {
-        let count = match is_in_order {
-            true => &mut self.in_order,
-            false => &mut self.out_of_order,
-        };
-        *count += 1;
+        self.in_order += u64::from(is_in_order);
+        self.out_of_order += u64::from(!is_in_order);
         // With per-key counters, at least half would be out of order.
         self.rules_out_key_counters |=
             self.in_order >= VOTES_MIN && self.out_of_order * 4 <= self.in_order;
     }
 
-    /// Returns whether every reading is contradicted.
-    pub fn are_all_contradicted(&self) -> bool {
-        !self.documented.is_empty() && !self.may_reads_be_states() && self.rules_out_key_counters
+    /// Returns the first contradiction to report, if every reading is contradicted.
+    pub fn violation(&self) -> Option<&Contradiction> {
+        let is_certain = !self.may_reads_be_states() && self.rules_out_key_counters;
+        is_certain.then(|| self.likely().kept.first())?
     }
 
     /// Returns whether the history is consistent if the positions of reads mean `as_of`.
     pub fn may_reads_be_states(&self) -> bool {
-        !self.has_distinct_as_of && self.states.is_empty()
-    }
-
-    /// Returns the number of reads whose position looks like `as_of`.
-    pub fn as_of_like_reads(&self) -> u64 {
-        self.as_of_like_reads
+        !self.has_distinct_as_of && self.states.kept.is_empty()
     }
 
     /// Returns whether positions look like per-key counters and nothing rules that out.
@@ -136,7 +96,8 @@ impl Readings {
 
     /// Returns whether treating the positions of reads as `as_of` leaves fewer contradictions.
     pub fn are_reads_likely_states(&self) -> bool {
-        !self.has_distinct_as_of && self.states.len() < self.documented.len()
+        let total = |ledger: &Ledger| ledger.counts.values().sum::<u64>();
+        !self.has_distinct_as_of && total(&self.states) < total(&self.documented)
     }
 
     /// Returns the contradictions to report: those of the more likely reading.
@@ -144,45 +105,6 @@ impl Readings {
         match self.are_reads_likely_states() {
             true => &self.states,
             false => &self.documented,
-        }
-    }
-}
-
-impl Ledger {
-    pub fn is_empty(&self) -> bool {
-        self.first.is_empty()
-    }
-
-    fn len(&self) -> u64 {
-        self.counts.iter().sum()
-    }
-
-    /// Returns the number of contradictions of each kind that were counted but not kept.
-    pub fn not_kept(&self) -> impl Iterator<Item = (&'static str, u64)> + '_ {
-        let counts = KINDS.into_iter().zip(self.counts);
-        counts.map(|(kind, count)| (kind, count.saturating_sub(KEPT_MAX)))
-    }
-
-    fn add(&mut self, kind: &'static str, of: impl Fn() -> Contradiction) {
-        for (known, count) in KINDS.into_iter().zip(&mut self.counts) {
-            if known == kind {
-                *count += 1;
-                if *count <= KEPT_MAX {
-                    self.first.push(of());
-                }
-            }
-        }
-    }
-}
-
-const KINDS: [&str; 3] = [SHARED, MOVED, BACK];
-
-impl Contradiction {
-    /// Formats the message, such as `key "k": the writes of 17 and 21 …`.
-    pub fn message(&self) -> String {
-        match &self.key {
-            Value::Nil => self.text.clone(),
-            key => format!("key {key}: {}", self.text),
         }
     }
 }

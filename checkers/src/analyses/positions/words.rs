@@ -1,10 +1,10 @@
-//! Stores responses compactly and describes them in messages.
-
-use std::sync::Arc;
+//! Stores responses compactly and describes their contradictions.
 
 use histories::{Event, Events, Packed, Value};
-use rustc_hash::FxHashMap;
+use indexmap::IndexSet;
+use rustc_hash::FxBuildHasher;
 
+use super::{MOVED, SHARED};
 use crate::model::brief;
 
 /// Marks a missing timestamp.
@@ -21,100 +21,158 @@ pub struct Response {
     /// The key's number.
     pub key: u32,
     f: u16,
-    node: u16,
+    pub node: u16,
     /// Whether the operation made the change at its position, as opposed to observing it.
     pub is_change: bool,
     /// Whether `value` is the key's entire value after that change.
     pub is_whole: bool,
+    /// Whether its position is that of the whole state, as opposed to a change of the key.
+    pub is_state: bool,
 }
+
+/// A position and the response that reported it.
+#[derive(Debug, Clone, Copy)]
+pub struct Mark {
+    pub position: u64,
+    pub by: Response,
+}
+
+impl Mark {
+    /// Takes the position as that of the whole state.
+    pub fn of_state(mut self) -> Mark {
+        self.by.is_state = true;
+        self
+    }
+}
+
+/// The kind of a contradiction, and the earlier and the later mark that cannot both be right.
+pub type Contradiction = (&'static str, Mark, Mark);
 
 /// Interns the values, keys and names of responses.
 #[derive(Debug, Default)]
 pub struct Words {
     /// Used only for its value table. It holds no events.
-    table: Events,
-    /// The keys by number. Nil stands for no key.
-    keys: Vec<Packed>,
-    key_numbers: FxHashMap<Packed, u32>,
-    names: Vec<Arc<str>>,
-    name_numbers: FxHashMap<Arc<str>, u16>,
+    pub values: Events,
+    /// Nil stands for no key.
+    keys: IndexSet<Packed, FxBuildHasher>,
+    names: IndexSet<String, FxBuildHasher>,
 }
 
 impl Words {
-    /// Interns a value.
-    pub fn value(&mut self, value: &Value) -> Packed {
-        self.table.pack(value)
-    }
-
     /// Interns a key and returns its number.
     pub fn key(&mut self, key: Option<&Value>) -> u32 {
-        let key = key.map_or(Packed::NIL, |key| self.table.pack(key));
-        let next = self.keys.len() as u32;
-        let number = *self.key_numbers.entry(key).or_insert(next);
-        if number == next {
-            self.keys.push(key);
-        }
-        number
+        let key = key.map_or(Packed::NIL, |key| self.values.pack(key));
+        self.keys.insert_full(key).0 as u32
     }
 
-    /// Returns the key with this number. Nil stands for no key.
-    pub fn key_of(&self, number: u32) -> Value {
-        self.table.value_of(self.keys[number as usize])
+    /// Returns the key of a response, or nil.
+    pub fn key_of(&self, response: &Response) -> Value {
+        self.values.value_of(self.keys[response.key as usize])
     }
 
-    /// Builds the response record for a completion event.
-    pub fn response(&mut self, event: &Event, number: u32, key: u32, value: Packed) -> Response {
+    /// Builds the response record for a completion event, as yet without a value.
+    pub fn response(&mut self, event: &Event, number: u32, key: u32) -> Response {
         let has_time = event.time_ns != event.index;
-        let no_node: Arc<str> = "".into();
         Response {
             at_ns: if has_time { event.time_ns } else { NO_TIME },
-            value,
+            value: Packed::NIL,
             number,
             key,
             f: self.name(&event.f),
-            node: self.name(event.node.as_ref().unwrap_or(&no_node)),
+            node: self.name(event.node.as_deref().unwrap_or_default()),
             is_change: false,
             is_whole: false,
+            is_state: false,
         }
     }
 
-    /// Returns whether the history records the same node for both responses.
-    pub fn same_node(one: &Response, other: &Response) -> bool {
-        one.node == other.node
+    fn name(&mut self, name: &str) -> u16 {
+        let known = self.names.get_index_of(name);
+        let number = known.unwrap_or_else(|| self.names.insert_full(name.to_owned()).0);
+        // No real cluster has this many names. Further names share the last number.
+        u16::try_from(number).unwrap_or(u16::MAX)
     }
 
-    /// Formats an operation as `the write of 17`, optionally with its key.
-    pub fn operation(&self, response: &Response, with_key: bool) -> String {
-        let f = &self.names[usize::from(response.f)];
-        let object = self.object(response);
-        let key = match with_key {
-            true => format!(" on key {}", self.key_of(response.key)),
-            false => String::new(),
-        };
-        format!("the {f}{object}{key}")
+    /// Returns the approximate memory use in bytes.
+    pub fn bytes(&self) -> usize {
+        // An entry has a hash and an index besides its item.
+        let entries = self.keys.len() + self.names.len();
+        self.values.heap_bytes() + entries * size_of::<(Packed, u64, usize)>()
     }
 
-    /// Formats two operations as `the writes of 17 and 21` if they are alike, or else separately.
-    pub fn both(&self, one: &Response, other: &Response) -> String {
-        let f = &self.names[usize::from(one.f)];
-        let object = |response: &Response| self.object(response);
-        let with_keys = one.key != other.key;
-        let alike = one.f == other.f && !with_keys;
-        match (
-            object(one).strip_prefix(" of "),
-            object(other).strip_prefix(" of "),
-        ) {
-            (Some(one), Some(other)) if alike => format!("the {f}s of {one} and {other}"),
-            _ => format!(
-                "{} and {}",
-                self.operation(one, with_keys),
-                self.operation(other, with_keys)
+    /// Formats a contradiction, such as `key "k": the writes of 17 and 21 …`.
+    pub fn message(&self, found: &Contradiction) -> String {
+        match self.describe(found) {
+            (Value::Nil, text) => text,
+            (key, text) => format!("key {key}: {text}"),
+        }
+    }
+
+    /// Returns the key that both operations share, or nil, and the rest of the message.
+    pub fn describe(&self, &(kind, earlier, later): &Contradiction) -> (Value, String) {
+        let (known, position) = (earlier.position, later.position);
+        let both = [&earlier.by, &later.by];
+        let is_one_key = earlier.by.key == later.by.key;
+        let [there, here] = both.map(|response| self.place(response));
+        let [one, other] = both.map(|response| match is_one_key {
+            true => self.operation(response),
+            false => format!(
+                "{} on key {}",
+                self.operation(response),
+                self.key_of(response)
             ),
+        });
+        let text = match kind {
+            SHARED => {
+                let plural = self.plural(both).filter(|_| is_one_key);
+                let both = plural.unwrap_or(format!("{one} and {other}"));
+                format!(
+                    "{both} both have position {position}{}",
+                    places(&there, &here)
+                )
+            }
+            MOVED => {
+                let value = self.value(&later.by).unwrap_or("nil".to_owned());
+                format!("{value} has position {known}{there}, and {position}{here}")
+            }
+            _ => {
+                let has = match later.by.is_state {
+                    true => "was answered from the state as of",
+                    false => "has",
+                };
+                format!(
+                    "{other}{here} {has} position {position}, though {known} was known before it \
+                     began, from {one}{there}"
+                )
+            }
+        };
+        let key = is_one_key.then(|| self.key_of(&later.by));
+        (key.unwrap_or_default(), text)
+    }
+
+    fn value(&self, response: &Response) -> Option<String> {
+        let value = self.values.value_of(response.value);
+        (!value.is_nil()).then(|| brief(&value.to_string()))
+    }
+
+    /// Formats `the write of 17`.
+    fn operation(&self, response: &Response) -> String {
+        match (&*self.names[usize::from(response.f)], self.value(response)) {
+            (f, None) => format!("the {f}"),
+            ("cas", Some(value)) => format!("the cas to {value}"),
+            (f, Some(value)) => format!("the {f} of {value}"),
         }
+    }
+
+    /// Formats `the writes of 17 and 21`, if the operations are alike.
+    fn plural(&self, [one, other]: [&Response; 2]) -> Option<String> {
+        let f = &self.names[usize::from(one.f)];
+        let (first, second) = (self.value(one)?, self.value(other)?);
+        (one.f == other.f && f != "cas").then(|| format!("the {f}s of {first} and {second}"))
     }
 
     /// Formats ` through n1 (at 1.203 s)`, omitting unrecorded parts.
-    pub fn place(&self, response: &Response) -> String {
+    fn place(&self, response: &Response) -> String {
         let node = match &*self.names[usize::from(response.node)] {
             "" => String::new(),
             node => format!(" through {node}"),
@@ -124,51 +182,14 @@ impl Words {
             at_ns => format!("{node} (at {:.3} s)", at_ns as f64 / 1e9),
         }
     }
+}
 
-    /// Formats `, through n1 (at 1.203 s) and n2 (at 2.317 s)`, omitting unrecorded parts.
-    pub fn places(&self, one: &Response, other: &Response) -> String {
-        let [one, other] = [one, other].map(|response| self.place(response));
-        let also = other.strip_prefix(" through").unwrap_or(&other);
-        match one.starts_with(" through") {
-            true => format!(",{one} and{also}"),
-            false if one.is_empty() || also.is_empty() => String::new(),
-            false => format!("{one} and{also}"),
-        }
-    }
-
-    /// Returns the value of a response.
-    pub fn value_of(&self, response: &Response) -> Value {
-        self.table.value_of(response.value)
-    }
-
-    /// Returns the approximate memory use in bytes.
-    pub fn bytes(&self) -> usize {
-        let names = self.names.len() * 2 * size_of::<Arc<str>>();
-        let keys = self.keys.len() * (size_of::<Packed>() * 2 + size_of::<u32>());
-        self.table.heap_bytes() + names + keys
-    }
-
-    /// Formats ` of 17`, or an empty string if there is no value.
-    fn object(&self, response: &Response) -> String {
-        let is_cas = &*self.names[usize::from(response.f)] == "cas";
-        match self.value_of(response) {
-            Value::Nil => String::new(),
-            value if is_cas => format!(" to {}", brief(&value.to_string())),
-            value => format!(" of {}", brief(&value.to_string())),
-        }
-    }
-
-    fn name(&mut self, name: &Arc<str>) -> u16 {
-        if let Some(number) = self.name_numbers.get(name) {
-            return *number;
-        }
-        // No real cluster has this many names. Further names share the last number.
-        let number = u16::try_from(self.names.len()).unwrap_or(u16::MAX);
-        if number < u16::MAX {
-            self.names.push(name.clone());
-            self.name_numbers.insert(name.clone(), number);
-            return number;
-        }
-        number - 1
+/// Joins two places as `, through n1 (at 1.203 s) and n2 (at 2.317 s)`.
+fn places(one: &str, other: &str) -> String {
+    let also = other.strip_prefix(" through").unwrap_or(other);
+    match one.starts_with(" through") {
+        true => format!(",{one} and{also}"),
+        false if one.is_empty() || also.is_empty() => String::new(),
+        false => format!("{one} and{also}"),
     }
 }
