@@ -32,6 +32,7 @@ use std::str::FromStr;
 use histories::{Operations, Value};
 use thiserror::Error;
 
+use crate::model::brief;
 use crate::{Cancel, Check, Limits, Verdict};
 pub use bank::starting_balances;
 use op::Op;
@@ -146,14 +147,35 @@ impl Analysis {
         matches!(self, Analysis::ListAppend | Analysis::RwRegister)
     }
 
+    /// Says what to pass instead, if this analysis would have to ignore the initial value.
+    fn hint_against(self, initial: &Value) -> Option<&'static str> {
+        use Analysis::{Bank, Counter, FinalCounter, ListAppend, Lock, Positions, RwRegister};
+        match (self, initial) {
+            (Bank | ListAppend | RwRegister | Positions, _) | (_, Value::Nil) => None,
+            (Counter | FinalCounter | Lock, Value::Int(_)) => None,
+            (Counter | FinalCounter | Lock, _) => Some("give --initial a whole number, or omit it"),
+            (_, Value::List(elements)) if elements.is_empty() => None,
+            _ => Some("it assumes an empty start: omit --initial, or check with --model alone"),
+        }
+    }
+
     /// Runs the analysis on a history.
     pub fn check(self, operations: &Operations<'_>, context: &AnalysisContext<'_>) -> Check {
+        if let Some(initial) = context.initial
+            && let Some(hint) = self.hint_against(initial)
+        {
+            let reason = format!(
+                "this check cannot start from {}",
+                brief(&initial.to_string())
+            );
+            return Check::unknown(self.as_str(), reason).with_hint(hint);
+        }
         let all = || operations.iter().map(Op).collect::<Vec<Op>>();
         match self {
             Analysis::Set => elements::check(&all(), false),
             Analysis::Queue => queue::check(&all(), true),
             Analysis::UnorderedQueue => queue::check(&all(), false),
-            Analysis::Lock => lock::check(&all()),
+            Analysis::Lock => lock::check(&all(), context.initial.and_then(Value::as_int)),
             Analysis::LeaderElection => leader_election::check(&all()),
             Analysis::Counter => counter::check(&all(), context.initial),
             Analysis::FinalCounter => counter::check_final(&all(), context),

@@ -12,6 +12,7 @@ use super::AnalysisContext;
 use super::op::{Op, by_key};
 use super::tally::Tally;
 use crate::Check;
+use crate::model::is_done;
 use crate::words::amount;
 
 /// Maximum number of possible sums tracked for adds with unknown outcomes. Beyond it, only the
@@ -24,7 +25,9 @@ pub(super) fn check(ops: &[Op], initial: Option<&Value>) -> Check {
     let mut tally = tally("counter", ["too low", "too high"]);
     let start = initial.and_then(Value::as_int).map_or(0, i128::from);
     for (key, ops) in by_key(ops) {
-        let Counter { adds, reads } = Counter::of(&ops, &mut tally);
+        let Some(Counter { adds, reads }) = Counter::of(&ops, &mut tally) else {
+            continue;
+        };
         let begun = Totals::of(&adds, |add| Some(add.began()));
         let done = Totals::of(&adds, Op::done);
         for read in reads {
@@ -51,7 +54,9 @@ pub(super) fn check_final(ops: &[Op], context: &AnalysisContext<'_>) -> Check {
     let mut tally = tally("final-counter", ["final reads", "impossible"]);
     let start = i128::from(context.initial.and_then(Value::as_int).unwrap_or(0));
     for (key, ops) in by_key(ops) {
-        let Counter { adds, mut reads } = Counter::of(&ops, &mut tally);
+        let Some(Counter { adds, mut reads }) = Counter::of(&ops, &mut tally) else {
+            continue;
+        };
         let (certain, open): (Vec<_>, Vec<_>) = adds.into_iter().partition(|(add, _)| add.is_ok());
         let sum = start + certain.iter().map(|(_, by)| by).sum::<i128>();
         let end = |(add, _): &(&Op, _)| add.done().unwrap_or(u64::MAX);
@@ -87,10 +92,10 @@ pub(super) fn check_final(ops: &[Op], context: &AnalysisContext<'_>) -> Check {
             }
         }
     }
-    tally.require(
-        "final reads",
-        "no read began after the last acknowledged add",
-    );
+    if tally.count("strange") == 0 {
+        let otherwise = "no read began after the last acknowledged add";
+        tally.require("final reads", otherwise);
+    }
     tally.require("acknowledged", "no add was acknowledged");
     tally.finish_about("counters")
 }
@@ -116,35 +121,46 @@ struct Read<'a> {
 }
 
 impl<'a> Counter<'a> {
-    fn of(ops: &[&'a Op], tally: &mut Tally) -> Self {
-        let (mut adds, mut reads) = (Vec::new(), Vec::new());
+    /// Returns `None` if the effect of an add is unclear, because then no read is certainly wrong.
+    fn of(ops: &[&'a Op], tally: &mut Tally) -> Option<Self> {
+        let (mut adds, mut reads, mut is_clear) = (Vec::new(), Vec::new(), true);
         for &op in ops.iter().filter(|op| op.may_have_happened()) {
             let by = op.input.as_int().or(op.input.is_nil().then_some(1));
+            let by = by.filter(|_| !op.is_refused()).map(i128::from);
             let found = op.output.as_int().map(i128::from);
-            let read = |own| {
-                Some(Read {
+            let mut read = |own| {
+                let read = |(ended, found)| Read {
                     op,
-                    ended: op.done()?,
-                    found: found?,
+                    ended,
+                    found,
                     own,
-                })
+                };
+                reads.extend(op.done().zip(found).map(read));
+                found.is_some() || !op.is_ok()
             };
-            match (&*op.f, by.map(i128::from)) {
-                ("add" | "increment", Some(by)) => adds.push((op, by)),
-                ("decrement", Some(by)) => adds.push((op, -by)),
+            let is_understood = match (&*op.f, by) {
+                ("add" | "increment" | "decrement", Some(by)) => {
+                    adds.push((op, if op.is("decrement") { -by } else { by }));
+                    is_done(op)
+                }
                 ("add-and-get", Some(by)) => {
                     adds.push((op, by));
-                    reads.extend(read(by));
+                    read(by)
                 }
-                ("read" | "get", _) if found.is_some() || !op.is_ok() => reads.extend(read(0)),
-                _ => tally.add("strange", 1),
-            }
+                ("add" | "increment" | "decrement" | "add-and-get", None) => {
+                    is_clear = false;
+                    false
+                }
+                ("read" | "get", _) => !op.has_argument() && read(0),
+                _ => false,
+            };
+            tally.add("strange", usize::from(!is_understood));
         }
         let acknowledged = adds.iter().filter(|(add, _)| add.is_ok());
         tally.add("adds", adds.len());
         tally.add("acknowledged", acknowledged.count());
         tally.add("reads", reads.len());
-        Counter { adds, reads }
+        is_clear.then_some(Counter { adds, reads })
     }
 }
 

@@ -48,6 +48,9 @@ pub(super) fn check(ops: &[Op], is_log: bool) -> Check {
         let mut removed = FxHashSet::default();
         for op in ops {
             match (&*op.f, is_log) {
+                // To a set, false means that the element was there already.
+                (_, true) if op.is_turned_down() => tally.add("strange", 1),
+                ("read", _) if op.has_argument() => tally.add("strange", 1),
                 ("broadcast", _) | ("add", false) | ("append" | "send", true) => {
                     elements.entry(&op.input).or_default().adds.push(op);
                 }

@@ -99,13 +99,19 @@ fn add_to_logs<'a>(
         }
         "poll" if op.is_ok() => {
             tally.add("polls", 1);
-            let found = map(&op.output)?;
-            for (key, from) in map(&op.input)? {
+            let (asked, found) = (map(&op.input)?, map(&op.output)?);
+            let unasked = found.iter().filter(|it| of_log(asked, &it.0).is_none());
+            for (key, _) in asked.iter().chain(unasked) {
                 let entries = of_log(found, key).map_or(Some(&[][..]), |it| it.1.as_list())?;
                 let entries: Vec<_> = entries.iter().map(entry).collect::<Option<_>>()?;
                 tally.add("polled", entries.len());
-                let log = logs.entry(key).or_default();
-                log.polls.push((op, from.as_int()?, entries));
+                // A log that was not asked for may start anywhere.
+                let from = match (of_log(asked, key), entries.first()) {
+                    (Some((_, from)), _) => from.as_int()?,
+                    (None, Some((first, _))) => *first,
+                    (None, None) => continue,
+                };
+                logs.entry(key).or_default().polls.push((op, from, entries));
             }
         }
         "commit" => {
@@ -117,7 +123,10 @@ fn add_to_logs<'a>(
         "list" if op.is_ok() => {
             let found = map(&op.output)?;
             for key in op.input.as_list()? {
-                let offset = of_log(found, key).and_then(|(_, offset)| offset.as_int());
+                let offset = match of_log(found, key) {
+                    None | Some((_, Value::Nil)) => None,
+                    Some((_, offset)) => Some(offset.as_int()?),
+                };
                 logs.entry(key).or_default().lists.push((op, offset));
             }
         }

@@ -54,14 +54,27 @@ fn answers<'a>(ops: &[&'a Op], tally: &mut Tally) -> Vec<Answer<'a>> {
         match (leader, op.output.get("term").and_then(Value::as_int)) {
             _ if !op.is("campaign") && !op.is("leader") => tally.add("strange", 1),
             _ if op.done().is_none() => {}
-            (Some(leader), Some(term)) => answers.push((op, (leader, term))),
-            // Nil, or a response with only a term, means that there is no leader.
-            (None, _) if matches!(op.output, Value::Nil | Value::Map(_)) => {}
+            (Some(leader), Some(term)) => {
+                // Without the candidate, a victory cannot be told from a defeat.
+                tally.add(
+                    "strange",
+                    usize::from(op.is("campaign") && op.input.is_nil()),
+                );
+                answers.push((op, (leader, term)));
+            }
+            (None, _) if names_no_leader(&op.output) => {}
             _ => tally.add("strange", 1),
         }
     }
     tally.add("answers", answers.len());
     answers
+}
+
+/// Returns whether a response is nil, has nil as the leader, or has nothing but a term.
+fn names_no_leader(response: &Value) -> bool {
+    let is_term = |(name, _): &(Value, Value)| name.as_text() == Some("term");
+    matches!(response, Value::Map(fields) if fields.iter().all(is_term))
+        || response.get("leader").unwrap_or(response).is_nil()
 }
 
 fn judge_terms(key: &Value, answers: &[Answer<'_>], tally: &mut Tally) {

@@ -13,6 +13,7 @@ use rustc_hash::FxHashMap;
 use super::op::{Highest, Op, by_key};
 use super::tally::Tally;
 use crate::Check;
+use crate::model::is_done;
 use crate::models::Owner;
 
 const COUNTS: [&str; 10] = [
@@ -29,8 +30,9 @@ const COUNTS: [&str; 10] = [
 ];
 
 /// Checks `acquire`, `release` and `write`. A write changes the protected resource and carries the
-/// token of an earlier acquire. It counts as accepted unless its result is false.
-pub(super) fn check(ops: &[Op]) -> Check {
+/// token of an earlier acquire. It counts as accepted unless its result is false. Each token that is
+/// given must be larger than `initial`.
+pub(super) fn check(ops: &[Op], initial: Option<i64>) -> Check {
     let mut tally = Tally::new("lock", &COUNTS);
     let mut last_events: FxHashMap<u64, Point> = FxHashMap::default();
     for op in ops {
@@ -40,7 +42,11 @@ pub(super) fn check(ops: &[Op]) -> Check {
             ("acquire" | "release" | "write", false, _) if op.may_have_happened() => "unknown",
             ("acquire" | "release" | "write", false, _) => continue,
             ("acquire", _, true) => "refused",
-            ("acquire", _, false) => "granted",
+            ("acquire", _, false) => {
+                let is_understood = is_done(op) || token(&op.output).is_some();
+                tally.add("strange", usize::from(!is_understood));
+                "granted"
+            }
             ("release", _, false) => "released",
             ("write", _, true) => "writes refused",
             ("write", _, false) if token(&op.input).is_none() => "strange",
@@ -51,7 +57,7 @@ pub(super) fn check(ops: &[Op]) -> Check {
     }
     for (key, ops) in by_key(ops) {
         judge_holds(key, &holds(&ops, &last_events, &mut tally), &mut tally);
-        judge_tokens(key, &ops, &mut tally);
+        judge_tokens(key, &ops, initial, &mut tally);
     }
     tally.require("granted", "no acquire was granted");
     tally.finish_about("locks")
@@ -155,7 +161,7 @@ fn tokens<'a>(ops: &[&'a Op], f: &str, part: fn(&Op) -> &Value) -> Vec<(&'a Op, 
 }
 
 /// Checks that each acquire gets a new and larger token, and that no write has an older one.
-fn judge_tokens(key: &Value, ops: &[&Op], tally: &mut Tally) {
+fn judge_tokens(key: &Value, ops: &[&Op], initial: Option<i64>, tally: &mut Tally) {
     let granted = tokens(ops, "acquire", |acquire| &acquire.output);
     let highest = Highest::of(&granted, |token| token);
     let mut given = FxHashMap::default();
@@ -167,6 +173,10 @@ fn judge_tokens(key: &Value, ops: &[&Op], tally: &mut Tally) {
             let text =
                 || format!("{acquire} was given the token {token} after {other} had {larger}");
             tally.violation("tokens not larger", key, text, &[other, acquire]);
+        } else if let Some(initial) = initial.filter(|initial| *initial >= token) {
+            let text =
+                || format!("{acquire} was given the token {token} after the initial {initial}");
+            tally.violation("tokens not larger", key, text, &[acquire]);
         }
     }
     let accepted = tokens(ops, "write", |write| &write.input);

@@ -7,6 +7,8 @@ use std::ops::Deref;
 
 use histories::{Operation, Outcome, Value};
 
+use crate::model::{is_done, require_no_argument};
+
 /// An operation. It is displayed by its [name](name_of).
 pub(super) struct Op(pub Operation);
 
@@ -26,6 +28,16 @@ impl Op {
     /// Returns whether the system answered that it did nothing.
     pub fn is_refused(&self) -> bool {
         self.output == Value::Bool(false)
+    }
+
+    /// Returns whether the system answered an update with false, which does not acknowledge it.
+    pub fn is_turned_down(&self) -> bool {
+        self.is_refused() && !is_done(self)
+    }
+
+    /// Returns whether an answered read has an argument, which may have limited what it returned.
+    pub fn has_argument(&self) -> bool {
+        require_no_argument("", self).is_err()
     }
 
     /// Returns the event index of the invocation.

@@ -79,7 +79,7 @@ struct Item<'a> {
 impl<'a> Queue<'a> {
     fn take(&mut self, op: &'a Op, tally: &mut Tally) {
         match (&*op.f, &op.output) {
-            ("enqueue", _) => {
+            ("enqueue", _) if !op.is_turned_down() => {
                 tally.add("attempts", 1);
                 let item = self.items.entry(&op.input).or_default();
                 item.enqueues.extend(op.may_have_happened().then_some(op));

@@ -27,10 +27,13 @@ fn initial(analysis: Analysis) -> Option<Value> {
     (analysis == Analysis::Bank).then(|| histories::edn::parse_value(bank).unwrap())
 }
 
-fn judge(analysis: Analysis, mut operations: Vec<Operation>) -> Check {
+fn judge(analysis: Analysis, operations: Vec<Operation>) -> Check {
+    judge_from(initial(analysis), analysis, operations)
+}
+
+fn judge_from(initial: Option<Value>, analysis: Analysis, mut operations: Vec<Operation>) -> Check {
     operations.sort_by_key(|operation| operation.invoked.index);
     let history = History::from_operations(&operations);
-    let initial = initial(analysis);
     let context = AnalysisContext {
         settled_index: None,
         consistency: &[],
@@ -298,6 +301,61 @@ fn arbitrary_operations_never_panic() {
             );
             assert!(check.findings.is_some());
         }
+    }
+}
+
+#[test]
+fn an_initial_value_is_used_or_refused() {
+    let counted = "add 1 -> nil; read nil -> 1";
+    let added = "broadcast 1 -> nil; read nil -> [1]";
+    for (analysis, initial, row, verdict) in [
+        (Analysis::Counter, "nil", counted, Valid),
+        (Analysis::Counter, "5", counted, Invalid),
+        (Analysis::Counter, "\"5\"", counted, Unknown),
+        (Analysis::FinalCounter, "5", counted, Invalid),
+        (Analysis::FinalCounter, "{k 5}", counted, Unknown),
+        (Analysis::Lock, "4", "acquire nil -> 5", Valid),
+        (Analysis::Lock, "5", "acquire nil -> 5", Invalid),
+        (Analysis::Lock, "[5]", "acquire nil -> 5", Unknown),
+        (Analysis::Set, "[]", added, Valid),
+        (Analysis::Set, "[7]", added, Unknown),
+        (Analysis::Log, "[7]", added, Unknown),
+        (Analysis::EventualSet, "[7]", added, Unknown),
+        (Analysis::Queue, "[7]", "dequeue nil -> 7", Unknown),
+    ] {
+        let value = histories::edn::parse_value(initial).unwrap();
+        let check = judge_from(Some(value), analysis, samples(row));
+        assert_eq!(check.verdict, verdict, "{analysis} {initial}: {check:#?}");
+        assert_eq!(check.hint.is_some(), verdict == Unknown, "{check:#?}");
+    }
+}
+
+#[test]
+fn no_part_of_an_operation_is_passed_over() {
+    let sent = "send@k 7 -> [0 7]; poll {\"k\" 0} -> {\"k\" [[0 7]]}; poll {\"k\" 1} -> {}";
+    let then = |rest: &str| format!("{sent}; {rest}");
+    rows(
+        Analysis::Kafka,
+        &[
+            (&then("list [\"k\"] -> {\"k\" nil}"), Valid, &[]),
+            (&then("list [\"k\"] -> {\"k\" \"0\"}"), Unknown, &[]),
+            // A poll may return logs that it did not ask for.
+            (&then("poll {} -> {\"k\" [[0 7]], \"j\" []}"), Valid, &[]),
+            (&then("poll {} -> {\"k\" [[0 8]]}"), Invalid, &[]),
+        ],
+    );
+    let row = "add 1 -> nil; read nil -> [1]; read 1 -> []";
+    rows(Analysis::EventualSet, &[(row, Unknown, &[("strange", 1)])]);
+    for (analysis, write, read) in [
+        (Analysis::ListAppend, "[:append 1 2]", "[:r 1 [2]]"),
+        (Analysis::RwRegister, "[:w 1 2]", "[:r 1 2]"),
+    ] {
+        let start = format!("txn [{write}] -> nil; txn [[:r 1 nil]] -> [{read}]");
+        let unread = format!("{start}; txn [[:r 1 nil]] -> true");
+        rows(
+            analysis,
+            &[(&start, Valid, &[]), (&unread, Unknown, &[("strange", 1)])],
+        );
     }
 }
 

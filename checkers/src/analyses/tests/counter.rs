@@ -42,11 +42,45 @@ fn counters() {
             ("add-and-get 2 -> 2; read nil -> 2", Valid, &[]),
             ("add-and-get 2 -> 1", Invalid, &[("too low", 1)]),
             ("add-and-get -2 -> 0", Invalid, &[("too high", 1)]),
+            (
+                "add-and-get 2 -> \"2\"; read nil -> 2",
+                Unknown,
+                &[("strange", 1)],
+            ),
+            (
+                "add-and-get 2 -> nil; read nil -> 1",
+                Invalid,
+                &[("too low", 1)],
+            ),
+            ("add-and-get 2 -> ?; add 1 -> 1; read nil -> 3", Valid, &[]),
+            ("add 2 -> 7; read nil -> 2", Unknown, &[("strange", 1)]),
+            ("add 2 -> nil; read 1 -> 0", Unknown, &[("strange", 1)]),
+            // Without the effect of each add, no read is certainly wrong.
+            (
+                "add 1 -> nil; add \"2\" -> nil; read nil -> 3",
+                Unknown,
+                &[("strange", 1)],
+            ),
+            (
+                "add 1 -> nil; add 2 -> false; read nil -> 1",
+                Unknown,
+                &[("strange", 1)],
+            ),
         ],
     );
     rows(
         Analysis::FinalCounter,
         &[
+            (
+                "add-and-get 2 -> \"2\"; read nil -> 2",
+                Unknown,
+                &[("strange", 1)],
+            ),
+            (
+                "add 1 -> nil; add \"2\" -> nil; read nil -> 3",
+                Unknown,
+                &[("strange", 1)],
+            ),
             (
                 "add 5 -> nil @0 9; read nil -> 7 @1 2; read nil -> 5 @10 11",
                 Valid,

@@ -7,6 +7,21 @@ fn elections() {
         &[
             ("leader nil -> nil", Unknown, &[("answers", 0)]),
             (
+                "leader nil -> {master 2, term 1}; leader nil -> {leader 1, term 1}",
+                Unknown,
+                &[("strange", 1)],
+            ),
+            (
+                "leader nil -> {leader nil, node 2}; leader nil -> {leader 1, term 1}",
+                Valid,
+                &[],
+            ),
+            (
+                "campaign nil -> {leader 1, term 1}",
+                Unknown,
+                &[("strange", 1)],
+            ),
+            (
                 "campaign \"a\" -> {leader \"a\", term 1}; leader nil -> {leader \"a\", term 1}",
                 Valid,
                 &[("won", 1), ("answers", 2), ("terms", 1)],

@@ -101,6 +101,9 @@ fn locks() {
                 &[("stale writes accepted", 1)],
             ),
             ("0 acquire [1] -> true", Unknown, &[("strange", 1)]),
+            ("acquire nil -> {epoch 1}", Unknown, &[("strange", 1)]),
+            ("acquire nil -> {token \"1\"}", Unknown, &[("strange", 1)]),
+            ("acquire \"a\" -> \"a\"", Valid, &[]),
             // A write without a token cannot be checked.
             (
                 "0 acquire nil -> 1 @0 1; 1 write 2 -> true @4 5; 0 write {epoch 1} -> true @6 7",

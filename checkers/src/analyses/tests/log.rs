@@ -37,6 +37,17 @@ fn logs() {
                 &[("duplicated", 1)],
             ),
             ("append 1 -> nil; read nil -> []", Invalid, &[("lost", 1)]),
+            (
+                "append 1 -> nil; append 2 -> false; read nil -> [1]",
+                Unknown,
+                &[("strange", 1)],
+            ),
+            // The argument may be an offset.
+            (
+                "append 1 -> nil; read nil -> [1]; read 1 -> []",
+                Unknown,
+                &[("strange", 1)],
+            ),
         ],
     );
 }

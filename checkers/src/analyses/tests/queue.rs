@@ -83,7 +83,14 @@ fn queues() {
     let swapped = "enqueue 1 -> nil; enqueue 2 -> nil; dequeue nil -> 2; dequeue nil -> 1";
     rows(
         Analysis::Queue,
-        &[(swapped, Invalid, &[("out of order", 1)])],
+        &[
+            (
+                "enqueue 1 -> false; enqueue 2 -> nil; dequeue nil -> 2; dequeue nil -> nil",
+                Unknown,
+                &[("strange", 1)],
+            ),
+            (swapped, Invalid, &[("out of order", 1)]),
+        ],
     );
     rows(
         Analysis::UnorderedQueue,

@@ -7,6 +7,21 @@ fn watches() {
         &[
             ("", Unknown, &[]),
             (
+                "put 1 -> 3; put 2 -> \"4\"; watch 1 -> [[3 1]]",
+                Unknown,
+                &[("strange", 1)],
+            ),
+            (
+                "put 1 -> 3; put 2 -> nil; watch 1 -> [[3 1]]",
+                Unknown,
+                &[("strange", 1)],
+            ),
+            (
+                "delete nil -> false; put 1 -> 3; watch 1 -> [[3 1]]",
+                Valid,
+                &[],
+            ),
+            (
                 "put \"a\" -> 3; watch 1 -> [[3 \"a\"]]",
                 Valid,
                 &[("events", 1)],

@@ -154,15 +154,12 @@ pub(super) fn txns<'a>(
     for number in 0..operations.len() {
         let operation = operations.packed(number);
         let outcome = operation.outcome;
-        let asked = events.list(operation.input);
-        let steps = match outcome {
-            Outcome::Ok => events.list(operation.output).or(asked),
-            _ => asked,
-        };
+        let answered = events.list(operation.output);
+        let steps = answered.or(events.list(operation.input));
         let begin = txns.steps.len();
         let is_read = steps.is_some_and(|steps| {
             steps.iter().all(|value| {
-                let step = step(events, value, outcome == Outcome::Ok, objects);
+                let step = step(events, value, answered.is_some(), objects);
                 step.is_some_and(|(key, kind, value)| {
                     let next = numbers.len() as u32;
                     let key = *numbers.entry(key).or_insert_with(|| {
@@ -180,6 +177,9 @@ pub(super) fn txns<'a>(
             continue;
         }
         let steps = txns.steps[begin..].iter();
+        // An acknowledged transaction must say what it read. Its writes count even if it does not.
+        let is_unread = steps.clone().any(|step| step.kind == StepKind::UnknownRead);
+        strange += usize::from(is_unread && outcome == Outcome::Ok);
         reads += steps.filter(|step| step.kind == StepKind::Read).count();
         outcomes[outcome as usize] += 1;
         let ended = operation.ended.filter(|_| outcome == Outcome::Ok);
