@@ -11,6 +11,7 @@
 //! - No input causes an error. Unrecognized operations are counted and reported.
 
 mod bank;
+mod context;
 mod counter;
 mod echo;
 mod elements;
@@ -32,9 +33,10 @@ use std::str::FromStr;
 use histories::{Operations, Value};
 use thiserror::Error;
 
+use crate::Check;
 use crate::model::brief;
-use crate::{Cancel, Check, Limits, Verdict};
 pub use bank::starting_balances;
+pub use context::AnalysisContext;
 use op::Op;
 pub(crate) use op::name_of;
 pub use positions::OnlinePositions;
@@ -78,23 +80,6 @@ pub enum Analysis {
     RwRegister,
     /// The log positions that the system returned to clients are consistent.
     Positions,
-}
-
-/// The inputs of an analysis other than the history.
-#[derive(Debug, Clone, Copy)]
-pub struct AnalysisContext<'a> {
-    /// The initial value, if any. For the bank, this is a map of balances.
-    pub initial: Option<&'a Value>,
-    /// The verdict of the linearizability check with the workload's model, if that check ran.
-    pub linearizable: Option<Verdict>,
-    /// The index of the event by which the nodes had had time to converge, if it is recorded.
-    pub settled_index: Option<u64>,
-    /// The models that transactions must all satisfy. Empty means strict serializability.
-    pub consistency: &'a [Consistency],
-    /// Resource limits for analyses that search.
-    pub limits: &'a Limits,
-    /// Cancels a search.
-    pub cancel: &'a Cancel,
 }
 
 impl Analysis {

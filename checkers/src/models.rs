@@ -7,6 +7,7 @@ mod container;
 mod counter;
 mod fenced_lock;
 mod fifo_queue;
+mod initial;
 mod kv;
 mod multi_register;
 mod mutex;
@@ -30,6 +31,7 @@ pub use bank::{Bank, BankOp, Transfer};
 pub use counter::{Counter, CounterOp};
 pub use fenced_lock::{Fence, FencedLock, FencedLockOp};
 pub use fifo_queue::{FifoQueue, FifoQueueOp};
+pub use initial::InitialError;
 pub use kv::{Kv, KvOp};
 pub use multi_register::{MultiRegister, Transaction};
 pub use mutex::{Mutex, MutexOp};
@@ -195,36 +197,6 @@ impl ModelOptions {
             nil_reads: self.nil_reads,
             with_cas,
         })
-    }
-}
-
-/// An initial value that a model cannot start from.
-#[derive(Debug, Clone, PartialEq, Eq, Error)]
-#[error("the model {model} cannot start from {initial} (hint: give {expected})")]
-pub struct InitialError {
-    /// The model.
-    pub model: &'static str,
-    /// The rejected value.
-    pub initial: String,
-    /// A description of the accepted values.
-    pub expected: &'static str,
-}
-
-/// Converts an initial value with `parse`, which returns `None` if it is not as `expected`. No
-/// value, or nil, gives the default.
-fn parse_initial<T: Default>(
-    model: &'static str,
-    initial: Option<&Value>,
-    expected: &'static str,
-    parse: impl FnOnce(&Value) -> Option<T>,
-) -> Result<T, InitialError> {
-    match initial {
-        None | Some(Value::Nil) => Ok(T::default()),
-        Some(value) => parse(value).ok_or_else(|| InitialError {
-            model,
-            initial: value.to_string(),
-            expected,
-        }),
     }
 }
 

@@ -3,6 +3,9 @@
 //! Each monitor decides some histories of one model exactly and returns `None` for the rest. It
 //! never guesses. Tests compare each monitor with the [`oracle`](crate::oracle).
 //!
+//! The monitor of `models/NAME.rs` is `monitors/NAME.rs`. It knows only the operations
+//! (`models/NAME/op.rs`) or, for a container, what they move. It never uses the model.
+//!
 //! [`Model::monitor`]: crate::Model::monitor
 
 mod container;
@@ -16,6 +19,7 @@ mod replay;
 pub(crate) mod set;
 pub(crate) mod stack;
 pub(crate) mod sums;
+pub(crate) mod versioned_register;
 
 use crate::Monitored;
 pub(crate) use replay::{Replayed, replay};

@@ -35,10 +35,13 @@
 //! reveal the updates they include ([`Model::marks`]), some other guarantees are checked with their
 //! own definitions (`docs/guarantees.md`).
 
+mod answer;
 mod facts;
 mod graph;
+mod groups;
 mod marks;
 mod regular;
+mod results;
 mod search;
 mod sequential;
 mod sessions;
@@ -46,173 +49,27 @@ mod stale;
 
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
-use std::hash::Hash;
 
 use histories::{Operations, PackedOperation};
-use rustc_hash::FxHashMap;
-use serde::{Serialize, Serializer};
 
 use crate::limits::{Budget, Limits};
 use crate::normalise::Part;
 use crate::registers::RegisterHistory;
 use crate::subject::Subject;
-use crate::words::amount;
 use crate::{Cancel, Model};
 use Guarantee::{
     ComparableReads, MonotonicReads, ReadYourWrites, RegularRegister, SequentialConsistency,
     WritesFollowReads,
 };
+use answer::{Answer, Cause};
 use facts::Facts;
 use marks::Marked;
+pub use results::{Finding, Guarantee, Guarantees, StaleRead, Staleness, Standing};
 use search::Search;
 use stale::Stale;
 
 /// Total time limit for checking the weaker guarantees.
 const TIME_MS_MAX: u64 = 2_000;
-
-/// A per-key guarantee that is weaker than linearizability.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Guarantee {
-    /// A single order of all operations respects process order.
-    SequentialConsistency,
-    /// Each read finds the last write before it, or one that it overlaps.
-    RegularRegister,
-    /// For any two reads, one includes everything in the other.
-    ComparableReads,
-    /// No process reads a write older than one it read before.
-    MonotonicReads,
-    /// No process reads writes older than its own.
-    ReadYourWrites,
-    /// A process's writes are ordered after the writes it has read.
-    WritesFollowReads,
-}
-
-impl Guarantee {
-    /// Returns the guarantee's name.
-    pub fn as_str(self) -> &'static str {
-        match self {
-            SequentialConsistency => "sequential consistency",
-            RegularRegister => "regular register",
-            ComparableReads => "comparable reads",
-            MonotonicReads => "monotonic reads",
-            ReadYourWrites => "read your writes",
-            WritesFollowReads => "writes follow reads",
-        }
-    }
-}
-
-impl Serialize for Guarantee {
-    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        serializer.serialize_str(self.as_str())
-    }
-}
-
-/// Whether a guarantee holds.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
-#[serde(rename_all = "lowercase")]
-pub enum Standing {
-    /// The guarantee holds.
-    Holds,
-    /// The guarantee is violated.
-    Broken,
-    /// The check was inconclusive. The finding gives the reason.
-    Undecided,
-}
-
-/// The result for one guarantee.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize)]
-pub struct Finding {
-    /// The guarantee that was checked.
-    pub guarantee: Guarantee,
-    /// Whether it holds.
-    pub standing: Standing,
-    /// Why the guarantee is violated or undecided.
-    pub reason: Option<String>,
-    /// The invocation indexes of the operations that show the violation.
-    ///
-    /// For session guarantees and the regular register this is the earliest violation, dating reads
-    /// by completion and writes by invocation. If each read identifies its write, the guarantee
-    /// held until then.
-    pub operations: Vec<u64>,
-}
-
-/// A read of a value that had certainly been overwritten.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize)]
-pub struct StaleRead {
-    /// The index of its invocation.
-    pub index: u64,
-    /// The process.
-    pub process: u64,
-    /// The node that answered.
-    pub node: Option<String>,
-    /// The number of writes that began after the observed write completed and completed before the
-    /// read began. If the read has several possible sources, this is the minimum over them.
-    pub writes: u64,
-    /// The time in nanoseconds from the first completion of such a write to the read's invocation.
-    /// `None` if the history has no timestamps.
-    pub behind_ns: Option<u64>,
-}
-
-/// The stalest reads.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize)]
-pub struct Staleness {
-    /// The read that missed the most writes.
-    pub by_writes: StaleRead,
-    /// The read whose value had been outdated longest. `None` if the history has no timestamps.
-    pub by_time: Option<StaleRead>,
-}
-
-/// The weaker guarantees of one key.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize)]
-pub struct Guarantees {
-    /// The result for each checked guarantee, strongest first.
-    pub findings: Vec<Finding>,
-    /// The stalest reads, or `None` if no stale read was found.
-    pub staleness: Option<Staleness>,
-}
-
-impl Guarantees {
-    /// Formats the results as one sentence per line.
-    pub fn lines(&self) -> Vec<String> {
-        let of = |standing| self.findings.iter().filter(move |f| f.standing == standing);
-        let holding: Vec<&str> = of(Standing::Holds).map(|f| f.guarantee.as_str()).collect();
-        let mut lines = vec![match holding.is_empty() {
-            true => "no weaker guarantee is known to hold".to_owned(),
-            false => format!("weaker guarantees that still hold: {}", holding.join(", ")),
-        }];
-        for (word, standing) in [
-            ("broken", Standing::Broken),
-            ("not decided", Standing::Undecided),
-        ] {
-            // Guarantees with the same reason share a line.
-            for alike in grouped(of(standing).map(|finding| (&finding.reason, finding))) {
-                let names: Vec<&str> = alike.iter().map(|f| f.guarantee.as_str()).collect();
-                let reason = alike[0].reason.as_deref().unwrap_or("no reason is known");
-                lines.push(format!("{word}: {}: {reason}", names.join(", ")));
-            }
-        }
-        if let Some(Staleness { by_writes, by_time }) = &self.staleness {
-            lines.push(format!("the stalest read was {}", by_writes.describe()));
-            if let Some(read) = by_time.iter().find(|read| read.index != by_writes.index) {
-                lines.push(format!("the longest out of date was {}", read.describe()));
-            }
-        }
-        lines
-    }
-}
-
-impl StaleRead {
-    /// Formats `3 writes and 38.2 ms behind (operation 1042 of process 7 on n2)`.
-    fn describe(&self) -> String {
-        let writes = amount(self.writes, "write");
-        let time = self
-            .behind_ns
-            .map_or_else(String::new, |ns| format!(" and {:.1} ms", ns as f64 / 1e6));
-        let node: String = self.node.iter().map(|node| format!(" on {node}")).collect();
-        let (index, process) = (self.index, self.process);
-        format!("{writes}{time} behind (operation {index} of process {process}{node})")
-    }
-}
 
 /// Determines which guarantees hold for a part.
 pub(crate) fn guarantees<M: Model>(
@@ -243,55 +100,6 @@ pub(crate) fn guarantees<M: Model>(
         findings: answers.into_iter().map(finding).collect(),
         staleness: checks.staleness(&stale),
     })
-}
-
-/// Groups values by key, in order of first appearance.
-fn grouped<K: Eq + Hash, V>(pairs: impl IntoIterator<Item = (K, V)>) -> Vec<Vec<V>> {
-    let mut places = FxHashMap::default();
-    let mut groups = Vec::new();
-    for (key, value) in pairs {
-        let place = *places.entry(key).or_insert_with(|| {
-            groups.push(Vec::new());
-            groups.len() - 1
-        });
-        groups[place].push(value);
-    }
-    groups
-}
-
-/// The result of a check. Operations are identified by their numbers in the part.
-#[derive(Debug, Clone, PartialEq, Eq)]
-enum Answer {
-    Holds,
-    Broken(Cause),
-    Undecided(String),
-}
-
-impl Answer {
-    fn out_of_time() -> Self {
-        Answer::Undecided("its time limit was reached".to_owned())
-    }
-}
-
-/// The cause of a violation.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-enum Cause {
-    /// A read of a value that no write had written.
-    Unwritten(u32),
-    /// A read of a value that was overwritten.
-    Overwritten(u32),
-    /// A compare-and-set reported a mismatch, although only the expected value was possible.
-    ImpossibleMismatch(u32),
-    /// Two operations of one process, in this order.
-    Pair(u32, u32),
-    /// The second operation missed something that the first read or wrote.
-    Behind(u32, u32),
-    /// Two compare-and-sets that found the value of one write.
-    Fork(u32, u32),
-    /// A compare-and-set read a value that depends on its own write.
-    Cycle(u32),
-    /// No specific operation was identified.
-    Unlocated,
 }
 
 /// Runs the checks of one part and puts their answers into words.

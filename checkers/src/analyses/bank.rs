@@ -8,7 +8,7 @@
 
 use histories::{History, Operation, Operations, Point, Value};
 
-use super::AnalysisContext;
+use super::context::AnalysisContext;
 use super::op::{Op, by_key};
 use super::tally::Tally;
 use crate::{Check, ModelKind, ModelOptions, Verdict, linearizability};

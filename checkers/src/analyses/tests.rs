@@ -8,7 +8,7 @@ use seeds::Stream;
 
 use super::*;
 use crate::testing::{chance, samples};
-use crate::{ModelKind, ModelOptions, linearizability};
+use crate::{Cancel, Limits, ModelKind, ModelOptions, Verdict, linearizability};
 use Verdict::{Invalid, Unknown, Valid};
 
 mod bank;

@@ -27,6 +27,7 @@ mod guarantees;
 mod initial;
 mod lists;
 mod models;
+mod objects;
 mod parse;
 mod reads_from;
 mod registers;
@@ -37,7 +38,7 @@ mod writes;
 
 use histories::Operations;
 
-use super::AnalysisContext;
+use super::context::AnalysisContext;
 use crate::Check;
 use crate::limits::Budget;
 use decide::Decisions;
@@ -45,18 +46,10 @@ use graph::Graph;
 use initial::Initial;
 use lists::Lists;
 pub use models::{Consistency, UnknownConsistency};
+pub(super) use objects::Objects;
 use registers::Registers;
 use report::Report;
 use versions::Versions;
-
-/// The data type that transactions operate on.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum Objects {
-    /// Lists that are appended to.
-    Lists,
-    /// Registers that are overwritten.
-    Registers,
-}
 
 /// Checks `txn` operations against the requested consistency models.
 pub(super) fn check(

@@ -3,13 +3,43 @@
 use histories::Operations;
 use rayon::prelude::*;
 
-use super::{CertifyError, PartOrder};
+use super::format::PartOrder;
 use crate::limits::{Budget, Exhausted};
 use crate::linearizability::words::name_of;
 use crate::monitors::{self, Replayed};
 use crate::normalise::{self, Part};
 use crate::repair::repair_order;
-use crate::{Cancel, Limits, Model, Monitored, registers, search};
+use crate::{Cancel, JudgeError, Limits, Model, ModelError, Monitored, registers, search};
+
+/// Why there is no certificate.
+#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+pub enum CertifyError {
+    /// The model cannot interpret an operation or the initial value.
+    #[error(transparent)]
+    Judge(#[from] JudgeError),
+    /// No order was found before a limit was reached.
+    #[error("{part}{limit} was reached before an order of its {operations} operations was found")]
+    Limit {
+        /// The part's name, formatted as a message prefix.
+        part: String,
+        /// The limit that was reached.
+        limit: &'static str,
+        /// How many operations the part has.
+        operations: usize,
+    },
+    /// The history is not linearizable.
+    #[error("{part}no order explains the operations")]
+    NotLinearizable {
+        /// The part's name, formatted as a message prefix.
+        part: String,
+    },
+}
+
+impl From<ModelError> for CertifyError {
+    fn from(error: ModelError) -> Self {
+        CertifyError::Judge(error.into())
+    }
+}
 
 /// Like [`certify`](super::certify), but takes any model and returns only the orders.
 ///

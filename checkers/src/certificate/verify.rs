@@ -5,7 +5,7 @@ use std::collections::hash_map::Entry;
 use histories::{Operation, Operations, Outcome, Point, Value};
 use rustc_hash::FxHashMap;
 
-use super::PartOrder;
+use super::format::PartOrder;
 use crate::{JudgeError, Model, ModelError};
 
 /// A summary of an accepted certificate.

@@ -2,8 +2,8 @@
 
 use histories::History;
 
-use super::samples::Group;
-use super::{Law, Tried, distinct, require};
+use super::law::{Law, Tried, require};
+use super::samples::{Group, distinct};
 use crate::dispatch::{self, Finding};
 use crate::limits::Budget;
 use crate::monitors::{self, Replayed};

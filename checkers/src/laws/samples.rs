@@ -3,7 +3,9 @@
 use histories::{Operation, Outcome, Value};
 use seeds::Stream;
 
-use super::{Effort, Law, LawViolation, Report, distinct};
+use super::effort::Effort;
+use super::law::Law;
+use super::report::{LawViolation, Report};
 use crate::normalise::Keys;
 use crate::{Model, ModelError};
 
@@ -188,4 +190,15 @@ fn show(operation: &Operation) -> String {
     };
     let (f, input) = (&operation.f, &operation.input);
     format!("{f}{} with {input}, {result}", key.unwrap_or_default())
+}
+
+/// Keeps the first of all equal items.
+pub(super) fn distinct<T: PartialEq>(items: impl Iterator<Item = T>) -> Vec<T> {
+    let mut kept = Vec::new();
+    for item in items {
+        if !kept.contains(&item) {
+            kept.push(item);
+        }
+    }
+    kept
 }

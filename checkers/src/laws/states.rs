@@ -5,7 +5,10 @@ use std::hash::{BuildHasher, Hash};
 use histories::Value;
 use rustc_hash::{FxBuildHasher, FxHashMap, FxHashSet};
 
-use super::{Law, LawViolation, Trial, Tried, caught, distinct, require};
+use super::law::{Law, Tried, require};
+use super::report::LawViolation;
+use super::samples::distinct;
+use super::trial::{Trial, caught};
 use crate::{Marks, Model, Moves, Touches};
 
 /// Steps tried for each state wanted.

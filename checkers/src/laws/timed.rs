@@ -1,7 +1,9 @@
 //! Draws small random histories for the laws about histories, and shrinks those that break one.
 
 use super::case::Case;
-use super::{Law, LawViolation, Trial};
+use super::law::Law;
+use super::report::LawViolation;
+use super::trial::Trial;
 use crate::Model;
 use crate::oracle::{Interval, OPERATIONS_MAX};
 

@@ -1,5 +1,6 @@
 //! A list to which elements are appended, and which is read as a whole.
 
+mod op;
 mod things;
 
 use std::sync::Arc;
@@ -7,10 +8,12 @@ use std::sync::Arc;
 use histories::{Operation, Value};
 use rustc_hash::FxHashMap;
 
-use super::{InitialError, parse_initial, reads_from};
+use super::initial::{InitialError, parse_initial};
+use super::reads_from;
 use crate::model::{Interval, Recorded, brief, key_of, show};
 use crate::registers::{self, Step};
 use crate::{Marks, Model, ModelError, NilReads, RegisterView};
+pub use op::AppendListOp;
 
 /// How many elements of a list are shown.
 const SHOWN_MAX: usize = 20;
@@ -24,40 +27,6 @@ const SHOWN_MAX: usize = 20;
 pub struct AppendList {
     initial: Arc<[Value]>,
     nil_reads: NilReads,
-}
-
-/// An operation on a list.
-#[derive(Debug, Clone, PartialEq, Eq, Hash)]
-pub enum AppendListOp {
-    /// Put this element at the end.
-    Append(Value),
-    /// Found these elements.
-    Read(Arc<[Value]>),
-    /// A read projected onto a few elements.
-    Shows {
-        /// The elements that it is projected onto.
-        of: Arc<[Value]>,
-        /// Their occurrences in the read, in order.
-        found: Arc<[Value]>,
-    },
-}
-
-impl AppendListOp {
-    /// Returns the element of an append.
-    fn appended(&self) -> Option<&Value> {
-        match self {
-            AppendListOp::Append(element) => Some(element),
-            AppendListOp::Read(_) | AppendListOp::Shows { .. } => None,
-        }
-    }
-
-    /// Returns the elements that it found.
-    fn found(&self) -> &[Value] {
-        match self {
-            AppendListOp::Append(_) => &[],
-            AppendListOp::Read(found) | AppendListOp::Shows { found, .. } => found,
-        }
-    }
 }
 
 impl AppendList {
@@ -263,8 +232,9 @@ fn show_last(elements: &[Value]) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::numbered::Numbered;
     use crate::registers::RegisterHistory;
-    use crate::testing::{Plain, chance, each_history, judge_rows, random_intervals, samples};
+    use crate::testing::{chance, each_history, judge_rows, random_intervals, samples};
     use crate::{ModelKind, ModelOptions, Verdict, oracle};
     use Verdict::{Invalid, Valid};
 
@@ -353,7 +323,7 @@ mod tests {
                 ends: interval.ends,
             })
             .collect();
-        let viewed = oracle::is_linearizable(&Plain, &0, &accesses, NODES_MAX).unwrap();
+        let viewed = oracle::is_linearizable(&Numbered, &0, &accesses, NODES_MAX).unwrap();
         assert_eq!(viewed, expected, "{intervals:#?} {view:#?}");
         // Elements that were read are appended once, so the zones algorithm applies too.
         let zones = registers::zones::decide(&history).unwrap();

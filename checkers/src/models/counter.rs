@@ -1,14 +1,17 @@
 //! A counter with additions and reads.
 
+mod op;
+
 use std::collections::BTreeSet;
 
 use histories::{Operation, Value};
 
-use super::{InitialError, parse_initial};
+use super::initial::{InitialError, parse_initial};
 use crate::model::{Interval, Recorded, is_done, key_of};
 use crate::monitors::counter;
 use crate::monitors::sums::{self, Sum};
 use crate::{Model, ModelError, Monitored, NilReads};
+pub use op::CounterOp;
 
 /// `states_after` gives up above this many states.
 const STATES_MAX: usize = 1_024;
@@ -19,21 +22,6 @@ const EXPECTED: &str = "add or increment, decrement, add-and-get, or read (get)"
 pub struct Counter {
     initial: i128,
     nil_reads: NilReads,
-}
-
-/// An operation on a counter.
-#[derive(Debug, Clone, PartialEq, Eq, Hash)]
-pub enum CounterOp {
-    /// Added this amount.
-    Add(i64),
-    /// Added the first number. The new count was the second.
-    AddAndGet(i64, i64),
-    /// Found this count.
-    Read(i64),
-    /// Raises the count to at least this value. Stands for a read when additions are omitted.
-    Reached(i64),
-    /// Found a count below this value.
-    Below(i64),
 }
 
 impl Counter {

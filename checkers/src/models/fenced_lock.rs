@@ -2,8 +2,8 @@
 
 use histories::{Operation, Value};
 
+use super::initial::{InitialError, parse_initial};
 use super::owner::{self, Owner, Request};
-use super::{InitialError, parse_initial};
 use crate::model::{Recorded, key_of};
 use crate::{Model, ModelError};
 

@@ -4,7 +4,8 @@ use std::sync::Arc;
 
 use histories::{Operation, Value};
 
-use super::{InitialError, container, parse_initial};
+use super::container;
+use super::initial::{InitialError, parse_initial};
 use crate::model::{Interval, Recorded, key_of, show};
 use crate::monitors::fifo_queue;
 use crate::monitors::pairing::{self, Discipline};
@@ -129,17 +130,9 @@ impl Model for FifoQueue {
         initial: &Self::State,
         history: &[Interval<FifoQueueOp>],
     ) -> Option<Monitored> {
-        let decide = |initial: &[Value], history: &[Interval<FifoQueueOp>]| {
-            fifo_queue::decide(initial, history)
-        };
-        let with_name = |op: &FifoQueueOp, name| match op {
-            FifoQueueOp::Enqueue(_) => FifoQueueOp::Enqueue(name),
-            FifoQueueOp::Dequeue(_) => FifoQueueOp::Dequeue(name),
-            other => other.clone(),
-        };
-        decide(initial, history).or_else(|| {
-            pairing::decide_by_pairing(self, Discipline::Fifo, initial, history, with_name, decide)
-        })
+        let moves = |op: &Self::Op| self.moves(op);
+        fifo_queue::decide(initial, history, moves)
+            .or_else(|| pairing::decide(Discipline::Fifo, initial, history, moves))
     }
 
     fn state_bytes(&self, state: &Self::State) -> usize {

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use histories::{Operation, Value};
 use rustc_hash::FxHashSet;
 
-use super::{InitialError, parse_initial};
+use super::initial::{InitialError, parse_initial};
 use crate::model::{Interval, Recorded, brief, key_of};
 use crate::registers::{self, Step};
 use crate::{Access, Model, ModelError, NilReads, RegisterView, Touches};

@@ -5,7 +5,8 @@ use std::sync::Arc;
 
 use histories::{Operation, Value};
 
-use super::{InitialError, parse_initial, reads_from};
+use super::initial::{InitialError, parse_initial};
+use super::reads_from;
 use crate::model::{Recorded, is_blank, is_known, key_of, show};
 use crate::{Model, ModelError, NilReads, Touches};
 

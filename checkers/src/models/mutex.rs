@@ -1,29 +1,19 @@
 //! A lock for one holder at a time.
 
+mod op;
+
 use histories::{Operation, Value};
 
-use super::InitialError;
+use super::initial::InitialError;
 use super::owner::{self, Owner, Request};
 use crate::model::{Interval, key_of};
 use crate::monitors::mutex;
 use crate::{Access, Model, ModelError, Monitored, RegisterView};
+pub use op::MutexOp;
 
 /// The model `mutex`: each key is an exclusive lock that only its holder can release.
 #[derive(Debug, Clone)]
 pub struct Mutex(());
-
-/// An operation on a lock.
-#[derive(Debug, Clone, PartialEq, Eq, Hash)]
-pub enum MutexOp {
-    /// Acquired the free lock.
-    Acquire(Owner),
-    /// Released the lock.
-    Release(Owner),
-    /// Found it held.
-    AcquireRefused,
-    /// Found that this owner does not hold it.
-    ReleaseRefused(Owner),
-}
 
 impl Mutex {
     /// Creates the model. All locks start free.

@@ -5,7 +5,7 @@ use std::fmt;
 use histories::{Operation, Value};
 use rustc_hash::{FxHashMap, FxHashSet};
 
-use super::{InitialError, parse_initial};
+use super::initial::{InitialError, parse_initial};
 use crate::ModelError;
 use crate::model::{Interval, Recorded};
 

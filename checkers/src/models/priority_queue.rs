@@ -4,7 +4,8 @@ use std::sync::Arc;
 
 use histories::{Operation, Value};
 
-use super::{InitialError, container, parse_initial};
+use super::container;
+use super::initial::{InitialError, parse_initial};
 use crate::model::{Interval, Recorded, key_of};
 use crate::monitors::priority_queue;
 use crate::{Model, ModelError, Monitored, Moves, NilReads};
@@ -122,7 +123,7 @@ impl Model for PriorityQueue {
         initial: &Arc<[i64]>,
         history: &[Interval<PriorityQueueOp>],
     ) -> Option<Monitored> {
-        priority_queue::decide(initial, history)
+        priority_queue::decide(initial, history, |op| self.moves(op))
     }
 
     fn state_bytes(&self, state: &Arc<[i64]>) -> usize {

@@ -3,7 +3,7 @@
 use histories::{Operation, Value};
 use rustc_hash::FxHashSet;
 
-use super::InitialError;
+use super::initial::InitialError;
 use super::owner::{self, Owner, Request};
 use crate::model::{Interval, key_of};
 use crate::{Model, ModelError};

@@ -7,7 +7,8 @@ use std::sync::Arc;
 use histories::{Operation, Value};
 use rustc_hash::FxHasher;
 
-use super::{InitialError, container, parse_initial};
+use super::container;
+use super::initial::{InitialError, parse_initial};
 use crate::model::{Interval, Recorded, key_of, show};
 use crate::monitors::pairing::{self, Discipline};
 use crate::monitors::stack;
@@ -123,15 +124,9 @@ impl Model for Stack {
     fn monitor(&self, initial: &Pile, history: &[Interval<StackOp>]) -> Option<Monitored> {
         let mut held: Vec<Value> = initial.elements().cloned().collect();
         held.reverse();
-        let decide = |held: &[Value], history: &[Interval<StackOp>]| stack::decide(held, history);
-        let with_name = |op: &StackOp, name| match op {
-            StackOp::Push(_) => StackOp::Push(name),
-            StackOp::Pop(_) => StackOp::Pop(name),
-            other => other.clone(),
-        };
-        decide(&held, history).or_else(|| {
-            pairing::decide_by_pairing(self, Discipline::Lifo, &held, history, with_name, decide)
-        })
+        let moves = |op: &Self::Op| self.moves(op);
+        stack::decide(&held, history, moves)
+            .or_else(|| pairing::decide(Discipline::Lifo, &held, history, moves))
     }
 
     fn state_bytes(&self, _state: &Pile) -> usize {

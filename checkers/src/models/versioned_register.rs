@@ -1,38 +1,27 @@
 //! A register with versioned values, like a key in etcd, Consul or ZooKeeper.
 
-mod monitor;
+mod op;
 
 use std::sync::Arc;
 
 use histories::{Operation, Value};
 use rustc_hash::FxHashSet;
 
-use super::{InitialError, parse_initial};
+use super::initial::{InitialError, parse_initial};
 use crate::model::{Interval, Recorded, key_of, show};
+use crate::monitors::versioned_register;
 use crate::{Marks, Model, ModelError, Monitored, NilReads};
+pub use op::VersionedOp;
 
 /// The model `versioned-register`: each key holds a value and a version that every update
 /// increases. Versions may have gaps, like revisions that count the updates of all keys.
 ///
 /// The versions reveal the order of the updates, so a history is checked in `O(n log n)` time (see
-/// `monitor`).
+/// `monitors::versioned_register`).
 #[derive(Debug, Clone)]
 pub struct VersionedRegister {
     initial: Versioned,
     nil_reads: NilReads,
-}
-
-/// An operation on a versioned register.
-#[derive(Debug, Clone, PartialEq, Eq, Hash)]
-pub enum VersionedOp {
-    /// Found this version with this value.
-    Read(u64, Value),
-    /// Wrote this value as this version (`None` if unknown).
-    Write(Value, Option<u64>),
-    /// Found the first version and wrote this value as the second (`None` if unknown).
-    Cas(u64, Value, Option<u64>),
-    /// Found a version other than this one, and changed nothing.
-    Mismatch(u64),
 }
 
 /// The state of a versioned register: its value and its possible versions.
@@ -242,7 +231,7 @@ impl Model for VersionedRegister {
         if initial.excluded.is_some() {
             return None;
         }
-        monitor::decide(initial.version, &initial.value, history)
+        versioned_register::decide(initial.version, &initial.value, history)
     }
 
     fn state_bytes(&self, state: &Versioned) -> usize {

@@ -44,19 +44,17 @@ use histories::Value;
 use super::container::{Action, Conflict, Container, Item, Judged, Order, Phase};
 use super::cores::Cores;
 use super::{NEVER, sorted};
-use crate::models::FifoQueueOp;
 use crate::oracle::Interval;
 use crate::{Monitored, Moves};
 
 /// Decides the history of a queue that starts with `initial`. Returns `None` if a repeated value or
 /// a dequeue with an unknown result prevents a decision.
-pub(crate) fn decide(initial: &[Value], history: &[Interval<FifoQueueOp>]) -> Option<Monitored> {
-    let queue = Container::of(initial, history, |op| match op {
-        FifoQueueOp::Enqueue(value) => Some(Moves::Puts(value.clone())),
-        FifoQueueOp::Dequeue(value) => Some(Moves::Takes(value.clone())),
-        FifoQueueOp::DequeueUnknown => Some(Moves::TakesAny),
-        FifoQueueOp::DequeueEmpty => None,
-    });
+pub(crate) fn decide<Op>(
+    initial: &[Value],
+    history: &[Interval<Op>],
+    moves: impl Fn(&Op) -> Option<Moves>,
+) -> Option<Monitored> {
+    let queue = Container::of(initial, history, moves);
     queue.decide_unique(|items| {
         judge(items, &queue.empties).map_err(|mut conflict| {
             let overtaken = overtaken(items, &queue.empties);

@@ -14,9 +14,9 @@ use rustc_hash::{FxHashMap, FxHashSet};
 use seeds::{Purpose, Stream};
 
 use super::container::{Action, Container};
-use super::{NEVER, sorted};
+use super::{NEVER, fifo_queue, sorted, stack};
 use crate::oracle::Interval;
-use crate::{Model, Monitored};
+use crate::{Monitored, Moves};
 
 /// How many other operations a conflict scan visits in each direction.
 const SCAN_MAX: usize = 256;
@@ -41,29 +41,35 @@ pub(crate) enum Discipline {
 }
 
 /// Searches for a linearization of a history with repeated values. `held` is the initial contents,
-/// oldest first. `with_name` replaces an operation's value with a unique name.
-pub(crate) fn decide_by_pairing<M: Model>(
-    model: &M,
+/// oldest first.
+pub(crate) fn decide<Op>(
     discipline: Discipline,
     held: &[Value],
-    history: &[Interval<M::Op>],
-    with_name: impl Fn(&M::Op, Value) -> M::Op,
-    decide: impl Fn(&[Value], &[Interval<M::Op>]) -> Option<Monitored>,
+    history: &[Interval<Op>],
+    moves: impl Fn(&Op) -> Option<Moves>,
 ) -> Option<Monitored> {
-    let container = Container::of(held, history, |op| model.moves(op));
+    let container = Container::of(held, history, &moves);
     if container.values.iter().all(|ops| ops.puts.len() <= 1) {
         return None;
     }
     let initial_names: Vec<Value> = (0..held.len() as i64).map(Value::Int).collect();
     Pairing::new(discipline, container).find(|pairing| {
         let named = history.iter().zip(pairing.names(history.len()));
-        let renamed: Vec<Interval<M::Op>> = named
+        let renamed: Vec<_> = named
             .map(|(interval, name)| Interval {
-                op: with_name(&interval.op, name),
-                ..*interval
+                op: moves(&interval.op).map(|moves| match moves {
+                    Moves::Puts(_) => Moves::Puts(name),
+                    Moves::Takes(_) => Moves::Takes(name),
+                    Moves::TakesAny => Moves::TakesAny,
+                }),
+                begins: interval.begins,
+                ends: interval.ends,
             })
             .collect();
-        decide(&initial_names, &renamed)
+        match discipline {
+            Discipline::Fifo => fifo_queue::decide(&initial_names, &renamed, Option::clone),
+            Discipline::Lifo => stack::decide(&initial_names, &renamed, Option::clone),
+        }
     })
 }
 

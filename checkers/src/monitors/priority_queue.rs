@@ -40,21 +40,19 @@ use rustc_hash::FxHashSet;
 
 use super::NEVER;
 use super::container::{Action, Conflict, Container, Item, Judged, Order, Phase};
-use crate::models::PriorityQueueOp;
 use crate::oracle::Interval;
 use crate::{Monitored, Moves};
 use covered::Covered;
 
 /// Decides the history of a queue that starts with `initial`. Returns `None` if repeated numbers or
 /// pops with an unknown result prevent a decision.
-pub(crate) fn decide(initial: &[i64], history: &[Interval<PriorityQueueOp>]) -> Option<Monitored> {
+pub(crate) fn decide<Op>(
+    initial: &[i64],
+    history: &[Interval<Op>],
+    moves: impl Fn(&Op) -> Option<Moves>,
+) -> Option<Monitored> {
     let initial: Vec<Value> = initial.iter().copied().map(Value::Int).collect();
-    let mut queue = Container::of(&initial, history, |op| match *op {
-        PriorityQueueOp::Push(number) => Some(Moves::Puts(Value::Int(number))),
-        PriorityQueueOp::Pop(number) => Some(Moves::Takes(Value::Int(number))),
-        PriorityQueueOp::PopAny => Some(Moves::TakesAny),
-        PriorityQueueOp::PopEmpty => None,
-    });
+    let mut queue = Container::of(&initial, history, moves);
     queue.values.sort_by_cached_key(|ops| ops.value.as_int());
     queue.decide(|items| judge(items, &queue))
 }

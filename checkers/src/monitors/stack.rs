@@ -33,19 +33,17 @@ use histories::Value;
 use super::container::{Action, Conflict, Container, Item, Judged, Order, Phase};
 use super::cores::Cores;
 use super::sorted;
-use crate::models::StackOp;
 use crate::oracle::Interval;
 use crate::{Monitored, Moves};
 
 /// Decides the history of a stack that starts with `initial`, bottom first. Returns `None` if a
 /// repeated value or a pop with an unknown result prevents a decision.
-pub(crate) fn decide(initial: &[Value], history: &[Interval<StackOp>]) -> Option<Monitored> {
-    let stack = Container::of(initial, history, |op| match op {
-        StackOp::Push(value) => Some(Moves::Puts(value.clone())),
-        StackOp::Pop(value) => Some(Moves::Takes(value.clone())),
-        StackOp::PopAny => Some(Moves::TakesAny),
-        StackOp::PopEmpty => None,
-    });
+pub(crate) fn decide<Op>(
+    initial: &[Value],
+    history: &[Interval<Op>],
+    moves: impl Fn(&Op) -> Option<Moves>,
+) -> Option<Monitored> {
+    let stack = Container::of(initial, history, moves);
     stack.decide_unique(|items| judge(items, &stack.empties))
 }
 

@@ -5,7 +5,7 @@ use std::hash::BuildHasher;
 use histories::{History, Operation, Outcome, Point, Value};
 use rustc_hash::{FxBuildHasher, FxHashMap};
 
-use super::{OnlineLimit, OnlineLimits};
+use super::limits::{OnlineLimit, OnlineLimits};
 use crate::dispatch::{self, Finding};
 use crate::erased::Erased;
 use crate::limits::{Budget, Exhausted};

@@ -35,34 +35,12 @@ mod trail;
 mod unobserved;
 mod window;
 
+use engine::Mode;
 use run::Run;
 
-use super::{Access, OPEN, RegisterHistory};
+use super::{OPEN, RegisterHistory};
 use crate::limits::Budget;
 use crate::search::{Decision, LookAhead, Search};
-
-/// How the engine runs.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-enum Mode {
-    /// It keeps every configuration.
-    Exact(LookAhead),
-    /// It looks ahead and keeps a beam of configurations.
-    Beam,
-    /// Like `Beam`, and it records the order.
-    Order,
-}
-
-/// A call that has been invoked and has not returned.
-#[derive(Debug, Clone, Copy)]
-struct Pending {
-    number: u32,
-    /// Never a compare-and-set that changes nothing.
-    access: Access<u32>,
-    begins: u32,
-    returns: u32,
-    /// The call's slot, or its class if it is open.
-    index: u32,
-}
 
 /// Decides whether the history is linearizable, and also returns the nodes spent. With look-ahead
 /// the event of a violation is where it was noticed, not later than where the history went wrong.

@@ -68,8 +68,9 @@ fn stale_after(history: &RegisterHistory, may_overwrite: fn(Access<u32>) -> bool
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::numbered::Numbered;
     use crate::oracle;
-    use crate::testing::{Plain, chance, random_intervals};
+    use crate::testing::{chance, random_intervals};
 
     /// The definition of [`Stale`], without the single pass.
     fn is_stale(history: &RegisterHistory, overwriter: usize, observer: usize) -> bool {
@@ -113,7 +114,7 @@ mod tests {
             assert!(is_stale(&history, overwriter, observer), "{intervals:#?}");
             assert_eq!(is_write(overwriter), overwriters.any(is_write));
             for start in 0..4 {
-                let truth = oracle::is_linearizable(&Plain, &start, &intervals, u64::MAX);
+                let truth = oracle::is_linearizable(&Numbered, &start, &intervals, u64::MAX);
                 assert_eq!(truth, Some(false), "{intervals:#?}");
             }
             found += 1;

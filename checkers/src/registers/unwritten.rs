@@ -24,15 +24,15 @@ pub(crate) fn unwritten(history: &RegisterHistory) -> Option<u32> {
 mod tests {
     use super::*;
     use crate::monitors::compare::{Comparison, Tally, compare, every};
+    use crate::numbered::Numbered;
     use crate::oracle::Interval;
-    use crate::testing::Plain;
     use crate::{Access, Monitored};
 
     fn judge(history: &[Interval<Access<u32>>]) -> Comparison {
         let (registers, sources) = RegisterHistory::from_intervals(history, 3);
         let found = unwritten(&registers);
         let blamed = found.map(|call| vec![sources[call as usize] as usize]);
-        compare(&Plain, history, blamed.map(Monitored::Violated))
+        compare(&Numbered, history, blamed.map(Monitored::Violated))
     }
 
     fn tally() -> Tally {

@@ -3,7 +3,7 @@
 use histories::{FaultSpan, Operation, Operations, Outcome, Value};
 use rustc_hash::FxHashSet;
 
-use super::{Key, Read};
+use super::keys::{Key, Read};
 use crate::model::brief;
 use crate::words::listed;
 use crate::{Anomaly, Witness};

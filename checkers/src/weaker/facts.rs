@@ -1,6 +1,6 @@
 //! Indexes a register's history by process and by the possible writers of each value.
 
-use super::grouped;
+use super::groups::grouped;
 use crate::registers::{Access, OPEN, RegisterHistory};
 
 /// One operation. Times are positions in the history, from 1; 0 is before everything.
@@ -21,10 +21,7 @@ impl Call {
     }
 
     pub(super) fn writes(&self) -> Option<u32> {
-        match self.access {
-            Access::Write(value) | Access::Cas(_, value) => Some(value),
-            Access::Read(_) | Access::Not(_) => None,
-        }
+        self.access.leaves()
     }
 }
 
@@ -58,11 +55,7 @@ impl<'a> Facts<'a> {
         writers[initial as usize].push(start);
         let mut calls = Vec::with_capacity(history.calls.len() + 1);
         for (number, call) in (0..).zip(&history.calls) {
-            let access = match call.access {
-                // Swapping a value with itself is a read.
-                Access::Cas(old, new) if old == new => Access::Read(old),
-                access => access,
-            };
+            let access = call.access.plain();
             let reads = match access {
                 Access::Read(value) => Some(value),
                 Access::Cas(old, _) if has_seen(number) => Some(old),

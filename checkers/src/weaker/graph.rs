@@ -7,7 +7,7 @@ use petgraph::algo::kosaraju_scc;
 use petgraph::graph::{DiGraph, NodeIndex};
 use rustc_hash::FxHashMap;
 
-use super::Cause;
+use super::answer::Cause;
 use super::facts::Call;
 use crate::limits::Budget;
 

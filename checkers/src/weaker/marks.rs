@@ -3,8 +3,10 @@
 use histories::Value;
 use rustc_hash::{FxHashMap, FxHashSet};
 
+use super::answer::{Answer, Cause};
+use super::groups::grouped;
+use super::results::Guarantee;
 use super::stale::{self, Stale};
-use super::{Answer, Cause, Guarantee, grouped};
 use crate::Marks;
 use crate::limits::Budget;
 

@@ -5,7 +5,7 @@ use std::rc::Rc;
 
 use rustc_hash::{FxHashMap, FxHashSet};
 
-use super::{Answer, Cause};
+use super::answer::{Answer, Cause};
 use crate::Model;
 use crate::limits::Budget;
 use crate::oracle::Interval;

@@ -9,10 +9,10 @@
 //! among the known constraints still proves a violation. Without a cycle, a search looks for an
 //! order.
 
+use super::answer::{Answer, Cause};
 use super::facts::Facts;
 use super::graph::{Constraint, first_broken};
 use super::search::Search;
-use super::{Answer, Cause};
 use crate::limits::Budget;
 use crate::numbered::Numbered;
 use crate::oracle::Interval;
@@ -45,17 +45,9 @@ fn search(facts: &Facts<'_>, budget: &Budget) -> Answer {
     let search = Search {
         model: &Numbered,
         processes: &facts.processes.iter().map(intervals).collect::<Vec<_>>(),
-        awaits: required,
+        awaits: |access| access.finds(),
     };
     search.check(facts.initial, budget)
-}
-
-/// Returns the value that an access must find.
-fn required(access: &Access<u32>) -> Option<u32> {
-    match *access {
-        Access::Read(value) | Access::Cas(value, _) => Some(value),
-        Access::Write(_) | Access::Not(_) => None,
-    }
 }
 
 /// What is true of every order.
@@ -81,7 +73,11 @@ impl Known {
             blocks[number as usize] = call.writes().map(|_| number);
             is_complete &= !matches!(call.access, Access::Not(_));
             // Real time is ignored, so any write of the value may be the source.
-            match required(&call.access).map(|value| &facts.writers[value as usize][..]) {
+            match call
+                .access
+                .finds()
+                .map(|value| &facts.writers[value as usize][..])
+            {
                 None => {}
                 Some([]) => return Err(Cause::Unwritten(number)),
                 Some(&[write]) => {

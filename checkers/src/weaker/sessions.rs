@@ -1,8 +1,9 @@
 //! Checks the session guarantees: monotonic reads, read your writes and writes follow reads.
 
+use super::answer::{Answer, Cause};
 use super::facts::Facts;
 use super::graph::{Constraint, first_broken};
-use super::{Answer, Cause, Guarantee};
+use super::results::Guarantee;
 use crate::limits::Budget;
 
 /// Checks one session guarantee.

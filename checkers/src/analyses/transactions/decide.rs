@@ -1,12 +1,12 @@
 //! Decides which consistency models hold.
 
-use super::Objects;
 use super::commit_order::{self, Ordered};
 use super::components::cyclic_components;
 use super::cycles::{self, Broken};
 use super::graph::{Derived, Graph, View};
 use super::guarantees::{self, Evidence};
 use super::models::{Consistency, Demand, Level, Order, Standing};
+use super::objects::Objects;
 use super::parse::Txns;
 use super::reads_from::ReadsFrom;
 use super::report::Report;

@@ -8,12 +8,12 @@
 
 use rustc_hash::FxHashMap;
 
-use super::Objects;
 use super::components::cyclic_components;
 use super::cycles::{Link, Search};
 use super::graph::{Derived, Edge, Graph, Kind, View};
 use super::groups::Groups;
 use super::models::{Demand, Guarantee, Level, Order};
+use super::objects::Objects;
 use super::parse::{NEVER, Txn, Txns};
 use super::reads_from::ReadsFrom;
 use super::versions::{ObservedRead, Written};

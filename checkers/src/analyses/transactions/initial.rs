@@ -3,7 +3,7 @@
 use histories::{Events, List, Packed, Value};
 use rustc_hash::FxHashMap;
 
-use super::Objects;
+use super::objects::Objects;
 
 static NIL: Value = Value::Nil;
 

@@ -3,7 +3,7 @@
 use histories::{Events, List, Operation, Operations, Outcome, Packed, Value};
 use rustc_hash::FxHashMap;
 
-use super::Objects;
+use super::objects::Objects;
 use crate::analyses::tally::Tally;
 use crate::words::amount;
 

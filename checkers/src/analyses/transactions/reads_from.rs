@@ -10,12 +10,12 @@ use std::collections::hash_map::Entry;
 
 use rustc_hash::FxHashMap;
 
-use super::Objects;
 use super::components::positions;
 use super::cycles::Link;
 use super::graph::{Derived, Graph, Kind, View};
 use super::groups::Groups;
 use super::models::{Demand, Level, Order};
+use super::objects::Objects;
 use super::parse::NEVER;
 use super::versions::{Accesses, ObservedRead, Written};
 use crate::limits::{Budget, Exhausted};

@@ -68,11 +68,10 @@ impl Report {
         let names: Vec<String> = operations.iter().map(name_of).collect();
         let shown_by: Vec<&Operation> = operations.iter().collect();
         let key = key.map_or(Value::Nil, |key| txns.key(key));
+        let is_violation = self.wanted.iter().any(|model| model.forbids(kind));
         let text = || text(&names);
-        match self.wanted.iter().any(|model| model.forbids(kind)) {
-            true => self.tally.violation(kind, &key, text, &shown_by),
-            false => self.tally.oddity(kind, &key, text, &shown_by),
-        }
+        self.tally
+            .anomaly(kind, is_violation, &key, text, &shown_by);
     }
 
     /// Reports a read of a value that no transaction wrote.

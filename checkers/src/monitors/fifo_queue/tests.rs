@@ -17,7 +17,11 @@ fn empty() -> FifoQueue {
 }
 
 fn judge(queue: &FifoQueue, history: &[Interval<FifoQueueOp>]) -> Comparison {
-    compare(queue, history, decide(&queue.initial(None), history))
+    compare(
+        queue,
+        history,
+        decide(&queue.initial(None), history, |op| queue.moves(op)),
+    )
 }
 
 /// Returns an enqueue and a dequeue for each value, plus the empty and the unknown dequeue.

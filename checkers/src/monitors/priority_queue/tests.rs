@@ -14,7 +14,11 @@ use PriorityQueueOp::{Pop, PopAny, PopEmpty, Push};
 
 fn judge(queue: &PriorityQueue, history: &[Interval<PriorityQueueOp>]) -> Comparison {
     let initial = queue.initial(None);
-    compare(queue, history, decide(&initial, history))
+    compare(
+        queue,
+        history,
+        decide(&initial, history, |op| queue.moves(op)),
+    )
 }
 
 fn empty() -> PriorityQueue {

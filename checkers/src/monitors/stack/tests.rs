@@ -15,7 +15,11 @@ fn judge(stack: &Stack, history: &[Interval<StackOp>]) -> Comparison {
     let initial = stack.initial(None);
     let mut contents: Vec<Value> = initial.elements().cloned().collect();
     contents.reverse();
-    compare(stack, history, decide(&contents, history))
+    compare(
+        stack,
+        history,
+        decide(&contents, history, |op| stack.moves(op)),
+    )
 }
 
 fn empty() -> Stack {

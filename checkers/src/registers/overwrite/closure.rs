@@ -1,9 +1,9 @@
 //! Explores the sequences of compare-and-sets (CAS) that can precede a returning call. Unlike a
 //! write, a CAS does not hide the previous value, so every order matters.
 
-use super::Pending;
 use super::config::Config;
 use super::engine::Engine;
+use super::window::Pending;
 use crate::limits::Exhausted;
 use crate::registers::{Access, OPEN};
 use crate::search::Mask;

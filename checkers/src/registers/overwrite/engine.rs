@@ -3,11 +3,21 @@
 use super::config::{Config, ConfigSet, DEAD};
 use super::supply::Supply;
 use super::trail::Trail;
-use super::window::Window;
-use super::{Mode, Pending};
+use super::window::{Pending, Window};
 use crate::limits::{Account, Budget, Exhausted};
 use crate::registers::{Access, OPEN};
 use crate::search::{LookAhead, Mask, NONE_USED};
+
+/// How the engine runs.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Mode {
+    /// It keeps every configuration.
+    Exact(LookAhead),
+    /// It looks ahead and keeps a beam of configurations.
+    Beam,
+    /// Like `Beam`, and it records the order.
+    Order,
+}
 
 /// The number of nodes between budget checks.
 const NODES_PER_CHECK: u64 = 2048;

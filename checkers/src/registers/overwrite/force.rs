@@ -1,8 +1,8 @@
 //! Places a returning call, either just before the last write or after all placed calls.
 
-use super::Pending;
 use super::config::Config;
 use super::engine::Engine;
+use super::window::Pending;
 use crate::registers::{Access, OPEN};
 use crate::search::Mask;
 

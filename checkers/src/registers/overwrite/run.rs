@@ -2,12 +2,11 @@
 
 use super::beam::Beam;
 use super::config::Config;
-use super::engine::Engine;
+use super::engine::{Engine, Mode};
 use super::prune::prune;
 use super::trail::Trail;
 use super::unobserved::unobserved;
-use super::window::Window;
-use super::{Mode, Pending};
+use super::window::{Pending, Window};
 use crate::limits::{Budget, Exhausted};
 use crate::registers::{Access, OPEN, RegisterHistory};
 use crate::search::{Decision, Mask, Search};

@@ -4,8 +4,8 @@ use std::collections::VecDeque;
 
 use rustc_hash::FxHashMap;
 
-use super::Pending;
 use super::config::Config;
+use super::window::Pending;
 use crate::registers::{Access, OPEN};
 use crate::search::{Used, UsedSets};
 

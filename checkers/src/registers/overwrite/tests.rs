@@ -7,6 +7,7 @@ use seeds::Stream as Chance;
 use super::*;
 use crate::limits::{Cancel, Limits};
 use crate::oracle::{self, Interval};
+use crate::registers::Access;
 use crate::testing::{chance, random_intervals, shapes};
 use crate::{NilReads, Register, RegisterOp};
 

@@ -1,8 +1,19 @@
 //! Indexes the pending calls by slot and by value, and counts the future calls on each value.
 
-use super::Pending;
 use crate::registers::Access;
 use crate::search::Mask;
+
+/// A call that has been invoked and has not returned.
+#[derive(Debug, Clone, Copy)]
+pub(super) struct Pending {
+    pub number: u32,
+    /// Never a compare-and-set that changes nothing.
+    pub access: Access<u32>,
+    pub begins: u32,
+    pub returns: u32,
+    /// The call's slot, or its class if it is open.
+    pub index: u32,
+}
 
 /// The reads and writes of one value.
 #[derive(Debug, Clone)]

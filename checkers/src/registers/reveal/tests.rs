@@ -6,8 +6,9 @@ use histories::Value;
 use seeds::Stream;
 
 use super::*;
+use crate::numbered::Numbered;
 use crate::oracle::{self, Interval};
-use crate::testing::{Plain, chance, each_history, random_intervals};
+use crate::testing::{chance, each_history, random_intervals};
 use crate::{Kv, KvOp, Model, NilReads};
 
 const NODES_MAX: u64 = 10_000_000;
@@ -34,7 +35,7 @@ impl Seen {
         };
         let accesses = to_accesses(intervals, &view);
         let expected = oracle::is_linearizable(model, &initial, intervals, NODES_MAX).unwrap();
-        let view_verdict = oracle::is_linearizable(&Plain, &0, &accesses, NODES_MAX).unwrap();
+        let view_verdict = oracle::is_linearizable(&Numbered, &0, &accesses, NODES_MAX).unwrap();
         let has_more = view.allows_more && view_verdict && !expected;
         assert!(
             view_verdict == expected || has_more,

@@ -5,16 +5,17 @@ use seeds::Stream;
 
 use super::*;
 use crate::Model;
+use crate::numbered::Numbered;
 use crate::oracle::{self, Interval};
 use crate::registers::{Access, OPEN};
-use crate::testing::{Plain, chance, random_intervals, shapes};
+use crate::testing::{chance, random_intervals, shapes};
 
 const NODES_MAX: u64 = 10_000_000;
 
 type Intervals = Vec<Interval<Access<u32>>>;
 
 fn truth(intervals: &[Interval<Access<u32>>], start: u32) -> bool {
-    oracle::is_linearizable(&Plain, &start, intervals, NODES_MAX).unwrap()
+    oracle::is_linearizable(&Numbered, &start, intervals, NODES_MAX).unwrap()
 }
 
 fn history(intervals: &[Interval<Access<u32>>]) -> (RegisterHistory, Vec<u32>) {
@@ -80,7 +81,7 @@ fn assert_is_order(history: &RegisterHistory, order: &[u32]) {
         let call = &history.calls[number as usize];
         assert!(call.returns >= latest_begin, "{order:?} {history:?}");
         latest_begin = latest_begin.max(call.begins);
-        state = Plain.step(&state, &call.access).expect("legal");
+        state = Numbered.step(&state, &call.access).expect("legal");
     }
 }
 

@@ -29,9 +29,9 @@ use std::collections::BinaryHeap;
 use histories::Value;
 use rustc_hash::FxHashMap;
 
-use super::VersionedOp;
 use crate::Monitored;
 use crate::model::Interval;
+use crate::models::VersionedOp;
 
 type History = [Interval<VersionedOp>];
 
@@ -39,7 +39,7 @@ type History = [Interval<VersionedOp>];
 ///
 /// Returns `None` if the versions are not enough: a completed update did not report its version, a
 /// version is known only from a compare-and-set that found it, or a mismatch cannot be placed.
-pub(super) fn decide(version: u64, value: &Value, history: &History) -> Option<Monitored> {
+pub(crate) fn decide(version: u64, value: &Value, history: &History) -> Option<Monitored> {
     let checked = Versions::of(version, value, history).and_then(|mut versions| {
         versions.check_links()?;
         versions.check_times()?;
