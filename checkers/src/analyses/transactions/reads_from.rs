@@ -25,6 +25,8 @@ pub(super) struct ReadsFrom {
     /// Each transaction's position in a topological order of `ww`, `wr` and process order. The
     /// members of a cycle share one.
     positions: Vec<u32>,
+    /// The earliest horizon of each transaction's reads.
+    horizons: Vec<u32>,
     /// Whether those dependencies have a cycle.
     pub is_cyclic: bool,
 }
@@ -46,11 +48,16 @@ impl ReadsFrom {
         let mut reads_from = ReadsFrom {
             accesses,
             positions,
+            horizons: Vec::new(),
             is_cyclic,
         };
         if objects == Objects::Lists {
             reads_from.narrow();
         }
+        let reads = reads_from.reads();
+        let horizon = |txn| reads.get(txn).iter().map(|read| read.horizon).min();
+        let horizons = (0..reads.len()).map(|txn| horizon(txn).unwrap_or(NEVER));
+        reads_from.horizons = horizons.collect();
         Ok(reads_from)
     }
 
@@ -97,10 +104,8 @@ impl ReadsFrom {
         &self.accesses.reads
     }
 
-    /// Returns the earliest horizon of a transaction's reads.
     pub fn horizon(&self, txn: u32) -> u32 {
-        let reads = self.reads().get(txn).iter();
-        reads.map(|read| read.horizon).min().unwrap_or(NEVER)
+        self.horizons[txn as usize]
     }
 
     /// Returns the writes that a read may have missed wrongly.
