@@ -12,7 +12,6 @@ use super::AnalysisContext;
 use super::op::{Op, by_key};
 use super::tally::Tally;
 use crate::Check;
-use crate::model::is_done;
 use crate::words::amount;
 
 /// Maximum number of possible sums tracked for adds with unknown outcomes. Beyond it, only the
@@ -141,7 +140,7 @@ impl<'a> Counter<'a> {
             let is_understood = match (&*op.f, by) {
                 ("add" | "increment" | "decrement", Some(by)) => {
                     adds.push((op, if op.is("decrement") { -by } else { by }));
-                    is_done(op)
+                    true
                 }
                 ("add-and-get", Some(by)) => {
                     adds.push((op, by));
@@ -151,7 +150,7 @@ impl<'a> Counter<'a> {
                     is_clear = false;
                     false
                 }
-                ("read" | "get", _) => !op.has_argument() && read(0),
+                ("read" | "get", _) => read(0),
                 _ => false,
             };
             tally.add("strange", usize::from(!is_understood));

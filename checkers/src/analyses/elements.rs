@@ -50,7 +50,8 @@ pub(super) fn check(ops: &[Op], is_log: bool) -> Check {
             match (&*op.f, is_log) {
                 // To a set, false means that the element was there already.
                 (_, true) if op.is_turned_down() => tally.add("strange", 1),
-                ("read", _) if op.has_argument() => tally.add("strange", 1),
+                // The argument may be an offset. Reads of sets often have a placeholder there.
+                ("read", true) if op.has_argument() => tally.add("strange", 1),
                 ("broadcast", _) | ("add", false) | ("append" | "send", true) => {
                     elements.entry(&op.input).or_default().adds.push(op);
                 }

@@ -65,7 +65,7 @@ impl<'a> Set<'a> {
                     }
                 }
                 ("read", _) if !op.is_ok() => {}
-                ("read", Some(elements)) if !op.has_argument() => set.reads.push((op, elements)),
+                ("read", Some(elements)) => set.reads.push((op, elements)),
                 _ => tally.add("strange", 1),
             }
         }

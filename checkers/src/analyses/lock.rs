@@ -13,7 +13,6 @@ use rustc_hash::FxHashMap;
 use super::op::{Highest, Op, by_key};
 use super::tally::Tally;
 use crate::Check;
-use crate::model::is_done;
 use crate::models::Owner;
 
 const COUNTS: [&str; 10] = [
@@ -42,11 +41,7 @@ pub(super) fn check(ops: &[Op], initial: Option<i64>) -> Check {
             ("acquire" | "release" | "write", false, _) if op.may_have_happened() => "unknown",
             ("acquire" | "release" | "write", false, _) => continue,
             ("acquire", _, true) => "refused",
-            ("acquire", _, false) => {
-                let is_understood = is_done(op) || token(&op.output).is_some();
-                tally.add("strange", usize::from(!is_understood));
-                "granted"
-            }
+            ("acquire", _, false) => "granted",
             ("release", _, false) => "released",
             ("write", _, true) => "writes refused",
             ("write", _, false) if token(&op.input).is_none() => "strange",

@@ -21,13 +21,7 @@ pub use follow::OnlinePositions;
 use super::AnalysisContext;
 use super::tally::{KEPT_MAX, Tally};
 use crate::Check;
-
-/// Two changes have one position.
-const SHARED: &str = "one position twice";
-/// One change has two positions.
-const MOVED: &str = "two positions";
-/// A position is lower than that of an operation that had already completed.
-const BACK: &str = "went back";
+use words::{BACK, MOVED, SHARED};
 
 const COUNTS: [&str; 4] = ["acknowledged", "with position", "compared", "changes"];
 

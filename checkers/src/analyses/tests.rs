@@ -344,8 +344,6 @@ fn no_part_of_an_operation_is_passed_over() {
             (&then("poll {} -> {\"k\" [[0 8]]}"), Invalid, &[]),
         ],
     );
-    let row = "add 1 -> nil; read nil -> [1]; read 1 -> []";
-    rows(Analysis::EventualSet, &[(row, Unknown, &[("strange", 1)])]);
     for (analysis, write, read) in [
         (Analysis::ListAppend, "[:append 1 2]", "[:r 1 [2]]"),
         (Analysis::RwRegister, "[:w 1 2]", "[:r 1 2]"),

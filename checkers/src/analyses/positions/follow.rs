@@ -4,8 +4,7 @@ use histories::{Event, EventType, Events, Packed, Position, Process, Value};
 use rustc_hash::FxHashMap;
 
 use super::readings::Readings;
-use super::words::{Contradiction, Mark, Response, Words};
-use super::{BACK, MOVED, SHARED};
+use super::words::{BACK, Contradiction, MOVED, Mark, Response, SHARED, Words};
 
 /// Checks the log positions of a history incrementally.
 ///

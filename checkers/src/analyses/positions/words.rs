@@ -4,8 +4,14 @@ use histories::{Event, Events, Packed, Value};
 use indexmap::IndexSet;
 use rustc_hash::FxBuildHasher;
 
-use super::{MOVED, SHARED};
 use crate::model::brief;
+
+/// Two changes have one position.
+pub(super) const SHARED: &str = "one position twice";
+/// One change has two positions.
+pub(super) const MOVED: &str = "two positions";
+/// A position is lower than that of an operation that had already completed.
+pub(super) const BACK: &str = "went back";
 
 /// Marks a missing timestamp.
 const NO_TIME: u64 = u64::MAX;

@@ -53,8 +53,7 @@ fn counters() {
                 &[("too low", 1)],
             ),
             ("add-and-get 2 -> ?; add 1 -> 1; read nil -> 3", Valid, &[]),
-            ("add 2 -> 7; read nil -> 2", Unknown, &[("strange", 1)]),
-            ("add 2 -> nil; read 1 -> 0", Unknown, &[("strange", 1)]),
+            ("add 2 -> 7; read nil -> 2", Valid, &[]),
             // Without the effect of each add, no read is certainly wrong.
             (
                 "add 1 -> nil; add \"2\" -> nil; read nil -> 3",

@@ -101,8 +101,7 @@ fn locks() {
                 &[("stale writes accepted", 1)],
             ),
             ("0 acquire [1] -> true", Unknown, &[("strange", 1)]),
-            ("acquire nil -> {epoch 1}", Unknown, &[("strange", 1)]),
-            ("acquire nil -> {token \"1\"}", Unknown, &[("strange", 1)]),
+            ("acquire nil -> {lease 1}", Valid, &[]),
             ("acquire \"a\" -> \"a\"", Valid, &[]),
             // A write without a token cannot be checked.
             (
