@@ -12,6 +12,10 @@ pub struct Counterexample {
     /// The key of the operations, if the history has keys.
     pub key: Option<Value>,
     /// The operations, in order of invocation. By themselves they are not linearizable.
+    ///
+    /// If there would be more than six, those that merely may have taken effect are not listed, and
+    /// the last sentence of `explanation` names them. The contradiction remains whichever of them
+    /// took effect. `confirmed` and `minimal` take them into account.
     pub core: Vec<CoreOperation>,
     /// The index in `core` of the operation that cannot be linearized by the time it returns.
     pub culprit: usize,
@@ -26,7 +30,7 @@ pub struct Counterexample {
     /// Whether every further weakening of `core` was tried and made it linearizable.
     pub minimal: bool,
     /// The explanation in plain sentences. It names and describes the anomaly if it is a known
-    /// pattern. Otherwise it says why each order of the operations fails.
+    /// pattern. Otherwise it says why no order of the operations fits.
     pub explanation: Vec<String>,
     /// The weaker guarantees that still hold for the key, or `None` if they were not checked.
     pub guarantees: Option<Guarantees>,

@@ -4,7 +4,7 @@
 //! shares no code with it. A disagreement is a bug in the checker and makes the verdict unknown
 //! (`checker.md` sections 4 and 6.3).
 
-use histories::Operations;
+use histories::{Operations, Value};
 
 use crate::limits::{Budget, Exhausted};
 use crate::monitors::{self, Replayed};
@@ -36,8 +36,9 @@ const LOCAL_MOMENTS: [usize; 4] = [16, 64, 256, 1024];
 /// The node budget for each window.
 const LOCAL_NODES_MAX: u64 = 200_000;
 
-/// The maximum number of operations used to choose the projections of a part.
-const SUSPECTS_MAX: usize = 256;
+/// The search decides a part of up to this many operations quickly, and finds where it first goes
+/// wrong. Only longer parts are projected first.
+const SHORT_CALLS_MAX: usize = 256;
 
 /// The result of checking a part.
 #[derive(Debug)]
@@ -53,7 +54,7 @@ pub(crate) enum Finding {
 }
 
 /// Details that an engine learned while finding a violation.
-#[derive(Debug, Default)]
+#[derive(Debug, Clone, Default)]
 pub(crate) struct Violation {
     /// The last moment of the shortest non-linearizable prefix, if known.
     pub event: Option<usize>,
@@ -63,6 +64,8 @@ pub(crate) struct Violation {
     pub in_registers: bool,
     /// The [`Excised`] window, if local refutation found the violation.
     pub excised: Option<Excised>,
+    /// The component of the state whose projection was refuted, and the violation found there.
+    pub aspect: Option<Box<(Value, Violation)>>,
     /// The number of nodes spent.
     pub nodes: u64,
 }
@@ -145,10 +148,10 @@ pub(crate) fn decide<M: Model>(
         Some(_) => monitored,
     };
     match (monitored, by_registers) {
-        (None, None) if has_violated_aspect(model, subject, budget) => {
-            Finding::Violated(Violation::default())
-        }
-        (None, None) => by_search(budget),
+        (None, None) => match violation_in_aspect(model, subject, budget) {
+            Some(violation) => Finding::Violated(violation),
+            None => by_search(budget),
+        },
         (None, Some(finding)) => finding,
         (Some(monitored), None) => {
             let nodes = CROSS_CHECK_NODES_MAX.min(budget.nodes);
@@ -172,43 +175,45 @@ fn refute_by_hints<M: Model>(model: &M, subject: &Subject<M::Op>) -> Option<Moni
     ))
 }
 
-fn has_violated_aspect<M: Model>(model: &M, subject: &Subject<M::Op>, budget: &Budget) -> bool {
-    // The search decides a short part quickly, and finds where it first goes wrong.
-    matches!(subject, Subject::Part(part) if part.members.len() > SUSPECTS_MAX
-        && violated_aspects(model, part, None, budget).next().is_some())
+/// Looks for a violation in the projections of a long part.
+fn violation_in_aspect<M: Model>(
+    model: &M,
+    subject: &Subject<M::Op>,
+    budget: &Budget,
+) -> Option<Violation> {
+    let part = match subject {
+        Subject::Part(part) if part.members.len() > SHORT_CALLS_MAX => part,
+        _ => return None,
+    };
+    part.things_until(model, None)
+        .into_iter()
+        .find_map(|thing| {
+            let (_, found) = refute_aspect(model, part, &thing, budget)?;
+            Some(Violation {
+                aspect: Some(Box::new((thing, found))),
+                ..Violation::default()
+            })
+        })
 }
 
-/// Returns the projections of a part ([`Model::aspect`]) that can be refuted without the general
-/// search. It projects onto the elements used by the last operations up to `event`, or to the end.
-pub(crate) fn violated_aspects<'a, M: Model>(
-    model: &'a M,
-    part: &'a Part<M::Op>,
-    event: Option<usize>,
-    budget: &'a Budget,
-) -> impl Iterator<Item = (Part<M::Op>, Violation)> {
-    let moments = part
-        .moments
-        .iter()
-        .take(event.map_or(usize::MAX, |event| event + 1));
-    let returned = moments
-        .rev()
-        .filter(|&moment| moment & 1 == 1)
-        .map(|moment| moment >> 1);
-    let suspects: Vec<u32> = returned.take(SUSPECTS_MAX).collect();
-    let aspects = part
-        .aspects(model, &suspects)
-        .take_while(|_| budget.check().is_ok());
-    aspects.filter_map(|projection| {
-        refuted_quickly(model, &projection, budget).map(|found| (projection, found))
-    })
+/// Returns the projection onto `thing` if it can be refuted without the general search.
+pub(crate) fn refute_aspect<M: Model>(
+    model: &M,
+    part: &Part<M::Op>,
+    thing: &Value,
+    budget: &Budget,
+) -> Option<(Part<M::Op>, Violation)> {
+    budget.check().ok()?;
+    let projection = part.aspect(model, thing)?;
+    refuted_quickly(model, &projection, budget).map(|found| (projection, found))
 }
 
 /// Looks for a violation using only the model's monitor or the register engines.
 fn refuted_quickly<M: Model>(model: &M, part: &Part<M::Op>, budget: &Budget) -> Option<Violation> {
     let history = part.intervals();
-    let calls = match model.views(&model.initial(part.key.as_ref()), &history) {
-        (Some(Monitored::Violated(calls)), _) => calls,
-        (Some(Monitored::ViolatedAt(call)), _) => vec![call],
+    let (calls, is_enough) = match model.views(&model.initial(part.key.as_ref()), &history) {
+        (Some(Monitored::Violated(calls)), _) => (calls, true),
+        (Some(Monitored::ViolatedAt(call)), _) => (vec![call], false),
         (None, Some(view)) if !view.looks_ahead => {
             let (opinion, nodes) = registers::decide(&part.registers(&view), budget, false);
             let Opinion::Violated(hint) = opinion else {
@@ -224,9 +229,10 @@ fn refuted_quickly<M: Model>(model: &M, part: &Part<M::Op>, budget: &Budget) -> 
         _ => return None,
     };
     // Interval times are moment indexes.
-    let ends = calls.into_iter().filter_map(|call| history[call].ends);
+    let ends = calls.iter().filter_map(|&call| history[call].ends);
     Some(Violation {
         event: ends.max().map(|ends| ends as usize),
+        hint: is_enough.then(|| calls.iter().map(|&call| call as u32).collect()),
         ..Violation::default()
     })
 }

@@ -1,29 +1,30 @@
 //! Explains a violation after an engine has found it.
 //!
-//! 1. Project the history onto one element of the state, if the violation shows there (`aspect`).
-//! 2. Find the shortest non-linearizable prefix.
-//! 3. Shrink it to a *core*: a few operations that are not linearizable by themselves.
+//! 1. Reduce the part to simpler ones, such as its projection onto one element (`reduce`).
+//! 2. In each, locate the violation (`place`) and cut out candidates around it (`propose`).
+//! 3. Shrink each candidate to a *core*: a few operations that are not linearizable by themselves.
+//!    The smallest wins (`shrink`).
 //! 4. Confirm the core with the [`oracle`](crate::oracle).
-//! 5. Describe the core in sentences.
+//! 5. Describe the core in sentences (`reasons`).
 
-mod aspect;
 mod lanes;
+mod orders;
 mod pairs;
 mod pattern;
-mod pinned;
 mod place;
+mod propose;
 mod reasons;
+mod reduce;
 mod reversal;
-mod round_trips;
 mod shrink;
 mod weaken;
 
-use histories::{Operations, Outcome, Value};
+use histories::{Operations, Outcome};
 
 pub use lanes::lanes;
 pub use pattern::Pattern;
 
-use shrink::Shrunk;
+use shrink::{Shrunk, Size, Smallest};
 
 use crate::dispatch::{self, Violation};
 use crate::limits::{Budget, Limits};
@@ -34,74 +35,111 @@ use crate::search::{self, Decision, Problem};
 use crate::subject::Subject;
 use crate::{Cancel, Check, CoreOperation, Counterexample, Model};
 
-/// How long shrinking may take.
+/// How long the search for a core may take. It ends much sooner once any core is known.
 const TIME_MS_MAX: u64 = 3_000;
-/// How long to look for a simpler core once a readable one is known.
-const SIMPLER_TIME_MS: u64 = 500;
-/// How many of the operations that an engine blames are tried against one earlier operation.
-const SUSPECTS_MAX: usize = 8;
 /// The maximum number of configurations that the oracle may visit.
 const ORACLE_NODES_MAX: u64 = 50_000;
 /// The search budget for confirming and further shrinking a core from a faster engine.
 const CONFIRM_NODES_MAX: u64 = 1_000_000;
 
-/// A violation reduced to its core.
-pub(crate) struct Explained<'m, M: Model> {
-    /// Calls that the search found to be non-linearizable by themselves.
-    core: Problem<'m, M>,
-    /// Whether every further weakening was tried and is linearizable.
-    minimal: bool,
-    /// Whether the oracle found the core linearizable. If the oracle gave no answer, this is
-    /// `Some(true)` when the search found a linearization after all.
-    oracle: Option<bool>,
-    prefix_events: u64,
+type Core<'m, M> = Shrunk<Problem<'m, M>>;
+
+/// Returns the check result of a violated part, and a few operations that contradict each other.
+///
+/// The verdict is unknown if a second opinion linearizes the core.
+pub(crate) fn explain<M: Model>(
+    model: &M,
+    operations: &Operations<'_>,
+    subject: &Subject<M::Op>,
+    violation: &Violation,
+    limits: &Limits,
+    cancel: &Cancel,
+) -> (Check, Option<Counterexample>) {
+    let budget = Budget::new(limits, cancel);
+    let (shrunk, event) = find_core(model, operations, subject, violation, &budget);
+    let (core, key) = (&shrunk.core, subject.key());
+    let has_order = ask_oracle(core);
+    if has_order.unwrap_or(shrunk.contradicted) {
+        let reason = format!(
+            "{}the search and the exhaustive search disagree about {} operations",
+            name_of(key),
+            core.calls.len()
+        );
+        return (disagreement(reason), None);
+    }
+    // Open calls are optional, so the others are not linearizable without them either.
+    let has_context = Size::of(core).has_context;
+    let listed = core.calls.iter().filter(|call| !(has_context && call.open));
+    let last = core.moments.last().map(|it| core.calls[it.call as usize]);
+    let culprit = listed.clone().position(|call| Some(*call) == last);
+    let listed = listed.map(|call| {
+        let operation = operations.get(call.source as usize);
+        CoreOperation {
+            weakened: call.open && operation.outcome == Outcome::Ok,
+            operation,
+        }
+    });
+    let counterexample = Counterexample {
+        key: key.filter(|key| !key.is_nil()).cloned(),
+        core: listed.collect(),
+        culprit: culprit.unwrap_or_default(),
+        any_start: core.starts.len() > 1 || core.pinned.is_some(),
+        prefix_events: event.map_or(subject.moments().len(), |event| event + 1) as u64,
+        confirmed: has_order == Some(false),
+        minimal: shrunk.minimal,
+        explanation: reasons::reasons(core, operations, subject, &budget),
+        guarantees: None,
+    };
+    let unexplained = last.map_or("them".to_owned(), |last| {
+        format!(
+            "the {} by {}",
+            model.describe(&core.classes[last.class as usize]),
+            reasons::describe_process(&operations.get(last.source as usize))
+        )
+    });
+    let pattern = counterexample.pattern();
+    let pattern = pattern.map_or(String::new(), |pattern| format!("{pattern}: "));
+    let reason = format!(
+        "{}{pattern}no order of the operations explains {unexplained}",
+        name_of(key)
+    );
+    (violated(reason), Some(counterexample))
 }
 
-/// Finds a few operations that contradict each other.
-pub(crate) fn explain<'m, M: Model>(
+/// Returns the smallest core of the part and its reductions and, if known, the last moment of the
+/// shortest non-linearizable prefix.
+fn find_core<'m, M: Model>(
     model: &'m M,
     operations: &Operations<'_>,
     subject: &Subject<M::Op>,
-    violation: Violation,
-    limits: &Limits,
-    cancel: &Cancel,
-) -> Explained<'m, M> {
-    let limits = Limits {
-        time_ms: limits.time_ms.min(TIME_MS_MAX),
-        ..*limits
+    violation: &Violation,
+    budget: &Budget,
+) -> (Core<'m, M>, Option<usize>) {
+    let budget = &budget.within_ms(TIME_MS_MAX);
+    let mut event = violation.event;
+    let mut smallest = Smallest::new(budget, 0);
+    let mut is_enough = |seen: &Subject<M::Op>, found: &Violation| {
+        smallest.attempt(|budget| {
+            let (core, located) = core_of(model, operations, seen, found, budget);
+            event = event.or_else(|| subject.same_moment(seen, located?));
+            core
+        });
+        smallest.is_short() || smallest.is_done()
     };
-    let budget = Budget::new(&limits, cancel);
-    let mut smaller = aspect::violated(model, operations, subject, &violation, &budget);
-    if smaller.is_empty() {
-        smaller.extend(round_trips::leave_out(model, operations, subject, &budget));
+    let is_reduced = match subject {
+        Subject::Part(part) => reduce::simpler(model, operations, part, violation, budget)
+            .any(|(seen, found)| is_enough(&seen, &found)),
+        Subject::Register(_) => false,
+    };
+    if !is_reduced {
+        is_enough(subject, violation);
     }
-    // Prefer the projection with the smallest pinned core.
-    let size = |(seen, found): &&(Subject<M::Op>, Violation)| {
-        let whole = seen.part(model, operations).problem(model, false);
-        let core = found
-            .event
-            .and_then(|event| pinned::core(&whole, event, &budget));
-        core.map_or(usize::MAX, |shrunk| shrunk.core.calls.len())
+    let whole = || Shrunk {
+        core: subject.part(model, operations).problem(model, true),
+        minimal: false,
+        contradicted: false,
     };
-    let smallest = match &smaller[..] {
-        [only] => Some(only),
-        several => several.iter().min_by_key(size),
-    };
-    let (shrunk, event) = match smallest {
-        Some((seen, found)) => {
-            let (shrunk, event) = core_of(model, operations, seen, found, &budget);
-            let event = event.and_then(|event| aspect::moment_of(seen, event, subject));
-            (shrunk, violation.event.or(event))
-        }
-        None => core_of(model, operations, subject, &violation, &budget),
-    };
-    let oracle = ask_oracle(&shrunk.core).or(shrunk.contradicted.then_some(true));
-    Explained {
-        core: shrunk.core,
-        minimal: shrunk.minimal,
-        oracle,
-        prefix_events: event.map_or(subject.moments().len(), |event| event + 1) as u64,
-    }
+    (smallest.best.unwrap_or_else(whole), event)
 }
 
 /// Returns a core and, if known, the last moment of the shortest non-linearizable prefix.
@@ -111,173 +149,70 @@ fn core_of<'m, M: Model>(
     subject: &Subject<M::Op>,
     violation: &Violation,
     budget: &Budget,
-) -> (Shrunk<Problem<'m, M>>, Option<usize>) {
-    let registers = subject.registers(model).filter(|_| violation.in_registers);
-    match registers {
-        Some(seen) => {
-            let whole = Excerpt::whole(seen.history.into_owned(), subject.names_states(model));
-            let likely = || dispatch::likely_event(model, &subject.part(model, operations), budget);
-            let (core, event) = core_of_registers(whole, violation, likely, budget);
-            let problem = subject.excerpt(model, operations, &core);
-            (confirm_and_shrink(problem, budget), event)
+) -> (Option<Core<'m, M>>, Option<usize>) {
+    let (mut event, hint) = (violation.event, violation.hint.as_deref());
+    // The register engines check candidates much faster than the general search.
+    if let Some(seen) = violation
+        .in_registers
+        .then(|| subject.registers(model))
+        .flatten()
+    {
+        let whole = Excerpt::whole(seen.history.into_owned(), subject.names_states(model));
+        event = event.or_else(|| registers::shortest_bad_prefix(&whole.history, budget));
+        let mut smallest = Smallest::new(budget, violation.nodes);
+        let prefix = event.map(|event| whole.weakened(event + 1, |_| true));
+        smallest.shrink(|budget| propose::stale_read(prefix.as_ref().unwrap_or(&whole), budget));
+        if event.is_none() && hint.is_none() {
+            smallest.shrink(|budget| propose::window(&whole, budget));
+            smallest.shrink(|left| {
+                let part = subject.part(model, operations);
+                let likely = dispatch::likely_event(model, &part, &left.with_nodes(budget.nodes))?;
+                propose::suffix(&whole, likely + 1, left)
+            });
         }
-        None => core_of_model(model, operations, subject, violation, budget),
+        propose::in_general(&mut smallest, &whole, event, hint);
+        let core = smallest
+            .best
+            .map(|it| subject.excerpt(model, operations, &it.core));
+        return (core.and_then(|core| confirm(core, budget)), event);
     }
-}
-
-/// Implements `core_of` for a register history. `likely` estimates where the violation is.
-fn core_of_registers(
-    whole: Excerpt,
-    violation: &Violation,
-    likely: impl FnOnce() -> Option<usize>,
-    budget: &Budget,
-) -> (Excerpt, Option<usize>) {
-    let nodes = violation.nodes;
-    let hint = violation.hint.as_deref();
-    let event = violation
-        .event
-        .or_else(|| registers::shortest_bad_prefix(&whole.history, budget));
-    let upto = event.map(|event| whole.weakened(event + 1, |_| true));
-    if let Some(stale) = place::stale_read(upto.as_ref().unwrap_or(&whole), budget) {
-        return (shrink::shrink_all(stale, nodes, budget).core, event);
-    }
-    let shrunk = match (event, hint) {
-        (None, None) => {
-            let window = place::bad_window(&whole, budget);
-            let by_itself = window.map(|window| shrink::shrink_all(window, nodes, budget));
-            let near = || {
-                let upto = whole.weakened(likely()? + 1, |_| true);
-                shrink::shrink_suffix(&upto, nodes, budget)
-            };
-            match by_itself {
-                Some(by_itself) => Some(by_itself.or_smaller(near)),
-                None => near(),
-            }
-        }
-        _ => None,
-    };
-    let shrunk = shrunk.unwrap_or_else(|| shrink::shrink(whole, event, hint, nodes, budget));
-    (shrunk.core, event)
-}
-
-/// Implements `core_of` with the general search.
-fn core_of_model<'m, M: Model>(
-    model: &'m M,
-    operations: &Operations<'_>,
-    subject: &Subject<M::Op>,
-    violation: &Violation,
-    budget: &Budget,
-) -> (Shrunk<Problem<'m, M>>, Option<usize>) {
     let part = subject.part(model, operations);
-    let excised = violation.excised;
-    if let Some(local) = excised.and_then(|excised| excised.of(&part.problem(model, true))) {
-        return (confirm_and_shrink(local, budget), violation.event);
+    let mut smallest = Smallest::new(budget, violation.nodes);
+    smallest.attempt(|budget| confirm(violation.excised?.of(&part.problem(model, true))?, budget));
+    if smallest.is_done() {
+        return (smallest.best, event);
     }
     let whole = part.problem(model, false);
-    let hint = violation.hint.as_deref();
-    let suspects = hint.unwrap_or_default().iter().rev().take(SUSPECTS_MAX);
-    let suspects = suspects.map(|&call| whole.returns[call as usize] as usize);
-    let pinned = violation
-        .event
-        .into_iter()
-        .chain(suspects)
-        .filter_map(|event| pinned::core(&whole, event, budget));
-    let pinned = pinned.min_by_key(|shrunk| shrunk.core.calls.len());
-    // Weakening often finds a plainer core, but can take long.
-    let budget = &match &pinned {
-        Some(pinned) if pinned.is_readable() => budget.within_ms(SIMPLER_TIME_MS),
-        _ => budget.clone(),
-    };
-    let (near, event) = match violation.event {
-        Some(event) => (Some(event), Some(event)),
-        None => {
-            let bad = place::first_bad_return(&whole, hint, budget);
-            let first = bad.filter(|bad| bad.is_first);
-            (bad.map(|bad| bad.position), first.map(|bad| bad.position))
+    smallest.keep(propose::pinned(&whole, event, hint, budget));
+    let mut near = event;
+    if event.is_none()
+        && let Some(bad) = place::first_bad_return(&whole, hint, &smallest.budget)
+    {
+        (near, event) = (Some(bad.position), bad.is_first.then_some(bad.position));
+        if smallest.best.is_none() {
+            smallest.keep(propose::pinned(&whole, near, None, budget));
         }
-    };
-    let pinned = pinned.or_else(|| pinned::core(&whole, near?, budget));
-    let shrunk = shrink::shrink(whole, near, hint, violation.nodes, budget);
-    (shrunk.or_smaller(|| pinned), event)
+    }
+    propose::in_general(&mut smallest, &whole, near, hint);
+    (smallest.best, event)
 }
 
 /// Confirms a core from another engine with the general search, and shrinks it further.
-fn confirm_and_shrink<'m, M: Model>(
-    problem: Problem<'m, M>,
-    budget: &Budget,
-) -> Shrunk<Problem<'m, M>> {
-    let budget = budget.with_nodes(CONFIRM_NODES_MAX);
-    match search::decide(&problem, &budget) {
+fn confirm<'m, M: Model>(problem: Problem<'m, M>, budget: &Budget) -> Option<Core<'m, M>> {
+    match search::decide(&problem, &budget.with_nodes(CONFIRM_NODES_MAX)) {
         (Decision::NotLinearizable { event }, nodes) => {
-            shrink::shrink(problem, Some(event), None, nodes, &budget)
+            let mut smallest = Smallest::new(budget, nodes);
+            propose::in_general(&mut smallest, &problem, Some(event), None);
+            smallest.best
         }
         // The search did not confirm the violation, so the oracle decides if it can. If it cannot
         // and the search found a linearization, two engines disagree.
-        (decision, _) => Shrunk {
+        (decision, _) => Some(Shrunk {
             core: problem,
             minimal: false,
             contradicted: decision == Decision::Linearizable,
-        },
+        }),
     }
-}
-
-/// Builds the check result and the counterexample in terms of the recorded operations.
-///
-/// The verdict is unknown if the oracle linearizes a core that the engines rejected.
-pub(crate) fn present<M: Model>(
-    operations: &Operations<'_>,
-    key: Option<&Value>,
-    explained: &Explained<'_, M>,
-) -> (Check, Option<Counterexample>) {
-    let core = &explained.core;
-    if explained.oracle == Some(true) {
-        let reason = format!(
-            "{}the search and the exhaustive search disagree about {} operations",
-            name_of(key),
-            core.calls.len()
-        );
-        return (disagreement(reason), None);
-    }
-    let culprit = core.moments.last().map_or(0, |moment| moment.call as usize);
-    let recorded: Vec<CoreOperation> = core
-        .calls
-        .iter()
-        .map(|call| {
-            let operation = operations.get(call.source as usize);
-            let weakened = call.open && operation.outcome == Outcome::Ok;
-            CoreOperation {
-                operation,
-                weakened,
-            }
-        })
-        .collect();
-    let counterexample = Counterexample {
-        key: key.filter(|key| !key.is_nil()).cloned(),
-        core: recorded,
-        culprit,
-        any_start: core.starts.len() > 1 || core.pinned.is_some(),
-        prefix_events: explained.prefix_events,
-        confirmed: explained.oracle == Some(false),
-        minimal: explained.minimal,
-        explanation: reasons::reasons(core, operations, key),
-        guarantees: None,
-    };
-    let unexplained = match counterexample.core.get(culprit) {
-        Some(last) => format!(
-            "the {} by {}",
-            core.model
-                .describe(&core.classes[core.calls[culprit].class as usize]),
-            reasons::describe_process(&last.operation)
-        ),
-        None => "them".to_owned(),
-    };
-    let pattern = counterexample.pattern();
-    let pattern = pattern.map_or(String::new(), |pattern| format!("{pattern}: "));
-    let reason = format!(
-        "{}{pattern}no order of the operations explains {unexplained}",
-        name_of(key)
-    );
-    (violated(reason), Some(counterexample))
 }
 
 /// Returns whether the oracle finds a linearization from any start state of the problem.

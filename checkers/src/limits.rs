@@ -21,13 +21,17 @@ pub struct Limits {
 impl Limits {
     /// Returns the limits for work that follows the verdict of a check started at `begin`.
     pub(crate) fn after_verdict(&self, begin: Instant) -> Limits {
-        let elapsed = u64::try_from(begin.elapsed().as_millis()).unwrap_or(u64::MAX);
-        let left = self.time_ms.saturating_sub(elapsed);
         Limits {
-            time_ms: left.max(self.time_ms / 5),
+            time_ms: time_left_ms(self.time_ms, begin),
             ..*self
         }
     }
+}
+
+/// Returns what is left of `time_ms` since `begin`, but at least a fifth of it.
+pub(crate) fn time_left_ms(time_ms: u64, begin: Instant) -> u64 {
+    let elapsed = u64::try_from(begin.elapsed().as_millis()).unwrap_or(u64::MAX);
+    time_ms.saturating_sub(elapsed).max(time_ms / 5)
 }
 
 impl Default for Limits {

@@ -13,7 +13,7 @@ use crate::columns;
 use crate::dispatch::{self, Finding};
 use crate::erased::Erased;
 use crate::explain;
-use crate::limits::{Budget, Exhausted};
+use crate::limits::{Budget, Exhausted, time_left_ms};
 use crate::models::{InitialError, ModelKind, ModelOptions};
 use crate::normalise;
 use crate::subject::Subject;
@@ -26,6 +26,8 @@ pub(crate) mod words;
 
 /// How many undecided keys are named.
 const UNDECIDED_SHOWN_MAX: usize = 10;
+/// The weaker guarantees get what the explanation leaves of this time, but at least a fifth of it.
+const AFTER_VERDICT_MS: u64 = 1_800;
 
 /// The result of a linearizability check.
 #[derive(Debug, Clone, PartialEq)]
@@ -115,39 +117,24 @@ fn judge<M: Model>(
         keys: parts.len() as u64,
         counterexample: None,
     };
-    let violated: Vec<usize> = decided
-        .iter()
-        .filter(|decided| matches!(decided.finding, Finding::Violated(_)))
-        .map(|decided| decided.part)
-        .collect();
-    let first = decided.iter_mut().find_map(|decided| {
-        let finding = std::mem::replace(&mut decided.finding, Finding::Linearizable);
-        match finding {
-            Finding::Violated(violation) => Some((decided.part, violation)),
-            other => {
-                decided.finding = other;
-                None
-            }
-        }
+    let mut violated = decided.iter().filter_map(|decided| match &decided.finding {
+        Finding::Violated(violation) => Some((&parts[decided.part], violation)),
+        _ => None,
     });
     if let Some(contradiction) = contradiction(&parts, &decided) {
         judgement.check = contradiction;
-    } else if let Some((part, violation)) = first {
-        let part = &parts[part];
-        let left = limits.after_verdict(begin);
-        let explained = explain::explain(model, operations, part, violation, &left, cancel);
+    } else if let Some((part, violation)) = violated.next() {
+        let (verdict_at, left) = (Instant::now(), limits.after_verdict(begin));
         (judgement.check, judgement.counterexample) =
-            explain::present(operations, part.key(), &explained);
+            explain::explain(model, operations, part, violation, &left, cancel);
         if let Some(found) = &mut judgement.counterexample {
-            found.guarantees = weaker::guarantees(
-                model,
-                operations,
-                part,
-                &limits.after_verdict(begin),
-                cancel,
-            );
+            let mut left = limits.after_verdict(begin);
+            left.time_ms = left.time_ms.min(time_left_ms(AFTER_VERDICT_MS, verdict_at));
+            found.guarantees = weaker::guarantees(model, operations, part, &left, cancel);
         }
-        judgement.check.details.extend(others(&parts, &violated));
+        // The other violated keys get no counterexample.
+        let others = violated.map(|(part, _)| name_of(part.key()) + "not linearizable either");
+        judgement.check.details.extend(others);
     } else if let Some(check) = undecided(model.name(), operations, &parts, &decided) {
         judgement.check = check;
     }
@@ -261,16 +248,6 @@ fn contradiction<Op: Clone + Eq + std::hash::Hash>(
         }
         _ => None,
     })
-}
-
-/// Lists the violated keys after the first. They get no counterexample.
-fn others<Op: Clone + Eq + std::hash::Hash>(
-    parts: &[Subject<Op>],
-    violated: &[usize],
-) -> Vec<String> {
-    let also = violated.iter().skip(1);
-    also.map(|&part| format!("{}not linearizable either", name_of(parts[part].key())))
-        .collect()
 }
 
 /// Returns an `Unknown` check if any part is undecided or its result is missing.

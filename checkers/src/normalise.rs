@@ -17,6 +17,8 @@ use crate::{Model, ModelError, RegisterView};
 
 /// The maximum number of projections of a part.
 const PROJECTIONS_MAX: usize = 32;
+/// The maximum number of operations used to choose the projections of a part.
+const SUSPECTS_MAX: usize = 256;
 
 /// The operations confined to one part of the system.
 #[derive(Debug, Clone)]
@@ -204,29 +206,37 @@ impl<Op: Clone + Eq + Hash> Part<Op> {
         Problem::new(model, initial, classes, calls, moments, drop_unobserved)
     }
 
-    /// Projects the part onto each element that `suspects` involve ([`Model::aspect`]). If a
-    /// projection is not linearizable, neither is the part.
-    pub(crate) fn aspects<'a, M: Model<Op = Op>>(
-        &'a self,
-        model: &'a M,
-        suspects: &[u32],
-    ) -> impl Iterator<Item = Self> + use<'a, M, Op> {
+    /// Returns the components of the state that `suspects` involve ([`Model::things`]).
+    pub(crate) fn things<M: Model<Op = Op>>(&self, model: &M, suspects: &[u32]) -> Vec<Value> {
         let among: Vec<&Op> = self.members.iter().map(|member| &member.op).collect();
-        let suspects = suspects
-            .iter()
-            .filter_map(|&member| among.get(member as usize));
-        let components = model.things(&suspects.copied().collect::<Vec<_>>(), &among);
+        let suspects = suspects.iter().filter_map(|&it| among.get(it as usize));
+        let mut things = model.things(&suspects.copied().collect::<Vec<_>>(), &among);
         let mut seen = FxHashSet::default();
-        let components = components
-            .into_iter()
-            .filter(move |component| seen.insert(component.clone()));
-        components
-            .take(PROJECTIONS_MAX)
-            .filter_map(move |component| {
-                let is_same = |op: &&Op| model.aspect(op, &component).as_ref() == Some(op);
-                (!among.iter().all(is_same))
-                    .then(|| self.filter_map_ops(|_, op| model.aspect(op, &component)))
-            })
+        things.retain(|thing| seen.len() < PROJECTIONS_MAX && seen.insert(thing.clone()));
+        things
+    }
+
+    /// Returns the components that the last operations up to `event`, or up to the end, involve.
+    pub(crate) fn things_until<M: Model<Op = Op>>(
+        &self,
+        model: &M,
+        event: Option<usize>,
+    ) -> Vec<Value> {
+        let moments = self
+            .moments
+            .iter()
+            .take(event.map_or(usize::MAX, |it| it + 1));
+        let returns = moments.rev().filter(|&moment| moment & 1 == 1);
+        let suspects: Vec<u32> = returns.map(|it| it >> 1).take(SUSPECTS_MAX).collect();
+        self.things(model, &suspects)
+    }
+
+    /// Projects the part onto one component ([`Model::aspect`]), unless that changes nothing. If
+    /// the projection is not linearizable, neither is the part.
+    pub(crate) fn aspect<M: Model<Op = Op>>(&self, model: &M, thing: &Value) -> Option<Self> {
+        let is_same = |it: &Member<Op>| model.aspect(&it.op, thing).as_ref() == Some(&it.op);
+        let is_changed = !self.members.iter().all(is_same);
+        is_changed.then(|| self.filter_map_ops(|_, op| model.aspect(op, thing)))
     }
 
     /// Returns the part without the members that match `is_out`.

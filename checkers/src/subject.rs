@@ -73,6 +73,14 @@ impl<Op: Clone + Eq + std::hash::Hash> Subject<Op> {
         }
     }
 
+    /// Returns the position of the moment that `reduced`, a reduction of this part, has at `event`.
+    pub(crate) fn same_moment(&self, reduced: &Self, event: usize) -> Option<usize> {
+        let named = |subject: &Self, moment: u32| (subject.source(moment >> 1), moment & 1);
+        let wanted = named(reduced, *reduced.moments().get(event)?);
+        let mut moments = self.moments().iter();
+        moments.position(|moment| named(self, *moment) == wanted)
+    }
+
     /// Returns the part with its operations parsed by the model.
     pub(crate) fn part<M: Model<Op = Op>>(
         &self,

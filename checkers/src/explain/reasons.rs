@@ -3,42 +3,82 @@
 use histories::{Operation, Operations, Outcome, Point, Value};
 use rustc_hash::FxHashSet;
 
-use super::intervals;
 use super::pattern::Pattern;
+use super::shrink::Size;
+use crate::limits::Budget;
 use crate::model::brief;
 use crate::normalise;
-use crate::oracle::{self, Interval};
 use crate::search::Problem;
+use crate::subject::Subject;
 use crate::words::amount;
 use crate::{Model, Moves};
 
 /// The maximum number of sentences.
 const REASONS_MAX: usize = 8;
-/// Larger cores get no explanation.
-const CALLS_MAX: usize = 64;
-/// The orders of larger cores are not listed.
-const LISTED_CALLS_MAX: usize = 4;
-/// The maximum number of distinct dead ends to collect.
-const ENDS_MAX: usize = 64;
-/// The maximum number of configurations to visit while collecting dead ends.
-const NODES_MAX: usize = 50_000;
-
+/// Cores that list more calls, or have more in all, get no explanation.
+const LISTED_MAX: usize = 64;
+const CALLS_MAX: usize = 1_024;
+/// How many calls of the context are named.
+const CONTEXT_NAMED_MAX: usize = 32;
+/// The orders of larger cores are not tried.
+const ORDERED_CALLS_MAX: usize = 4;
 /// Returns the reasons why the core is not linearizable, simplest first.
-pub(crate) fn reasons<M: Model>(
+pub(super) fn reasons<M: Model>(
     core: &Problem<'_, M>,
     operations: &Operations<'_>,
-    key: Option<&Value>,
+    subject: &Subject<M::Op>,
+    budget: &Budget,
 ) -> Vec<String> {
+    let (size, calls) = (Size::of(core), core.calls.len());
+    let mut reasons = match size.listed > LISTED_MAX || calls > CALLS_MAX {
+        true => vec![format!(
+            "too many operations ({calls}) are left in the contradiction to explain it"
+        )],
+        false => contradictions(core, operations, subject, budget),
+    };
+    if reasons.len() > REASONS_MAX {
+        let more = reasons.len() - REASONS_MAX + 1;
+        reasons.truncate(REASONS_MAX - 1);
+        reasons.push(format!("and so on, {more} more"));
+    }
+    if size.listed < calls {
+        reasons.push(context(core, operations));
+    }
+    reasons
+}
+
+/// Names the open calls of a core that is too large to list them.
+fn context<M: Model>(core: &Problem<'_, M>, operations: &Operations<'_>) -> String {
+    let open = core.calls.iter().filter(|call| call.open);
+    let sources: Vec<usize> = open.map(|call| call.source as usize).collect();
+    let is_unknown = |source: &&usize| operations.outcome(**source).0 != Outcome::Ok;
+    let (earlier, named) = sources.split_at(sources.len().saturating_sub(CONTEXT_NAMED_MAX));
+    let index = |source: &usize| operations.packed(*source).invoked.index.to_string();
+    format!(
+        "not listed: {} that may have taken effect by then ({} of unknown outcome); the \
+         contradiction remains whichever of them did: {}{}",
+        amount(sources.len() as u64, "other operation"),
+        sources.iter().filter(is_unknown).count(),
+        named.iter().map(index).collect::<Vec<_>>().join(", "),
+        match earlier.len() {
+            0 => String::new(),
+            count => format!(" and {count} earlier"),
+        }
+    )
+}
+
+/// Describes the anomalies in the core, or else why its orders fail.
+fn contradictions<M: Model>(
+    core: &Problem<'_, M>,
+    operations: &Operations<'_>,
+    subject: &Subject<M::Op>,
+    budget: &Budget,
+) -> Vec<String> {
+    let key = subject.key();
     let has_times = (0..operations.len()).any(|number| {
         let invoked = operations.packed(number).invoked;
         invoked.time_ns != invoked.index
     });
-    if core.calls.len() > CALLS_MAX {
-        let calls = core.calls.len();
-        return vec![format!(
-            "too many operations ({calls}) are left in the contradiction to explain it"
-        )];
-    }
     let recorded = core.calls.iter();
     let (writers, knows_all_writers) = writers(core, operations, key);
     let explainer = Explainer {
@@ -63,13 +103,16 @@ pub(crate) fn reasons<M: Model>(
                 .explain_pairs()
                 .or_else(takes)
                 .or_else(|| explainer.explain_single_call())
-                .or_else(|| explainer.explain_reversal(operations)),
+                .or_else(|| explainer.explain_reversal(operations))
+                .or_else(|| explainer.explain_late_observation(operations, subject, budget)),
         );
     }
     let mut reasons = match named.is_empty() {
-        true => explainer
-            .summarize()
-            .map_or_else(|| explainer.explain_orders(), |why| vec![why]),
+        true => Vec::from_iter(
+            explainer
+                .summarize()
+                .or_else(|| explainer.explain_best_order()),
+        ),
         false => {
             let sentences = named.into_iter();
             sentences
@@ -85,16 +128,11 @@ pub(crate) fn reasons<M: Model>(
             "this holds for any value before operation {index} began"
         ));
     }
-    if reasons.len() > REASONS_MAX {
-        let more = reasons.len() - REASONS_MAX + 1;
-        reasons.truncate(REASONS_MAX - 1);
-        reasons.push(format!("and so on, {more} more"));
-    }
     reasons
 }
 
 /// Formats an operation's process and node, such as `process 4 on n2`.
-pub(crate) fn describe_process(operation: &Operation) -> String {
+pub(super) fn describe_process(operation: &Operation) -> String {
     match &operation.node {
         Some(node) => format!("process {} on {node}", operation.process),
         None => format!("process {}", operation.process),
@@ -114,14 +152,6 @@ impl Writer {
     pub(super) fn may_take_effect(&self) -> bool {
         self.operation.outcome != Outcome::Fail
     }
-}
-
-/// A point at which one or more orders get stuck.
-struct DeadEnd {
-    text: String,
-    /// The shortest order that gets stuck here.
-    order: Vec<usize>,
-    others: u64,
 }
 
 /// An anomaly's pattern and description.
@@ -160,11 +190,7 @@ impl<M: Model> Explainer<'_, '_, M> {
             .iter()
             .filter(|w| w.value == value && w.source != self.core.calls[call].source)
             .partition(|w| w.operation.outcome == Outcome::Fail);
-        let subject = format!(
-            "the {} by {}",
-            self.core.model.describe(op),
-            describe_process(reader)
-        );
+        let subject = self.named(call);
         let early: Vec<&Writer> = possible
             .iter()
             .copied()
@@ -216,13 +242,10 @@ impl<M: Model> Explainer<'_, '_, M> {
                 end.is_some_and(|end| end < reader.invoked.index) && kept(self.operation(other))
             })
             .max_by_key(|&other| self.operation(other).invoked.index)?;
-        let ago = self.gap(self.operation(missing).ended?, reader.invoked);
         let lacks = format!(
-            "the {} by {} does not show the {} by {}, which ended {ago} before it began",
-            self.core.model.describe(observation),
-            describe_process(reader),
-            self.core.model.describe(self.op(missing)),
-            describe_process(self.operation(missing))
+            "{} does not show {}",
+            self.named(call),
+            self.named_before(missing, call)?
         );
         Some((Pattern::LostWrite, lacks))
     }
@@ -255,11 +278,7 @@ impl<M: Model> Explainer<'_, '_, M> {
         });
         let (early, late): (Vec<Operation>, Vec<Operation>) =
             puts.partition(|put| begins_before_end(put, taker));
-        let subject = format!(
-            "the {} by {}",
-            self.core.model.describe(self.op(last.call as usize)),
-            describe_process(taker)
-        );
+        let subject = self.named(last.call as usize);
         let shown = brief(&value.to_string());
         match (takes.count(), held + early.len()) {
             (taken, put) if taken <= put => None,
@@ -331,33 +350,36 @@ impl<M: Model> Explainer<'_, '_, M> {
 
     /// Explains an observation that is impossible no matter which other operations took effect.
     fn explain_single_call(&self) -> Option<NamedAnomaly> {
-        let is_alone = self.core.calls.len() == 1 && self.starts_from_initial();
-        (is_alone && self.core.model.is_observer(self.op(0))).then(|| {
+        let call = self.bounded().next()?;
+        let is_alone = self.bounded().count() == 1 && self.starts_from_initial();
+        (is_alone && self.observation(call).is_some()).then(|| {
             let why = format!(
                 "{} has a result that no operation until then can have caused",
-                self.named(0)
+                self.named(call)
             );
             (Pattern::OutOfNowhere, why)
         })
     }
 
-    /// Summarizes a core in one sentence if it would have too many similar orders to list.
+    /// Summarizes a core in one sentence if showing an order would not help: it is too long, or
+    /// its states are only bounds that the projected reads set.
     fn summarize(&self) -> Option<String> {
         let count = self.core.calls.len();
-        if count <= LISTED_CALLS_MAX {
+        if count <= ORDERED_CALLS_MAX && !(0..count).any(|call| self.sets_bound(call)) {
             return None;
         }
         let last = self.core.moments.last()?.call as usize;
+        let others = |count: usize| amount(count as u64, "other operation");
         Some(match (self.bounded().count(), self.ordered().next()) {
-            (2, Some((first, second))) => format!(
-                "{} cannot follow {}, whichever of the other {} operations took effect between them",
+            (2, Some((first, second))) if count > 2 => format!(
+                "{} cannot follow {}, whatever {} did between them",
                 self.named(second),
                 self.named_before(first, second)?,
-                count - 2
+                others(count - 2)
             ),
             _ => format!(
-                "no order of the other {} operations has a place for {}",
-                count - 1,
+                "no order of {} has a place for {}",
+                others(count - 1),
                 self.named(last)
             ),
         })
@@ -370,118 +392,6 @@ impl<M: Model> Explainer<'_, '_, M> {
             "{}, which ended {ago} before it began",
             self.named(first)
         ))
-    }
-
-    /// Describes where each order of the operations gets stuck.
-    fn explain_orders(&self) -> Vec<String> {
-        let intervals = intervals(self.core);
-        let mut ends: Vec<DeadEnd> = Vec::new();
-        let mut complete = true;
-        // Set if an order from some start state gets stuck before it places a bounded call.
-        let mut nowhere = false;
-        let mut seen = FxHashSet::default();
-        let starts = self.core.starts.iter().rev();
-        let mut stack: Vec<(u64, M::State, Vec<usize>)> =
-            starts.map(|start| (0, start.clone(), Vec::new())).collect();
-        while let Some((placed, state, order)) = stack.pop() {
-            if seen.len() >= NODES_MAX || ends.len() >= ENDS_MAX {
-                complete = false;
-                break;
-            }
-            if !seen.insert((placed, state.clone())) {
-                continue;
-            }
-            let next = self.steps(&intervals, placed, &state);
-            let any_start = self.core.starts.len() > 1;
-            if next.is_empty() && any_start && !self.places_bounded_call(&order) {
-                nowhere = true;
-            } else if next.is_empty() {
-                let text = self.dead_end(&intervals, placed, &state);
-                match ends.iter_mut().find(|end| end.text == text) {
-                    None => ends.push(DeadEnd {
-                        text,
-                        order: order.clone(),
-                        others: 0,
-                    }),
-                    Some(end) => {
-                        end.others += 1;
-                        if order.len() < end.order.len() {
-                            end.order.clone_from(&order);
-                        }
-                    }
-                }
-            }
-            for (call, state) in next.into_iter().rev() {
-                let mut order = order.clone();
-                order.push(call);
-                stack.push((placed | 1 << call, state, order));
-            }
-        }
-        let mut reasons: Vec<String> = ends.iter().map(|end| self.format_dead_end(end)).collect();
-        if nowhere {
-            reasons.push("from any other state, no completed operation can be placed".to_owned());
-        }
-        if !complete {
-            reasons.push("there are more orders than can be listed".to_owned());
-        }
-        reasons
-    }
-
-    fn places_bounded_call(&self, order: &[usize]) -> bool {
-        order.iter().any(|&call| !self.core.calls[call].open)
-    }
-
-    /// Returns the calls that can be placed next. A legal observer changes nothing, so it is the
-    /// only choice (R1). Open calls that would not change the state are skipped.
-    fn steps(
-        &self,
-        intervals: &[Interval<M::Op>],
-        placed: u64,
-        state: &M::State,
-    ) -> Vec<(usize, M::State)> {
-        let mut steps = Vec::new();
-        for call in oracle::candidates(intervals, placed) {
-            let Some(next) = self.core.model.step(state, self.op(call)) else {
-                continue;
-            };
-            if self.core.model.is_observer(self.op(call)) {
-                return vec![(call, next)];
-            }
-            if intervals[call].ends.is_some() || next != *state {
-                steps.push((call, next));
-            }
-        }
-        steps
-    }
-
-    /// Describes a dead end: the state, and the calls that are illegal in it.
-    fn dead_end(&self, intervals: &[Interval<M::Op>], placed: u64, state: &M::State) -> String {
-        let state = self.core.model.describe_state(state);
-        let blocked: Vec<String> = oracle::candidates(intervals, placed)
-            .filter(|&call| intervals[call].ends.is_some())
-            .map(|call| self.name(call))
-            .collect();
-        match blocked.is_empty() {
-            true => format!("{state}: nothing more can be placed"),
-            false => format!("{state}: no place for the {}", blocked.join(" nor the ")),
-        }
-    }
-
-    fn format_dead_end(&self, end: &DeadEnd) -> String {
-        let order: Vec<String> = end.order.iter().map(|&call| self.name(call)).collect();
-        let others = match end.others {
-            0 => String::new(),
-            1 => " (one other order ends the same way)".to_owned(),
-            others => format!(" ({others} other orders end the same way)"),
-        };
-        match order.is_empty() {
-            true => format!("at the start {}{others}", end.text),
-            false => format!(
-                "after the {}, {}{others}",
-                order.join(", then the "),
-                end.text
-            ),
-        }
     }
 
     /// Formats the time between two events.
@@ -504,11 +414,6 @@ impl<M: Model> Explainer<'_, '_, M> {
         calls
             .iter()
             .any(|call| !call.open && call.source == writer.source)
-    }
-
-    fn name(&self, call: usize) -> String {
-        let description = self.core.model.describe(self.op(call));
-        format!("{description} by process {}", self.operation(call).process)
     }
 
     pub(super) fn op(&self, call: usize) -> &M::Op {

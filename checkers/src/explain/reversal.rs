@@ -1,42 +1,67 @@
-//! Recognizes, for any model, a core that would be linearizable if two operations were swapped.
+//! Recognizes, for any model, a core that would be linearizable if two operations were swapped,
+//! or if an observation had come earlier.
 
-use histories::{Operations, Outcome};
+use histories::{Operations, Outcome, Value};
 
 use super::intervals;
 use super::pattern::Pattern;
 use super::reasons::{Explainer, NamedAnomaly};
+use super::shrink::{CHECK_NODES_MIN, READABLE_MAX};
+use super::weaken::Weaken;
+use crate::limits::Budget;
+use crate::normalise::Part;
+use crate::search::{Decision, Problem};
+use crate::subject::Subject;
 use crate::{Model, oracle};
 
-/// Larger cores are not tried.
+/// In larger cores no calls are swapped.
 const CALLS_MAX: usize = 12;
 /// The oracle's budget for each pair.
 const NODES_MAX: u64 = 5_000;
 /// How many operations to search backward for an old state.
 const EARLIER_MAX: usize = 10_000;
+/// How many moments an observation is moved back, in the order tried, and the time for all tries.
+const BACK_MOMENTS: [usize; 2] = [256, 2_048];
+const BACK_TIME_MS: u64 = 400;
+/// How many calls are considered for the start of the window.
+const PINS_MAX: usize = 32;
+/// Open calls invoked this many operations before the window are assumed to have no effect in it.
+const OPEN_AGE_MAX: u32 = 1_000;
 
 impl<M: Model> Explainer<'_, '_, M> {
     /// Reports a stale read if the later operation is an observer, and a reversed order otherwise.
     pub(super) fn explain_reversal(&self, operations: &Operations<'_>) -> Option<NamedAnomaly> {
-        if self.core.calls.len() > CALLS_MAX {
-            return None;
-        }
+        let last = self.core.moments.last()?.call as usize;
+        // In a long chain of calls, the last is no more suspect than any other.
+        let is_short = self.bounded().count() <= READABLE_MAX;
+        // Otherwise an order of the core may pass through states that never existed.
+        let is_exact = self.starts_from_initial() && !self.sets_bound(last);
         let is_stale = |&(first, second): &(usize, usize)| {
-            self.observation(second)
-                .is_some_and(|op| match self.starts_from_initial() {
-                    true => self.fits_reversed(first, second),
-                    // Such a core may start from a state that never existed.
-                    false => {
-                        self.bounded().count() == 2 && self.was_possible(&op, first, operations)
-                    }
-                })
+            self.observation(second).is_some_and(|op| match is_exact {
+                true => self.fits_reversed(first, second),
+                false => {
+                    is_short && second == last && self.was_possible(&op, second, first, operations)
+                }
+            })
         };
         if let Some((first, second)) = self.ordered().find(is_stale) {
+            let (late, earlier) = (self.named(second), self.named_before(first, second)?);
+            let why = format!("{late} shows a state older than {earlier}");
+            return Some((Pattern::StaleRead, why));
+        }
+        let is_old = |call| {
+            let op = self.observation(call);
+            op.is_some_and(|op| self.was_possible(&op, call, 0, operations))
+        };
+        if self.core.calls.len() == 2 && !self.starts_from_initial() && (0..2).all(is_old) {
+            let (one, other) = (self.named(0), self.named(1));
             let why = format!(
-                "{} shows a state older than {}",
-                self.named(second),
-                self.named_before(first, second)?
+                "{one} or {other} shows an old state: nothing can have turned one into the other"
             );
             return Some((Pattern::StaleRead, why));
+        }
+        if self.sets_bound(last) {
+            return None;
         }
         let mut updates = self
             .ordered()
@@ -50,14 +75,56 @@ impl<M: Model> Explainer<'_, '_, M> {
         Some((Pattern::OrderReversed, why))
     }
 
+    /// Reports a stale read if the last call is an observer, and the recorded history around it is
+    /// linearizable once it is moved back to end with an earlier call of the core.
+    pub(super) fn explain_late_observation(
+        &self,
+        operations: &Operations<'_>,
+        subject: &Subject<M::Op>,
+        budget: &Budget,
+    ) -> Option<NamedAnomaly> {
+        let (model, last) = (self.core.model, self.core.moments.last()?.call as usize);
+        self.observation(last)?;
+        let (first, _) = self.ordered().filter(|pair| pair.1 == last).last()?;
+        let budget = budget.within_ms(BACK_TIME_MS).with_nodes(CHECK_NODES_MIN);
+        let whole = subject.part(model, operations).problem(model, false);
+        let sources = [first, last].map(|call| self.core.calls[call].source);
+        let begins = whole.begin_of(whole.call_of(sources[0])?);
+        let end = whole.return_of(whole.call_of(sources[1])?) as usize + 1;
+        // The shorter the pin, the fewer updates may or may not have come before it.
+        let length = |(pin, _): &(u32, _)| whole.return_of(*pin) as usize - whole.begin_of(*pin);
+        BACK_MOMENTS.into_iter().find(|&back| {
+            // A pin gives the window a start state that did exist.
+            let pins = whole.pins(begins.saturating_sub(back)).take(PINS_MAX);
+            let window = match pins.min_by_key(length) {
+                Some((pin, start)) => whole.pinned_at(pin, start, end, |_| true),
+                None => whole.weakened(end, |_| true),
+            };
+            let moved = moved_back(window, sources, subject.key());
+            budget.check().is_ok()
+                && moved.is_some_and(|moved| moved.decide(&budget) == Decision::Linearizable)
+        })?;
+        let (late, earlier) = (self.named(last), self.named_before(first, last)?);
+        let why = format!("{late} shows a state from before the end of {earlier}");
+        Some((Pattern::StaleRead, why))
+    }
+
     /// Returns the recorded operation if it is an observer. The core may hold only a projection.
-    fn observation(&self, call: usize) -> Option<M::Op> {
+    pub(super) fn observation(&self, call: usize) -> Option<M::Op> {
         let op = self.core.model.parse(self.operation(call)).ok()?;
         op.filter(|op| self.core.model.is_observer(op))
     }
 
+    /// Returns whether the call is an observation that its projection turned into an update.
+    pub(super) fn sets_bound(&self, call: usize) -> bool {
+        self.observation(call).is_some() && !self.core.model.is_observer(self.op(call))
+    }
+
     /// Returns whether the core becomes linearizable when these calls swap intervals.
     fn fits_reversed(&self, first: usize, second: usize) -> bool {
+        if self.core.calls.len() > CALLS_MAX {
+            return false;
+        }
         let mut intervals = intervals(self.core);
         let (begins, ends) = (intervals[first].begins, intervals[first].ends);
         (intervals[first].begins, intervals[first].ends) =
@@ -70,9 +137,20 @@ impl<M: Model> Explainer<'_, '_, M> {
             .any(|start| fits(start) == Some(true))
     }
 
-    /// Returns whether the observation fits the initial state or a state produced before `call`.
-    fn was_possible(&self, observation: &M::Op, call: usize, operations: &Operations<'_>) -> bool {
-        let model = self.core.model;
+    /// Returns whether `observation`, recorded for the call `observer`, fits the initial state or a
+    /// state produced before `call`.
+    fn was_possible(
+        &self,
+        observation: &M::Op,
+        observer: usize,
+        call: usize,
+        operations: &Operations<'_>,
+    ) -> bool {
+        let (model, initial) = (self.core.model, &self.core.initial);
+        // If the core observes only one element, it is enough that this element was once as seen.
+        let seen = self.op(observer);
+        let is_element = seen != observation && model.is_observer(seen);
+        let wanted = if is_element { seen } else { observation };
         let numbers = (0..self.core.calls[call].source as usize)
             .rev()
             .take(EARLIER_MAX);
@@ -80,8 +158,37 @@ impl<M: Model> Explainer<'_, '_, M> {
         let earlier =
             earlier.filter(|it| it.outcome == Outcome::Ok && it.key == self.operation(call).key);
         let ops = earlier.filter_map(|operation| model.parse(&operation).ok()?);
-        let left = ops.filter_map(|op| model.leaves(&op, &[&op, observation]));
-        let mut states = std::iter::once(self.core.initial.clone()).chain(left);
-        states.any(|state| model.step(&state, observation).is_some())
+        let left = ops.filter_map(|op| {
+            let left = model.leaves(&op, &[&op, observation]);
+            left.or_else(|| model.step(initial, &op).filter(|_| is_element))
+        });
+        let mut states = std::iter::once(initial.clone()).chain(left);
+        states.any(|state| model.step(&state, wanted).is_some())
     }
+}
+
+/// Returns the window with the call from the source `late` running from the start until the call
+/// from `earlier` ends.
+fn moved_back<'m, M: Model>(
+    window: Problem<'m, M>,
+    [earlier, late]: [u32; 2],
+    key: Option<&Value>,
+) -> Option<Problem<'m, M>> {
+    // Any order will do, and old open calls make it much harder to find.
+    let oldest = window.pinned.unwrap_or(0).saturating_sub(OPEN_AGE_MAX);
+    let ends = u64::from(window.return_of(window.call_of(earlier)?));
+    let mut moved = Vec::new();
+    for (call, mut interval) in window.calls.iter().zip(intervals(&window)) {
+        // The other times become odd, so that all stay distinct.
+        (interval.begins, interval.ends) = match call.source == late {
+            true => (0, Some(2 * ends)),
+            false => (2 * interval.begins + 1, interval.ends.map(|it| 2 * it + 1)),
+        };
+        if !call.open || call.source >= oldest {
+            moved.push(interval);
+        }
+    }
+    moved.sort_by_key(|interval| interval.begins);
+    let moved = Part::of_intervals(key.cloned(), &moved).problem(window.model, false);
+    Some(moved.starting_from(window.starts))
 }

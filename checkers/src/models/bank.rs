@@ -43,7 +43,7 @@ pub enum BankOp {
     Refused(Transfer),
     /// Found these nonzero balances, sorted by account.
     Read(Arc<Vec<(Arc<str>, i64)>>),
-    /// An operation projected onto a bound of one account's balance ([`Model::aspect`]). Parsing
+    /// An operation projected onto a bound of a balance ([`Model::aspect`]). Parsing
     /// never produces this variant.
     Bound(Bound),
 }
@@ -174,8 +174,8 @@ impl Model for Bank {
         }
     }
 
-    /// Drops open reads, and only in a history projected onto one bound. A read keeps or tightens
-    /// the bound, so it never makes another operation legal.
+    /// Drops open calls only in a history projected onto one bound: those that keep or tighten the
+    /// bound, and so never make another operation legal.
     fn unobserved(
         &self,
         _starts: &[Balances],
@@ -183,8 +183,8 @@ impl Model for Bank {
         open: &[&BankOp],
     ) -> Vec<bool> {
         let is_one_bound = bound::share_one_bound(completed.iter().chain(open).copied());
-        let finds = |op: &BankOp| matches!(op, BankOp::Bound(bound) if bound.finds().is_some());
-        open.iter().map(|op| is_one_bound && finds(op)).collect()
+        let tightens = |op: &BankOp| matches!(op, BankOp::Bound(bound) if !bound.loosens());
+        open.iter().map(|op| is_one_bound && tightens(op)).collect()
     }
 
     fn leaves(&self, op: &BankOp, among: &[&BankOp]) -> Option<Balances> {
@@ -209,7 +209,7 @@ impl Model for Bank {
         sums::decide(self, (initial, start), history, &sums)
     }
 
-    /// Returns the lower and the upper bound of each account.
+    /// Returns the lower and the upper bound of each account, and then of pairs of accounts.
     fn things(&self, _ops: &[&BankOp], among: &[&BankOp]) -> Vec<Value> {
         let mut accounts: BTreeSet<&Arc<str>> = self.initial.iter().map(|(name, _)| name).collect();
         for op in among {

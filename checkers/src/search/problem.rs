@@ -38,6 +38,14 @@ pub(crate) struct Moment {
     pub returns: bool,
 }
 
+/// What becomes of a call in a weaker problem.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+enum Fate {
+    Dropped,
+    Open,
+    Unchanged,
+}
+
 /// A history to decide, with its model and start states.
 #[derive(Debug)]
 pub(crate) struct Problem<'m, M: Model> {
@@ -129,33 +137,11 @@ impl<'m, M: Model> Problem<'m, M> {
     /// This only removes constraints. If the result is not linearizable, neither is `self`
     /// (`checker.md` R7).
     pub(crate) fn weakened(&self, end: usize, bounded: impl Fn(u32) -> bool) -> Self {
-        let mut numbers = vec![u32::MAX; self.calls.len()];
-        let mut calls = Vec::new();
-        let mut moments = Vec::new();
-        for moment in &self.moments[..end.min(self.moments.len())] {
-            let call = moment.call as usize;
-            if !moment.returns {
-                let bound = (bounded(moment.call) || self.is_pinned(moment.call))
-                    && (self.returns[call] as usize) < end;
-                numbers[call] = calls.len() as u32;
-                calls.push(Call {
-                    open: self.calls[call].open || !bound,
-                    ..self.calls[call]
-                });
-                moments.push(Moment {
-                    call: numbers[call],
-                    returns: false,
-                });
-            } else if let Some(renumbered) = calls.get(numbers[call] as usize)
-                && !renumbered.open
-            {
-                moments.push(Moment {
-                    call: numbers[call],
-                    returns: true,
-                });
-            }
-        }
-        self.with(self.starts.clone(), self.pinned, calls, moments)
+        let fate = |call, _| match bounded(call) || self.is_pinned(call) {
+            true => Fate::Unchanged,
+            false => Fate::Open,
+        };
+        self.select(self.starts.clone(), self.pinned, end, fate)
     }
 
     /// Drops the calls that returned before `cut`, and starts from any state possible by then.
@@ -211,31 +197,12 @@ impl<'m, M: Model> Problem<'m, M> {
         if starts.len() > STARTS_MAX {
             return None;
         }
-        let mut numbers = vec![u32::MAX; self.calls.len()];
-        let mut calls = Vec::new();
-        let mut moments = Vec::new();
-        for (position, moment) in self.moments.iter().enumerate() {
-            let call = moment.call as usize;
-            let is_over = (self.returns[call] as usize) < cut;
-            if !moment.returns && !is_over {
-                let open = self.calls[call].open || position < cut;
-                numbers[call] = calls.len() as u32;
-                calls.push(Call {
-                    open,
-                    ..self.calls[call]
-                });
-                moments.push(Moment {
-                    call: numbers[call],
-                    returns: false,
-                });
-            } else if moment.returns && !begun[call] {
-                moments.push(Moment {
-                    call: numbers[call],
-                    returns: true,
-                });
-            }
-        }
-        Some(self.with(starts, None, calls, moments))
+        let fate = |call: u32, begins| match begins < cut {
+            true if (self.returns[call as usize] as usize) < cut => Fate::Dropped,
+            true => Fate::Open,
+            false => Fate::Unchanged,
+        };
+        Some(self.select(starts, None, self.moments.len(), fate))
     }
 
     /// Picks a *pin*, a call that returned before `cut` and determines the state, and drops the
@@ -247,7 +214,7 @@ impl<'m, M: Model> Problem<'m, M> {
     /// produces that state. So if the result is not linearizable, neither is `self`.
     pub(super) fn beginning_pinned(&self, cut: usize) -> Option<Self> {
         let (call, start) = self.pins(cut).next()?;
-        self.pinned_at(call, start, self.moments.len(), |_| true)
+        Some(self.pinned_at(call, start, self.moments.len(), |_| true))
     }
 
     /// Returns the calls that completed shortly before `cut` and determine the state, latest first.
@@ -267,55 +234,63 @@ impl<'m, M: Model> Problem<'m, M> {
     }
 
     /// Returns the problem from one of its [pins](Problem::pins) to the moment `end`. Only the pin
-    /// and the `bounded` calls return, and they must do so before `end`.
+    /// and the `bounded` calls return.
     pub(crate) fn pinned_at(
         &self,
-        call: u32,
+        pin: u32,
         start: M::State,
         end: usize,
         bounded: impl Fn(u32) -> bool,
-    ) -> Option<Self> {
-        let returned = self.returns[call as usize] as usize;
-        let begins = self.moments.iter().position(|moment| moment.call == call)?;
-        let mut numbers = vec![u32::MAX; self.calls.len()];
-        let mut calls = Vec::new();
-        let mut moments = Vec::new();
-        for (position, moment) in self.moments[..end].iter().enumerate() {
-            let of = moment.call as usize;
-            let stays = moment.call == call;
-            let is_weakened = !stays && (position < returned || !bounded(moment.call));
-            if !moment.returns && self.returns[of] as usize >= begins {
-                numbers[of] = calls.len() as u32;
-                calls.push(Call {
-                    open: self.calls[of].open || is_weakened,
-                    ..self.calls[of]
-                });
-                moments.push(Moment {
-                    call: numbers[of],
-                    returns: false,
-                });
-            } else if let Some(renumbered) = calls.get(numbers[of] as usize)
-                && moment.returns
-                && !renumbered.open
-            {
-                moments.push(Moment {
-                    call: numbers[of],
-                    returns: true,
-                });
+    ) -> Self {
+        let (pin_begins, pin_returns) = (self.begin_of(pin), self.returns[pin as usize] as usize);
+        let fate = |call: u32, begins| {
+            if (self.returns[call as usize] as usize) < pin_begins {
+                Fate::Dropped
+            } else if call == pin || (begins > pin_returns && bounded(call)) {
+                Fate::Unchanged
+            } else {
+                Fate::Open
             }
-        }
-        let pinned = Some(self.calls[call as usize].source);
-        Some(self.with(vec![start], pinned, calls, moments))
+        };
+        self.select(
+            vec![start],
+            Some(self.calls[pin as usize].source),
+            end,
+            fate,
+        )
     }
 
-    /// Builds a problem with the same model and classes but different calls.
-    fn with(
+    /// Builds a problem from the moments before `end`. `fate` gets each call and the position of
+    /// its invocation. A call that returns too late becomes open.
+    fn select(
         &self,
         starts: Vec<M::State>,
         pinned: Option<u32>,
-        calls: Vec<Call>,
-        moments: Vec<Moment>,
+        end: usize,
+        fate: impl Fn(u32, usize) -> Fate,
     ) -> Self {
+        // The new number of each call that keeps its return.
+        let mut numbers = vec![None; self.calls.len()];
+        let (mut calls, mut moments) = (Vec::new(), Vec::new());
+        for (position, &Moment { call, returns }) in self.moments.iter().enumerate().take(end) {
+            let old = call as usize;
+            if returns {
+                moments.extend(numbers[old].map(|call| Moment { call, returns }));
+                continue;
+            }
+            let open = match fate(call, position) {
+                Fate::Dropped => continue,
+                Fate::Open => true,
+                Fate::Unchanged => self.calls[old].open || self.returns[old] as usize >= end,
+            };
+            let call = calls.len() as u32;
+            numbers[old] = (!open).then_some(call);
+            moments.push(Moment { call, returns });
+            calls.push(Call {
+                open,
+                ..self.calls[old]
+            });
+        }
         let other = Problem {
             model: self.model,
             initial: self.initial.clone(),
@@ -390,6 +365,17 @@ impl<'m, M: Model> Problem<'m, M> {
 }
 
 impl Timeline {
+    /// Returns the position of the call's invocation.
+    pub(crate) fn begin_of(&self, call: u32) -> usize {
+        self.moments.iter().take_while(|it| it.call != call).count()
+    }
+
+    /// Returns the call of the operation with this index in the caller's list.
+    pub(crate) fn call_of(&self, source: u32) -> Option<u32> {
+        let call = self.calls.iter().position(|call| call.source == source)?;
+        Some(call as u32)
+    }
+
     /// R4: clears `keep` for open calls invoked after the last return.
     fn drop_late(&self, keep: &mut [bool]) {
         let moments = self.moments.iter().rev();

@@ -108,3 +108,29 @@ fn a_take_out_of_turn_is_a_reversed_order() {
         (3, Some(Pattern::OrderReversed))
     );
 }
+
+/// Element 1 is refuted only by all its updates, because an open add explains one of its two
+/// reappearances. Element 2 is simply lost.
+#[test]
+fn another_element_is_tried_if_the_first_needs_many_operations() {
+    let mut all = vec!["9 add 1 -> ?"];
+    all.extend(["0 add 2 -> nil"; 300]);
+    all.extend(["0 add 1 -> nil", "0 remove 1 -> nil", "0 read nil -> [1 2]"]);
+    all.extend(["0 add 1 -> nil", "0 remove 1 -> nil"].repeat(10));
+    all.push("0 read nil -> [1]");
+    let row = in_turn(all.into_iter().map(str::to_owned));
+    assert_eq!(shown(ModelKind::Set, &row), (2, Some(Pattern::StaleRead)));
+}
+
+#[test]
+fn of_two_overlapping_reads_that_disagree_one_is_stale() {
+    let mut row = in_turn(
+        ["0 add 1 -> nil", "0 remove 1 -> nil"]
+            .repeat(200)
+            .into_iter()
+            .map(String::from),
+    );
+    row += "0 add 1 -> nil @1000 1003; 1 remove 1 -> nil @1001 1002; \
+            2 read nil -> [] @1010 1013; 3 read nil -> [1] @1011 1012";
+    assert_eq!(shown(ModelKind::Set, &row), (2, Some(Pattern::StaleRead)));
+}

@@ -1,12 +1,12 @@
-//! Projects a bank history onto a lower or upper bound of one account's balance.
+//! Projects a bank history onto a lower or upper bound of a balance: that of one account, or of two
+//! accounts together. With up to five accounts, these cover every way to divide the money in two.
 //!
-//! The lower bound keeps only reads and transfers out of the account. The only changes it ignores
-//! are deposits, so in a sequential history the balance is never below the bound. A read gives the
-//! exact balance and resets the bound to it. A read below the bound therefore contradicts the
-//! operations before it.
+//! The projection keeps the reads, and the transfers that change the balance. Under the lower bound
+//! a read is legal unless it finds less than the bound, and it resets the bound to what it found.
+//! In a sequential history the bound is the balance, so the projection is legal too.
 //!
-//! The upper bound is symmetric: it keeps deposits and detects reads that are too high. In both
-//! cases a counterexample can omit the ignored operations.
+//! A higher lower bound makes nothing legal. So a counterexample can omit every deposit and read
+//! that it does not need, and no subset sums arise. The upper bound is symmetric.
 
 use std::sync::Arc;
 
@@ -16,64 +16,101 @@ use super::{Balances, BankOp, Transfer, balance, set_balance};
 use crate::Monitored;
 use crate::oracle::Interval;
 
+/// How many pairs of accounts are proposed.
+const PAIRS_MAX: usize = 16;
+/// How many recent reads are tried as the start of a contradiction that needs few deposits.
+const READS_TRIED_MAX: usize = 48;
+
 /// Which bound of the balance.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
-pub(super) enum Side {
+enum Side {
     /// The lower bound.
     Floor,
     /// The upper bound.
     Ceiling,
 }
 
-/// An operation projected onto a bound of one account's balance.
+/// An operation projected onto a bound of the balance of one account, or of two together.
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
 pub struct Bound {
-    account: Arc<str>,
+    accounts: Accounts,
     side: Side,
     does: Does,
 }
 
+/// One account, or two.
+#[derive(Debug, Clone, PartialEq, Eq, Hash)]
+struct Accounts(Arc<str>, Option<Arc<str>>);
+
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 enum Does {
-    /// Moves the bound by this amount.
-    Moves(i64),
+    /// Adds this amount, which is negative for a withdrawal.
+    Adds(i64),
     /// Found this balance.
     Finds(i64),
 }
 
-/// Returns the names of both bounds of each account.
+impl Accounts {
+    fn contains(&self, account: &Arc<str>) -> bool {
+        self.0 == *account || self.1.as_ref() == Some(account)
+    }
+
+    fn second_balance(&self, state: &Balances) -> i64 {
+        self.1.as_ref().map_or(0, |second| balance(state, second))
+    }
+
+    fn balance(&self, state: &Balances) -> i64 {
+        balance(state, &self.0).saturating_add(self.second_balance(state))
+    }
+
+    /// Returns the state in which the accounts hold `sum`. Only the first account changes.
+    fn holding(&self, state: &Balances, sum: i64) -> Balances {
+        let first = sum.saturating_sub(self.second_balance(state));
+        let mut state = Arc::clone(state);
+        if first != balance(&state, &self.0) {
+            set_balance(Arc::make_mut(&mut state), &self.0, first);
+        }
+        state
+    }
+}
+
+/// Returns the names of both bounds of each account, and then of pairs of accounts.
 pub(super) fn things<'a>(accounts: impl Iterator<Item = &'a Arc<str>>) -> Vec<Value> {
-    let name = |account: &Arc<str>, side: &str| {
-        Value::List(vec![Value::Text(Arc::clone(account)), side.into()])
+    let accounts: Vec<Value> = accounts.map(|name| Value::Text(Arc::clone(name))).collect();
+    let singles = accounts.iter().map(|one| [one.clone(), Value::Nil]);
+    let pairs = accounts.iter().enumerate().flat_map(|(at, second)| {
+        let firsts = accounts[..at].iter();
+        firsts.map(|first| [first.clone(), second.clone()])
+    });
+    let bounds = |[first, second]: [Value; 2]| {
+        ["floor", "ceiling"]
+            .map(|side| Value::List(vec![first.clone(), second.clone(), side.into()]))
     };
-    accounts
-        .flat_map(|account| [name(account, "floor"), name(account, "ceiling")])
-        .collect()
+    let all = singles.chain(pairs.take(PAIRS_MAX));
+    all.flat_map(bounds).collect()
 }
 
 /// Projects the operation onto the bound that `thing` names.
 pub(super) fn aspect(op: &BankOp, thing: &Value) -> Option<BankOp> {
-    let [Value::Text(account), side] = thing.as_list()? else {
+    let [Value::Text(first), second, side] = thing.as_list()? else {
         return None;
     };
+    let accounts = Accounts(Arc::clone(first), super::account(second));
     let side = match side.as_text()? {
         "floor" => Side::Floor,
         _ => Side::Ceiling,
     };
     let does = match op {
-        BankOp::Read(found) => Does::Finds(balance(found, account)),
+        BankOp::Read(found) => Does::Finds(accounts.balance(found)),
         BankOp::Transfer(Transfer { from, to, amount }) => {
-            let moves = match side {
-                Side::Floor => from,
-                Side::Ceiling => to,
-            };
-            (moves == account && from != to && *amount > 0).then_some(Does::Moves(*amount))?
+            let sign = i64::from(accounts.contains(to)) - i64::from(accounts.contains(from));
+            Does::Adds(Some(sign * amount).filter(|adds| *adds != 0)?)
         }
         BankOp::Refused(_) => return None,
-        BankOp::Bound(bound) => return Some(BankOp::Bound(bound.clone())),
+        BankOp::Bound(_) => return Some(op.clone()),
     };
     Some(BankOp::Bound(Bound {
-        account: Arc::clone(account),
+        accounts,
         side,
         does,
     }))
@@ -81,123 +118,186 @@ pub(super) fn aspect(op: &BankOp, thing: &Value) -> Option<BankOp> {
 
 impl Bound {
     pub(super) fn step(&self, state: &Balances) -> Option<Balances> {
-        let held = balance(state, &self.account);
-        let next = match (self.does, self.side) {
-            (Does::Moves(amount), Side::Floor) => held.checked_sub(amount)?,
-            (Does::Moves(amount), Side::Ceiling) => held.checked_add(amount)?,
-            (Does::Finds(found), Side::Floor) => (held <= found).then_some(found)?,
-            (Does::Finds(found), Side::Ceiling) => (held >= found).then_some(found)?,
+        let held = self.accounts.balance(state);
+        let next = match self.does {
+            Does::Adds(amount) => held.saturating_add(amount),
+            Does::Finds(found) => (self.as_floor(held) <= self.as_floor(found)).then_some(found)?,
         };
-        let mut state = Arc::clone(state);
-        if next != held {
-            set_balance(Arc::make_mut(&mut state), &self.account, next);
-        }
-        Some(state)
+        Some(self.accounts.holding(state, next))
     }
 
-    pub(super) fn finds(&self) -> Option<i64> {
-        match self.does {
-            Does::Finds(found) => Some(found),
-            Does::Moves(_) => None,
+    /// Negation turns an upper bound into a lower bound.
+    fn as_floor(&self, amount: i64) -> i128 {
+        match self.side {
+            Side::Floor => i128::from(amount),
+            Side::Ceiling => -i128::from(amount),
         }
+    }
+
+    /// Returns whether the operation can make a later read legal.
+    pub(super) fn loosens(&self) -> bool {
+        matches!(self.does, Does::Adds(amount) if self.as_floor(amount) < 0)
     }
 
     /// Returns the balances after a read, assuming that only this bound ever changes.
     pub(super) fn leaves(&self, initial: &Balances) -> Option<Balances> {
-        let found = self.finds()?;
-        let mut state = Arc::clone(initial);
-        set_balance(Arc::make_mut(&mut state), &self.account, found);
-        Some(state)
-    }
-
-    fn is_same_bound(&self, other: &Bound) -> bool {
-        self.account == other.account && self.side == other.side
+        match self.does {
+            Does::Finds(found) => Some(self.accounts.holding(initial, found)),
+            Does::Adds(_) => None,
+        }
     }
 
     pub(super) fn describe(&self) -> String {
-        let account = &self.account;
-        match (self.does, self.side) {
-            (Does::Finds(found), _) => format!("read of {found} on {account}"),
-            (Does::Moves(amount), Side::Floor) => format!("transfer of {amount} from {account}"),
-            (Does::Moves(amount), Side::Ceiling) => format!("transfer of {amount} to {account}"),
+        let accounts = match &self.accounts {
+            Accounts(only, None) => format!("account {only}"),
+            Accounts(first, Some(second)) => format!("accounts {first} and {second}"),
+        };
+        match self.does {
+            Does::Finds(found) if self.accounts.1.is_some() => {
+                format!("read of a total of {found} in {accounts}")
+            }
+            Does::Finds(found) => format!("read of {found} in {accounts}"),
+            Does::Adds(amount @ 0..) => format!("transfer of {amount} to {accounts}"),
+            Does::Adds(amount) => format!("transfer of {} from {accounts}", -amount),
         }
     }
 }
 
-/// Returns whether all operations concern the same bound of the same account.
+fn as_bound(op: &BankOp) -> Option<&Bound> {
+    match op {
+        BankOp::Bound(bound) => Some(bound),
+        _ => None,
+    }
+}
+
+/// Returns whether all operations concern the same bound of the same accounts.
 pub(super) fn share_one_bound<'a>(mut ops: impl Iterator<Item = &'a BankOp>) -> bool {
-    let Some(BankOp::Bound(first)) = ops.next() else {
+    let Some(first) = ops.next().and_then(as_bound) else {
         return false;
     };
-    ops.all(|op| matches!(op, BankOp::Bound(bound) if bound.is_same_bound(first)))
+    let is_same = |bound: &Bound| bound.accounts == first.accounts && bound.side == first.side;
+    ops.all(|op| as_bound(op).is_some_and(is_same))
 }
+
+/// A lower bound, and the read that it starts from. `None` stands for the initial balance.
+type Floor = (i128, Option<usize>);
 
 /// Finds a read that violates the bound, or returns `None`.
 ///
-/// The bound is an earlier read or the initial balance, adjusted by all transfers that may have
-/// happened since. Transfers that completed before the earlier read are part of the conflict,
-/// because they cannot have taken effect later.
+/// The lower bound for a read is an earlier read or the initial balance, plus the deposits that
+/// certainly came between the two, minus the withdrawals that may have.
 pub(super) fn contradiction(initial: &Balances, history: &[Interval<BankOp>]) -> Option<Monitored> {
     if !share_one_bound(history.iter().map(|interval| &interval.op)) {
         return None;
     }
-    let bound = |call: usize| match &history[call].op {
-        BankOp::Bound(bound) => Some(bound),
-        _ => None,
-    };
-    let first = bound(0)?;
-    // Negation turns an upper bound into a lower bound.
-    let sign = match first.side {
-        Side::Floor => 1,
-        Side::Ceiling => -1,
-    };
-    let start = sign * i128::from(balance(initial, &first.account));
     let mut events: Vec<(u64, usize, bool)> = Vec::with_capacity(2 * history.len());
     for (call, interval) in history.iter().enumerate() {
         events.push((interval.begins, call, false));
         events.extend(interval.ends.map(|ends| (ends, call, true)));
     }
     events.sort_unstable();
-    // The sums of the transfers that have begun and of those that have completed.
-    let (mut begun, mut completed_sum) = (0_i128, 0_i128);
-    // `completed_sum_at` is `completed_sum` at each read's start. `most` is the completed read with
-    // the best bound.
-    let mut completed_sum_at = vec![0_i128; history.len()];
-    let mut most: (i128, Option<usize>) = (start, None);
-    let mut before = vec![most; history.len()];
+    // The sums of the completed deposits, the invoked withdrawals and the completed withdrawals.
+    let (mut deposited, mut withdrawing, mut withdrawn) = (0, 0, 0);
+    // The floors from the completed reads, in that order. Each holds once `deposited` is added and
+    // `withdrawing` subtracted. `highest[n]` is the highest of the first `n + 1`.
+    let first = as_bound(&history[0].op)?;
+    let mut floors: Vec<Floor> = vec![(first.as_floor(first.accounts.balance(initial)), None)];
+    let mut highest = floors.clone();
+    // For each read, the highest floor and `withdrawn` when it began.
+    let mut at_begin = vec![(floors[0], 0); history.len()];
     for (_, call, ends) in events {
-        match (bound(call)?.does, ends) {
-            (Does::Moves(amount), false) => begun += i128::from(amount),
-            (Does::Moves(amount), true) => completed_sum += i128::from(amount),
+        let bound = as_bound(&history[call].op)?;
+        match (bound.does, ends) {
+            (Does::Adds(amount), false) if bound.loosens() => withdrawing -= bound.as_floor(amount),
+            (Does::Adds(amount), true) if bound.loosens() => withdrawn -= bound.as_floor(amount),
+            (Does::Adds(_), false) => {}
+            (Does::Adds(amount), true) => {
+                deposited += bound.as_floor(amount);
+                // The reads that ended after the deposit began may already show it.
+                let begins = Some(history[call].begins);
+                let is_before = |it: &Floor| it.1.is_none_or(|read| history[read].ends < begins);
+                highest.truncate(floors.partition_point(is_before));
+                for floor in &mut floors[highest.len()..] {
+                    floor.0 -= bound.as_floor(amount);
+                }
+            }
             (Does::Finds(_), false) => {
-                completed_sum_at[call] = completed_sum;
-                before[call] = most;
+                let (floor, earlier) = *highest.last()?;
+                at_begin[call] = ((floor + deposited, earlier), withdrawn);
             }
             (Does::Finds(found), true) => {
-                let found = sign * i128::from(found);
-                let (left, earlier) = before[call];
-                if found < left - begun {
-                    return Some(Monitored::Violated(blamed(history, earlier, call)));
+                let ((floor, earlier), withdrawn) = at_begin[call];
+                if bound.as_floor(found) < floor - withdrawing {
+                    let recent = floors.iter().rev().take(READS_TRIED_MAX);
+                    let starts = recent.map(|floor| floor.1).chain([earlier]);
+                    let blames = starts.filter_map(|start| blame(initial, history, start, call));
+                    let (_, blamed) = blames.min_by_key(|(deposits, _)| *deposits)?;
+                    return Some(Monitored::Violated(blamed));
                 }
-                let leaves = found + completed_sum_at[call];
-                if leaves > most.0 {
-                    most = (leaves, Some(call));
-                }
+                floors.push((bound.as_floor(found) + withdrawn - deposited, Some(call)));
             }
+        }
+        for &floor in &floors[highest.len()..] {
+            highest.push(floor.max(*highest.last()?));
         }
     }
     None
 }
 
-/// Returns the two reads, and the transfers that completed before the earlier one began.
-fn blamed(history: &[Interval<BankOp>], earlier: Option<usize>, later: usize) -> Vec<usize> {
-    let from = earlier.map_or(0, |earlier| history[earlier].begins);
-    let is_move = |op: &BankOp| matches!(op, BankOp::Bound(bound) if bound.finds().is_none());
-    let moved = history.iter().enumerate().filter(|(_, interval)| {
-        is_move(&interval.op) && interval.ends.is_some_and(|ends| ends < from)
-    });
-    let moved = moved.map(|(call, _)| call);
-    moved.chain(earlier).chain([later]).collect()
+/// Returns the calls that show the read `later` to be below the floor from `earlier`, if it is, and
+/// how many of them are deposits.
+///
+/// They are the two reads, as few of the deposits between them as suffice, and the withdrawals that
+/// completed before the earlier read began and so cannot have taken effect later.
+fn blame(
+    initial: &Balances,
+    history: &[Interval<BankOp>],
+    earlier: Option<usize>,
+    later: usize,
+) -> Option<(usize, Vec<usize>)> {
+    let is_before = |one: usize, other: usize| {
+        let ends = history[one].ends;
+        ends.is_some_and(|ends| ends < history[other].begins)
+    };
+    if earlier.is_some_and(|read| !is_before(read, later)) {
+        return None;
+    }
+    let (mut blamed, mut deposits) = (Vec::new(), Vec::new());
+    // The amount by which `later` exceeds the floor.
+    let mut excess = 0;
+    for (call, interval) in history.iter().enumerate() {
+        let bound = as_bound(&interval.op)?;
+        match bound.does {
+            Does::Finds(found) if Some(call) == earlier => excess -= bound.as_floor(found),
+            Does::Finds(found) if call == later => {
+                let start = earlier.map_or(bound.accounts.balance(initial), |_| 0);
+                excess += bound.as_floor(found) - bound.as_floor(start);
+            }
+            Does::Finds(_) => {}
+            Does::Adds(amount) if bound.loosens() => {
+                if earlier.is_some_and(|read| is_before(call, read)) {
+                    blamed.push(call);
+                } else if !is_before(later, call) {
+                    excess -= bound.as_floor(amount);
+                }
+            }
+            Does::Adds(amount) => {
+                if earlier.is_none_or(|read| is_before(read, call)) && is_before(call, later) {
+                    deposits.push((bound.as_floor(amount), call));
+                }
+            }
+        }
+    }
+    deposits.sort_unstable();
+    let withdrawals = blamed.len();
+    while excess >= 0 {
+        let (largest, call) = deposits.pop()?;
+        excess -= largest;
+        blamed.push(call);
+    }
+    let deposits = blamed.len() - withdrawals;
+    blamed.extend(earlier.into_iter().chain([later]));
+    Some((deposits, blamed))
 }
 
 #[cfg(test)]

@@ -1,0 +1,189 @@
+//! Proposes candidates for a core: weakened pieces of a history that are still not linearizable.
+
+use rustc_hash::FxHashSet;
+
+use super::shrink::{CHECK_NODES_MIN, Shrunk, Size, Smallest, least, shrink};
+use super::weaken::{Only, Weaken};
+use crate::Model;
+use crate::limits::Budget;
+use crate::oracle;
+use crate::registers::{self, Excerpt};
+use crate::search::Problem;
+
+/// With more returns than this, dropping the prefix is cheaper than weakening it.
+const WHOLE_RETURNS_MAX: usize = 128;
+/// The maximum number of returns kept when the prefix is dropped.
+const SUFFIX_RETURNS_MAX: usize = 4_096;
+/// The number of trailing returns that are first tried alone.
+const RECENT_RETURNS_FIRST: usize = 4;
+/// The sizes of the windows that are checked in isolation, in the order tried.
+const WINDOW_MOMENTS: [usize; 2] = [16, 64];
+/// How many of the operations that an engine blames are tried against a pin.
+const SUSPECTS_MAX: usize = 8;
+/// How many earlier operations are tried as the pin.
+const PINS_MAX: usize = 24;
+/// Pinned candidates with more calls can take long to decide, so they get little effort.
+const PINNED_CALLS_MAX: usize = 24;
+const PINNED_LARGE_NODES_MAX: u64 = 1_000;
+const PINNED_LARGE_TIME_MS: u64 = 100;
+
+/// Shrinks the candidates that every non-linearizable history has.
+///
+/// One is the calls in `hint` if they contradict each other, and otherwise the prefix that ends at
+/// `event`. When values repeat, much of its core serves only to rule out older values. So the other
+/// is a suffix of that prefix.
+pub(super) fn in_general<P: Weaken>(
+    smallest: &mut Smallest<P>,
+    whole: &P,
+    event: Option<usize>,
+    hint: Option<&[u32]>,
+) {
+    if smallest.is_done() {
+        return;
+    }
+    let mut end = event.map_or(whole.moments(), |event| event + 1);
+    let mut budget = smallest.check_budget();
+    let hinted = hint.and_then(|calls| {
+        let blamed: FxHashSet<u32> = calls.iter().copied().collect();
+        let hinted = whole.weakened(whole.moments(), |call| blamed.contains(&call));
+        let hinted = hinted.if_violated(&budget)?;
+        // The hint needs nothing after its last return. Local violations are simple, so their
+        // budget ignores the cost of finding the hint.
+        let last = calls.iter().map(|&call| whole.return_of(call)).max()?;
+        end = end.min(last as usize + 1);
+        budget.nodes = CHECK_NODES_MIN;
+        Some(hinted)
+    });
+    let is_long = match &hinted {
+        Some(hinted) => hinted.calls() > oracle::OPERATIONS_MAX,
+        None => (whole.returns(Only::All).get(WHOLE_RETURNS_MAX))
+            .is_some_and(|&position| (position as usize) < end),
+    };
+    let local = |left: &Budget| suffix(whole, end, &left.with_nodes(budget.nodes));
+    if is_long && smallest.shrink(local) && smallest.is_short() {
+        return;
+    }
+    smallest.shrink(|budget| hinted.or_else(|| Some(recent(whole, end, budget))));
+    if !is_long {
+        smallest.shrink(local);
+    }
+}
+
+/// Returns the prefix before `end`, with as few trailing returns as keep it non-linearizable. Most
+/// violations are local.
+fn recent<P: Weaken>(whole: &P, end: usize, budget: &Budget) -> P {
+    let prefix = whole.weakened(end, |_| true);
+    let returns = prefix.returns(Only::All);
+    let found = std::iter::successors(Some(RECENT_RETURNS_FIRST), |count| Some(count * 4))
+        .take_while(|count| count * 2 <= returns.len() && budget.check().is_ok())
+        .find_map(|count| {
+            let is_recent = |call| prefix.return_of(call) >= returns[returns.len() - count];
+            let recent = prefix.weakened(prefix.moments(), is_recent);
+            recent.if_violated(budget)
+        });
+    found.unwrap_or(prefix)
+}
+
+/// Finds the shortest suffix of the moments before `end` that is not linearizable by itself. It
+/// consists of the last few returns and the calls still pending at the cut.
+pub(super) fn suffix<P: Weaken>(whole: &P, end: usize, budget: &Budget) -> Option<P> {
+    let prefix = whole.weakened(end, |_| true);
+    let returns = prefix.returns(Only::All);
+    least(returns.len().min(SUFFIX_RETURNS_MAX), |count| {
+        budget.check().ok()?;
+        // Cut right after a return, where the fewest calls are pending.
+        let before = returns[..returns.len() - count].last();
+        let rest = prefix.without_before(before.map_or(0, |&before| before as usize + 1))?;
+        // A stale observation shows against blind updates alone, which is much cheaper to decide.
+        let is_last = |call| rest.return_of(call) as usize + 1 == rest.moments();
+        let plain = rest.weakened(rest.moments(), |call| is_last(call) || rest.is_blind(call));
+        let plain = plain.if_violated(budget);
+        plain.or_else(|| rest.if_violated(budget))
+    })
+}
+
+/// Finds a core that starts with a *pin*, a recent operation that determines the state. It ends at
+/// `event`, or else with one of the last calls in `hint`. This takes little time.
+pub(super) fn pinned<'m, M: Model>(
+    whole: &Problem<'m, M>,
+    event: Option<usize>,
+    hint: Option<&[u32]>,
+    budget: &Budget,
+) -> Option<Shrunk<Problem<'m, M>>> {
+    let (hint, budget) = (hint.unwrap_or_default(), budget.with_nodes(CHECK_NODES_MIN));
+    let blamed = || {
+        let end = event? + 1;
+        let mut pins = whole.pins(whole.begin_of(*hint.last()?));
+        let (pin, start) = pins.find(|(pin, _)| hint.contains(pin))?;
+        let blamed = whole.pinned_at(pin, start, end, |call| hint.contains(&call));
+        let is_small = Size::of(&blamed).listed <= PINNED_CALLS_MAX;
+        is_small.then(|| blamed.if_violated(&budget)).flatten()
+    };
+    let suspects = hint.iter().rev().take(SUSPECTS_MAX);
+    let suspects = suspects.map(|&call| whole.return_of(call) as usize);
+    let by_suspects = || {
+        let pairs = suspects.filter_map(|event| pair(whole, event, &budget));
+        pairs.min_by_key(Size::of)
+    };
+    let by_event = event.and_then(|event| pair(whole, event, &budget));
+    let found = by_event.into_iter().chain(blamed()).min_by_key(Size::of);
+    Some(shrink(found.or_else(by_suspects)?, &budget))
+}
+
+/// Finds a pin from which no pending operations can make the call that returns at `event` legal.
+fn pair<'m, M: Model>(
+    whole: &Problem<'m, M>,
+    event: usize,
+    budget: &Budget,
+) -> Option<Problem<'m, M>> {
+    let last = whole.moments.get(event).filter(|it| it.returns)?.call;
+    let mut candidates: Vec<Problem<'m, M>> = whole
+        .pins(whole.begin_of(last))
+        .take(PINS_MAX)
+        .take_while(|_| budget.check().is_ok())
+        .map(|(pin, start)| whole.pinned_at(pin, start, event + 1, |call| call == last))
+        .collect();
+    candidates.sort_by_key(|candidate| candidate.calls.len());
+    let mut large = None;
+    candidates.into_iter().find_map(|candidate| {
+        if candidate.calls.len() <= PINNED_CALLS_MAX {
+            return candidate.if_violated(budget);
+        }
+        let large = large.get_or_insert_with(|| budget.within_ms(PINNED_LARGE_TIME_MS));
+        large.check().ok()?;
+        candidate.if_violated(&large.with_nodes(PINNED_LARGE_NODES_MAX))
+    })
+}
+
+/// Finds an observation of a value that was certainly overwritten, along with the call that proves
+/// it. This is the simplest kind of counterexample.
+pub(super) fn stale_read(whole: &Excerpt, budget: &Budget) -> Option<Excerpt> {
+    if !whole.may_begin_anywhere {
+        return None;
+    }
+    let found = registers::stale(&whole.history)?;
+    let sources = [found.overwriter, found.observer].map(|call| whole.sources[call as usize]);
+    let cut = whole.history.calls[found.overwriter as usize].begins;
+    let after = whole.without_before(cut as usize);
+    let observer = after.sources.iter().position(|it| *it == sources[1])?;
+    let end = after.history.calls[observer].returns as usize + 1;
+    let both = after.weakened(end, |call| sources.contains(&after.sources[call as usize]));
+    both.if_violated(budget)
+}
+
+/// Finds a window that is not linearizable from any earlier state, trying short windows first
+/// (`checker.md` section 5, local refutation).
+pub(super) fn window(whole: &Excerpt, budget: &Budget) -> Option<Excerpt> {
+    if !whole.may_begin_anywhere {
+        return None;
+    }
+    let budget = budget.with_nodes(CHECK_NODES_MIN);
+    WINDOW_MOMENTS.into_iter().find_map(|moments| {
+        whole
+            .windows(moments)
+            .take_while(|_| budget.check().is_ok())
+            // A larger window is too hard to read and too large for the oracle to confirm.
+            .filter(|window| window.history.calls.len() <= oracle::OPERATIONS_MAX)
+            .find_map(|window| window.if_violated(&budget))
+    })
+}
