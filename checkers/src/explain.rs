@@ -70,8 +70,9 @@ pub(crate) fn explain<M: Model>(
     // Open calls are optional, so the others are not linearizable without them either.
     let has_context = Size::of(core).has_context;
     let listed = core.calls.iter().filter(|call| !(has_context && call.open));
-    let last = core.moments.last().map(|it| core.calls[it.call as usize]);
-    let culprit = listed.clone().position(|call| Some(*call) == last);
+    let last = core.moments.last().map(|moment| moment.call as usize);
+    let is_last = |call| last.is_some_and(|last| core.calls[last] == call);
+    let culprit = listed.clone().copied().position(is_last);
     let listed = listed.map(|call| {
         let operation = operations.get(call.source as usize);
         CoreOperation {
@@ -91,11 +92,7 @@ pub(crate) fn explain<M: Model>(
         guarantees: None,
     };
     let unexplained = last.map_or("them".to_owned(), |last| {
-        format!(
-            "the {} by {}",
-            model.describe(&core.classes[last.class as usize]),
-            reasons::describe_process(&operations.get(last.source as usize))
-        )
+        reasons::name_of_call(core, last, operations)
     });
     let pattern = counterexample.pattern();
     let pattern = pattern.map_or(String::new(), |pattern| format!("{pattern}: "));

@@ -8,7 +8,7 @@ use super::shrink::Size;
 use crate::limits::Budget;
 use crate::model::brief;
 use crate::normalise;
-use crate::search::Problem;
+use crate::search::{Call, Problem};
 use crate::subject::Subject;
 use crate::words::amount;
 use crate::{Model, Moves};
@@ -30,11 +30,13 @@ pub(super) fn reasons<M: Model>(
     budget: &Budget,
 ) -> Vec<String> {
     let (size, calls) = (Size::of(core), core.calls.len());
-    let mut reasons = match size.listed > LISTED_MAX || calls > CALLS_MAX {
-        true => vec![format!(
-            "too many operations ({calls}) are left in the contradiction to explain it"
+    let mut reasons = match core.moments.last() {
+        Some(last) if size.listed > LISTED_MAX || calls > CALLS_MAX => vec![format!(
+            "no short contradiction was found: it takes {calls} operations to rule out {}, too \
+             many to explain",
+            name_of_call(core, last.call as usize, operations)
         )],
-        false => contradictions(core, operations, subject, budget),
+        _ => contradictions(core, operations, subject, budget),
     };
     if reasons.len() > REASONS_MAX {
         let more = reasons.len() - REASONS_MAX + 1;
@@ -129,6 +131,18 @@ fn contradictions<M: Model>(
         ));
     }
     reasons
+}
+
+/// Names a call of the core, such as `the read of 7 by process 4`.
+pub(super) fn name_of_call<M: Model>(
+    core: &Problem<'_, M>,
+    call: usize,
+    operations: &Operations<'_>,
+) -> String {
+    let Call { class, source, .. } = core.calls[call];
+    let what = core.model.describe(&core.classes[class as usize]);
+    let who = describe_process(&operations.get(source as usize));
+    format!("the {what} by {who}")
 }
 
 /// Formats an operation's process and node, such as `process 4 on n2`.

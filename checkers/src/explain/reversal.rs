@@ -20,9 +20,12 @@ const CALLS_MAX: usize = 12;
 const NODES_MAX: u64 = 5_000;
 /// How many operations to search backward for an old state.
 const EARLIER_MAX: usize = 10_000;
-/// How many moments an observation is moved back, in the order tried, and the time for all tries.
+/// How many moments an observation is moved back, in the order tried, and the time for
+/// all tries.
 const BACK_MOMENTS: [usize; 2] = [256, 2_048];
-const BACK_TIME_MS: u64 = 400;
+const BACK_TIME_MS: u64 = 800;
+/// How far the window reaches past the core. What follows tells which observer was wrong.
+const AFTER_MOMENTS: usize = 64;
 /// How many calls are considered for the start of the window.
 const PINS_MAX: usize = 32;
 /// Open calls invoked this many operations before the window are assumed to have no effect in it.
@@ -75,37 +78,42 @@ impl<M: Model> Explainer<'_, '_, M> {
         Some((Pattern::OrderReversed, why))
     }
 
-    /// Reports a stale read if the last call is an observer, and the recorded history around it is
-    /// linearizable once it is moved back to end with an earlier call of the core.
+    /// Reports a stale read if the recorded history around the core is linearizable once one of
+    /// its observers ends where it began. That may be any of them: the last can be right.
     pub(super) fn explain_late_observation(
         &self,
         operations: &Operations<'_>,
         subject: &Subject<M::Op>,
         budget: &Budget,
     ) -> Option<NamedAnomaly> {
-        let (model, last) = (self.core.model, self.core.moments.last()?.call as usize);
-        self.observation(last)?;
-        let (first, _) = self.ordered().filter(|pair| pair.1 == last).last()?;
+        let source = |call: usize| self.core.calls[call].source;
+        let observers = self.bounded().filter(|&it| self.observation(it).is_some());
+        let observers: Vec<usize> = observers.collect();
         let budget = budget.within_ms(BACK_TIME_MS).with_nodes(CHECK_NODES_MIN);
+        let first = source(*observers.first()?);
+        let last = source(self.core.moments.last()?.call as usize);
+        let model = self.core.model;
         let whole = subject.part(model, operations).problem(model, false);
-        let sources = [first, last].map(|call| self.core.calls[call].source);
-        let begins = whole.begin_of(whole.call_of(sources[0])?);
-        let end = whole.return_of(whole.call_of(sources[1])?) as usize + 1;
+        let begins = whole.begin_of(whole.call_of(first)?);
+        let end = whole.return_of(whole.call_of(last)?) as usize + AFTER_MOMENTS;
         // The shorter the pin, the fewer updates may or may not have come before it.
         let length = |(pin, _): &(u32, _)| whole.return_of(*pin) as usize - whole.begin_of(*pin);
-        BACK_MOMENTS.into_iter().find(|&back| {
+        let late = BACK_MOMENTS.into_iter().find_map(|back| {
             // A pin gives the window a start state that did exist.
             let pins = whole.pins(begins.saturating_sub(back)).take(PINS_MAX);
             let window = match pins.min_by_key(length) {
                 Some((pin, start)) => whole.pinned_at(pin, start, end, |_| true),
                 None => whole.weakened(end, |_| true),
             };
-            let moved = moved_back(window, sources, subject.key());
-            budget.check().is_ok()
-                && moved.is_some_and(|moved| moved.decide(&budget) == Decision::Linearizable)
+            let fits = |call| moved_back(&window, source(call), subject.key()).decide(&budget);
+            let mut latest_first = observers.iter().rev();
+            latest_first.find(|&&it| budget.check().is_ok() && fits(it) == Decision::Linearizable)
         })?;
-        let (late, earlier) = (self.named(last), self.named_before(first, last)?);
-        let why = format!("{late} shows a state from before the end of {earlier}");
+        let why = format!(
+            "{} shows a state that was gone when it began: the operations around it fit if it \
+             is moved back",
+            self.named(*late)
+        );
         Some((Pattern::StaleRead, why))
     }
 
@@ -167,22 +175,21 @@ impl<M: Model> Explainer<'_, '_, M> {
     }
 }
 
-/// Returns the window with the call from the source `late` running from the start until the call
-/// from `earlier` ends.
+/// Returns the window with the call from the source `late` running from the start until its
+/// recorded invocation.
 fn moved_back<'m, M: Model>(
-    window: Problem<'m, M>,
-    [earlier, late]: [u32; 2],
+    window: &Problem<'m, M>,
+    late: u32,
     key: Option<&Value>,
-) -> Option<Problem<'m, M>> {
+) -> Problem<'m, M> {
     // Any order will do, and old open calls make it much harder to find.
     let oldest = window.pinned.unwrap_or(0).saturating_sub(OPEN_AGE_MAX);
-    let ends = u64::from(window.return_of(window.call_of(earlier)?));
     let mut moved = Vec::new();
-    for (call, mut interval) in window.calls.iter().zip(intervals(&window)) {
-        // The other times become odd, so that all stay distinct.
+    for (call, mut interval) in window.calls.iter().zip(intervals(window)) {
+        // All times move up by one, so that they stay distinct.
         (interval.begins, interval.ends) = match call.source == late {
-            true => (0, Some(2 * ends)),
-            false => (2 * interval.begins + 1, interval.ends.map(|it| 2 * it + 1)),
+            true => (0, Some(interval.begins + 1)),
+            false => (interval.begins + 1, interval.ends.map(|ends| ends + 1)),
         };
         if !call.open || call.source >= oldest {
             moved.push(interval);
@@ -190,5 +197,5 @@ fn moved_back<'m, M: Model>(
     }
     moved.sort_by_key(|interval| interval.begins);
     let moved = Part::of_intervals(key.cloned(), &moved).problem(window.model, false);
-    Some(moved.starting_from(window.starts))
+    moved.starting_from(window.starts.clone())
 }

@@ -84,3 +84,16 @@ fn old_balances_are_a_stale_read_and_invented_ones_are_not() {
     assert_eq!(pattern([70, 130, 100, 100]), Some(Pattern::StaleRead));
     assert_ne!(pattern([71, 129, 100, 100]), Some(Pattern::StaleRead));
 }
+
+/// Goal: the stale read is named, not the correct one after it. Method: a pending transfer back
+/// could explain the old balances, until the next reads show that it has not happened.
+#[test]
+fn the_read_at_which_the_history_fails_need_not_be_the_stale_one() {
+    let moved = [done('a', 'b', 10), done('a', 'b', 1)];
+    let reads = [90, 89, 89].map(|a| read([a, 200 - a, 100, 100]));
+    let found = shown(&[('b', 'a')], &[moved.as_slice(), &reads].concat());
+    assert_eq!(indexes(&found)[found.culprit], 1_006);
+    let why = &found.explanation[0];
+    let is_named = |read| why.starts_with(&format!("stale read: the read of {read} "));
+    assert!(is_named(90) || is_named(110), "{why}");
+}
