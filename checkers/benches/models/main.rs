@@ -12,6 +12,7 @@ use std::time::{Duration, Instant};
 
 use checkers::certificate::{certify, verify};
 use checkers::{Cancel, Limits, ModelOptions, Pattern, Verdict, linearizability};
+use histories::Operations;
 
 mod objects;
 mod simulate;
@@ -102,11 +103,17 @@ fn report_verdict(load: &Load, positions: bool, limits: &Limits) {
             break;
         }
     }
-    let wrong = match load.wrong_percent {
-        Some(_) => Verdict::Valid,
-        None => Verdict::Invalid,
-    };
-    assert_ne!(verdict, wrong, "the checker is wrong about {load:?}");
+    if load.wrong_percent.is_some() && verdict == Verdict::Valid {
+        // Early in a short history, the changed result can be legal too. That needs a proof.
+        let placed = prove(&operations, load, limits).expect("a certificate");
+        return line(
+            load,
+            least,
+            &format!("valid after all: {placed} operations in order, verified"),
+        );
+    }
+    let is_blamed_wrongly = load.wrong_percent.is_none() && verdict == Verdict::Invalid;
+    assert!(!is_blamed_wrongly, "the checker is wrong about {load:?}");
     let core = core.map_or_else(String::new, |found| {
         let pattern = found.pattern().map_or("no pattern", Pattern::as_str);
         format!(", core of {}, {pattern}", found.core.len())
@@ -118,18 +125,20 @@ fn report_certificate(load: &Load, limits: &Limits) {
     let history = simulate(load, false).expect("a valid history is always generated");
     let operations = history.operations();
     let began = Instant::now();
-    let found = certify(&operations, &options(load), limits, &Cancel::new());
-    let took = began.elapsed();
-    let summary = match found {
-        Ok(found) => {
-            let orders = found.orders.into_iter().map(Ok::<_, std::io::Error>);
-            let verified = verify(&operations, &options(load), &found.header, orders);
-            let placed = verified.expect("the certificate is accepted").placed;
-            format!("{placed} operations in order, verified")
-        }
-        Err(why) => why.to_string(),
+    let summary = match prove(&operations, load, limits) {
+        Ok(placed) => format!("{placed} operations in order, verified"),
+        Err(why) => why,
     };
-    line(load, took, &summary);
+    line(load, began.elapsed(), &summary);
+}
+
+/// Builds and verifies a certificate. Returns the number of operations in it.
+fn prove(operations: &Operations<'_>, load: &Load, limits: &Limits) -> Result<u64, String> {
+    let found = certify(operations, &options(load), limits, &Cancel::new());
+    let found = found.map_err(|why| why.to_string())?;
+    let orders = found.orders.into_iter().map(Ok::<_, std::io::Error>);
+    let verified = verify(operations, &options(load), &found.header, orders);
+    Ok(verified.expect("the certificate is accepted").placed)
 }
 
 fn line(load: &Load, took: Duration, summary: &str) {
