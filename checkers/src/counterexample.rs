@@ -36,6 +36,15 @@ pub struct Counterexample {
     pub guarantees: Option<Guarantees>,
 }
 
+impl Counterexample {
+    /// Returns the pattern named at the start of the explanation, if any.
+    pub fn pattern(&self) -> Option<Pattern> {
+        let (name, _) = self.explanation.first()?.split_once(':')?;
+        let mut known = Pattern::ALL.into_iter();
+        known.find(|pattern| pattern.as_str() == name)
+    }
+}
+
 impl Serialize for Counterexample {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         let mut fields = serializer.serialize_struct("Counterexample", 10)?;

@@ -29,7 +29,7 @@ use shrink::{Shrunk, Size, Smallest};
 use crate::dispatch::{self, Violation};
 use crate::limits::{Budget, Limits};
 use crate::linearizability::words::{disagreement, name_of, violated};
-use crate::oracle::{self, Interval};
+use crate::oracle;
 use crate::registers::{self, Excerpt};
 use crate::search::{self, Decision, Problem};
 use crate::subject::Subject;
@@ -214,7 +214,7 @@ fn confirm<'m, M: Model>(problem: Problem<'m, M>, budget: &Budget) -> Option<Cor
 
 /// Returns whether the oracle finds a linearization from any start state of the problem.
 fn ask_oracle<M: Model>(problem: &Problem<'_, M>) -> Option<bool> {
-    let intervals = intervals(problem);
+    let intervals = problem.intervals();
     let nodes_max = ORACLE_NODES_MAX / problem.starts.len().max(1) as u64;
     let mut found = Some(false);
     for start in &problem.starts {
@@ -225,30 +225,6 @@ fn ask_oracle<M: Model>(problem: &Problem<'_, M>) -> Option<bool> {
         }
     }
     found
-}
-
-/// Converts the calls of a problem to intervals for the oracle.
-pub(crate) fn intervals<M: Model>(problem: &Problem<'_, M>) -> Vec<Interval<M::Op>> {
-    let mut intervals: Vec<Interval<M::Op>> = problem
-        .calls
-        .iter()
-        .map(|call| {
-            let op = problem.classes[call.class as usize].clone();
-            Interval {
-                op,
-                begins: 0,
-                ends: None,
-            }
-        })
-        .collect();
-    for (position, moment) in problem.moments.iter().enumerate() {
-        let interval = &mut intervals[moment.call as usize];
-        match moment.returns {
-            true => interval.ends = Some(position as u64),
-            false => interval.begins = position as u64,
-        }
-    }
-    intervals
 }
 
 #[cfg(test)]

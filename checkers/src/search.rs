@@ -23,6 +23,8 @@ mod window;
 
 pub(crate) use depth::{decide, decide_in_order, order, search};
 pub(crate) use mask::Mask;
+#[cfg(test)]
+pub(crate) use problem::drop_surplus;
 pub(crate) use problem::{Call, Moment, Problem, Timeline};
 pub(crate) use race::{Search, race};
 pub(crate) use stale::stale;

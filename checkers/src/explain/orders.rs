@@ -2,7 +2,6 @@
 
 use std::cmp::Reverse;
 
-use super::intervals;
 use super::reasons::Explainer;
 use crate::Model;
 use crate::oracle::{self, Interval};
@@ -10,7 +9,7 @@ use crate::oracle::{self, Interval};
 impl<M: Model> Explainer<'_, '_, M> {
     /// Describes the order that places the most completed calls. There may be only a few calls.
     pub(super) fn explain_best_order(&self) -> Option<String> {
-        let (model, intervals) = (self.core.model, intervals(self.core));
+        let (model, intervals) = (self.core.model, self.core.intervals());
         let starts = self.core.starts.iter();
         let mut orders: Vec<_> = starts.map(|start| (Vec::new(), start.clone())).collect();
         let mut extended = 0;

@@ -2,8 +2,6 @@
 
 use std::fmt;
 
-use crate::Counterexample;
-
 /// A named kind of anomaly.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub enum Pattern {
@@ -52,14 +50,5 @@ impl Pattern {
 impl fmt::Display for Pattern {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.pad(self.as_str())
-    }
-}
-
-impl Counterexample {
-    /// Returns the pattern named at the start of the explanation, if any.
-    pub fn pattern(&self) -> Option<Pattern> {
-        let (name, _) = self.explanation.first()?.split_once(':')?;
-        let mut known = Pattern::ALL.into_iter();
-        known.find(|pattern| pattern.as_str() == name)
     }
 }

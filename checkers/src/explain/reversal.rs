@@ -3,7 +3,6 @@
 
 use histories::{Operations, Outcome, Value};
 
-use super::intervals;
 use super::pattern::Pattern;
 use super::reasons::{Explainer, NamedAnomaly};
 use super::shrink::{CHECK_NODES_MIN, READABLE_MAX};
@@ -133,7 +132,7 @@ impl<M: Model> Explainer<'_, '_, M> {
         if self.core.calls.len() > CALLS_MAX {
             return false;
         }
-        let mut intervals = intervals(self.core);
+        let mut intervals = self.core.intervals();
         let (begins, ends) = (intervals[first].begins, intervals[first].ends);
         (intervals[first].begins, intervals[first].ends) =
             (intervals[second].begins, intervals[second].ends);
@@ -185,7 +184,7 @@ fn moved_back<'m, M: Model>(
     // Any order will do, and old open calls make it much harder to find.
     let oldest = window.pinned.unwrap_or(0).saturating_sub(OPEN_AGE_MAX);
     let mut moved = Vec::new();
-    for (call, mut interval) in window.calls.iter().zip(intervals(window)) {
+    for (call, mut interval) in window.calls.iter().zip(window.intervals()) {
         // All times move up by one, so that they stay distinct.
         (interval.begins, interval.ends) = match call.source == late {
             true => (0, Some(interval.begins + 1)),

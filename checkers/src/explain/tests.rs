@@ -10,7 +10,6 @@ use histories::{History, Value};
 use rayon::prelude::*;
 use seeds::Stream;
 
-use super::intervals;
 use crate::dispatch::{self, Finding};
 use crate::limits::Budget;
 use crate::oracle;
@@ -64,7 +63,7 @@ fn indexes(counterexample: &Counterexample) -> Vec<u64> {
 
 /// Returns whether the problem is linearizable from any of its start states.
 fn has_order<M: Model>(problem: &Problem<'_, M>) -> Option<bool> {
-    let intervals = intervals(problem);
+    let intervals = problem.intervals();
     let mut starts = problem.starts.iter();
     Some(starts.any(|start| {
         oracle::is_linearizable(problem.model, start, &intervals, u64::MAX) == Some(true)

@@ -150,7 +150,7 @@ pub(super) fn decide_without_search<M: Model>(
     budget: &Budget,
 ) -> Option<Decision> {
     let (model, initial) = (problem.model, &problem.initial);
-    let mut intervals = super::intervals(problem);
+    let mut intervals = problem.intervals();
     // Open observers constrain nothing.
     intervals.retain(|interval| interval.ends.is_some() || !model.is_observer(&interval.op));
     let last = problem.moments.len().saturating_sub(1);

@@ -1,6 +1,6 @@
 //! A bank: money moves between accounts and is never created, lost or spent twice.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::hash::BuildHasher;
 use std::sync::Arc;
 
@@ -13,9 +13,13 @@ use crate::monitors::sums::{self, Sum};
 use crate::oracle::Interval;
 use crate::{Model, ModelError, Monitored, NilReads};
 
+mod balances;
 mod bound;
+mod op;
+mod projection;
 
-pub use bound::Bound;
+use balances::{Balances, account, balance, balances, set_balance, show};
+pub use op::{BankOp, Transfer};
 
 const TRANSFER: &str = "a map with from, to and amount, as {from 0, to 1, amount 5}";
 const READ: &str = "a map from every account to its balance, a whole number";
@@ -29,32 +33,6 @@ const READ: &str = "a map from every account to its balance, a whole number";
 pub struct Bank {
     initial: Balances,
     nil_reads: NilReads,
-}
-
-/// The nonzero balances, sorted by account.
-type Balances = Arc<Vec<(Arc<str>, i64)>>;
-
-/// An operation on a bank.
-#[derive(Debug, Clone, PartialEq, Eq, Hash)]
-pub enum BankOp {
-    /// Moved an amount.
-    Transfer(Transfer),
-    /// Found less than the amount in the source account.
-    Refused(Transfer),
-    /// Found these nonzero balances, sorted by account.
-    Read(Arc<Vec<(Arc<str>, i64)>>),
-    /// An operation projected onto a bound of a balance ([`Model::aspect`]). Parsing
-    /// never produces this variant.
-    Bound(Bound),
-}
-
-/// An amount to be moved.
-#[derive(Debug, Clone, PartialEq, Eq, Hash)]
-pub struct Transfer {
-    from: Arc<str>,
-    to: Arc<str>,
-    /// Not negative.
-    amount: i64,
 }
 
 impl Bank {
@@ -182,7 +160,7 @@ impl Model for Bank {
         completed: &[&BankOp],
         open: &[&BankOp],
     ) -> Vec<bool> {
-        let is_one_bound = bound::share_one_bound(completed.iter().chain(open).copied());
+        let is_one_bound = projection::share_one_bound(completed.iter().chain(open).copied());
         let tightens = |op: &BankOp| matches!(op, BankOp::Bound(bound) if !bound.loosens());
         open.iter().map(|op| is_one_bound && tightens(op)).collect()
     }
@@ -190,7 +168,7 @@ impl Model for Bank {
     fn leaves(&self, op: &BankOp, among: &[&BankOp]) -> Option<Balances> {
         match op {
             BankOp::Read(found) => Some(Arc::clone(found)),
-            BankOp::Bound(bound) => bound::share_one_bound(among.iter().copied())
+            BankOp::Bound(bound) => projection::share_one_bound(among.iter().copied())
                 .then(|| bound.leaves(&self.initial))
                 .flatten(),
             BankOp::Refused(_) | BankOp::Transfer(_) => None,
@@ -203,7 +181,7 @@ impl Model for Bank {
             .iter()
             .any(|interval| matches!(interval.op, BankOp::Bound(_)))
         {
-            return bound::contradiction(initial, history);
+            return projection::contradiction(initial, history);
         }
         let (start, sums) = sums_of(initial, history);
         sums::decide(self, (initial, start), history, &sums)
@@ -217,11 +195,11 @@ impl Model for Bank {
                 accounts.extend([from, to]);
             }
         }
-        bound::things(accounts.into_iter())
+        projection::things(accounts.into_iter())
     }
 
     fn aspect(&self, op: &BankOp, thing: &Value) -> Option<BankOp> {
-        bound::aspect(op, thing)
+        projection::aspect(op, thing)
     }
 
     fn state_bytes(&self, state: &Balances) -> usize {
@@ -244,11 +222,6 @@ impl Model for Bank {
     fn describe_state(&self, state: &Balances) -> String {
         format!("the balances are {}", show(state))
     }
-}
-
-fn balance(balances: &Balances, account: &Arc<str>) -> i64 {
-    let found = balances.binary_search_by(|(other, _)| other.cmp(account));
-    found.map_or(0, |at| balances[at].1)
 }
 
 /// Returns a linear hash of the balances, with a separate factor for each account.
@@ -286,53 +259,6 @@ fn sum(op: &BankOp) -> Sum {
             finds: Some(total(found)),
         },
     }
-}
-
-fn set_balance(balances: &mut Vec<(Arc<str>, i64)>, account: &Arc<str>, balance: i64) {
-    match balances.binary_search_by(|(other, _)| other.cmp(account)) {
-        Ok(at) if balance == 0 => {
-            balances.remove(at);
-        }
-        Ok(at) => balances[at].1 = balance,
-        Err(_) if balance == 0 => {}
-        Err(at) => balances.insert(at, (Arc::clone(account), balance)),
-    }
-}
-
-/// The name of an account.
-fn account(value: &Value) -> Option<Arc<str>> {
-    match value {
-        Value::Text(name) => Some(Arc::clone(name)),
-        Value::Int(number) => Some(number.to_string().into()),
-        Value::Nil | Value::Bool(_) | Value::List(_) | Value::Map(_) => None,
-    }
-}
-
-/// Parses a map of balances. The error describes the invalid input.
-fn balances(value: &Value) -> Result<Balances, String> {
-    let shown = || brief(&value.to_string());
-    let Value::Map(entries) = value else {
-        return Err(format!("the balances {}", shown()));
-    };
-    let mut held = BTreeMap::new();
-    for (name, balance) in entries {
-        let (Some(name), Some(balance)) = (account(name), balance.as_int()) else {
-            return Err(format!("the balance {balance} of {name} in {}", shown()));
-        };
-        if held.insert(name, balance).is_some() {
-            return Err(format!("an account named twice in {}", shown()));
-        }
-    }
-    held.retain(|_, balance| *balance != 0);
-    Ok(Arc::new(held.into_iter().collect()))
-}
-
-fn show(balances: &Balances) -> String {
-    let shown: Vec<String> = balances
-        .iter()
-        .map(|(account, balance)| format!("{account} {balance}"))
-        .collect();
-    format!("({})", brief(&shown.join(", ")))
 }
 
 #[cfg(test)]

@@ -2,11 +2,12 @@
 
 use histories::Value;
 
-use super::{drop_surplus, overdrawn};
+use super::overdrawn;
 use crate::models::{FifoQueue, PriorityQueue, Stack};
 use crate::monitors::compare::{Comparison, Tally, compare, every, random};
 use crate::normalise::Part;
 use crate::oracle::{self, Interval};
+use crate::search::drop_surplus;
 use crate::testing::{chance, problem, random_intervals};
 use crate::{FifoQueueOp, Model, Monitored, PriorityQueueOp, StackOp};
 

@@ -26,7 +26,7 @@ fn violated<M: Model>(model: &M, history: &[Event]) -> Vec<Option<Value>> {
     let operations = history.operations();
     let parts = normalise::parts(model, &operations).unwrap();
     let violated = parts.iter().filter(|part| {
-        let intervals = crate::explain::intervals(&part.problem(model, false));
+        let intervals = part.problem(model, false).intervals();
         let initial = model.initial(part.key.as_ref());
         !oracle::is_linearizable(model, &initial, &intervals, u64::MAX).unwrap()
     });

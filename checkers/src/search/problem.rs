@@ -5,11 +5,11 @@ use std::collections::BinaryHeap;
 use std::ops::Deref;
 use std::sync::Arc;
 
-use rustc_hash::FxHashSet;
+use rustc_hash::{FxHashMap, FxHashSet};
 
 use super::facts::Facts;
-use crate::Model;
-use crate::moves;
+use crate::oracle::Interval;
+use crate::{Model, Moves};
 
 /// No slot: the call is open.
 const NO_SLOT: u32 = u32::MAX;
@@ -344,7 +344,7 @@ impl<'m, M: Model> Problem<'m, M> {
             .iter()
             .map(|call| !call.open || stays[call.class as usize])
             .collect();
-        moves::drop_surplus(self, &mut keep);
+        drop_surplus(self, &mut keep);
         self.drop_late(&mut keep);
         let timeline = &mut self.timeline;
         let mut numbers = vec![u32::MAX; timeline.calls.len()];
@@ -361,6 +361,30 @@ impl<'m, M: Model> Problem<'m, M> {
             keeps
         });
         timeline.calls = kept;
+    }
+
+    /// Converts the calls to intervals for the oracle.
+    pub(crate) fn intervals(&self) -> Vec<Interval<M::Op>> {
+        let mut intervals: Vec<Interval<M::Op>> = self
+            .calls
+            .iter()
+            .map(|call| {
+                let op = self.classes[call.class as usize].clone();
+                Interval {
+                    op,
+                    begins: 0,
+                    ends: None,
+                }
+            })
+            .collect();
+        for (position, moment) in self.moments.iter().enumerate() {
+            let interval = &mut intervals[moment.call as usize];
+            match moment.returns {
+                true => interval.ends = Some(position as u64),
+                false => interval.begins = position as u64,
+            }
+        }
+        intervals
     }
 }
 
@@ -406,4 +430,43 @@ impl Timeline {
             }
         }
     }
+}
+
+/// Clears `keep` for open `TakesAny` calls beyond the number that can have removed a value.
+///
+/// That is at most the possible insertions minus the completed takes. A take that finds nothing has
+/// no effect, so a linearization can omit it. The successful takes can be assumed to be the earliest
+/// invoked: in any linearization, replace the n-th successful take with the n-th invoked. The
+/// replacement was invoked no later, has the same effect and never returns (`checker.md` R4).
+pub(crate) fn drop_surplus<M: Model>(problem: &Problem<'_, M>, keep: &mut [bool]) {
+    let model = problem.model;
+    let held = problem.starts.iter().map(|start| model.contents(start));
+    let Some(held) = held.collect::<Option<Vec<_>>>() else {
+        return;
+    };
+    let moves: Vec<Option<Moves>> = problem.classes.iter().map(|op| model.moves(op)).collect();
+    let of = |class: u32| moves[class as usize].as_ref();
+    let most = held.iter().map(Vec::len).max().unwrap_or(0);
+    let (mut put, mut taken) = (most, 0);
+    for (call, _) in problem.calls.iter().zip(&*keep).filter(|(_, keep)| **keep) {
+        match of(call.class) {
+            Some(Moves::Puts(_)) => put += 1,
+            Some(Moves::Takes(_)) if !call.open => taken += 1,
+            _ => {}
+        }
+    }
+    let most = usize::saturating_sub(put, taken);
+    let mut left: FxHashMap<u32, usize> = FxHashMap::default();
+    let mut drop_beyond = |number: u32| {
+        let call = problem.calls[number as usize];
+        if call.open && keep[number as usize] && of(call.class) == Some(&Moves::TakesAny) {
+            let left = left.entry(call.class).or_insert(most);
+            match left.checked_sub(1) {
+                Some(fewer) => *left = fewer,
+                None => keep[number as usize] = false,
+            }
+        }
+    };
+    let begun = problem.moments.iter().filter(|moment| !moment.returns);
+    begun.for_each(|moment| drop_beyond(moment.call));
 }

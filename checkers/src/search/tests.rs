@@ -61,7 +61,7 @@ fn assert_shortest<M: Model>(
     intervals: &[Interval<M::Op>],
 ) {
     for (end, expected) in [(event, true), (event + 1, false)] {
-        let prefix = crate::explain::intervals(&problem.weakened(end, |_| true));
+        let prefix = problem.weakened(end, |_| true).intervals();
         assert_eq!(
             truth(problem.model, &prefix),
             expected,
@@ -266,7 +266,7 @@ fn a_stale_fact_is_a_violation() {
         };
         let core = problem.weakened(problem.moments.len(), |call| calls.contains(&call));
         for problem in [problem, core] {
-            let intervals = crate::explain::intervals(&problem);
+            let intervals = problem.intervals();
             assert!(!truth(model, &intervals), "{calls:?} {intervals:#?}");
         }
         1

@@ -15,7 +15,7 @@ fn by_oracle<M: Model>(problem: &Problem<'_, M>) -> Option<usize> {
     let returns = problem.returns(Only::All).into_iter();
     returns.map(|at| at as usize).find(|at| {
         let prefix = problem.weakened(at + 1, |_| true);
-        let intervals: Vec<Interval<M::Op>> = super::super::intervals(&prefix);
+        let intervals: Vec<Interval<M::Op>> = prefix.intervals();
         let initial = &problem.initial;
         oracle::is_linearizable(problem.model, initial, &intervals, u64::MAX) == Some(false)
     })

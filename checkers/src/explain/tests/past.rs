@@ -6,7 +6,7 @@ use histories::{Operation, Value};
 use rayon::prelude::*;
 use seeds::Stream;
 
-use super::{has_order, intervals};
+use super::has_order;
 use crate::limits::Budget;
 use crate::models::{Counter, Set};
 use crate::oracle::{self, Interval};
@@ -291,7 +291,7 @@ fn kept<M: Model>(
     problem: &Problem<'_, M>,
     keep: impl Fn(usize) -> Option<bool>,
 ) -> Vec<Interval<M::Op>> {
-    let whole = intervals(problem);
+    let whole = problem.intervals();
     let some = whole
         .into_iter()
         .enumerate()
@@ -337,7 +337,7 @@ fn weakened_calls_must_be_optional() {
         let cut = chance.below(problem.moments.len() as u64 + 1) as usize;
         let starts = problem.without_before(cut).unwrap().starts;
         let after_cut = |required: bool| {
-            let begins = intervals(&problem);
+            let begins = problem.intervals();
             kept(&problem, |call| {
                 let is_under_way = (begins[call].begins as usize) < cut;
                 let is_observer = problem.observers[problem.calls[call].class as usize];

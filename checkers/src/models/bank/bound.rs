@@ -1,29 +1,12 @@
-//! Projects a bank history onto a lower or upper bound of a balance: that of one account, or of two
-//! accounts together. With up to five accounts, these cover every way to divide the money in two.
-//!
-//! The projection keeps the reads, and the transfers that change the balance. Under the lower bound
-//! a read is legal unless it finds less than the bound, and it resets the bound to what it found.
-//! In a sequential history the bound is the balance, so the projection is legal too.
-//!
-//! A higher lower bound makes nothing legal. So a counterexample can omit every deposit and read
-//! that it does not need, and no subset sums arise. The upper bound is symmetric.
+//! An operation on a lower or upper bound of a balance. `projection` says why this is useful.
 
 use std::sync::Arc;
 
-use histories::Value;
-
-use super::{Balances, BankOp, Transfer, balance, set_balance};
-use crate::Monitored;
-use crate::oracle::Interval;
-
-/// How many pairs of accounts are proposed.
-const PAIRS_MAX: usize = 16;
-/// How many recent reads are tried as the start of a contradiction that needs few deposits.
-const READS_TRIED_MAX: usize = 48;
+use super::balances::{Balances, balance, set_balance};
 
 /// Which bound of the balance.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
-enum Side {
+pub(super) enum Side {
     /// The lower bound.
     Floor,
     /// The upper bound.
@@ -33,17 +16,17 @@ enum Side {
 /// An operation projected onto a bound of the balance of one account, or of two together.
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
 pub struct Bound {
-    accounts: Accounts,
-    side: Side,
-    does: Does,
+    pub(super) accounts: Accounts,
+    pub(super) side: Side,
+    pub(super) does: Does,
 }
 
 /// One account, or two.
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
-struct Accounts(Arc<str>, Option<Arc<str>>);
+pub(super) struct Accounts(pub Arc<str>, pub Option<Arc<str>>);
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
-enum Does {
+pub(super) enum Does {
     /// Adds this amount, which is negative for a withdrawal.
     Adds(i64),
     /// Found this balance.
@@ -51,7 +34,7 @@ enum Does {
 }
 
 impl Accounts {
-    fn contains(&self, account: &Arc<str>) -> bool {
+    pub(super) fn contains(&self, account: &Arc<str>) -> bool {
         self.0 == *account || self.1.as_ref() == Some(account)
     }
 
@@ -59,7 +42,7 @@ impl Accounts {
         self.1.as_ref().map_or(0, |second| balance(state, second))
     }
 
-    fn balance(&self, state: &Balances) -> i64 {
+    pub(super) fn balance(&self, state: &Balances) -> i64 {
         balance(state, &self.0).saturating_add(self.second_balance(state))
     }
 
@@ -74,48 +57,6 @@ impl Accounts {
     }
 }
 
-/// Returns the names of both bounds of each account, and then of pairs of accounts.
-pub(super) fn things<'a>(accounts: impl Iterator<Item = &'a Arc<str>>) -> Vec<Value> {
-    let accounts: Vec<Value> = accounts.map(|name| Value::Text(Arc::clone(name))).collect();
-    let singles = accounts.iter().map(|one| [one.clone(), Value::Nil]);
-    let pairs = accounts.iter().enumerate().flat_map(|(at, second)| {
-        let firsts = accounts[..at].iter();
-        firsts.map(|first| [first.clone(), second.clone()])
-    });
-    let bounds = |[first, second]: [Value; 2]| {
-        ["floor", "ceiling"]
-            .map(|side| Value::List(vec![first.clone(), second.clone(), side.into()]))
-    };
-    let all = singles.chain(pairs.take(PAIRS_MAX));
-    all.flat_map(bounds).collect()
-}
-
-/// Projects the operation onto the bound that `thing` names.
-pub(super) fn aspect(op: &BankOp, thing: &Value) -> Option<BankOp> {
-    let [Value::Text(first), second, side] = thing.as_list()? else {
-        return None;
-    };
-    let accounts = Accounts(Arc::clone(first), super::account(second));
-    let side = match side.as_text()? {
-        "floor" => Side::Floor,
-        _ => Side::Ceiling,
-    };
-    let does = match op {
-        BankOp::Read(found) => Does::Finds(accounts.balance(found)),
-        BankOp::Transfer(Transfer { from, to, amount }) => {
-            let sign = i64::from(accounts.contains(to)) - i64::from(accounts.contains(from));
-            Does::Adds(Some(sign * amount).filter(|adds| *adds != 0)?)
-        }
-        BankOp::Refused(_) => return None,
-        BankOp::Bound(_) => return Some(op.clone()),
-    };
-    Some(BankOp::Bound(Bound {
-        accounts,
-        side,
-        does,
-    }))
-}
-
 impl Bound {
     pub(super) fn step(&self, state: &Balances) -> Option<Balances> {
         let held = self.accounts.balance(state);
@@ -127,7 +68,7 @@ impl Bound {
     }
 
     /// Negation turns an upper bound into a lower bound.
-    fn as_floor(&self, amount: i64) -> i128 {
+    pub(super) fn as_floor(&self, amount: i64) -> i128 {
         match self.side {
             Side::Floor => i128::from(amount),
             Side::Ceiling => -i128::from(amount),
@@ -162,143 +103,3 @@ impl Bound {
         }
     }
 }
-
-fn as_bound(op: &BankOp) -> Option<&Bound> {
-    match op {
-        BankOp::Bound(bound) => Some(bound),
-        _ => None,
-    }
-}
-
-/// Returns whether all operations concern the same bound of the same accounts.
-pub(super) fn share_one_bound<'a>(mut ops: impl Iterator<Item = &'a BankOp>) -> bool {
-    let Some(first) = ops.next().and_then(as_bound) else {
-        return false;
-    };
-    let is_same = |bound: &Bound| bound.accounts == first.accounts && bound.side == first.side;
-    ops.all(|op| as_bound(op).is_some_and(is_same))
-}
-
-/// A lower bound, and the read that it starts from. `None` stands for the initial balance.
-type Floor = (i128, Option<usize>);
-
-/// Finds a read that violates the bound, or returns `None`.
-///
-/// The lower bound for a read is an earlier read or the initial balance, plus the deposits that
-/// certainly came between the two, minus the withdrawals that may have.
-pub(super) fn contradiction(initial: &Balances, history: &[Interval<BankOp>]) -> Option<Monitored> {
-    if !share_one_bound(history.iter().map(|interval| &interval.op)) {
-        return None;
-    }
-    let mut events: Vec<(u64, usize, bool)> = Vec::with_capacity(2 * history.len());
-    for (call, interval) in history.iter().enumerate() {
-        events.push((interval.begins, call, false));
-        events.extend(interval.ends.map(|ends| (ends, call, true)));
-    }
-    events.sort_unstable();
-    // The sums of the completed deposits, the invoked withdrawals and the completed withdrawals.
-    let (mut deposited, mut withdrawing, mut withdrawn) = (0, 0, 0);
-    // The floors from the completed reads, in that order. Each holds once `deposited` is added and
-    // `withdrawing` subtracted. `highest[n]` is the highest of the first `n + 1`.
-    let first = as_bound(&history[0].op)?;
-    let mut floors: Vec<Floor> = vec![(first.as_floor(first.accounts.balance(initial)), None)];
-    let mut highest = floors.clone();
-    // For each read, the highest floor and `withdrawn` when it began.
-    let mut at_begin = vec![(floors[0], 0); history.len()];
-    for (_, call, ends) in events {
-        let bound = as_bound(&history[call].op)?;
-        match (bound.does, ends) {
-            (Does::Adds(amount), false) if bound.loosens() => withdrawing -= bound.as_floor(amount),
-            (Does::Adds(amount), true) if bound.loosens() => withdrawn -= bound.as_floor(amount),
-            (Does::Adds(_), false) => {}
-            (Does::Adds(amount), true) => {
-                deposited += bound.as_floor(amount);
-                // The reads that ended after the deposit began may already show it.
-                let begins = Some(history[call].begins);
-                let is_before = |it: &Floor| it.1.is_none_or(|read| history[read].ends < begins);
-                highest.truncate(floors.partition_point(is_before));
-                for floor in &mut floors[highest.len()..] {
-                    floor.0 -= bound.as_floor(amount);
-                }
-            }
-            (Does::Finds(_), false) => {
-                let (floor, earlier) = *highest.last()?;
-                at_begin[call] = ((floor + deposited, earlier), withdrawn);
-            }
-            (Does::Finds(found), true) => {
-                let ((floor, earlier), withdrawn) = at_begin[call];
-                if bound.as_floor(found) < floor - withdrawing {
-                    let recent = floors.iter().rev().take(READS_TRIED_MAX);
-                    let starts = recent.map(|floor| floor.1).chain([earlier]);
-                    let blames = starts.filter_map(|start| blame(initial, history, start, call));
-                    let (_, blamed) = blames.min_by_key(|(deposits, _)| *deposits)?;
-                    return Some(Monitored::Violated(blamed));
-                }
-                floors.push((bound.as_floor(found) + withdrawn - deposited, Some(call)));
-            }
-        }
-        for &floor in &floors[highest.len()..] {
-            highest.push(floor.max(*highest.last()?));
-        }
-    }
-    None
-}
-
-/// Returns the calls that show the read `later` to be below the floor from `earlier`, if it is, and
-/// how many of them are deposits.
-///
-/// They are the two reads, as few of the deposits between them as suffice, and the withdrawals that
-/// completed before the earlier read began and so cannot have taken effect later.
-fn blame(
-    initial: &Balances,
-    history: &[Interval<BankOp>],
-    earlier: Option<usize>,
-    later: usize,
-) -> Option<(usize, Vec<usize>)> {
-    let is_before = |one: usize, other: usize| {
-        let ends = history[one].ends;
-        ends.is_some_and(|ends| ends < history[other].begins)
-    };
-    if earlier.is_some_and(|read| !is_before(read, later)) {
-        return None;
-    }
-    let (mut blamed, mut deposits) = (Vec::new(), Vec::new());
-    // The amount by which `later` exceeds the floor.
-    let mut excess = 0;
-    for (call, interval) in history.iter().enumerate() {
-        let bound = as_bound(&interval.op)?;
-        match bound.does {
-            Does::Finds(found) if Some(call) == earlier => excess -= bound.as_floor(found),
-            Does::Finds(found) if call == later => {
-                let start = earlier.map_or(bound.accounts.balance(initial), |_| 0);
-                excess += bound.as_floor(found) - bound.as_floor(start);
-            }
-            Does::Finds(_) => {}
-            Does::Adds(amount) if bound.loosens() => {
-                if earlier.is_some_and(|read| is_before(call, read)) {
-                    blamed.push(call);
-                } else if !is_before(later, call) {
-                    excess -= bound.as_floor(amount);
-                }
-            }
-            Does::Adds(amount) => {
-                if earlier.is_none_or(|read| is_before(read, call)) && is_before(call, later) {
-                    deposits.push((bound.as_floor(amount), call));
-                }
-            }
-        }
-    }
-    deposits.sort_unstable();
-    let withdrawals = blamed.len();
-    while excess >= 0 {
-        let (largest, call) = deposits.pop()?;
-        excess -= largest;
-        blamed.push(call);
-    }
-    let deposits = blamed.len() - withdrawals;
-    blamed.extend(earlier.into_iter().chain([later]));
-    Some((deposits, blamed))
-}
-
-#[cfg(test)]
-mod tests;

@@ -1,0 +1,63 @@
+//! The state of a bank.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use histories::Value;
+
+use crate::model::brief;
+
+/// The nonzero balances, sorted by account.
+pub(super) type Balances = Arc<Vec<(Arc<str>, i64)>>;
+
+pub(super) fn balance(balances: &Balances, account: &Arc<str>) -> i64 {
+    let found = balances.binary_search_by(|(other, _)| other.cmp(account));
+    found.map_or(0, |at| balances[at].1)
+}
+
+pub(super) fn set_balance(balances: &mut Vec<(Arc<str>, i64)>, account: &Arc<str>, balance: i64) {
+    match balances.binary_search_by(|(other, _)| other.cmp(account)) {
+        Ok(at) if balance == 0 => {
+            balances.remove(at);
+        }
+        Ok(at) => balances[at].1 = balance,
+        Err(_) if balance == 0 => {}
+        Err(at) => balances.insert(at, (Arc::clone(account), balance)),
+    }
+}
+
+/// The name of an account.
+pub(super) fn account(value: &Value) -> Option<Arc<str>> {
+    match value {
+        Value::Text(name) => Some(Arc::clone(name)),
+        Value::Int(number) => Some(number.to_string().into()),
+        Value::Nil | Value::Bool(_) | Value::List(_) | Value::Map(_) => None,
+    }
+}
+
+/// Parses a map of balances. The error describes the invalid input.
+pub(super) fn balances(value: &Value) -> Result<Balances, String> {
+    let shown = || brief(&value.to_string());
+    let Value::Map(entries) = value else {
+        return Err(format!("the balances {}", shown()));
+    };
+    let mut held = BTreeMap::new();
+    for (name, balance) in entries {
+        let (Some(name), Some(balance)) = (account(name), balance.as_int()) else {
+            return Err(format!("the balance {balance} of {name} in {}", shown()));
+        };
+        if held.insert(name, balance).is_some() {
+            return Err(format!("an account named twice in {}", shown()));
+        }
+    }
+    held.retain(|_, balance| *balance != 0);
+    Ok(Arc::new(held.into_iter().collect()))
+}
+
+pub(super) fn show(balances: &Balances) -> String {
+    let shown: Vec<String> = balances
+        .iter()
+        .map(|(account, balance)| format!("{account} {balance}"))
+        .collect();
+    format!("({})", brief(&shown.join(", ")))
+}
