@@ -4,8 +4,7 @@ use std::fs;
 use std::path::Path;
 use std::process::Command;
 
-use nix::sys::signal::{Signal, kill};
-use nix::unistd::Pid;
+use nix::sys::signal::Signal;
 
 use crate::lab::Lab;
 use crate::support::{
@@ -265,17 +264,7 @@ fn when_agents_are_killed_the_run_is_unknown_and_everything_is_healed() {
     };
     let (_lock, store) = (cluster_lock(), store());
     let running = cut_in_force(&lab, store.path());
-    let pid_of = |number, stage: &str| {
-        let processes = lab.processes(number).into_iter();
-        let stage = format!("__cluster {stage} ");
-        let mut pid = processes
-            .filter(|(_, line)| line.contains(&stage))
-            .map(|(pid, _)| pid);
-        Pid::from_raw(pid.next().unwrap())
-    };
-    kill(pid_of(1, "guardian"), Signal::SIGKILL).unwrap();
-    kill(pid_of(1, "agent"), Signal::SIGKILL).unwrap();
-    kill(pid_of(2, "agent"), Signal::SIGKILL).unwrap();
+    lab.kill(&[(1, "guardian"), (1, "agent"), (2, "agent")]);
     let output = running.finish().expect(4).says(&["host h", " was lost: "]);
     let document = read_json(&only_run(store.path()).join("verdict.json"));
     assert_eq!(document["verdict"], "unknown", "{output}");

@@ -1,12 +1,13 @@
 //! Hosts that are shared, unreliable or dirty, and the faults that need root on them.
 
 use std::fs;
+use std::path::Path;
 
 use nix::sys::signal::Signal;
 
 use crate::hosts::{cut_in_force, on_three};
 use crate::lab::Lab;
-use crate::support::{Running, cluster_lock, only_run, store, text, there_is};
+use crate::support::{Running, cluster_lock, eventually, only_run, store, text, there_is};
 
 #[test]
 #[ignore = "slow"]
@@ -143,6 +144,87 @@ fn packet_faults_take_effect_or_say_that_netem_is_missing() {
             .says(&["netem cannot be used", "sch_netem"]),
     };
     assert!(!lab.shell(1, "tc qdisc show").contains("htb"));
+    lab.assert_nothing_left();
+}
+
+/// Replaces the hosts' `tc` by one whose netem drops every packet, and that needs none in the kernel.
+fn fake_netem(lab: &Lab) {
+    let (real, fake) = (lab.path("tc"), lab.path("fake-tc"));
+    let (real, fake) = (text(&real), text(&fake));
+    let script = format!("#!/bin/sh\nsed 's/ netem .*/ pfifo limit 0/' | {real} \"$@\"\n");
+    lab.shell(0, &format!("cp /usr/sbin/tc {real}"));
+    fs::write(fake, script).unwrap();
+    for host in 1..=3 {
+        lab.shell(
+            host,
+            &format!("chmod +x {fake}; mount --bind {fake} /usr/sbin/tc"),
+        );
+    }
+}
+
+/// Starts a run with these faults on all links between nodes, from the start to the end.
+fn with_faults(lab: &Lab, store: &Path, kinds: &[&str], time: &str) -> Running {
+    let entry = |kind| {
+        format!("[[schedule]]\nat = '0s'\nfor = '{time}'\nfault = '{kind}'\ntarget = 'all'\n")
+    };
+    let schedule = lab.path("schedule.toml");
+    fs::write(&schedule, kinds.iter().map(entry).collect::<String>()).unwrap();
+    Running::start(on_three(
+        lab,
+        store,
+        &["--schedule", text(&schedule), "--time", time],
+    ))
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_hosts_own_queueing_discipline_is_kept_and_named() {
+    let Some(lab) = Lab::new(3) else { return };
+    let (_lock, store) = (cluster_lock(), store());
+    fake_netem(&lab);
+    lab.shell(1, "tc qdisc add dev eth0 root pfifo");
+    let output = with_faults(&lab, store.path(), &["loss"], "2s").finish();
+    let output = output
+        .expect(3)
+        .says(&["h1: eth0 has its own queueing discipline, pfifo"]);
+    assert!(!output.stdout.contains("ended early"), "{output}");
+    assert!(lab.shell(1, "tc qdisc show dev eth0").contains("pfifo"));
+    assert!(!lab.shell(2, "tc qdisc show").contains("htb"));
+    lab.assert_nothing_left();
+}
+
+/// On h2 the guardian cleans up. On h1 `heal` has the ledger, and on h3 it has none.
+#[test]
+#[ignore = "slow"]
+fn packet_faults_of_killed_agents_are_healed() {
+    let Some(lab) = Lab::new(3) else { return };
+    let (_lock, store) = (cluster_lock(), store());
+    fake_netem(&lab);
+    let mut running = with_faults(&lab, store.path(), &["loss", "duplicate"], "10m");
+    running.await_said("inject loss");
+    running.await_said("inject duplicate");
+    let has_faults = |host| {
+        let has_qdisc = lab.shell(host, "tc qdisc show").contains("htb");
+        (has_qdisc, lab.tables(host).contains("table ip whitewater"))
+    };
+    // Stopped, the controller cannot tell the other agents to leave.
+    running.signal(Signal::SIGSTOP);
+    lab.kill(&[
+        (1, "guardian"),
+        (3, "guardian"),
+        (1, "agent"),
+        (2, "agent"),
+        (3, "agent"),
+    ]);
+    running.signal(Signal::SIGCONT);
+    running.finish().expect(4);
+    eventually("the second host is healed", || {
+        has_faults(2) == (false, false)
+    });
+    assert_eq!([1, 3].map(has_faults), [(true, true); 2]);
+    lab.shell(3, &format!("rm -r {}/whitewater-*", text(&lab.tmp(3))));
+    lab.whitewater(&["heal", "--hosts", "h1,h2,h3"]).expect(0);
+    assert_eq!([1, 3].map(has_faults), [(false, false); 2]);
     lab.assert_nothing_left();
 }
 

@@ -8,6 +8,8 @@ use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
 
+use nix::sys::signal::{Signal, kill};
+use nix::unistd::Pid;
 use tempfile::TempDir;
 
 use crate::support::{BINARY, Output, Running, eventually, skip, text};
@@ -239,6 +241,16 @@ impl Lab {
     /// Every process of an agent or a node on a host, as `pid command line`.
     pub fn processes(&self, number: u8) -> Vec<(i32, String)> {
         crate::support::processes_with(&self.tmp(number))
+    }
+
+    /// Kills the `agent` or `guardian` of these hosts, in this order.
+    pub fn kill(&self, victims: &[(u8, &str)]) {
+        for (number, stage) in victims {
+            let stage = format!("__cluster {stage} ");
+            let mut processes = self.processes(*number).into_iter();
+            let (pid, _) = processes.find(|(_, line)| line.contains(&stage)).unwrap();
+            kill(Pid::from_raw(pid), Signal::SIGKILL).unwrap();
+        }
     }
 
     /// Requires that nothing of any run is left on any host.

@@ -30,7 +30,7 @@ use serde_json::Value as Json;
 
 use super::ledger::{self, Ledger, Note, TOKEN};
 use super::wire::{AgentMessage, Ask, Bytes, Examined, Hello, Limited, Request, Tail, to_json};
-use super::{SILENCE_LIMIT, command, docker, leftovers, netem};
+use super::{SILENCE_LIMIT, command, docker, duplicates, leftovers, netem};
 use crate::cluster::Cluster;
 use crate::error::CallContext;
 use crate::hidden::{StageError, stage_command};
@@ -317,6 +317,7 @@ impl Agent {
                 }),
             },
             packets: as_root(&netem::available),
+            duplicates: as_root(&duplicates::available),
             disks: as_root(&disk::available),
             cuts: as_root(&|| self.try_filter()),
             resets: as_root(&|| {

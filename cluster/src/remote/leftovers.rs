@@ -40,12 +40,11 @@ pub(super) fn find() -> Vec<Note> {
         .filter(is_dead)
         .map(|token| Note::Processes { token })
         .collect();
-    let tables = tables
-        .into_iter()
-        .filter(|table| is_dead(&table.replace('_', "-")));
-    undos.extend(tables.map(|table| Note::Table {
-        name: format!("inet {table}"),
-    }));
+    let tables = tables.into_iter().filter(|table| {
+        let family_and_name = table.split_once(' ');
+        family_and_name.is_some_and(|(_, name)| is_dead(&name.replace('_', "-")))
+    });
+    undos.extend(tables.map(|name| Note::Table { name }));
     if !agents.iter().any(|(pid, _)| is_on_this_host(pid)) {
         undos.extend(devices.into_iter().map(|device| Note::Qdisc { device }));
     }
@@ -91,6 +90,7 @@ fn agent_token(pid: Pid) -> Option<String> {
     )
 }
 
+/// Returns each table as its family and name.
 fn tables() -> Vec<String> {
     let output = Nft::find()
         .ok()
@@ -98,6 +98,6 @@ fn tables() -> Vec<String> {
     let listed = output.map(|output| output.stdout).unwrap_or_default();
     String::from_utf8_lossy(&listed)
         .lines()
-        .filter_map(|line| Some(line.strip_prefix("table inet ")?.to_owned()))
+        .filter_map(|line| Some(line.strip_prefix("table ")?.to_owned()))
         .collect()
 }

@@ -31,6 +31,7 @@ pub(crate) mod agent;
 mod cluster;
 mod command;
 pub mod docker;
+mod duplicates;
 mod error;
 mod executable;
 mod host;
@@ -44,6 +45,7 @@ mod opening;
 mod session;
 mod ssh;
 mod survey;
+mod tools;
 mod wire;
 
 /// An agent assumes that its controller is dead after this long without a request. A live

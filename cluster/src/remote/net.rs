@@ -8,8 +8,8 @@ use std::net::Ipv4Addr;
 
 use faults::{CLIENTS, Link, Name, Rule, TargetError, Treatment};
 
-use super::netem;
 use super::wire::{Cut, HostRules, Shaping};
+use super::{duplicates, netem};
 
 /// Why some packet faults are unavailable on hosts.
 pub(super) const UNSUPPORTED: &str =
@@ -80,7 +80,7 @@ impl Map {
                             pairs: pairs?.concat(),
                         });
                     }
-                    treatment if netem::supports(treatment) => {
+                    treatment if netem::supports(treatment) || duplicates::supports(treatment) => {
                         let outgoing = rule
                             .links
                             .iter()

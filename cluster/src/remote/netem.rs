@@ -1,43 +1,65 @@
 //! Packet faults on a host, by `tc` and the kernel's netem, on the packets that leave it.
 //!
-//! An htb at the root of the device sorts packets by destination and port. Each combination of faults
-//! gets a class with one netem. All other packets, and the ssh connection, pass untouched.
+//! An htb at the root of the device sorts packets into lanes by destination and port. All other
+//! packets, and the ssh connection, pass untouched. A lane never changes: new rules get new lanes,
+//! and the old ones still deliver what they hold.
+
+mod lane;
+#[cfg(test)]
+mod tests;
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::fmt::Write as _;
-use std::io::Write as _;
 use std::net::Ipv4Addr;
-use std::process::{Command, Stdio};
-use std::sync::Arc;
+use std::thread;
+use std::time::{Duration, Instant};
 
-use faults::{Checksums, Distribution, RuleCounts, Treatment, Unavailable};
-use serde_json::Value as Json;
+use faults::{Checksums, RuleCounts, Treatment, Unavailable};
 
+use self::lane::{Lane, Traffic};
+use super::tools::{run, try_apart};
 use super::wire::Shaping;
-use crate::network::{Entrance, namespace};
-use crate::programs;
 
 /// The handle by which our queueing discipline is recognised.
 const ROOT: &str = "5757:";
-/// How many packets a netem holds, unless a rate limit has a shorter queue.
-const QUEUE_PACKETS: u64 = 100_000;
-/// The size of a full packet, to turn a queue's time into its length.
-const PACKET_BITS: u64 = 12_000;
+/// How long the end of the last fault waits for packets that are still held.
+const DRAIN_LIMIT: Duration = Duration::from_secs(1);
+const DRAIN_POLL: Duration = Duration::from_millis(20);
 
 /// The packet faults in force on this host.
 #[derive(Debug, Default)]
 pub(super) struct Netem {
     rules: Vec<Shaping>,
-    /// The indexes of the rules of each class. Classes and their netems are numbered from 1.
-    classes: Vec<Vec<usize>>,
-    devices: BTreeSet<String>,
-    /// The counts of earlier sets of rules, by fault.
+    /// By device.
+    trees: BTreeMap<String, Tree>,
+    /// The counts of lanes that were removed, by fault.
     retired: BTreeMap<u64, RuleCounts>,
 }
 
+/// Our queueing discipline on one device.
+#[derive(Debug, Default)]
+struct Tree {
+    /// By the number of their class.
+    lanes: BTreeMap<u32, Lane>,
+    /// The classes that the filters lead to. The others only drain.
+    open: BTreeSet<u32>,
+    /// The priority of the filters, 1 and 2 in turn: the next ones are complete before these go.
+    priority: Option<u8>,
+}
+
+/// One entry of `tc qdisc show`.
+#[derive(Debug, PartialEq, Eq)]
+struct Qdisc {
+    kind: String,
+    handle: String,
+    device: String,
+    /// `None` at the root.
+    parent: Option<String>,
+    traffic: Traffic,
+}
+
 impl Netem {
-    /// Replaces all rules. Packets that are being held are lost. `note` records a device before it
-    /// is changed.
+    /// Replaces all rules. After an error, none is in force. `note` records a device before it is
+    /// changed.
     pub fn set(
         &mut self,
         rules: Vec<Shaping>,
@@ -47,89 +69,206 @@ impl Netem {
         if rules == self.rules {
             return Ok(());
         }
-        self.retired = self.counts();
-        while let Some(device) = self.devices.pop_first() {
-            remove(&device)?;
+        if !self.is_intact() {
+            self.clear()?;
         }
-        let (classes, script) = script(&rules, ssh_port);
-        (self.rules, self.classes) = (rules, classes);
-        for peer in self.rules.iter().flat_map(|rule| &rule.peers) {
-            let device = device_towards(*peer)?;
-            if self.devices.insert(device.clone()) {
-                note(&device)?;
-                // `add` fails if the administrator has set a queueing discipline on the device.
-                run("tc", &["-batch", "-"], &script.replace("DEVICE", &device))?;
-            }
+        self.rules = rules;
+        if let Err(error) = self.update(ssh_port, note) {
+            return self.clear().and(Err(error));
+        }
+        if self.rules.is_empty() {
+            await_drained();
+            self.clear()?;
         }
         Ok(())
     }
 
     /// Returns the faults in force if another program has removed their rules.
     pub fn ended_early(&self) -> Vec<u64> {
-        let is_intact = self.devices.is_empty() || self.devices.is_subset(&devices());
-        self.rules
-            .iter()
-            .filter(|_| !is_intact)
-            .map(|rule| rule.fault)
-            .collect()
+        match self.is_intact() {
+            true => Vec::new(),
+            false => self.rules.iter().map(|rule| rule.fault).collect(),
+        }
     }
 
     /// Returns what each fault has done so far.
     pub fn counts(&self) -> BTreeMap<u64, RuleCounts> {
         let mut all = self.retired.clone();
-        let listed = if self.devices.is_empty() {
-            Vec::new()
-        } else {
-            qdiscs()
-        };
-        for (number, class) in (1_u32..).zip(&self.classes) {
-            for qdisc in listed
-                .iter()
-                .filter(|qdisc| qdisc["parent"] == format!("{ROOT}{number:x}"))
-            {
-                let [sent, held, dropped] =
-                    ["packets", "qlen", "drops"].map(|name| qdisc[name].as_u64().unwrap_or(0));
-                for rule in class.iter().map(|at| &self.rules[*at]) {
-                    count(
-                        all.entry(rule.fault).or_default(),
-                        rule.treatment,
-                        sent + held,
-                        dropped,
-                    );
-                }
+        let listed = self.listed();
+        for (device, tree) in &self.trees {
+            for (class, lane) in &tree.lanes {
+                lane.count(traffic(&listed, device, *class), &mut all);
             }
         }
         all
     }
+
+    fn listed(&self) -> Vec<Qdisc> {
+        match self.trees.is_empty() {
+            true => Vec::new(),
+            false => qdiscs(),
+        }
+    }
+
+    fn is_intact(&self) -> bool {
+        let listed = self.listed();
+        let has_ours =
+            |device: &String| listed.iter().any(|it| it.is_ours() && it.device == *device);
+        self.trees.keys().all(has_ours)
+    }
+
+    fn update(
+        &mut self,
+        ssh_port: Option<u16>,
+        note: impl Fn(&str) -> Result<(), String>,
+    ) -> Result<(), String> {
+        let listed = qdiscs();
+        let all_peers: BTreeSet<_> = self.rules.iter().flat_map(|rule| &rule.peers).collect();
+        let mut peers: BTreeMap<String, Vec<Ipv4Addr>> = BTreeMap::new();
+        for peer in all_peers {
+            peers.entry(device_towards(*peer)?).or_default().push(*peer);
+        }
+        for device in peers.keys() {
+            if !self.trees.contains_key(device) {
+                check_is_free(&listed, device)?;
+                note(device)?;
+                self.trees.insert(device.clone(), Tree::default());
+            }
+        }
+        for (device, tree) in &mut self.trees {
+            let mut commands = tree.prune(|it| traffic(&listed, device, it), &mut self.retired);
+            let peers = peers.remove(device).unwrap_or_default();
+            commands += &tree.steer(&self.rules, &peers, ssh_port);
+            run("tc", &["-batch", "-"], &commands.replace("DEVICE", device))?;
+        }
+        Ok(())
+    }
+
+    /// Removes all rules, and with them the packets that are held.
+    fn clear(&mut self) -> Result<(), String> {
+        self.retired = self.counts();
+        self.rules.clear();
+        while let Some((device, _)) = self.trees.pop_first() {
+            remove(&device)?;
+        }
+        Ok(())
+    }
 }
 
-/// netem counts only packets and drops. The other figures are expected values, rounded down.
-fn count(counts: &mut RuleCounts, treatment: Treatment, passed: u64, dropped: u64) {
-    counts.packets += passed + dropped;
-    counts.affected += match treatment {
-        Treatment::Lose { .. } => dropped,
-        Treatment::Corrupt { permille, .. } => passed * u64::from(permille) / 1_000,
-        Treatment::Duplicate { permille, .. } => {
-            passed * u64::from(permille) / u64::from(1_000 + permille)
+impl Tree {
+    /// Retires the lanes that have drained. Returns the commands that remove them.
+    fn prune(
+        &mut self,
+        traffic: impl Fn(u32) -> Traffic,
+        retired: &mut BTreeMap<u64, RuleCounts>,
+    ) -> String {
+        let has_drained =
+            |class: &u32, _: &mut Lane| !self.open.contains(class) && traffic(*class).held == 0;
+        let mut commands = String::new();
+        for (class, lane) in self.lanes.extract_if(.., has_drained) {
+            lane.count(traffic(class), retired);
+            commands += &format!("class delete dev DEVICE classid {ROOT}{class:x}\n");
         }
-        Treatment::Delay(delays) => {
-            counts.held_us += passed * delays.mean_us;
-            passed
+        commands
+    }
+
+    /// Returns the commands that lead the packets for `peers` into the lanes of `rules`.
+    fn steer(&mut self, rules: &[Shaping], peers: &[Ipv4Addr], ssh_port: Option<u16>) -> String {
+        let priority = if self.priority == Some(1) { 2 } else { 1 };
+        let old = self.priority.replace(priority);
+        let filter = |matches: &str, class: u32| {
+            format!(
+                "filter add dev DEVICE parent {ROOT} protocol ip prio {priority} u32 {matches} flowid {ROOT}{class:x}\n"
+            )
+        };
+        let mut commands = match old {
+            None => format!("qdisc add dev DEVICE root handle {ROOT} htb\n"),
+            Some(_) => String::new(),
+        };
+        self.open.clear();
+        // Class 0 is htb's direct queue. The first filter that matches decides.
+        commands.extend(ssh_port.map(|port| filter(&format!("match ip sport {port} 0xffff"), 0)));
+        let ports: BTreeSet<u16> = rules.iter().flat_map(|rule| rule.ports.clone()).collect();
+        for port in ports.into_iter().map(Some).chain([None]) {
+            for peer in peers {
+                let Some(lane) = Lane::of(rules, *peer, port) else {
+                    continue;
+                };
+                let class = self.open_lane(lane, &mut commands);
+                let to = format!("match ip dst {peer}/32");
+                match port {
+                    Some(port) => {
+                        commands.extend(["sport", "dport"].map(|end| {
+                            filter(&format!("{to} match ip {end} {port} 0xffff"), class)
+                        }))
+                    }
+                    None => commands += &filter(&to, class),
+                }
+            }
         }
-        _ => {
-            counts.overflowed += dropped;
-            passed + dropped
-        }
-    };
+        // With this one, the next call always has filters to delete.
+        commands += &filter("match u32 0 0", 0);
+        commands
+            .extend(old.map(|old| format!("filter delete dev DEVICE parent {ROOT} prio {old}\n")));
+        commands
+    }
+
+    /// Returns the lane's class. If it is new, appends the commands that create it.
+    fn open_lane(&mut self, lane: Lane, commands: &mut String) -> u32 {
+        let known = self.lanes.iter().find(|(_, known)| **known == lane);
+        let class = known.map(|(class, _)| *class).unwrap_or_else(|| {
+            let free = (1..).find(|class| !self.lanes.contains_key(class));
+            let (class, options) = (free.unwrap_or_default(), lane.options());
+            *commands += &format!(
+                "class add dev DEVICE parent {ROOT} classid {ROOT}{class:x} htb rate 100gbit quantum 65536\n\
+                 qdisc add dev DEVICE parent {ROOT}{class:x} netem {options}\n"
+            );
+            self.lanes.insert(class, lane);
+            class
+        });
+        self.open.insert(class);
+        class
+    }
+}
+
+impl Qdisc {
+    /// Parses an entry, without its first word.
+    fn parse(entry: &str) -> Option<Self> {
+        let words: Vec<&str> = entry.split_whitespace().collect();
+        let after = |word: &str, steps: usize| {
+            let at = words.iter().position(|it| *it == word)?;
+            words.get(at + steps).copied()
+        };
+        let number = |word, steps| {
+            after(word, steps)?
+                .trim_end_matches([',', 'p'])
+                .parse()
+                .ok()
+        };
+        Some(Qdisc {
+            kind: (*words.first()?).to_owned(),
+            handle: (*words.get(1)?).to_owned(),
+            device: after("dev", 1)?.to_owned(),
+            parent: after("parent", 1).map(str::to_owned),
+            traffic: Traffic {
+                sent: number("Sent", 3).unwrap_or(0),
+                held: number("backlog", 2).unwrap_or(0),
+                dropped: number("(dropped", 1).unwrap_or(0),
+            },
+        })
+    }
+
+    fn is_ours(&self) -> bool {
+        self.kind == "htb" && self.handle == ROOT
+    }
 }
 
 /// Whether netem can treat packets in this way.
 pub(super) fn supports(treatment: Treatment) -> bool {
-    use Treatment::{Corrupt, Delay, Duplicate, Limit, Lose};
+    use Treatment::{Corrupt, Delay, Limit, Lose};
     matches!(
         treatment,
         Lose { .. }
-            | Duplicate { .. }
             | Limit { .. }
             | Delay(_)
             | Corrupt {
@@ -139,41 +278,31 @@ pub(super) fn supports(treatment: Treatment) -> bool {
     )
 }
 
-/// Tries every kind of command, in a network namespace of its own.
+/// Tries a rule, in a network namespace of its own.
 pub(super) fn available() -> Result<(), Unavailable> {
-    let treatment = Treatment::Lose {
-        permille: 1,
-        correlation_permille: 0,
+    let rule = Shaping {
+        fault: 0,
+        peers: vec![Ipv4Addr::LOCALHOST],
+        ports: Vec::new(),
+        treatment: Treatment::Lose {
+            permille: 1,
+            correlation_permille: 0,
+        },
     };
-    let (_, script) = script(
-        &[Shaping {
-            fault: 0,
-            peers: vec![Ipv4Addr::LOCALHOST],
-            ports: Vec::new(),
-            treatment,
-        }],
-        None,
-    );
-    let trial = || run("tc", &["-batch", "-"], &script.replace("DEVICE", "lo"));
-    let tried =
-        namespace::create().and_then(|namespace| Entrance::to(Arc::new(namespace)).run(trial));
-    tried
-        .unwrap_or_else(|error| Err(error.to_string()))
-        .map(drop)
-        .map_err(|cause| Unavailable {
+    let commands = Tree::default().steer(&[rule], &[Ipv4Addr::LOCALHOST], None);
+    try_apart(|| run("tc", &["-batch", "-"], &commands.replace("DEVICE", "lo")).map(drop)).map_err(
+        |cause| Unavailable {
             cause: format!("netem cannot be used: {cause}"),
             remedy: "install iproute2 there, on a kernel with sch_netem, sch_htb and cls_u32"
                 .into(),
-        })
+        },
+    )
 }
 
 /// Returns the devices that have our queueing discipline.
 pub(super) fn devices() -> BTreeSet<String> {
-    let ours = qdiscs()
-        .into_iter()
-        .filter(|qdisc| qdisc["kind"] == "htb" && qdisc["handle"] == ROOT);
-    ours.filter_map(|qdisc| Some(qdisc["dev"].as_str()?.to_owned()))
-        .collect()
+    let ours = qdiscs().into_iter().filter(Qdisc::is_ours);
+    ours.map(|qdisc| qdisc.device).collect()
 }
 
 /// Removes our queueing discipline from a device. Returns a message if it had one.
@@ -189,102 +318,31 @@ pub(super) fn remove(device: &str) -> Result<Option<String>, String> {
     Ok(Some(format!("removed the packet faults of {device}")))
 }
 
-/// Returns the rules of each class, and the commands for `tc -batch`.
-fn script(rules: &[Shaping], ssh_port: Option<u16>) -> (Vec<Vec<usize>>, String) {
-    let filter = |matches: &str, class: usize| {
-        format!(
-            "filter add dev DEVICE parent {ROOT} protocol ip prio 1 u32 {matches} flowid {ROOT}{class:x}\n"
-        )
-    };
-    let mut script = format!("qdisc add dev DEVICE root handle {ROOT} htb\n");
-    // Class 0 is htb's direct queue. The first filter that matches decides.
-    script.extend(ssh_port.map(|port| filter(&format!("match ip sport {port} 0xffff"), 0)));
-    let peers: BTreeSet<Ipv4Addr> = rules.iter().flat_map(|rule| rule.peers.clone()).collect();
-    let ports: BTreeSet<u16> = rules.iter().flat_map(|rule| rule.ports.clone()).collect();
-    let mut classes: Vec<Vec<usize>> = Vec::new();
-    for port in ports.iter().map(Some).chain([None]) {
-        for peer in &peers {
-            let applies = |rule: &Shaping| {
-                rule.peers.contains(peer)
-                    && (rule.ports.is_empty() || port.is_some_and(|it| rule.ports.contains(it)))
-            };
-            let class: Vec<usize> = (0..rules.len()).filter(|at| applies(&rules[*at])).collect();
-            if class.is_empty() {
-                continue;
-            }
-            let number = 1 + classes
-                .iter()
-                .position(|known| *known == class)
-                .unwrap_or(classes.len());
-            if number > classes.len() {
-                let options = options(class.iter().map(|at| rules[*at].treatment));
-                let _ = writeln!(
-                    script,
-                    "class add dev DEVICE parent {ROOT} classid {ROOT}{number:x} htb rate 100gbit quantum 65536"
-                );
-                let _ = writeln!(
-                    script,
-                    "qdisc add dev DEVICE parent {ROOT}{number:x} netem {options}"
-                );
-                classes.push(class);
-            }
-            let to = format!("match ip dst {peer}/32");
-            match port {
-                Some(port) => script.extend(
-                    ["sport", "dport"]
-                        .map(|end| filter(&format!("{to} match ip {end} {port} 0xffff"), number)),
-                ),
-                None => script.push_str(&filter(&to, number)),
-            }
-        }
+/// Refuses a device that its administrator has configured. The kernel's defaults have handle 0.
+fn check_is_free(listed: &[Qdisc], device: &str) -> Result<(), String> {
+    let is_own = |it: &&Qdisc| it.device == device && it.parent.is_none() && it.handle != "0:";
+    match listed.iter().find(is_own) {
+        None => Ok(()),
+        Some(Qdisc { kind, .. }) => Err(format!(
+            "{device} has its own queueing discipline, {kind}, which this fault would replace \
+             (hint: `tc qdisc delete dev {device} root` removes it)"
+        )),
     }
-    (classes, script)
 }
 
-/// Combines treatments into the options of one netem: chances and delays add up, the lowest rate wins.
-fn options(treatments: impl Iterator<Item = Treatment>) -> String {
-    let mut spared: BTreeMap<&str, f64> = BTreeMap::new();
-    let mut chance =
-        |name, permille: u32| *spared.entry(name).or_insert(1.0) *= 1.0 - f64::from(permille) / 1e3;
-    let (mut mean_us, mut jitter_us, mut distribution) = (0, 0, Distribution::Uniform);
-    let (mut rates, mut queue) = (Vec::new(), QUEUE_PACKETS);
-    for treatment in treatments {
-        match treatment {
-            Treatment::Lose { permille, .. } => chance("loss", permille),
-            Treatment::Corrupt { permille, .. } => chance("corrupt", permille),
-            Treatment::Duplicate { permille, .. } => chance("duplicate", permille),
-            Treatment::Limit {
-                kbit_per_s,
-                queue_ms,
-            } => {
-                rates.push(kbit_per_s);
-                queue = queue.min((kbit_per_s * queue_ms / PACKET_BITS).max(10));
-            }
-            Treatment::Delay(delays) => {
-                (mean_us, jitter_us, distribution) = (
-                    mean_us + delays.mean_us,
-                    jitter_us + delays.jitter_us,
-                    delays.distribution,
-                );
-                // With any rate, netem keeps the order.
-                rates.extend(delays.keep_order.then_some(100_000_000));
-            }
-            Treatment::Cut { .. } | Treatment::Refuse { .. } | Treatment::Reorder { .. } => {}
-        }
+fn await_drained() {
+    let start = Instant::now();
+    let holds = |qdisc: &Qdisc| qdisc.is_ours() && qdisc.traffic.held > 0;
+    while qdiscs().iter().any(holds) && start.elapsed() < DRAIN_LIMIT {
+        thread::sleep(DRAIN_POLL);
     }
-    let mut words = vec![format!("limit {queue}")];
-    words.extend(
-        spared
-            .iter()
-            .map(|(name, spared)| format!("{name} {:.1}%", 100.0 * (1.0 - spared))),
-    );
-    words.extend((mean_us > 0).then(|| format!("delay {mean_us}us {jitter_us}us")));
-    words.extend(
-        (mean_us.min(jitter_us) > 0 && distribution != Distribution::Uniform)
-            .then(|| format!("distribution {distribution}")),
-    );
-    words.extend(rates.iter().min().map(|rate| format!("rate {rate}kbit")));
-    words.join(" ")
+}
+
+fn traffic(listed: &[Qdisc], device: &str, class: u32) -> Traffic {
+    let parent = Some(format!("{ROOT}{class:x}"));
+    let is_it = |qdisc: &&Qdisc| qdisc.device == device && qdisc.parent == parent;
+    let netem = listed.iter().find(is_it);
+    netem.map(|qdisc| qdisc.traffic).unwrap_or_default()
 }
 
 fn device_towards(peer: Ipv4Addr) -> Result<String, String> {
@@ -298,73 +356,9 @@ fn device_towards(peer: Ipv4Addr) -> Result<String, String> {
         .ok_or_else(|| format!("there is no route to {peer}"))
 }
 
-fn qdiscs() -> Vec<Json> {
-    let listed = run("tc", &["-json", "-statistics", "qdisc", "show"], "");
-    serde_json::from_str(&listed.unwrap_or_default()).unwrap_or_default()
-}
-
-fn run(program: &str, args: &[&str], input: &str) -> Result<String, String> {
-    let path = programs::find(program).ok_or_else(|| format!("there is no program {program}"))?;
-    let child = Command::new(path)
-        .args(args)
-        .stdin(Stdio::piped())
-        .stdout(Stdio::piped())
-        .stderr(Stdio::piped())
-        .spawn();
-    let output = child.and_then(|mut child| {
-        // A program that stops reading reports its own error.
-        let _ = child
-            .stdin
-            .take()
-            .map(|mut stdin| stdin.write_all(input.as_bytes()));
-        child.wait_with_output()
-    });
-    match output.map_err(|error| format!("cannot run {program}: {error}"))? {
-        output if output.status.success() => {
-            Ok(String::from_utf8_lossy(&output.stdout).into_owned())
-        }
-        output => Err(format!(
-            "{program} said: {}",
-            String::from_utf8_lossy(&output.stderr)
-                .lines()
-                .next()
-                .unwrap_or_default()
-        )),
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn overlapping_faults_share_a_netem_and_ssh_is_spared() {
-        let rule = |peers: &[u8], ports: &[u16]| Shaping {
-            fault: 0,
-            peers: peers
-                .iter()
-                .map(|last| Ipv4Addr::new(10, 0, 0, *last))
-                .collect(),
-            ports: ports.to_vec(),
-            treatment: Treatment::Lose {
-                permille: 500,
-                correlation_permille: 0,
-            },
-        };
-        let (classes, script) = script(&[rule(&[1, 2], &[]), rule(&[2], &[80])], Some(22));
-        assert_eq!(classes, [vec![0], vec![0, 1]]);
-        let in_order = [
-            "sport 22 0xffff flowid 5757:0",
-            "5757:1 netem limit 100000 loss 50.0%",
-            "5757:2 netem limit 100000 loss 75.0%",
-            "10.0.0.2/32 match ip dport 80 0xffff flowid 5757:2",
-            "10.0.0.2/32 flowid 5757:1",
-        ];
-        assert!(
-            in_order
-                .map(|part| script.find(part).expect(part))
-                .is_sorted(),
-            "{script}"
-        );
-    }
+/// Reads the text form, because `tc -json` prints invalid JSON if any device has, say, an hfsc.
+fn qdiscs() -> Vec<Qdisc> {
+    let listed = run("tc", &["-statistics", "qdisc", "show"], "").unwrap_or_default();
+    let listed = format!("\n{listed}");
+    listed.split("\nqdisc ").filter_map(Qdisc::parse).collect()
 }

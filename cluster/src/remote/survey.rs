@@ -23,9 +23,10 @@ pub fn examine(hosts: &[Host]) -> Vec<Result<HostFacts, RemoteError>> {
         let examined: Examined = session.ask(Ask::Examine, Duration::ZERO)?;
         let on_hosts = [
             (
-                "delay, loss, duplicate, corrupt, rate-limit (root, tc, netem)",
+                "delay, loss, corrupt, rate-limit (root, tc, netem)",
                 examined.packets.clone(),
             ),
+            ("duplicate (root, nft)", examined.duplicates.clone()),
             ("disk faults (root, /dev/fuse)", examined.disks.clone()),
             ("nothing left by earlier runs", examined.clean.clone()),
         ];

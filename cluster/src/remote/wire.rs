@@ -219,6 +219,8 @@ pub(super) struct Examined {
     pub groups: Result<(), Unavailable>,
     /// Packet faults by netem.
     pub packets: Result<(), Unavailable>,
+    /// Duplication by nf_tables.
+    pub duplicates: Result<(), Unavailable>,
     /// FUSE disks.
     pub disks: Result<(), Unavailable>,
     /// No leftovers of dead runs.

@@ -1,4 +1,4 @@
-//! The network rules of the agent's host: cuts by nf_tables, other packet faults by netem.
+//! The network rules of the agent's host: cuts and duplicates by nf_tables, the rest by netem.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -9,6 +9,7 @@ use super::{Agent, lock, send_message};
 use crate::network::Entrance;
 use crate::network::bridge::{Bridge, Nft, Table};
 use crate::remote::docker;
+use crate::remote::duplicates::{self, Duplicates};
 use crate::remote::ledger::{self, Note};
 use crate::remote::netem::Netem;
 use crate::remote::wire::{AgentMessage, Cut, HostRules};
@@ -19,6 +20,7 @@ pub(super) struct Network {
     /// Set up at its first use.
     filter: Option<Bridge>,
     cuts: Vec<Cut>,
+    duplicates: Duplicates,
     netem: Netem,
     /// The faults whose rules another program removed. They are not put back.
     ended_early: BTreeSet<u64>,
@@ -53,7 +55,15 @@ impl Agent {
                 .map_err(|error| error.to_string())?;
             network.cuts = rules.cuts;
         }
-        network.netem.set(rules.shapings, self.ssh_port, |device| {
+        let shapings = rules.shapings.into_iter();
+        let (copies, others) = shapings.partition(|it| duplicates::supports(it.treatment));
+        let table = self.table_of_duplicates();
+        network.duplicates.set(&table, copies, self.ssh_port, || {
+            self.note(&Note::Table {
+                name: table.clone(),
+            })
+        })?;
+        network.netem.set(others, self.ssh_port, |device| {
             self.note(&Note::Qdisc {
                 device: device.to_owned(),
             })
@@ -68,9 +78,9 @@ impl Agent {
                 .as_ref()
                 .map(|filter| filter.rule_counts(fault))
         };
-        network
-            .netem
-            .counts()
+        let mut of_packets = network.netem.counts();
+        of_packets.extend(network.duplicates.counts(&self.table_of_duplicates()));
+        of_packets
             .remove(&fault)
             .or_else(of_cut)
             .unwrap_or_default()
@@ -79,6 +89,7 @@ impl Agent {
     /// Reports the faults whose rules are gone, as after a reload of the host's firewall.
     fn verify(&self, network: &mut Network) {
         let mut ended = network.netem.ended_early();
+        ended.extend(network.duplicates.ended_early(&self.table_of_duplicates()));
         if network
             .filter
             .take_if(|filter| !filter.is_intact())
@@ -100,6 +111,11 @@ impl Agent {
 
     fn table(&self) -> Table {
         Table::of_host(&self.token.replace('-', "_"), self.ssh_port)
+    }
+
+    /// The family `inet` of the other table cannot duplicate.
+    fn table_of_duplicates(&self) -> String {
+        format!("ip {}", self.token.replace('-', "_"))
     }
 
     fn filter<'a>(&self, network: &'a mut Network) -> Result<&'a Bridge, Unavailable> {

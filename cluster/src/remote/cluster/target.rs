@@ -11,7 +11,7 @@ use histories::Value;
 
 use super::{Placed, Remote, for_each, lock};
 use crate::remote::wire::{Ask, DiskRequest, Limited, from_json};
-use crate::remote::{net, netem};
+use crate::remote::{duplicates, net, netem};
 
 impl Target for Remote {
     fn nodes(&self) -> Vec<Name> {
@@ -113,9 +113,13 @@ impl faults::Network for Remote {
     }
 
     fn can_treat(&self, treatment: Treatment) -> Result<(), Unavailable> {
-        match netem::supports(treatment) {
-            true => self.can(NetworkAbility::TreatPackets),
-            false => Err(needs_sandbox(net::UNSUPPORTED)),
+        let is_duplicate = duplicates::supports(treatment);
+        if is_duplicate && self.lease.is_none() {
+            self.all_allow(|examined| &examined.duplicates)
+        } else if is_duplicate || netem::supports(treatment) {
+            self.can(NetworkAbility::TreatPackets)
+        } else {
+            Err(needs_sandbox(net::UNSUPPORTED))
         }
     }
 

@@ -1,0 +1,46 @@
+//! Runs the host's network tools: `ip`, `tc` and `nft`.
+
+use std::io::Write as _;
+use std::process::{Command, Stdio};
+use std::sync::Arc;
+
+use crate::network::{Entrance, namespace};
+use crate::programs;
+
+/// Runs `trial` in a network namespace of its own, which ends with it.
+pub(super) fn try_apart(trial: impl FnOnce() -> Result<(), String> + Send) -> Result<(), String> {
+    namespace::create()
+        .and_then(|namespace| Entrance::to(Arc::new(namespace)).run(trial))
+        .unwrap_or_else(|error| Err(error.to_string()))
+}
+
+/// Returns the program's output, or the first line of its error.
+pub(super) fn run(program: &str, args: &[&str], input: &str) -> Result<String, String> {
+    let path = programs::find(program).ok_or_else(|| format!("there is no program {program}"))?;
+    let child = Command::new(path)
+        .args(args)
+        .stdin(Stdio::piped())
+        .stdout(Stdio::piped())
+        .stderr(Stdio::piped())
+        .spawn();
+    let output = child.and_then(|mut child| {
+        // A program that stops reading reports its own error.
+        let _ = child
+            .stdin
+            .take()
+            .map(|mut stdin| stdin.write_all(input.as_bytes()));
+        child.wait_with_output()
+    });
+    match output.map_err(|error| format!("cannot run {program}: {error}"))? {
+        output if output.status.success() => {
+            Ok(String::from_utf8_lossy(&output.stdout).into_owned())
+        }
+        output => Err(format!(
+            "{program} said: {}",
+            String::from_utf8_lossy(&output.stderr)
+                .lines()
+                .next()
+                .unwrap_or_default()
+        )),
+    }
+}
