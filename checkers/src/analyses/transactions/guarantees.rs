@@ -390,8 +390,11 @@ impl<'s, 'a> Sessions<'s, 'a> {
             _ if is_register => 1,
             _ => usize::MAX,
         };
-        for session in rows.chunk_by(|one, other| one.session == other.session) {
-            let turns = past.clock.get(&session[0].session).copied().unwrap_or(0);
+        let mut rest = rows;
+        while let Some(first) = rest.first() {
+            let session;
+            (session, rest) = rest.split_at(rest.partition_point(|it| it.session == first.session));
+            let turns = past.clock.get(&first.session).copied().unwrap_or(0);
             let count = session.partition_point(|row| row.turn < turns);
             let rows = session[..count].iter().rev();
             for row in rows.filter(|row| row.txn != read.txn).take(rows_max) {
