@@ -134,12 +134,14 @@ impl Analysis {
 
     /// Says what to pass instead, if this analysis would have to ignore the initial value.
     fn hint_against(self, initial: &Value) -> Option<&'static str> {
-        use Analysis::{Bank, Counter, FinalCounter, ListAppend, Lock, Positions, RwRegister};
+        use Analysis::*;
         match (self, initial) {
-            (Bank | ListAppend | RwRegister | Positions, _) | (_, Value::Nil) => None,
+            (Bank | ListAppend | RwRegister | Positions, _) => None,
+            (UniqueIds | Echo, _) | (_, Value::Nil) => None,
             (Counter | FinalCounter | Lock, Value::Int(_)) => None,
             (Counter | FinalCounter | Lock, _) => Some("give --initial a whole number, or omit it"),
             (_, Value::List(elements)) if elements.is_empty() => None,
+            (_, Value::Map(entries)) if entries.is_empty() => None,
             _ => Some("it assumes an empty start: omit --initial, or check with --model alone"),
         }
     }
@@ -157,15 +159,15 @@ impl Analysis {
         }
         let all = || operations.iter().map(Op).collect::<Vec<Op>>();
         match self {
-            Analysis::Set => elements::check(&all(), false),
-            Analysis::Queue => queue::check(&all(), true),
-            Analysis::UnorderedQueue => queue::check(&all(), false),
+            Analysis::Set => elements::check(&mut all(), false),
+            Analysis::Queue => queue::check(&mut all(), true),
+            Analysis::UnorderedQueue => queue::check(&mut all(), false),
             Analysis::Lock => lock::check(&all(), context.initial.and_then(Value::as_int)),
             Analysis::LeaderElection => leader_election::check(&all()),
-            Analysis::Counter => counter::check(&all(), context.initial),
-            Analysis::FinalCounter => counter::check_final(&all(), context),
+            Analysis::Counter => counter::check(&mut all(), context.initial),
+            Analysis::FinalCounter => counter::check_final(&mut all(), context),
             Analysis::UniqueIds => unique_ids::check(&all()),
-            Analysis::Log => elements::check(&all(), true),
+            Analysis::Log => elements::check(&mut all(), true),
             Analysis::Watch => watch::check(&all()),
             Analysis::Bank => bank::check(&all(), context),
             Analysis::EventualSet => eventual::check(&all(), context.settled_index),

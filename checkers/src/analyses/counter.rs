@@ -9,7 +9,7 @@ use std::collections::BTreeSet;
 use histories::Value;
 
 use super::AnalysisContext;
-use super::op::{Op, by_key};
+use super::op::{Op, by_key, doubt_refusals};
 use super::tally::Tally;
 use crate::Check;
 use crate::words::amount;
@@ -17,12 +17,14 @@ use crate::words::amount;
 /// Maximum number of possible sums tracked for adds with unknown outcomes. Beyond it, only the
 /// bounds are checked.
 const SUMS_MAX: usize = 1 << 16;
+const ADDS: [&str; 4] = ["add", "increment", "decrement", "add-and-get"];
 
 /// Checks every read in a history of `add`, `increment`, `decrement`, `add-and-get` and `read` (or
 /// `get`).
-pub(super) fn check(ops: &[Op], initial: Option<&Value>) -> Check {
+pub(super) fn check(ops: &mut [Op], initial: Option<&Value>) -> Check {
     let mut tally = tally("counter", ["too low", "too high"]);
     let start = initial.and_then(Value::as_int).map_or(0, i128::from);
+    tally.add("strange", doubt_refusals(ops, &ADDS));
     for (key, ops) in by_key(ops) {
         let Some(Counter { adds, reads }) = Counter::of(&ops, &mut tally) else {
             continue;
@@ -49,9 +51,10 @@ pub(super) fn check(ops: &[Op], initial: Option<&Value>) -> Check {
 
 /// Checks only the reads that began after all acknowledged adds completed. If the history records
 /// when the nodes had settled, earlier reads are skipped too.
-pub(super) fn check_final(ops: &[Op], context: &AnalysisContext<'_>) -> Check {
+pub(super) fn check_final(ops: &mut [Op], context: &AnalysisContext<'_>) -> Check {
     let mut tally = tally("final-counter", ["final reads", "impossible"]);
     let start = i128::from(context.initial.and_then(Value::as_int).unwrap_or(0));
+    tally.add("strange", doubt_refusals(ops, &ADDS));
     for (key, ops) in by_key(ops) {
         let Some(Counter { adds, mut reads }) = Counter::of(&ops, &mut tally) else {
             continue;
@@ -125,7 +128,7 @@ impl<'a> Counter<'a> {
         let (mut adds, mut reads, mut is_clear) = (Vec::new(), Vec::new(), true);
         for &op in ops.iter().filter(|op| op.may_have_happened()) {
             let by = op.input.as_int().or(op.input.is_nil().then_some(1));
-            let by = by.filter(|_| !op.is_refused()).map(i128::from);
+            let by = by.map(i128::from);
             let found = op.output.as_int().map(i128::from);
             let mut read = |own| {
                 let read = |(ended, found)| Read {
@@ -146,7 +149,7 @@ impl<'a> Counter<'a> {
                     adds.push((op, by));
                     read(by)
                 }
-                ("add" | "increment" | "decrement" | "add-and-get", None) => {
+                (f, None) if ADDS.contains(&f) => {
                     is_clear = false;
                     false
                 }

@@ -16,7 +16,7 @@ use histories::Value;
 use indexmap::IndexMap;
 use rustc_hash::{FxBuildHasher, FxHashSet};
 
-use super::op::{Op, by_key};
+use super::op::{Op, by_key, doubt_refusals};
 use super::tally::Tally;
 use crate::Check;
 use crate::words::amount;
@@ -36,22 +36,31 @@ const COUNTS: [&str; 10] = [
 
 /// Checks `read` and the adds: `add` or `broadcast` for a set, and `append`, `broadcast` or `send`
 /// for a log. Reads may omit elements that may have been removed.
-pub(super) fn check(ops: &[Op], is_log: bool) -> Check {
+pub(super) fn check(ops: &mut [Op], is_log: bool) -> Check {
     let (name, of_order): (_, &[_]) = match is_log {
         true => ("log", &["gaps", "reordered"]),
         false => ("set", &[]),
     };
     let mut tally = Tally::new(name, &[&COUNTS, of_order, &["strange"]].concat());
+    // To a set, false means that the element was there already.
+    if is_log {
+        tally.add(
+            "strange",
+            doubt_refusals(ops, &["append", "broadcast", "send"]),
+        );
+    }
     for (key, ops) in by_key(ops) {
+        // A read from an offset may or may not show what the others lack.
+        let has_offset = |op: &&&Op| is_log && op.is("read") && op.input.as_int().is_some();
+        if let partial @ 1.. = ops.iter().filter(has_offset).count() {
+            tally.add("strange", partial);
+            continue;
+        }
         let mut reads = Vec::new();
         let mut elements: IndexMap<&Value, Element<'_>, FxBuildHasher> = IndexMap::default();
         let mut removed = FxHashSet::default();
         for op in ops {
             match (&*op.f, is_log) {
-                // To a set, false means that the element was there already.
-                (_, true) if op.is_turned_down() => tally.add("strange", 1),
-                // The argument may be an offset. Reads of sets often have a placeholder there.
-                ("read", true) if op.has_argument() => tally.add("strange", 1),
                 ("broadcast", _) | ("add", false) | ("append" | "send", true) => {
                     elements.entry(&op.input).or_default().adds.push(op);
                 }

@@ -54,14 +54,7 @@ fn answers<'a>(ops: &[&'a Op], tally: &mut Tally) -> Vec<Answer<'a>> {
         match (leader, op.output.get("term").and_then(Value::as_int)) {
             _ if !op.is("campaign") && !op.is("leader") => tally.add("strange", 1),
             _ if op.done().is_none() => {}
-            (Some(leader), Some(term)) => {
-                // Without the candidate, a victory cannot be told from a defeat.
-                tally.add(
-                    "strange",
-                    usize::from(op.is("campaign") && op.input.is_nil()),
-                );
-                answers.push((op, (leader, term)));
-            }
+            (Some(leader), Some(term)) => answers.push((op, (leader, term))),
             (None, _) if names_no_leader(&op.output) => {}
             _ => tally.add("strange", 1),
         }

@@ -83,7 +83,8 @@ fn ends_hold(op: &Op) -> bool {
 
 /// Returns all holds, sorted by start.
 fn holds<'a>(ops: &[&'a Op], last: &FxHashMap<u64, Point>, tally: &mut Tally) -> Vec<Hold<'a>> {
-    let mut releases: FxHashMap<Owner, Vec<&Op>> = FxHashMap::default();
+    // Each owner's releases, with the last moment at which one of them so far may have taken effect.
+    let mut releases: FxHashMap<Owner, Vec<(&Op, Option<u64>)>> = FxHashMap::default();
     let mut holds = Vec::new();
     for &op in ops {
         let takes = is_accepted(op, "acquire");
@@ -98,17 +99,21 @@ fn holds<'a>(ops: &[&'a Op], last: &FxHashMap<u64, Point>, tally: &mut Tally) ->
                 from,
                 until: from,
             }),
-            (Ok(owner), _) => releases.entry(owner).or_default().push(op),
+            (Ok(owner), _) => {
+                let releases = releases.entry(owner).or_default();
+                let may_release = op.may_have_happened() && !op.is_refused();
+                let own = may_release.then(|| op.done().unwrap_or(u64::MAX));
+                releases.push((op, own.max(releases.last().and_then(|last| last.1))));
+            }
         }
     }
     for hold in &mut holds {
         let releases = releases.get(&hold.owner).map_or(&[][..], Vec::as_slice);
-        let next = releases.partition_point(|release| !hold.acquire.precedes(release));
+        let next = releases.partition_point(|(release, _)| !hold.acquire.precedes(release));
         // An earlier release may have taken effect after this acquire.
-        let is_late =
-            |op: &&Op| op.may_have_happened() && !op.is_refused() && !op.precedes(hold.acquire);
-        if !releases[..next].iter().any(is_late) {
-            let released = releases.get(next).map(|release| release.invoked);
+        let latest = releases[..next].last().and_then(|last| last.1);
+        if latest < Some(hold.acquire.began()) {
+            let released = releases.get(next).map(|(release, _)| release.invoked);
             hold.until = released.unwrap_or(last[&hold.acquire.process]);
         }
     }

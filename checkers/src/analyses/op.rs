@@ -7,7 +7,7 @@ use std::ops::Deref;
 
 use histories::{Operation, Outcome, Value};
 
-use crate::model::{is_done, require_no_argument};
+use crate::model::is_done;
 
 /// An operation. It is displayed by its [name](name_of).
 pub(super) struct Op(pub Operation);
@@ -28,16 +28,6 @@ impl Op {
     /// Returns whether the system answered that it did nothing.
     pub fn is_refused(&self) -> bool {
         self.output == Value::Bool(false)
-    }
-
-    /// Returns whether the system answered an update with false, which does not acknowledge it.
-    pub fn is_turned_down(&self) -> bool {
-        self.is_refused() && !is_done(self)
-    }
-
-    /// Returns whether an answered read has an argument, which may have limited what it returned.
-    pub fn has_argument(&self) -> bool {
-        require_no_argument("", self).is_err()
     }
 
     /// Returns the event index of the invocation.
@@ -85,6 +75,18 @@ pub(crate) fn name_of(operation: &Operation) -> String {
         true => format!("operation {index}"),
         false => format!("operation {index} (at {:.3} s)", time_ns as f64 / 1e9),
     }
+}
+
+/// Gives an unknown outcome to each of these `updates` that was answered with false, which may mean
+/// a refusal or something else. Returns their number.
+pub(super) fn doubt_refusals(ops: &mut [Op], updates: &[&str]) -> usize {
+    let is_doubtful = |op: &&mut Op| updates.contains(&&*op.f) && op.is_refused() && !is_done(op);
+    let mut count = 0;
+    for op in ops.iter_mut().filter(is_doubtful) {
+        op.0.outcome = Outcome::Info;
+        count += 1;
+    }
+    count
 }
 
 /// Groups operations by key, in invocation order. Operations without a key go under nil.

@@ -14,7 +14,7 @@ use histories::Value;
 use indexmap::IndexMap;
 use rustc_hash::FxBuildHasher;
 
-use super::op::{Highest, Op, by_key};
+use super::op::{Highest, Op, by_key, doubt_refusals};
 use super::tally::Tally;
 use crate::Check;
 use crate::words::amount;
@@ -38,9 +38,10 @@ const EXHAUSTED: &str = "exhausted";
 
 /// Checks `enqueue`, `dequeue` and `drain`. A dequeue returns nil if the queue is empty. A drain
 /// returns a list of all remaining values, or `exhausted`.
-pub(super) fn check(ops: &[Op], in_order: bool) -> Check {
+pub(super) fn check(ops: &mut [Op], in_order: bool) -> Check {
     let name = if in_order { "queue" } else { "unordered-queue" };
     let mut tally = Tally::new(name, &COUNTS);
+    tally.add("strange", doubt_refusals(ops, &["enqueue"]));
     for (key, ops) in by_key(ops) {
         let mut queue = Queue::default();
         for op in ops {
@@ -79,7 +80,7 @@ struct Item<'a> {
 impl<'a> Queue<'a> {
     fn take(&mut self, op: &'a Op, tally: &mut Tally) {
         match (&*op.f, &op.output) {
-            ("enqueue", _) if !op.is_turned_down() => {
+            ("enqueue", _) => {
                 tally.add("attempts", 1);
                 let item = self.items.entry(&op.input).or_default();
                 item.enqueues.extend(op.may_have_happened().then_some(op));

@@ -309,6 +309,13 @@ fn an_initial_value_is_used_or_refused() {
     let counted = "add 1 -> nil; read nil -> 1";
     let added = "broadcast 1 -> nil; read nil -> [1]";
     for (analysis, initial, row, verdict) in [
+        (
+            Analysis::UniqueIds,
+            "0",
+            "generate nil -> 1; generate nil -> 1",
+            Invalid,
+        ),
+        (Analysis::Set, "{}", "add 1 -> nil; read nil -> [1]", Valid),
         (Analysis::Counter, "nil", counted, Valid),
         (Analysis::Counter, "5", counted, Invalid),
         (Analysis::Counter, "\"5\"", counted, Unknown),

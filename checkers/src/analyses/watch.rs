@@ -93,8 +93,8 @@ impl<'a> Stream<'a> {
                 if let Some(revision) = op.done().and(revision(&op.output)) {
                     tally.add("acknowledged", 1);
                     self.acknowledged.push((op, (revision, value)));
-                } else if op.is_ok() && !(op.is("delete") && op.is_refused()) {
-                    // Only a delete that found nothing has no revision.
+                } else if op.is_ok() && op.is("put") {
+                    // A delete may have found nothing, and then has no revision.
                     tally.add("strange", 1);
                 }
             }

@@ -53,6 +53,11 @@ fn counters() {
                 &[("too low", 1)],
             ),
             ("add-and-get 2 -> ?; add 1 -> 1; read nil -> 3", Valid, &[]),
+            (
+                "add 2 -> false; add 1 -> nil; read nil -> -5",
+                Invalid,
+                &[("too low", 1)],
+            ),
             ("add 2 -> 7; read nil -> 2", Valid, &[]),
             // Without the effect of each add, no read is certainly wrong.
             (

@@ -17,11 +17,6 @@ fn elections() {
                 &[],
             ),
             (
-                "campaign nil -> {leader 1, term 1}",
-                Unknown,
-                &[("strange", 1)],
-            ),
-            (
                 "campaign \"a\" -> {leader \"a\", term 1}; leader nil -> {leader \"a\", term 1}",
                 Valid,
                 &[("won", 1), ("answers", 2), ("terms", 1)],

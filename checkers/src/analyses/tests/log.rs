@@ -42,7 +42,22 @@ fn logs() {
                 Unknown,
                 &[("strange", 1)],
             ),
+            (
+                "append 1 -> nil; append 2 -> false; read nil -> [1 2]",
+                Unknown,
+                &[("unexpected", 0)],
+            ),
+            (
+                "append 1 -> nil; contains 2 -> false; read [0 nil] -> [1]",
+                Valid,
+                &[],
+            ),
             // The argument may be an offset.
+            (
+                "append 1 -> nil; read nil -> []; read 0 -> [1]",
+                Unknown,
+                &[("lost", 0)],
+            ),
             (
                 "append 1 -> nil; read nil -> [1]; read 1 -> []",
                 Unknown,

@@ -89,6 +89,11 @@ fn queues() {
                 Unknown,
                 &[("strange", 1)],
             ),
+            (
+                "enqueue 1 -> nil; enqueue 2 -> false; dequeue nil -> 1; dequeue nil -> 2",
+                Unknown,
+                &[("unexpected", 0)],
+            ),
             (swapped, Invalid, &[("out of order", 1)]),
         ],
     );

@@ -17,7 +17,7 @@ fn watches() {
                 &[("strange", 1)],
             ),
             (
-                "delete nil -> false; put 1 -> 3; watch 1 -> [[3 1]]",
+                "delete nil -> false; delete nil -> nil; put 1 -> 3; watch 1 -> [[3 1]]",
                 Valid,
                 &[],
             ),
