@@ -66,13 +66,17 @@ impl Supply {
 
     /// Returns the class of an update, and creates it if needed.
     fn class(&mut self, access: Access<u32>) -> u32 {
+        let at = self.index(access.finds().or(access.leaves()).unwrap_or_default());
+        let of = &self.values[at];
+        let mut known = of.write.iter().chain(&of.from).copied();
+        let known = known.find(|&class| self.classes[class as usize].access == access);
+        known.unwrap_or_else(|| self.add_class(access))
+    }
+
+    fn add_class(&mut self, access: Access<u32>) -> u32 {
         let value = access.finds().or(access.leaves()).unwrap_or_default();
         let at = self.index(value);
         let of = &mut self.values[at];
-        let mut known = of.write.iter().chain(&of.from);
-        if let Some(&class) = known.find(|&&class| self.classes[class as usize].access == access) {
-            return class;
-        }
         let class = self.classes.len() as u32;
         let begun = VecDeque::new();
         self.classes.push(Class { access, begun });
@@ -186,7 +190,7 @@ impl Supply {
             moved.push((self.classes.len() as u32, gone));
             if !class.begun.is_empty() {
                 self.calls += class.begun.len();
-                let new = self.class(class.access);
+                let new = self.add_class(class.access);
                 self.classes[new as usize] = class;
             }
         }
