@@ -123,7 +123,7 @@ impl<M: Model> Search<'_, M> {
                 *first = ends.min(*first);
             }
         }
-        let mut ranked = Vec::new();
+        let (mut moves, mut ranked) = (Vec::new(), Vec::new());
         for (process, call, ends) in heads {
             let of = |omits| Move { process, omits };
             if let Some(state) = self.model.step(&node.state, &call.op) {
@@ -131,10 +131,11 @@ impl<M: Model> Search<'_, M> {
                 ranked.push((of(false), awaited, ends));
             }
             if call.ends.is_none() {
-                ranked.push((of(true), ends, ends));
+                moves.push(of(true));
             }
         }
-        ranked.sort_by_key(|&(next, awaited, ends)| Reverse((next.omits, awaited, ends)));
-        ranked.iter().map(|&(next, ..)| next).collect()
+        ranked.sort_by_key(|&(_, awaited, ends)| Reverse((awaited, ends)));
+        moves.extend(ranked.iter().map(|&(next, ..)| next));
+        moves
     }
 }

@@ -129,7 +129,8 @@ impl<M: Mask> Config<M> {
     }
 
     /// Returns whether this is at least as good as `new`. Marks it as replaced if it is worse.
-    #[inline]
+    // A call costs more than the first comparison, which usually decides.
+    #[inline(always)]
     fn absorbs(&mut self, new: &Self, used: &UsedSets) -> bool {
         if self.state != new.state || self.placed != new.placed || self.used == REPLACED {
             return false;
