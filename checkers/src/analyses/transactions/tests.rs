@@ -489,3 +489,52 @@ fn serial(stream: &mut seeds::Stream, objects: Objects) -> String {
     }
     rows.join("; ")
 }
+
+/// Blind writes leave most of the order open, so the search has to assume and backtrack.
+#[test]
+fn a_shuffled_serial_execution_of_registers_is_serializable() {
+    for seed in 0..300 {
+        let mut stream = seeds::Stream::new(seed, seeds::Purpose::Client, 0);
+        let mut held = [0; 6].map(|_| "nil".to_owned());
+        let mut txns = Vec::new();
+        for number in 0..24 {
+            let first = stream.below(6) as usize;
+            let steps = [first, (first + 1 + stream.below(5) as usize) % 6].map(|key| {
+                if stream.chance(1, 2) {
+                    return format!("r{key}={}", held[key]);
+                }
+                held[key] = number.to_string();
+                format!("w{key}={number}")
+            });
+            txns.insert(stream.below(number + 1) as usize, steps.join(", "));
+        }
+        let timed = |(at, steps)| format!("{at}-{} ok {steps}", at + 100);
+        let row: Vec<String> = txns.iter().enumerate().map(timed).collect();
+        let row = row.join("; ");
+        let check = judge(&row, Objects::Registers, &[Consistency::Serializable]);
+        assert_eq!(check.verdict, Verdict::Valid, "{row}: {check:?}");
+    }
+}
+
+#[test]
+fn serializable_implies_no_session_guarantee() {
+    let row = "0-1@1 ok a1=1; 2-3@1 ok r1=[]";
+    let check = judge(row, Objects::Lists, &[Consistency::Serializable]);
+    let summary = check.details.last().expect("a summary");
+    assert!(
+        summary.ends_with("the weakest that are contradicted: read-your-writes"),
+        "{summary}"
+    );
+}
+
+#[test]
+fn a_lost_update_names_its_key_and_list() {
+    let row = "0-1 ok a1=1, a2=7; 2-5 ok r2=[7], a2=8; 3-6 ok r2=[7], a2=9; 7-8 ok r1=[1]";
+    let check = judge(row, Objects::Lists, &[]);
+    let anomalies = check.findings.expect("findings").anomalies;
+    let lost = anomalies.iter().find(|it| it.kind == "lost-update");
+    assert_eq!(
+        lost.expect("a lost update").text,
+        "key 2: operation 2 and operation 3 each read [7] and wrote another"
+    );
+}
