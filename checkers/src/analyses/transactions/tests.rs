@@ -529,7 +529,8 @@ fn serializable_implies_no_session_guarantee() {
 
 #[test]
 fn a_lost_update_names_its_key_and_list() {
-    let row = "0-1 ok a1=1, a2=7; 2-5 ok r2=[7], a2=8; 3-6 ok r2=[7], a2=9; 7-8 ok r1=[1]";
+    let row =
+        "0-1 ok a1=1, a2=7; 2-5 ok r2=[7], a2=8; 3-6 ok r2=[7], a2=9; 7-8 ok r1=[1], r2=[7 8]";
     let check = judge(row, Objects::Lists, &[]);
     let anomalies = check.findings.expect("findings").anomalies;
     let lost = anomalies.iter().find(|it| it.kind == "lost-update");
