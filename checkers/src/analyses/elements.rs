@@ -139,7 +139,7 @@ impl Element<'_> {
         };
         match (begun, self.adds.first()) {
             (None, None) => unexpected("which no client added", &[first]),
-            (None, Some(add)) => unexpected("of which every add failed", &[first, add]),
+            (None, Some(add)) => unexpected("but every add of it failed", &[first, add]),
             (Some(add), _) if first.precedes(add) => {
                 unexpected(&format!("which was added later, by {add}"), &[first, add]);
             }

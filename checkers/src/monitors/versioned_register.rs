@@ -229,7 +229,7 @@ impl<'a> Versions<'a> {
             if writer.is_some() {
                 continue;
             }
-            // A compare-and-set may expect an unobserved version that existed all the same.
+            // A compare-and-set may expect a version that existed but was never observed.
             let is_unseen = |version| {
                 self.seen
                     .binary_search_by_key(&version, |seen| seen.version)
