@@ -1,11 +1,14 @@
 //! Indexes a register's history by process and by the possible writers of each value.
 
-use super::groups::grouped;
+use rustc_hash::FxHashMap;
+
 use crate::registers::{Access, OPEN, RegisterHistory};
 
 /// One operation. Times are positions in the history, from 1; 0 is before everything.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Call {
+    /// The processes are numbered from 0.
+    pub process: usize,
     pub begins: u32,
     /// [`OPEN`] when its outcome is unknown.
     pub ends: u32,
@@ -35,10 +38,10 @@ pub(super) struct Facts<'a> {
     pub start: u32,
     /// The initial value.
     pub initial: u32,
-    /// The operations of each process, in invocation order.
-    pub processes: Vec<Vec<u32>>,
-    /// The writes of each value, in invocation order.
-    pub writers: Vec<Vec<u32>>,
+    /// The number of processes.
+    pub processes: usize,
+    /// The first two writes of each value. They tell whether a read has one possible source.
+    pub writers: Vec<[Option<u32>; 2]>,
 }
 
 impl<'a> Facts<'a> {
@@ -51,8 +54,9 @@ impl<'a> Facts<'a> {
     ) -> Self {
         let start = history.calls.len() as u32;
         let initial = history.starts.first().copied().unwrap_or(0);
-        let mut writers = vec![Vec::new(); history.values.max(1) as usize];
-        writers[initial as usize].push(start);
+        let mut writers = vec![[None; 2]; history.values.max(1) as usize];
+        writers[initial as usize][0] = Some(start);
+        let mut processes = FxHashMap::default();
         let mut calls = Vec::with_capacity(history.calls.len() + 1);
         for (number, call) in (0..).zip(&history.calls) {
             let access = call.access.plain();
@@ -61,18 +65,22 @@ impl<'a> Facts<'a> {
                 Access::Cas(old, _) if has_seen(number) => Some(old),
                 Access::Cas(..) | Access::Write(_) | Access::Not(_) => None,
             };
+            let next = processes.len();
             let call = Call {
+                process: *processes.entry(process(number)).or_insert(next),
                 begins: call.begins + 1,
                 ends: call.returns.saturating_add(1),
                 access,
                 reads: reads.filter(|_| call.returns != OPEN),
             };
             if let Some(value) = call.writes() {
-                writers[value as usize].push(number);
+                let [first, second] = &mut writers[value as usize];
+                if first.is_none() { first } else { second }.get_or_insert(number);
             }
             calls.push(call);
         }
         calls.push(Call {
+            process: 0,
             begins: 0,
             ends: 0,
             access: Access::Write(initial),
@@ -83,9 +91,14 @@ impl<'a> Facts<'a> {
             calls,
             start,
             initial,
-            processes: grouped((0..start).map(|number| (process(number), number))),
+            processes: processes.len(),
             writers,
         }
+    }
+
+    /// Returns the operations with their numbers, in invocation order.
+    pub(super) fn operations(&self) -> impl Iterator<Item = (u32, &Call)> {
+        (0..self.start).zip(&self.calls)
     }
 
     pub(super) fn call(&self, number: u32) -> &Call {

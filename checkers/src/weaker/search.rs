@@ -3,18 +3,19 @@
 use std::cmp::Reverse;
 use std::rc::Rc;
 
-use rustc_hash::{FxHashMap, FxHashSet};
+use rustc_hash::FxHashSet;
 
 use super::answer::{Answer, Cause};
 use crate::Model;
 use crate::limits::Budget;
 use crate::oracle::Interval;
+use crate::registers::Access;
 
 /// Maximum number of search steps, and the reason given at that limit.
 const STEPS_MAX: u64 = 100_000;
 const STEPS_MAX_REACHED: &str = "limit of 100,000 steps reached";
 /// Memory limit for visited configurations, in bytes.
-const REMEMBERED_BYTES_MAX: usize = 128 << 20;
+const REMEMBERED_BYTES_MAX: usize = 64 << 20;
 /// The number of steps between budget checks.
 const STEPS_PER_CHECK: u64 = 64;
 
@@ -23,8 +24,8 @@ pub(super) struct Search<'a, M: Model> {
     pub model: &'a M,
     /// The operations of each process, in their order.
     pub processes: &'a [Vec<Interval<M::Op>>],
-    /// Returns the only state in which an operation is legal, if known. It guides the search.
-    pub awaits: fn(&M::Op) -> Option<M::State>,
+    /// Returns what an operation does to a register, if the object is one. It guides the search.
+    pub access: fn(&M::Op) -> Option<Access<u32>>,
 }
 
 /// A configuration: each process's position and the model state.
@@ -34,11 +35,15 @@ struct Node<S> {
     state: S,
 }
 
-/// Applies a process's next operation, or omits one with an unknown outcome.
-#[derive(Clone, Copy)]
+/// Applies a process's next operation, or omits one with an unknown outcome. Moves are tried in the
+/// order of this type.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 struct Move {
-    process: u32,
     omits: bool,
+    /// The earliest completion of a next operation that needs the value written.
+    awaited: u64,
+    ends: u64,
+    process: Reverse<usize>,
 }
 
 impl<M: Model> Search<'_, M> {
@@ -46,16 +51,20 @@ impl<M: Model> Search<'_, M> {
     pub(super) fn check(&self, initial: M::State, budget: &Budget) -> Answer {
         let start = self.observe(vec![0; self.processes.len()].into(), initial);
         let mut seen = FxHashSet::from_iter([Rc::clone(&start)]);
-        let mut stack = vec![(self.moves(&start), start)];
-        let (mut steps, mut bytes) = (0, 0);
-        while let Some((untried, node)) = stack.last_mut() {
+        let mut stack = vec![(None, start)];
+        let (mut steps, mut bytes, mut awaited) = (0, 0, Vec::new());
+        while let Some((tried, node)) = stack.last_mut() {
             if self.is_done(node) {
                 return Answer::Holds;
             }
-            let Some(node) = untried.pop().and_then(|next| self.after(node, next)) else {
-                stack.pop_if(|(untried, _)| untried.is_empty());
+            let Some((next, state)) = self.next_move(node, *tried, &mut awaited) else {
+                stack.pop();
                 continue;
             };
+            *tried = Some(next);
+            let mut places = node.places.clone();
+            places[next.process.0] += 1;
+            let node = self.observe(places, state);
             steps += 1;
             if steps > STEPS_MAX {
                 return Answer::Undecided(STEPS_MAX_REACHED.to_owned());
@@ -64,12 +73,11 @@ impl<M: Model> Search<'_, M> {
                 return Answer::out_of_time();
             }
             if seen.insert(Rc::clone(&node)) {
-                // Twice the size of the configuration leaves room for its moves.
-                bytes += 2 * (self.model.state_bytes(&node.state) + size_of_val(&*node.places));
+                bytes += self.model.state_bytes(&node.state) + size_of_val(&*node.places);
                 if bytes > REMEMBERED_BYTES_MAX {
                     return Answer::Undecided("limit of memory reached".to_owned());
                 }
-                stack.push((self.moves(&node), node));
+                stack.push((None, node));
             }
         }
         Answer::Broken(Cause::Unlocated)
@@ -80,19 +88,6 @@ impl<M: Model> Search<'_, M> {
         let processes = self.processes.iter().zip(&node.places);
         let mut left = processes.flat_map(|(calls, &place)| &calls[place as usize..]);
         left.all(|call| call.ends.is_none())
-    }
-
-    /// Returns the configuration that a move leads to.
-    fn after(&self, node: &Node<M::State>, next: Move) -> Option<Rc<Node<M::State>>> {
-        let process = next.process as usize;
-        let call = &self.processes[process][node.places[process] as usize];
-        let state = match next.omits {
-            true => node.state.clone(),
-            false => self.model.step(&node.state, &call.op)?,
-        };
-        let mut places = node.places.clone();
-        places[process] += 1;
-        Some(self.observe(places, state))
     }
 
     /// Applies all enabled observations. They change no state, so delaying them cannot help.
@@ -108,34 +103,51 @@ impl<M: Model> Search<'_, M> {
         Rc::new(Node { places, state })
     }
 
-    /// Lists the moves from `node`, best last. Updates rank by the earliest completion of an
-    /// operation that awaits their result, then by their own. Omitting an operation ranks lowest.
-    fn moves(&self, node: &Node<M::State>) -> Vec<Move> {
-        let heads = (0..).zip(self.processes.iter().zip(&node.places));
+    /// Returns the first legal move after `tried`, and the state that it leads to. `awaited` is
+    /// scratch space, indexed by value.
+    fn next_move(
+        &self,
+        node: &Node<M::State>,
+        tried: Option<Move>,
+        awaited: &mut Vec<u64>,
+    ) -> Option<(Move, M::State)> {
+        let heads = self.processes.iter().zip(&node.places).enumerate();
         let heads = heads.filter_map(|(process, (calls, &place))| {
             let call = calls.get(place as usize)?;
             Some((process, call, call.ends.unwrap_or(u64::MAX)))
         });
-        let mut awaited = FxHashMap::default();
-        for (_, call, ends) in heads.clone() {
-            if let Some(state) = (self.awaits)(&call.op) {
-                let first = awaited.entry(state).or_insert(ends);
-                *first = ends.min(*first);
-            }
+        let needs = heads
+            .clone()
+            .filter_map(|(_, call, ends)| Some(((self.access)(&call.op)?.finds()? as usize, ends)));
+        for (value, ends) in needs.clone() {
+            awaited.resize(awaited.len().max(value + 1), u64::MAX);
+            awaited[value] = ends.min(awaited[value]);
         }
-        let (mut moves, mut ranked) = (Vec::new(), Vec::new());
+        let mut best: Option<(Move, M::State)> = None;
         for (process, call, ends) in heads {
-            let of = |omits| Move { process, omits };
-            if let Some(state) = self.model.step(&node.state, &call.op) {
-                let awaited = awaited.get(&state).copied().unwrap_or(u64::MAX);
-                ranked.push((of(false), awaited, ends));
-            }
-            if call.ends.is_none() {
-                moves.push(of(true));
+            let leaves = (self.access)(&call.op).and_then(Access::leaves);
+            let first = leaves.and_then(|value| awaited.get(value as usize).copied());
+            let applies = Move {
+                omits: false,
+                awaited: first.unwrap_or(u64::MAX),
+                ends,
+                process: Reverse(process),
+            };
+            let omits = Move {
+                omits: true,
+                awaited: 0,
+                ..applies
+            };
+            let is_next = |next| Some(next) > tried && best.as_ref().is_none_or(|it| next < it.0);
+            if is_next(applies)
+                && let Some(state) = self.model.step(&node.state, &call.op)
+            {
+                best = Some((applies, state));
+            } else if call.ends.is_none() && is_next(omits) {
+                best = Some((omits, node.state.clone()));
             }
         }
-        ranked.sort_by_key(|&(_, awaited, ends)| Reverse((awaited, ends)));
-        moves.extend(ranked.iter().map(|&(next, ..)| next));
-        moves
+        needs.for_each(|(value, _)| awaited[value] = u64::MAX);
+        best
     }
 }

@@ -33,19 +33,18 @@ pub(super) fn check(facts: &Facts<'_>, budget: &Budget) -> Answer {
 }
 
 fn search(facts: &Facts<'_>, budget: &Budget) -> Answer {
-    let interval = |&number: &u32| {
-        let call = facts.call(number);
-        Interval {
+    let mut processes = vec![Vec::new(); facts.processes];
+    for (_, call) in facts.operations() {
+        processes[call.process].push(Interval {
             op: call.access,
             begins: call.begins.into(),
             ends: call.is_completed().then_some(call.ends.into()),
-        }
-    };
-    let intervals = |calls: &Vec<u32>| calls.iter().map(interval).collect();
+        });
+    }
     let search = Search {
         model: &Numbered,
-        processes: &facts.processes.iter().map(intervals).collect::<Vec<_>>(),
-        awaits: |access| access.finds(),
+        processes: &processes,
+        access: |access| Some(*access),
     };
     search.check(facts.initial, budget)
 }
@@ -76,11 +75,11 @@ impl Known {
             match call
                 .access
                 .finds()
-                .map(|value| &facts.writers[value as usize][..])
+                .map(|value| facts.writers[value as usize])
             {
                 None => {}
-                Some([]) => return Err(Cause::Unwritten(number)),
-                Some(&[write]) => {
+                Some([None, _]) => return Err(Cause::Unwritten(number)),
+                Some([Some(write), None]) => {
                     match call.writes() {
                         Some(_) => found[number as usize] = Some(write),
                         None => blocks[number as usize] = Some(write),
@@ -127,27 +126,30 @@ impl Known {
     fn constraints(&self, facts: &Facts<'_>) -> Result<Vec<Constraint>, Cause> {
         let chains = self.chains()?;
         let mut constraints = Vec::new();
-        for process in &facts.processes {
-            let with_block = |&call: &u32| Some((call, self.blocks[call as usize]?));
-            let calls = process.iter().filter_map(with_block);
-            for ((first, from), (second, to)) in calls.clone().zip(calls.skip(1)) {
-                let (from_head, from_place) = chains[from as usize];
-                let (to_head, to_place) = chains[to as usize];
-                // No process can go backwards in a chain, from a read to the write that it read,
-                // or from another chain into that of the initial value.
-                let is_impossible = match from_head == to_head {
-                    true => from_place > to_place || from == second,
-                    false => to_head == facts.start,
-                };
-                if is_impossible || from_head != to_head {
-                    constraints.push(Constraint {
-                        writes: [from_head, to_head],
-                        calls: [first, second],
-                        since: facts.call(second).ends,
-                        is_impossible,
-                        goes_back: facts.is_before(to, from),
-                    });
-                }
+        let mut last = vec![None; facts.processes];
+        for (second, call) in facts.operations() {
+            let Some(to) = self.blocks[second as usize] else {
+                continue;
+            };
+            let Some((first, from)) = last[call.process].replace((second, to)) else {
+                continue;
+            };
+            let (from_head, from_place) = chains[from as usize];
+            let (to_head, to_place) = chains[to as usize];
+            // No process can go backwards in a chain, from a read to the write that it read, or
+            // from another chain into that of the initial value.
+            let is_impossible = match from_head == to_head {
+                true => from_place > to_place || from == second,
+                false => to_head == facts.start,
+            };
+            if is_impossible || from_head != to_head {
+                constraints.push(Constraint {
+                    writes: [from_head, to_head],
+                    calls: [first, second],
+                    since: call.ends,
+                    is_impossible,
+                    goes_back: facts.is_before(to, from),
+                });
             }
         }
         Ok(constraints)

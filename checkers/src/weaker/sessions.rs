@@ -6,11 +6,21 @@ use super::graph::{Constraint, first_broken};
 use super::results::Guarantee;
 use crate::limits::Budget;
 
+/// A process's operations so far. Each comes with the write that it read or made.
+#[derive(Debug, Clone, Default)]
+struct Session {
+    /// The last read whose write is known.
+    read: Option<(u32, u32)>,
+    /// The last completed write.
+    write: Option<(u32, u32)>,
+    /// The reads since then, which constrain the next write.
+    unfollowed: Vec<(u32, u32)>,
+}
+
 /// Checks one session guarantee.
 pub(super) fn check(facts: &Facts<'_>, guarantee: Guarantee, budget: &Budget) -> Answer {
     let mut constraints = Vec::new();
-    // Each operation comes with the write that it read or made. A constraint arises at the
-    // completion of a read or the invocation of a write.
+    // A constraint arises at the completion of a read or the invocation of a write.
     let mut require = |(first, from): (u32, u32), (second, to): (u32, u32), since: u32| {
         if from != to && !facts.is_before(from, to) {
             let goes_back = facts.is_before(to, from);
@@ -25,42 +35,40 @@ pub(super) fn check(facts: &Facts<'_>, guarantee: Guarantee, budget: &Budget) ->
     };
     let mut unwritten = Vec::new();
     let mut ambiguous = 0;
-    for process in &facts.processes {
-        // The last read whose write is known, and the last completed write.
-        let (mut last_read, mut last_write) = (None, None);
-        // The reads since `last_write`, which constrain the next write.
-        let mut unfollowed = Vec::new();
-        for &number in process {
-            let call = facts.call(number);
-            match sources(facts, number) {
-                None => {}
-                Some([]) => unwritten.push((call.ends, Cause::Unwritten(number))),
-                Some(&[write]) => {
-                    let read = (number, write);
-                    match (guarantee, last_read.replace(read), last_write) {
-                        (Guarantee::MonotonicReads, Some(before), _)
-                        | (Guarantee::ReadYourWrites, _, Some(before)) => {
-                            require(before, read, call.ends);
-                        }
-                        (Guarantee::WritesFollowReads, ..) => unfollowed.push(read),
-                        _ => {}
+    let mut sessions = vec![Session::default(); facts.processes];
+    for (number, call) in facts.operations() {
+        let session = &mut sessions[call.process];
+        // A read may have seen the writes of its value that began before it completed.
+        let has_begun = |write: &u32| !facts.is_before(number, *write);
+        let writers = call.reads.map(|value| facts.writers[value as usize]);
+        match writers.map(|writers| writers.map(|write| write.filter(has_begun))) {
+            None => {}
+            Some([None, _]) => unwritten.push((call.ends, Cause::Unwritten(number))),
+            Some([Some(write), None]) => {
+                let read = (number, write);
+                match (guarantee, session.read.replace(read), session.write) {
+                    (Guarantee::MonotonicReads, Some(before), _)
+                    | (Guarantee::ReadYourWrites, _, Some(before)) => {
+                        require(before, read, call.ends);
                     }
+                    (Guarantee::WritesFollowReads, ..) => session.unfollowed.push(read),
+                    _ => {}
                 }
-                Some(_) => ambiguous += 1,
             }
-            if call.writes().is_none() {
-                continue;
-            }
-            for &read in &unfollowed {
-                let is_own = read.0 == number;
-                let since = if is_own { call.ends } else { call.begins };
-                require(read, (number, number), since);
-            }
-            if call.is_completed() {
-                // Real time already orders later writes after this one.
-                unfollowed.clear();
-                last_write = Some((number, number));
-            }
+            Some(_) => ambiguous += 1,
+        }
+        if call.writes().is_none() {
+            continue;
+        }
+        for &read in &session.unfollowed {
+            let is_own = read.0 == number;
+            let since = if is_own { call.ends } else { call.begins };
+            require(read, (number, number), since);
+        }
+        if call.is_completed() {
+            // Real time already orders later writes after this one.
+            session.unfollowed.clear();
+            session.write = Some((number, number));
         }
     }
     let broken = first_broken(constraints, Some(&facts.calls), budget);
@@ -72,11 +80,4 @@ pub(super) fn check(facts: &Facts<'_>, guarantee: Guarantee, budget: &Budget) ->
         (None, reads) => format!("{reads} reads returned values that were"),
     };
     Answer::Undecided(format!("{reads} written more than once"))
-}
-
-/// Returns the writes that a read may have seen: those of its value that began before it completed.
-fn sources<'f>(facts: &'f Facts<'_>, read: u32) -> Option<&'f [u32]> {
-    let writers = &facts.writers[facts.call(read).reads? as usize];
-    let begun = writers.partition_point(|&write| !facts.is_before(read, write));
-    Some(&writers[..begun])
 }
