@@ -93,6 +93,14 @@ impl HashIndex {
         }
     }
 
+    /// Brings the slots of these hashes into the cache. In a large table each lookup waits for
+    /// memory, and these loads wait together.
+    pub fn prefetch<'h>(&self, hashes: impl Iterator<Item = &'h u32>) {
+        let mask = self.slots.len().wrapping_sub(1);
+        let slots = hashes.filter_map(|hash| self.slots.get(*hash as usize & mask));
+        std::hint::black_box(slots.fold(0, |all, slot| all ^ slot.0));
+    }
+
     /// Assigns the next number to an item that is not yet in the table.
     pub fn add(&mut self, hash: u32) -> u32 {
         assert!(

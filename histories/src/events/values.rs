@@ -13,6 +13,8 @@ use crate::Value;
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Values {
     stored: Vec<Stored>,
+    /// A hash depends on the contents alone, so it is the same in every table.
+    hashes: Vec<u32>,
     numbers: HashIndex,
     texts: Vec<Arc<str>>,
     /// List elements, and alternating map keys and values.
@@ -37,6 +39,9 @@ enum Stored {
     /// An offset and a length in `elements`, with two elements per entry.
     Map(u32, u32),
 }
+
+/// The number of values whose slots are fetched together when tables are merged.
+const PREFETCHED: usize = 64;
 
 /// The hash of a value that is not yet in the table.
 struct Vacant(u32);
@@ -215,7 +220,11 @@ impl Values {
     /// Interns all values of `other`. Returns their new packed forms, indexed by old number.
     pub fn append(&mut self, other: &Values) -> Vec<Packed> {
         let mut remapped: Vec<Packed> = Vec::with_capacity(other.len());
-        for stored in &other.stored {
+        for (number, stored) in other.stored.iter().enumerate() {
+            if number % PREFETCHED == 0 {
+                self.numbers
+                    .prefetch(other.hashes[number..].iter().take(PREFETCHED));
+            }
             let begin = self.begin();
             let moved = |packed: &Packed| packed.table_number().map_or(*packed, |at| remapped[at]);
             let packed = match *stored {
@@ -249,6 +258,7 @@ impl Values {
     /// Returns heap usage in bytes, excluding string contents.
     pub fn heap_bytes(&self) -> usize {
         self.stored.capacity() * size_of::<Stored>()
+            + self.hashes.capacity() * size_of::<u32>()
             + self.texts.capacity() * size_of::<Arc<str>>()
             + self.elements.capacity() * size_of::<Packed>()
             + self.small.capacity() * size_of::<u32>()
@@ -276,6 +286,7 @@ impl Values {
 
     fn insert(&mut self, Vacant(hash): Vacant, stored: Stored) -> Packed {
         self.stored.push(stored);
+        self.hashes.push(hash);
         Packed::in_table(self.numbers.add(hash))
     }
 
@@ -301,8 +312,7 @@ impl Values {
         {
             return Ok(pair);
         }
-        let hash = hash(&mut elements.iter().map(|element| element.to_bits()));
-        self.find_stored(hash, |stored| match stored {
+        self.find_stored(self.hash_of(elements), |stored| match stored {
             Stored::List(from, len) => self.elements[range(from, len)] == *elements,
             Stored::Small(from, len) => {
                 let numbers = self.small[range(from, len)].iter();
@@ -317,7 +327,7 @@ impl Values {
     /// Looks up a map, ignoring the order of its entries.
     fn find_map(&self, both: &[Packed]) -> Result<Packed, Vacant> {
         let entries: &[[Packed; 2]] = both.as_chunks().0;
-        let of_entry = |entry: &[Packed; 2]| hash(&mut entry.iter().map(|packed| packed.to_bits()));
+        let of_entry = |entry: &[Packed; 2]| self.hash_of(entry);
         let hash = entries.iter().map(of_entry).fold(0, u32::wrapping_add);
         let sorted = |entries: &[[Packed; 2]]| {
             let mut entries = entries.to_vec();
@@ -331,6 +341,15 @@ impl Values {
             }
             _ => false,
         })
+    }
+
+    #[inline]
+    fn hash_of(&self, elements: &[Packed]) -> u32 {
+        let word = |element: &Packed| match element.table_number() {
+            Some(number) => u64::from(self.hashes[number]),
+            None => element.to_bits(),
+        };
+        hash(&mut elements.iter().map(word))
     }
 
     #[inline]
