@@ -50,7 +50,9 @@ fn each_component(
     // The depth-first stack: node, successor cursor and discovery index.
     let mut path: Vec<(u32, u32, u32)> = Vec::new();
     let mut waiting: Vec<u32> = Vec::new();
-    for root in 0..count {
+    // Most edges lead to later transactions. Starting from the last keeps each search short, and
+    // its memory accesses close together.
+    for root in (0..view.txns()).rev().chain(view.txns()..count) {
         if root % BUDGET_CHECK_NODES == 0 {
             budget.check()?;
         }

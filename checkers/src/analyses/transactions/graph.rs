@@ -186,6 +186,11 @@ impl<'g> View<'g> {
         }
     }
 
+    /// Returns the number of transactions. Their start nodes come first.
+    pub fn txns(&self) -> u32 {
+        self.graph.txns
+    }
+
     fn times(&self) -> u32 {
         self.graph.txns + self.graph.hubs
     }

@@ -29,6 +29,8 @@ const BUDGET_CHECK_TXNS: u32 = 256;
 struct Row {
     key: u32,
     session: u32,
+    /// For a register, the session of the writer.
+    lane: u32,
     turn: u32,
     txn: u32,
     rank: u32,
@@ -202,10 +204,12 @@ impl<'s, 'a> Sessions<'s, 'a> {
         }
     }
 
-    /// Returns the transactions of each session.
-    fn sessions(&self) -> impl Iterator<Item = impl Iterator<Item = u32> + Clone> {
-        let firsts = (0..).zip(&self.places).filter(|(_, (_, turn))| *turn == 0);
-        let next = |txn: &u32| Some(self.next[*txn as usize]).filter(|next| *next != NEVER);
+    /// Returns the transactions of each session, or each transaction `alone`.
+    fn sessions(&self, alone: bool) -> impl Iterator<Item = impl Iterator<Item = u32> + Clone> {
+        let firsts = (0..).zip(&self.places);
+        let firsts = firsts.filter(move |(_, (_, turn))| alone || *turn == 0);
+        let next =
+            move |txn: &u32| Some(self.next[*txn as usize]).filter(|it| !alone && *it != NEVER);
         firsts.map(move |(first, _)| std::iter::successors(Some(first), next))
     }
 
@@ -215,6 +219,10 @@ impl<'s, 'a> Sessions<'s, 'a> {
         let row = |written: &Written, by: u32| Row {
             key: written.key,
             session: self.places[by as usize].0,
+            lane: match self.objects {
+                Objects::Lists => 0,
+                Objects::Registers => self.places[written.txn as usize].0,
+            },
             turn: self.places[by as usize].1,
             txn: written.txn,
             rank: written.rank,
@@ -225,13 +233,15 @@ impl<'s, 'a> Sessions<'s, 'a> {
             let writes = Groups::new(self.txns.len(), |add| {
                 writes().for_each(|written| add(written.txn, *written));
             });
-            for session in self.sessions() {
+            let oldest = self.reads_from.oldest_suspects();
+            for session in self.sessions(false) {
                 let mut past = Past::default();
                 for txn in session {
                     if txn % BUDGET_CHECK_TXNS == 0 {
                         budget.check()?;
                     }
                     let position = self.reads_from.position(txn);
+                    past.horizon = oldest[position as usize];
                     self.each_new_writer(txn, &mut past, |writer| {
                         let missed_later = writes
                             .get(writer)
@@ -245,7 +255,15 @@ impl<'s, 'a> Sessions<'s, 'a> {
             rows.extend(writes().map(|written| row(written, written.txn)));
         }
         let rows = Groups::by(self.txns.keys().len(), &rows, |row| row.key);
-        Ok(rows.sorted_by_key(|row| *row))
+        let mut rows = rows.sorted_by_key(|row| *row);
+        // A process's writes to a register stay in order, so its latest stands for the others.
+        for key in (0..rows.len()).filter(|_| self.objects == Objects::Registers) {
+            let is_same = |a: &Row, b: &Row| (a.session, a.lane) == (b.session, b.lane);
+            for lane in rows.get_mut(key).chunk_by_mut(is_same) {
+                (1..lane.len()).for_each(|at| lane[at].txn = lane[at].txn.max(lane[at - 1].txn));
+            }
+        }
+        Ok(rows)
     }
 
     /// Calls `each` for the writers that a transaction read from. A list only grows, so this skips
@@ -277,7 +295,7 @@ impl<'s, 'a> Sessions<'s, 'a> {
         let mut account = Account::new(budget);
         let mut judged = Judged::default();
         let horizon = |txn: u32| self.reads_from.horizon(txn);
-        for session in self.sessions() {
+        for session in self.sessions(is_local) {
             let mut past = Past {
                 horizon: session.clone().map(horizon).min().unwrap_or(NEVER),
                 ..Past::default()
@@ -286,11 +304,6 @@ impl<'s, 'a> Sessions<'s, 'a> {
                 if txn % BUDGET_CHECK_TXNS == 0 {
                     account.set(32 * judged.pairs.values().map(Pairs::len).sum::<usize>() as u64);
                     budget.check()?;
-                }
-                if is_local {
-                    past.clock.clear();
-                    past.seen.clear();
-                    past.horizon = horizon(txn);
                 }
                 if past.horizon == NEVER {
                     continue;
@@ -384,28 +397,31 @@ impl<'s, 'a> Sessions<'s, 'a> {
         if read.source != NEVER && (is_register || self.reads_from.is_cyclic) {
             force(read.source, read.txn);
         }
-        // A process's writes to a register stay in order, so checking the last one is enough.
-        let rows_max = match self.guarantee {
-            Guarantee::MonotonicReads | Guarantee::WritesFollowReads => usize::MAX,
-            _ if is_register => 1,
-            _ => usize::MAX,
-        };
-        let mut rest = rows;
-        while let Some(first) = rest.first() {
-            let session;
-            (session, rest) = rest.split_at(rest.partition_point(|it| it.session == first.session));
-            let turns = past.clock.get(&first.session).copied().unwrap_or(0);
-            let count = session.partition_point(|row| row.turn < turns);
-            let rows = session[..count].iter().rev();
-            for row in rows.filter(|row| row.txn != read.txn).take(rows_max) {
-                if row.rank >= read.shown {
-                    let missed = Link::new(read.txn, row.txn, Kind::Rw, read.key);
-                    return judged.missed.push(missed);
-                }
-                if is_register && row.txn != read.source {
-                    force(row.txn, read.source);
+        let rows_max = if is_register { 1 } else { usize::MAX };
+        for session in runs(rows, |row| row.session) {
+            let Some(&turns) = past.clock.get(&session[0].session) else {
+                continue;
+            };
+            for lane in runs(session, |row| row.lane) {
+                let rows = lane[..lane.partition_point(|row| row.turn < turns)].iter();
+                for row in rows.rev().filter(|row| row.txn != read.txn).take(rows_max) {
+                    if row.rank >= read.shown {
+                        let missed = Link::new(read.txn, row.txn, Kind::Rw, read.key);
+                        return judged.missed.push(missed);
+                    }
+                    if is_register && row.txn != read.source {
+                        force(row.txn, read.source);
+                    }
                 }
             }
         }
     }
+}
+
+/// Splits sorted rows into runs with equal `field`, by bisection.
+fn runs(mut rows: &[Row], field: fn(&Row) -> u32) -> impl Iterator<Item = &[Row]> {
+    std::iter::from_fn(move || {
+        let first = field(rows.first()?);
+        rows.split_off(..rows.partition_point(|row| field(row) == first))
+    })
 }

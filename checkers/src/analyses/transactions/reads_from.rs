@@ -114,6 +114,20 @@ impl ReadsFrom {
         writes.filter(|written| self.position(written.txn) <= written.deadline)
     }
 
+    /// Returns, for each position, that of the first write which a read from there on may have
+    /// missed wrongly.
+    pub fn oldest_suspects(&self) -> Vec<u32> {
+        let mut oldest = vec![NEVER; self.positions.len()];
+        for written in self.suspect_writes() {
+            let last = &mut oldest[(self.positions.len() - 1).min(written.deadline as usize)];
+            *last = self.position(written.txn).min(*last);
+        }
+        for later in (1..oldest.len()).rev() {
+            oldest[later - 1] = oldest[later - 1].min(oldest[later]);
+        }
+        oldest
+    }
+
     /// Returns the other transactions whose writes a read observed, from position `horizon` on.
     pub fn found(&self, read: &ObservedRead, horizon: u32) -> impl Iterator<Item = u32> + use<'_> {
         let found = &self.accesses.found[read.found.0 as usize..read.found.1 as usize];
