@@ -123,7 +123,7 @@ impl Order {
 }
 
 /// The operations on one value.
-#[derive(Debug, Default)]
+#[derive(Debug)]
 pub(super) struct ValueOps {
     pub value: Value,
     /// The puts, including those of initial elements.
@@ -166,9 +166,13 @@ impl Container {
     ) -> Self {
         let ends = history.iter().filter_map(|interval| interval.ends);
         let mut times: Vec<u64> = history.iter().map(|it| it.begins).chain(ends).collect();
-        times.sort_unstable();
+        times.sort();
         let start = 2 * initial.len();
-        let event = |time| (start + times.partition_point(|other| *other < time)) as u64;
+        // The times are usually 0, 1, 2 and so on already.
+        let event = |time: u64| match times.get(time as usize) == Some(&time) {
+            true => start as u64 + time,
+            false => (start + times.partition_point(|other| *other < time)) as u64,
+        };
         let held = (0..).step_by(2).zip(initial);
         let held = held.map(|(at, value)| (Some(Moves::Puts(value.clone())), at, at + 1, None));
         let calls = history.iter().enumerate().map(|(call, interval)| {
@@ -200,7 +204,9 @@ impl Container {
         *ids.entry(value.clone()).or_insert_with(|| {
             self.values.push(ValueOps {
                 value: value.clone(),
-                ..ValueOps::default()
+                puts: Vec::with_capacity(1),
+                takes: Vec::with_capacity(1),
+                open_take: None,
             });
             self.values.len() - 1
         })

@@ -23,15 +23,19 @@ const COMPARED_MAX: usize = 512;
 /// or behind one, so it was invoked before the cover of every configuration that has placed it.
 pub(super) fn prune<M: Mask>(configs: &mut Vec<Config<M>>, window: &Window<M>, used: &UsedSets) {
     // Sort each configuration before those that it dominates.
-    configs.sort_unstable_by_key(|config| {
+    let first = |config: &Config<M>| (config.state, Reverse(config.cover));
+    let counts = |config: &Config<M>| {
         (
-            config.state,
-            Reverse(config.cover),
             config.placed.and(&window.writes).count(),
             Reverse(config.placed.count()),
             used.total(config.used),
         )
-    });
+    };
+    // Counting is slow, and only ties need it.
+    configs.sort_unstable_by_key(first);
+    for tied in configs.chunk_by_mut(|a, b| first(a) == first(b)) {
+        tied.sort_unstable_by_key(counts);
+    }
     let mut kept = 0;
     let mut group = 0;
     for at in 0..configs.len() {
