@@ -107,15 +107,8 @@ impl Serialize for CoreOperation {
     }
 }
 
-pub(crate) fn optional_json<S: Serializer>(
-    value: &Option<Value>,
-    serializer: S,
-) -> Result<S::Ok, S::Error> {
-    value.as_ref().map(Json).serialize(serializer)
-}
-
 /// Serializes a value as JSON. Map keys that are not text use their `Display` form.
-struct Json<'a>(&'a Value);
+pub(crate) struct Json<'a>(pub &'a Value);
 
 impl Serialize for Json<'_> {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {

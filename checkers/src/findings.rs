@@ -1,9 +1,11 @@
 //! The counts, latencies and anomalies of a check, as data for reports.
 
 use histories::{Operation, Value};
+use serde::ser::SerializeStruct;
 use serde::{Serialize, Serializer};
 
-use crate::counterexample::optional_json;
+use crate::Pattern;
+use crate::counterexample::Json;
 
 /// The results of an [analysis](crate::Analysis).
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize)]
@@ -57,19 +59,54 @@ impl Latency {
 }
 
 /// Unusual behaviour found in a history.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize)]
+#[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Anomaly {
     /// The kind of anomaly, which is one of the names in the counts.
     pub kind: &'static str,
     /// Whether the anomaly is impossible in a correct system.
     pub is_violation: bool,
     /// The key, if the history has keys.
-    #[serde(serialize_with = "optional_json")]
     pub key: Option<Value>,
     /// A one-sentence description.
     pub text: String,
     /// The operations that show it.
     pub operations: Vec<Witness>,
+}
+
+/// Ends a step of a cycle that shows a lost write and not just a stale read.
+pub(crate) const NEVER_READ_AGAIN: &str = ", which the last read of that key lacks";
+
+impl Anomaly {
+    /// Returns the common pattern that this anomaly is an instance of, if any.
+    pub fn pattern(&self) -> Option<Pattern> {
+        Some(match self.kind {
+            _ if self.text.contains(NEVER_READ_AGAIN) => Pattern::LostWrite,
+            "lost" => Pattern::LostWrite,
+            "stale" | "wrongly empty" | "G-single-realtime" | "G-single-process"
+            | "missing-own-write" | "non-monotonic-read" => Pattern::StaleRead,
+            "lost-update" => Pattern::LostUpdate,
+            "duplicated" | "duplicate-elements" => Pattern::AppliedTwice,
+            "two holders" | "two leaders" => Pattern::TwoHolders,
+            "unexpected" | "unwritten" => Pattern::OutOfNowhere,
+            "reordered" | "out of order" | "forks" | "G0" | "G0-process" | "G0-realtime" => {
+                Pattern::OrderReversed
+            }
+            _ => return None,
+        })
+    }
+}
+
+impl Serialize for Anomaly {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        let mut fields = serializer.serialize_struct("Anomaly", 6)?;
+        fields.serialize_field("kind", self.kind)?;
+        fields.serialize_field("pattern", &self.pattern().map(Pattern::as_str))?;
+        fields.serialize_field("is_violation", &self.is_violation)?;
+        fields.serialize_field("key", &self.key.as_ref().map(Json))?;
+        fields.serialize_field("text", &self.text)?;
+        fields.serialize_field("operations", &self.operations)?;
+        fields.end()
+    }
 }
 
 /// The location of an operation in the history.

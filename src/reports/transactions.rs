@@ -61,10 +61,12 @@ impl<'a> Violation<'a> {
             "G1b" => "intermediate read",
             "G1c" => "circular information flow",
             "G-single" => "read skew",
-            "G-single-realtime" | "G-single-process" => "stale read",
             "G2-item" => "write skew",
             "lost" => "a committed write is gone",
-            _ => return kind.to_owned(),
+            _ => match self.anomaly.pattern() {
+                Some(pattern) if kind != "lost-update" => pattern.as_str(),
+                _ => return kind.to_owned(),
+            },
         };
         format!("{kind} ({meaning})")
     }

@@ -46,12 +46,12 @@ struct Dependency {
 
 /// The state of a choice.
 enum Chosen {
-    /// One dependency holds.
+    /// One dependency holds, or an assumption that excluded both was replaced.
     Settled,
     /// Both are possible.
     Free,
-    /// These assumptions exclude both.
-    Neither(Deps),
+    /// Neither is possible under any assumptions.
+    Refuted,
 }
 
 /// An assumption: how many edges existed before it, and the alternative.
@@ -108,36 +108,26 @@ impl Search<'_, '_> {
             let added = self.added.len();
             let mut free = Vec::new();
             // Propagate forced dependencies first. Make assumptions only at a fixed point.
-            let mut contradiction = None;
             for key in std::mem::take(&mut self.dirty_keys) {
                 self.is_dirty[key as usize] = false;
                 budget.check()?;
                 for choice in self.conflicts(key) {
                     self.mark_dirty(key);
-                    if contradiction.is_some() {
-                        break;
-                    }
                     match self.choose(&choice, false, budget)? {
                         Chosen::Settled => {}
                         Chosen::Free => free.push(choice),
-                        Chosen::Neither(deps) => {
-                            contradiction = Some((choice.key, choice.other, deps))
-                        }
+                        Chosen::Refuted => return Ok(false),
                     }
                 }
             }
-            if contradiction.is_none() && self.added.len() == added {
-                for choice in &free {
-                    if let Chosen::Neither(deps) = self.choose(choice, true, budget)? {
-                        contradiction = Some((choice.key, choice.other, deps));
-                        break;
-                    }
-                }
+            if self.added.len() != added {
+                continue;
             }
-            if let Some((key, dependency, deps)) = contradiction
-                && !self.backjump(key, dependency, deps, budget)?
-            {
-                return Ok(false);
+            // A choice must hold whatever is assumed, so a contradiction does not end the round.
+            for choice in &free {
+                if let Chosen::Refuted = self.choose(choice, true, budget)? {
+                    return Ok(false);
+                }
             }
         }
         Ok(true)
@@ -242,7 +232,11 @@ impl Search<'_, '_> {
             None => Some(Deps::new()),
         };
         match (against_one, against_other, choice.one) {
-            (Some(deps), Some(others), _) => return Ok(Chosen::Neither(union(deps, &others))),
+            (Some(deps), Some(others), _) => {
+                if !self.backjump(choice.key, choice.other, union(deps, &others), budget)? {
+                    return Ok(Chosen::Refuted);
+                }
+            }
             (Some(deps), None, _) => self.add(choice.key, choice.other, deps),
             (None, Some(deps), Some(one)) => self.add(choice.key, one, deps),
             (None, None, Some(one)) if assume => {

@@ -9,7 +9,10 @@ use super::graph::{Derived, Graph, Kind, Node, View};
 use super::models::{Demand, Level, Order};
 use super::parse::{StepKind, Txns};
 use super::report::Report;
+use super::versions::Versions;
 use crate::analyses::name_of;
+use crate::findings::NEVER_READ_AGAIN;
+use crate::model::show;
 use crate::words::amount;
 
 /// Maximum number of cycles reported per model.
@@ -53,7 +56,13 @@ pub(super) struct Broken {
 ///
 /// Skips components that share a transaction with a reported cycle, as they may show the same bug.
 /// Reports cycles that need process order or real time only if there are no others.
-pub(super) fn explain(txns: &Txns<'_>, graph: &Graph, broken: &[Broken], report: &mut Report) {
+pub(super) fn explain(
+    txns: &Txns<'_>,
+    graph: &Graph,
+    versions: &dyn Versions,
+    broken: &[Broken],
+    report: &mut Report,
+) {
     let mut reported: Vec<(Demand, Vec<u32>)> = Vec::new();
     for components in broken {
         let demand = components.demand;
@@ -80,22 +89,31 @@ pub(super) fn explain(txns: &Txns<'_>, graph: &Graph, broken: &[Broken], report:
         let mut search = Search::new(&view);
         for component in unreported.into_iter().take(CYCLES_MAX) {
             let cycle = search.cycle(component);
-            explain_cycle(txns, demand, &cycle, report);
+            explain_cycle(txns, versions, demand, &cycle, report);
             reported.push((demand, cycle.iter().map(|link| link.from).collect()));
         }
         for cycle in &components.cycles {
-            explain_cycle(txns, demand, cycle, report);
+            explain_cycle(txns, versions, demand, cycle, report);
             reported.push((demand, cycle.iter().map(|link| link.from).collect()));
         }
     }
 }
 
-fn explain_cycle(txns: &Txns<'_>, demand: Demand, cycle: &[Link], report: &mut Report) {
+fn explain_cycle(
+    txns: &Txns<'_>,
+    versions: &dyn Versions,
+    demand: Demand,
+    cycle: &[Link],
+    report: &mut Report,
+) {
     let by: Vec<u32> = cycle.iter().map(|link| link.from).collect();
     report.anomaly(kind(demand, cycle), txns, None, &by, |_| {
         let name = |txn: u32| name_of(&txns.operation(txn));
         let steps = cycle.iter().take(STEPS_MAX);
-        let steps = steps.map(|link| describe_link(txns, link, &name(link.from), &name(link.to)));
+        let steps = steps.map(|link| {
+            let is_gone = is_lost(txns, versions, cycle, link);
+            describe_link(txns, versions, link) + if is_gone { NEVER_READ_AGAIN } else { "" }
+        });
         let mut steps: Vec<String> = steps.collect();
         if let Some(link) = cycle.get(STEPS_MAX) {
             let more = amount((cycle.len() - STEPS_MAX) as u64, "more step");
@@ -266,18 +284,50 @@ fn kind(demand: Demand, cycle: &[Link]) -> &'static str {
     names[demand.order as usize]
 }
 
-fn describe_link(txns: &Txns<'_>, link: &Link, from: &str, to: &str) -> String {
+/// Returns whether `link` goes back in time to an append that the last read of its list lacks.
+fn is_lost(txns: &Txns<'_>, versions: &dyn Versions, cycle: &[Link], link: &Link) -> bool {
+    let is_time = |link: &Link| matches!(link.kind, Kind::Process | Kind::Realtime);
+    let goes_back = cycle.len() == 2 && cycle.iter().any(is_time);
+    if !goes_back || !matches!(link.kind, Kind::Ww | Kind::Rw) {
+        return false;
+    }
+    versions.last_reader(link.key).is_some_and(|last| {
+        let reads = txns.values(last, StepKind::Read, link.key);
+        let is_read = |value: &Packed| reads.iter().any(|read| txns.list(*read).contains(*value));
+        !txns
+            .values(link.to, StepKind::Write, link.key)
+            .iter()
+            .any(is_read)
+    })
+}
+
+fn describe_link(txns: &Txns<'_>, versions: &dyn Versions, link: &Link) -> String {
+    let name = |txn: u32| name_of(&txns.operation(txn));
+    let (from, to) = (name(link.from), name(link.to));
     let key = || txns.key(link.key);
     let values = |txn: u32, kind: StepKind| txns.values(txn, kind, link.key);
+    let shown = |value: Option<&Packed>| show(&txns.value(value.copied().unwrap_or_default()));
+    let first_read = |txn: u32| shown(values(txn, StepKind::Read).first());
+    let last_read = |txn: u32| shown(values(txn, StepKind::Read).last());
     // With several writes to the key, the edge does not identify the one that came later.
     let wrote = || match values(link.to, StepKind::Write)[..] {
         [value] => format!("{to} wrote {} there", txns.value(value)),
         _ => format!("{to} wrote there"),
     };
-    match link.kind {
-        Kind::Ww => format!("{from} wrote key {} before {}", key(), wrote()),
-        Kind::Rw => format!("{from} read key {} before {}", key(), wrote()),
-        Kind::Wr => {
+    match (link.kind, versions.third(link.kind, link.from, link.key)) {
+        (Kind::Ww, None) => format!("{from} wrote key {} before {}", key(), wrote()),
+        (Kind::Ww, Some(reader)) => {
+            let (reader, list) = (name(reader), last_read(reader));
+            let (key, wrote) = (key(), wrote());
+            format!("{from} wrote key {key} before {wrote}, as {reader} read {list}")
+        }
+        (Kind::Rw, None) => format!("{from} read key {} before {}", key(), wrote()),
+        (Kind::Rw, Some(writer)) => {
+            let (writer, value) = (name(writer), first_read(link.from));
+            let (key, wrote) = (key(), wrote());
+            format!("{from} read {value} of key {key}, which {writer} wrote before {wrote}")
+        }
+        (Kind::Wr, _) => {
             let reads = values(link.to, StepKind::Read);
             let was_read = |value: &Packed| {
                 let mut reads = reads.iter();
@@ -289,15 +339,14 @@ fn describe_link(txns: &Txns<'_>, link: &Link, from: &str, to: &str) -> String {
             let value = txns.value(value.unwrap_or(Packed::NIL));
             format!("{to} read {value} of key {}, which {from} wrote", key())
         }
-        Kind::Found => {
-            let value = values(link.from, StepKind::Read).first().copied();
-            let value = txns.value(value.unwrap_or(Packed::NIL));
+        (Kind::Found, _) => {
+            let value = first_read(link.from);
             format!(
                 "{from} read {value} of key {}, so {to} must have written it later",
                 key()
             )
         }
-        Kind::Process => format!("{to} came after {from} in the same process"),
-        Kind::Realtime => format!("{from} ended before {to} began"),
+        (Kind::Process, _) => format!("{to} came after {from} in the same process"),
+        (Kind::Realtime, _) => format!("{from} ended before {to} began"),
     }
 }

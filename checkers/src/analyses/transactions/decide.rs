@@ -13,8 +13,9 @@ use super::report::Report;
 use super::versions::Versions;
 use crate::limits::{Budget, Exhausted};
 
-/// Time limit for the models that were not requested, in milliseconds.
-const OTHERS_MS: u64 = 2_000;
+/// The time for models that the verdict does not depend on, and how it grows with the history.
+const SPARE_MS: u64 = 2_000;
+const TXNS_PER_SPARE_MS: u64 = 500;
 
 /// The result for each model.
 pub(super) struct Decisions<'d, 'a> {
@@ -24,12 +25,17 @@ pub(super) struct Decisions<'d, 'a> {
     /// Computed when the first guarantee needs it.
     reads_from: Option<ReadsFrom>,
     objects: Objects,
+    wanted: Vec<Demand>,
+    budget: &'d Budget,
+    /// The budget for what the verdict does not depend on. It starts when it is first needed.
+    spare: Option<Budget>,
     /// Models without a cycle of known dependencies.
     without_cycle: Vec<Demand>,
     holding: Vec<Demand>,
     broken: Vec<Broken>,
     evidence: Vec<(Demand, Evidence)>,
-    limit: Exhausted,
+    /// The first limit that was reached.
+    limit: Option<Exhausted>,
 }
 
 impl<'d, 'a> Decisions<'d, 'a> {
@@ -39,7 +45,7 @@ impl<'d, 'a> Decisions<'d, 'a> {
         graph: &'d Graph,
         versions: &'d dyn Versions,
         objects: Objects,
-        budget: &Budget,
+        budget: &'d Budget,
         report: &mut Report,
     ) -> Self {
         let mut decisions = Decisions {
@@ -48,11 +54,14 @@ impl<'d, 'a> Decisions<'d, 'a> {
             versions,
             reads_from: None,
             objects,
+            wanted: report.wanted().iter().map(|it| it.demand()).collect(),
+            budget,
+            spare: None,
             without_cycle: Vec::new(),
             holding: Vec::new(),
             broken: Vec::new(),
             evidence: Vec::new(),
-            limit: Exhausted::Time,
+            limit: None,
         };
         let mut demands = Consistency::ALL.map(Consistency::demand).to_vec();
         // Strongest first: if a model holds, the weaker ones need no check. Strong snapshot
@@ -64,18 +73,15 @@ impl<'d, 'a> Decisions<'d, 'a> {
                 std::cmp::Reverse((demand.level, demand.order, demand.guarantee)),
             )
         });
-        let is_wanted = |demand: &Demand| {
-            let mut wanted = report.wanted().iter();
-            wanted.any(|model| model.demand().implies(*demand))
-        };
+        let is_wanted = |demand: &Demand| decisions.wanted.iter().any(|it| it.implies(*demand));
         let (wanted, others): (Vec<Demand>, Vec<Demand>) = demands.into_iter().partition(is_wanted);
-        decisions.decide(&wanted, budget);
-        decisions.decide(&others, &budget.within_ms(OTHERS_MS));
+        decisions.decide(&wanted);
+        decisions.decide(&others);
         decisions
             .broken
             .sort_by_key(|Broken { demand, .. }| (demand.order, demand.level, demand.guarantee));
-        decisions.explain_guarantees(report.wanted());
-        cycles::explain(txns, graph, &decisions.broken, report);
+        decisions.explain_guarantees();
+        cycles::explain(txns, graph, versions, &decisions.broken, report);
         decisions
     }
 
@@ -90,38 +96,49 @@ impl<'d, 'a> Decisions<'d, 'a> {
         } else if self.holding.iter().any(|holding| holding.implies(demand)) {
             Standing::Holds
         } else {
-            Standing::Undecided(self.limit)
+            Standing::Undecided(self.limit.unwrap_or(Exhausted::Time))
         }
     }
 
     /// Looks for cycles in linear time, then searches for an order if the model needs one.
     /// Guarantees come last, because the other models have better names for the same anomalies.
-    fn decide(&mut self, demands: &[Demand], budget: &Budget) {
+    fn decide(&mut self, demands: &[Demand]) {
         let (guarantees, models): (Vec<Demand>, Vec<Demand>) = demands
             .iter()
             .partition(|demand| demand.guarantee.is_some());
-        let done = self
-            .each(&models, budget, Self::look_for_cycles)
-            .and_then(|()| self.each(&models, budget, Self::look_for_order))
-            .and_then(|()| self.each(&guarantees, budget, Self::check_guarantee));
-        if let Err(limit) = done {
-            self.limit = limit;
-        }
+        // The weakest model with a cycle names the anomaly, so this step is needed in any case.
+        self.each(&models, true, Self::look_for_cycles);
+        self.each(&models, false, Self::look_for_order);
+        self.each(&guarantees, false, Self::check_guarantee);
     }
 
-    /// Runs `step` on each undecided demand.
+    /// Runs `step` on each undecided demand. It gets the whole budget if a wanted model implies the
+    /// demand, and is undecided or `names` its anomaly by this step.
     fn each(
         &mut self,
         demands: &[Demand],
-        budget: &Budget,
+        names: bool,
         step: impl Fn(&mut Self, Demand, &Budget) -> Result<(), Exhausted>,
-    ) -> Result<(), Exhausted> {
-        for demand in demands {
-            if let Standing::Undecided(_) = self.standing(*demand) {
-                step(self, *demand, budget)?;
+    ) {
+        let is_open = |this: &Self, demand| matches!(this.standing(demand), Standing::Undecided(_));
+        for &demand in demands {
+            if !is_open(self, demand) {
+                continue;
+            }
+            let needs =
+                |wanted: &Demand| wanted.implies(demand) && (names || is_open(self, *wanted));
+            let budget = match self.wanted.iter().any(needs) {
+                true => self.budget,
+                false => self.spare.get_or_insert_with(|| {
+                    let more_ms = self.txns.len() as u64 / TXNS_PER_SPARE_MS;
+                    self.budget.within_ms(SPARE_MS + more_ms)
+                }),
+            };
+            let budget = budget.clone();
+            if let Err(limit) = budget.check().and_then(|()| step(self, demand, &budget)) {
+                self.limit.get_or_insert(limit);
             }
         }
-        Ok(())
     }
 
     fn look_for_cycles(&mut self, demand: Demand, budget: &Budget) -> Result<(), Exhausted> {
@@ -176,12 +193,12 @@ impl<'d, 'a> Decisions<'d, 'a> {
 
     /// Explains a violated guarantee only if it was requested, or if nothing else explains why a
     /// requested model fails. Other models report the same anomalies under their own names.
-    fn explain_guarantees(&mut self, wanted: &[Consistency]) {
+    fn explain_guarantees(&mut self) {
         let Some(reads_from) = &self.reads_from else {
             return;
         };
         for (guarantee, evidence) in &self.evidence {
-            let wanted = wanted.iter().map(|model| model.demand());
+            let wanted = self.wanted.iter();
             let is_needed = wanted
                 .filter(|demand| demand.implies(*guarantee))
                 .any(|demand| {

@@ -45,6 +45,9 @@ struct Places {
     /// If the key has unread appends, the first of its two hubs. It precedes all their writers. The
     /// second precedes only those that had not read the whole list.
     hub: Option<u32>,
+    /// The transactions of the longest read and of the last one.
+    longest: u32,
+    last: u32,
 }
 
 /// A read of a list, without the reader's own trailing appends.
@@ -76,7 +79,7 @@ impl Lists {
         let mut judge = Judge {
             txns,
             initial,
-            writes: Writes::of(txns, initial, report),
+            writes: Writes::of(txns, initial),
             took_effect: txns.all().iter().map(|txn| txn.is_ok()).collect(),
             written: Vec::new(),
             report,
@@ -88,7 +91,8 @@ impl Lists {
                 start,
                 count: judge.written.len() - start,
                 is_contradicted: !in_order,
-                hub: None,
+                longest: longest.map_or(NEVER, |(_, by)| by),
+                ..Places::default()
             }
         });
         let mut places: Vec<Places> = places.collect();
@@ -96,6 +100,7 @@ impl Lists {
         for txn in txns.acknowledged() {
             each_found(txns, txn, &mut own, |found| {
                 let places = &mut places[found.key as usize];
+                places.last = txn;
                 if let Some(longest) = longest[found.key as usize] {
                     places.is_contradicted |= !judge.read(txn, &found, longest, places.start);
                 }
@@ -109,9 +114,10 @@ impl Lists {
             });
         }
         reads.retain(|read| !places[read.key as usize].is_contradicted);
-        let unread = judge.writes.writers(|key, write| {
+        judge.writes.report_ambiguous(judge.report);
+        let unread = judge.writes.writers(|key, write, is_found| {
             let is_clear = !places[key as usize].is_contradicted;
-            !write.is_found && is_clear && judge.took_effect[write.txn as usize]
+            !is_found && is_clear && judge.took_effect[write.txn as usize]
         });
         let mut hubs = 0;
         for (key, places) in (0..).zip(&mut places) {
@@ -189,10 +195,7 @@ impl Lists {
             let key = self.keys.partition_point(|places| places.start <= place) - 1;
             let list = longest[key].map_or_else(List::default, |(order, _)| order);
             let list = list.first(place - self.keys[key].start);
-            report.anomaly("lost-update", txns, Some(key as u32), &by, |names| {
-                let list = txns.list_of(list);
-                format!("{} each read {list} and wrote another", names.join(" and "))
-            });
+            report.lost_update(txns, key as u32, &by, || txns.list_of(list));
         }
     }
 
@@ -271,6 +274,16 @@ impl Versions for Lists {
         }
         updates.sort_unstable();
         self.each_edge_of_unread(&updates, add);
+    }
+
+    fn third(&self, kind: Kind, _from: u32, key: u32) -> Option<u32> {
+        let longest = (kind == Kind::Ww).then(|| self.keys[key as usize].longest);
+        longest.filter(|txn| *txn != NEVER)
+    }
+
+    fn last_reader(&self, key: u32) -> Option<u32> {
+        let places = &self.keys[key as usize];
+        (places.count > 0).then_some(places.last)
     }
 
     fn open(&self) -> Open {

@@ -286,9 +286,11 @@ impl FromStr for Consistency {
     type Err = UnknownConsistency;
 
     fn from_str(name: &str) -> Result<Self, UnknownConsistency> {
+        // Elle uses both names.
+        let usual = name.replace("strong-serializable", "strict-serializable");
         let found = Consistency::ALL
             .into_iter()
-            .find(|one| one.as_str() == name);
+            .find(|one| one.as_str() == usual);
         found.ok_or_else(|| UnknownConsistency {
             name: name.to_owned(),
         })

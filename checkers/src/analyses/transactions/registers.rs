@@ -50,7 +50,7 @@ struct Own {
 
 impl Registers {
     pub fn new(txns: &Txns<'_>, initial: &Initial<'_>, report: &mut Report) -> Self {
-        let mut writes = Writes::of(txns, initial, report);
+        let mut writes = Writes::of(txns, initial);
         let mut own = vec![Own::default(); txns.keys().len()];
         let mut took_effect: Vec<bool> = txns.all().iter().map(|txn| txn.is_ok()).collect();
         let mut reads = Vec::new();
@@ -111,7 +111,9 @@ impl Registers {
                 own[step.key as usize] = Own::default();
             }
         }
-        let writers = writes.writers(|_, write| write.is_last && took_effect[write.txn as usize]);
+        writes.report_ambiguous(report);
+        let writers =
+            writes.writers(|_, write, _| write.is_last && took_effect[write.txn as usize]);
         reads.sort_unstable();
         let mut registers = Registers {
             reads,
@@ -150,18 +152,12 @@ impl Registers {
             if updates.len() < 2 {
                 continue;
             }
-            report.anomaly("lost-update", txns, Some(key), &updates, |names| {
-                let value = match source {
-                    START => initial.value(txns.keys()[key as usize]).to_string(),
-                    writer => {
-                        let last = txns.values(writer, StepKind::Write, key).pop();
-                        last.map_or(String::new(), |value| txns.value(value).to_string())
-                    }
-                };
-                format!(
-                    "{} each read {value} and wrote another",
-                    names.join(" and ")
-                )
+            report.lost_update(txns, key, &updates, || match source {
+                START => initial.value(txns.keys()[key as usize]).clone(),
+                writer => {
+                    let last = txns.values(writer, StepKind::Write, key).pop();
+                    txns.value(last.unwrap_or_default())
+                }
             });
         }
         self.hubs = hubs;
@@ -206,6 +202,17 @@ impl Versions for Registers {
                 add(from, rw(*writer));
             }
         }
+    }
+
+    fn third(&self, kind: Kind, from: u32, key: u32) -> Option<u32> {
+        let reads = self.reads[self.reads.partition_point(|read| read.key < key)..].iter();
+        let mut reads = reads.take_while(|read| read.key == key && kind == Kind::Rw);
+        let read = reads.find(|read| read.txn == from && read.is_first)?;
+        Some(read.source).filter(|source| *source != START)
+    }
+
+    fn last_reader(&self, _key: u32) -> Option<u32> {
+        None
     }
 
     fn open(&self) -> Open {

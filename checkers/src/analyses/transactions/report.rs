@@ -4,10 +4,11 @@ use histories::{Operation, Packed, Value};
 
 use super::models::{Consistency, Demand, Standing};
 use super::parse::Txns;
-use crate::Check;
 use crate::analyses::name_of;
 use crate::analyses::tally::Tally;
 use crate::limits::Exhausted;
+use crate::words::amount;
+use crate::{Anomaly, Check};
 
 const COUNTS: [&str; 6] = [
     "transactions",
@@ -85,6 +86,31 @@ impl Report {
         });
     }
 
+    /// Reports transactions that read the same `value` and wrote another. Two of them prove it.
+    pub fn lost_update(
+        &mut self,
+        txns: &Txns<'_>,
+        key: u32,
+        by: &[u32],
+        value: impl FnOnce() -> Value,
+    ) {
+        self.anomaly("lost-update", txns, Some(key), &by[..2], |names| {
+            let more = match by.len() - 2 {
+                0 => String::new(),
+                more => format!(", as did {}", amount(more as u64, "other")),
+            };
+            let (names, value) = (names.join(" and "), value());
+            format!("{names} each read {value} and wrote another{more}")
+        });
+    }
+
+    /// Reports a read that has an element twice.
+    pub fn duplicate(&mut self, txns: &Txns<'_>, (key, value): (u32, Packed), reader: u32) {
+        self.anomaly("duplicate-elements", txns, Some(key), &[reader], |names| {
+            format!("{} read {} twice", names[0], txns.value(value))
+        });
+    }
+
     /// Reports a read of a value that the same transaction writes later.
     pub fn future(&mut self, txns: &Txns<'_>, (key, value): (u32, Packed), reader: u32) {
         self.anomaly("future-read", txns, Some(key), &[reader], |names| {
@@ -133,6 +159,14 @@ impl Report {
             }
         }
         let mut check = self.tally.finish();
+        // The names of the literature mean little to most readers, so the pattern comes first.
+        let first = check.findings.as_ref().and_then(|it| it.anomalies.first());
+        if let Some(pattern) = first
+            .filter(|it| it.is_violation)
+            .and_then(Anomaly::pattern)
+        {
+            check.reason = check.reason.map(|reason| format!("{pattern}: {reason}"));
+        }
         let held_against = format!("held against {}", list(&self.wanted));
         check
             .details

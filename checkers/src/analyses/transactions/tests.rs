@@ -5,6 +5,7 @@ use histories::{History, Operation, Point, Value};
 use super::*;
 use crate::{Cancel, Limits, Verdict};
 
+mod explanations;
 mod guarantees;
 mod oracle;
 
@@ -129,7 +130,7 @@ fn assert_anomalies(row: &str, objects: Objects, kinds: &[&str]) {
 
 #[test]
 fn anomalies_of_lists() {
-    let rows: [(&str, &[&str]); 30] = [
+    let rows: [(&str, &[&str]); 35] = [
         ("0-1 ok a1=1; 2-3 ok r1=[1]", &[]),
         ("0-1 ok a1=1, r1=[1], a1=2, r1=[1 2]; 2-3 ok r1=[1 2]", &[]),
         ("0-3 ok a1=1; 1-4 ok a1=2; 5-6 ok r1=[2 1]", &[]),
@@ -165,6 +166,19 @@ fn anomalies_of_lists() {
             &["incompatible-order"],
         ),
         ("0-9 ok a1=1; 2-3 ok r1=[1 1]", &["duplicate-elements"]),
+        // A statement was applied twice, and its own transaction sees it.
+        ("0-1 ok a1=1, r1=[1 1]", &["duplicate-elements"]),
+        (
+            "0-9 ok a1=1, a1=2, a1=3; 2-3 ok r1=[1 1]; 4-5 ok r1=[1 2 3]",
+            &["duplicate-elements", "incompatible-order"],
+        ),
+        // A retry writes the values of its aborted transaction again.
+        ("0-1 fail a1=1; 2-3 ok a1=1; 4-5 ok r1=[1]", &[]),
+        (
+            "0-1 fail a1=1; 2-3 ok a1=1; 4-5 ok r1=[]",
+            &["G-single-realtime"],
+        ),
+        ("0-1 fail a1=1; 2-3 fail a1=1; 4-5 ok r1=[1]", &["G1a"]),
         ("0-9 ok a1=1; 2-3 ok r1=[1 7]", &["unwritten"]),
         ("0-9 ok a1=1; 2-3 ok r1=[7 1]", &["unwritten"]),
         ("0-1 ok a1=1; 2-3 ok a1=2, r1=[1]", &["internal"]),
@@ -224,7 +238,7 @@ fn anomalies_of_lists() {
 
 #[test]
 fn anomalies_of_registers() {
-    let rows: [(&str, &[&str]); 19] = [
+    let rows: [(&str, &[&str]); 22] = [
         ("0-1 ok w1=1; 2-3 ok r1=1", &[]),
         (
             "0-1 ok r1=nil, w1=1, r1=1; 2-3 ok r1=1, w1=2; 4-5 ok r1=2",
@@ -262,6 +276,13 @@ fn anomalies_of_registers() {
             &["G-nonadjacent"],
         ),
         ("0-1 ok w1=1; 2-3 ok r1=nil", &["G-single-realtime"]),
+        // A repeated value is ambiguous only if it is read, and may have committed twice.
+        (
+            "0-1 ok w1=1; 2-3 ok w1=1; 4-5 ok r1=nil",
+            &["G-single-realtime"],
+        ),
+        ("0-1 ok w1=1; 2-3 ok w1=1; 4-5 ok w1=2; 6-7 ok r1=2", &[]),
+        ("0-1 fail w1=1; 2-3 ok w1=1; 4-5 ok r1=1", &[]),
     ];
     for (row, kinds) in rows {
         assert_anomalies(row, Objects::Registers, kinds);
@@ -398,6 +419,12 @@ fn initial_values_are_respected() {
             list,
             Verdict::Invalid,
         ),
+        (
+            "0-1 fail w1=0; 2-3 ok r1=0",
+            Objects::Registers,
+            int("0"),
+            Verdict::Valid,
+        ),
         ("0-1 ok r1=[]", Objects::Lists, int("0"), Verdict::Unknown),
     ] {
         let context = AnalysisContext {
@@ -412,25 +439,6 @@ fn initial_values_are_respected() {
         let check = check(&history.operations(), objects, &context);
         assert_eq!(check.verdict, expected, "{row} from {initial}: {check:?}");
     }
-}
-
-#[test]
-fn a_cycle_is_explained_step_by_step() {
-    let row = "0-2 ok r1=[], a2=1; 1-3 ok r2=[], a1=1; 4-5 ok r1=[1], r2=[1]";
-    let check = judge(row, Objects::Lists, &[]);
-    let reason = check.reason.expect("invalid");
-    for part in [
-        "G2-item (1)",
-        "operation 0 read key 1 before operation 1 wrote 1 there",
-        "operation 1 read key 2 before operation 0 wrote 1 there",
-    ] {
-        assert!(reason.contains(part), "{reason}");
-    }
-    let last = check.details.last().expect("a summary of the models");
-    assert!(
-        last.contains("the strongest that nothing contradicts: strong-snapshot-isolation"),
-        "{last}"
-    );
 }
 
 /// A serial execution is never `invalid`, even with lost responses and repeated values.
@@ -524,18 +532,5 @@ fn serializable_implies_no_session_guarantee() {
     assert!(
         summary.ends_with("the weakest that are contradicted: read-your-writes"),
         "{summary}"
-    );
-}
-
-#[test]
-fn a_lost_update_names_its_key_and_list() {
-    let row =
-        "0-1 ok a1=1, a2=7; 2-5 ok r2=[7], a2=8; 3-6 ok r2=[7], a2=9; 7-8 ok r1=[1], r2=[7 8]";
-    let check = judge(row, Objects::Lists, &[]);
-    let anomalies = check.findings.expect("findings").anomalies;
-    let lost = anomalies.iter().find(|it| it.kind == "lost-update");
-    assert_eq!(
-        lost.expect("a lost update").text,
-        "key 2: operation 2 and operation 3 each read [7] and wrote another"
     );
 }

@@ -8,7 +8,7 @@ use super::parse::{StepKind, Txns};
 use super::report::Report;
 use crate::words::amount;
 
-/// The only write of a value to a key.
+/// A write of a value to a key.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) struct Write {
     value: Packed,
@@ -19,8 +19,18 @@ pub(super) struct Write {
     pub is_last: bool,
     /// Whether a read has found it.
     pub is_found: bool,
-    /// Whether the value has no other source.
-    is_unique: bool,
+    source: Source,
+}
+
+/// Where a value came from. This and `is_found` are kept in the first write of the value.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+enum Source {
+    /// This write. Any others were aborted.
+    Only,
+    /// Several writes that may have committed, or one and the initial value.
+    Shared,
+    /// The initial value. All writes were aborted.
+    Initial,
 }
 
 /// The writes to each key, sorted by value. Keys are used for a short time, so a lookup stays in
@@ -39,7 +49,7 @@ pub(super) enum Writer {
 
 impl Writes {
     /// Indexes all writes. An initial value counts as one more write of that value.
-    pub fn of(txns: &Txns<'_>, initial: &Initial<'_>, report: &mut Report) -> Self {
+    pub fn of(txns: &Txns<'_>, initial: &Initial<'_>) -> Self {
         let mut by_key = Groups::new(txns.keys().len(), |add| {
             for txn in 0..txns.len() as u32 {
                 for step in txns.steps_of(txn, StepKind::Write) {
@@ -49,13 +59,12 @@ impl Writes {
                         place: 0,
                         is_last: false,
                         is_found: false,
-                        is_unique: true,
+                        source: Source::Only,
                     };
                     add(step.key, write);
                 }
             }
         });
-        let mut several = 0;
         for (key, name) in (0..).zip(txns.keys()) {
             let writes = by_key.get_mut(key);
             for own in writes.chunk_by_mut(|one, other| one.txn == other.txn) {
@@ -66,18 +75,16 @@ impl Writes {
             }
             writes.sort_unstable_by_key(|write| write.value);
             for equal in writes.chunk_by_mut(|one, other| one.value == other.value) {
-                if equal.len() > 1 || initial.has(*name, equal[0].value) {
-                    several += 1;
-                    equal.iter_mut().for_each(|write| write.is_unique = false);
-                }
+                // A client that retries an aborted transaction writes its values again.
+                equal.sort_unstable_by_key(|write| txns.get(write.txn).is_aborted());
+                let live = equal.iter().filter(|it| !txns.get(it.txn).is_aborted());
+                let is_initial = initial.has(*name, equal[0].value);
+                equal[0].source = match (live.count(), is_initial) {
+                    (0 | 1, false) => Source::Only,
+                    (0, true) => Source::Initial,
+                    _ => Source::Shared,
+                };
             }
-        }
-        if several > 0 {
-            report.tally.unknown(format!(
-                "written to one key more than once, so no dependency can be inferred: {} (hint: \
-                 write every value once)",
-                amount(several, "value")
-            ));
         }
         Writes(by_key)
     }
@@ -85,25 +92,42 @@ impl Writes {
     /// Returns the writer of a value that was read, and marks the value as found.
     pub fn find(&mut self, key: u32, value: Packed) -> Writer {
         let writes = self.0.get_mut(key);
-        let Ok(at) = writes.binary_search_by_key(&value, |write| write.value) else {
+        let at = writes.partition_point(|write| write.value < value);
+        let Some(first) = writes.get_mut(at).filter(|write| write.value == value) else {
             return Writer::Missing;
         };
-        let write = writes[at];
-        writes[at].is_found = true;
-        match write.is_unique {
-            true => Writer::One(write),
-            false => Writer::Several,
+        let write = *first;
+        first.is_found = true;
+        match write.source {
+            Source::Only => Writer::One(write),
+            Source::Shared => Writer::Several,
+            Source::Initial => Writer::Missing,
         }
     }
 
-    /// Returns, by key, the sorted writers of the unique writes that are `wanted`.
-    pub fn writers(&self, wanted: impl Fn(u32, &Write) -> bool) -> Groups<u32> {
+    /// Prevents `valid` if a read found a value that has several sources.
+    pub fn report_ambiguous(&self, report: &mut Report) {
+        let found = self.0.all().iter().filter(|write| write.is_found);
+        match found.filter(|it| it.source == Source::Shared).count() {
+            0 => {}
+            count => report.tally.unknown(format!(
+                "written to one key more than once, so no dependency can be inferred: {} (hint: \
+                 write every value once)",
+                amount(count as u64, "value")
+            )),
+        }
+    }
+
+    /// Returns, by key, the sorted writers of the writes that are `wanted`. Its last argument says
+    /// whether a read found the value.
+    pub fn writers(&self, wanted: impl Fn(u32, &Write, bool) -> bool) -> Groups<u32> {
         let mut writers: Vec<(u32, u32)> = Vec::new();
         for key in 0..self.0.len() {
-            let writes = self.0.get(key).iter();
-            let writes = writes.filter(|write| write.is_unique && wanted(key, write));
             let begin = writers.len();
-            writers.extend(writes.map(|write| (key, write.txn)));
+            for equal in self.0.get(key).chunk_by(|a, b| a.value == b.value) {
+                let writes = equal.iter().filter(|it| wanted(key, it, equal[0].is_found));
+                writers.extend(writes.map(|write| (key, write.txn)));
+            }
             writers[begin..].sort_unstable();
         }
         writers.dedup();

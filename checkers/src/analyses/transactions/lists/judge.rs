@@ -1,7 +1,7 @@
 //! Finds the writer of each element that was read, and reports reads that no model allows.
 
-use histories::List;
-use rustc_hash::FxHashMap;
+use histories::{List, Packed};
+use rustc_hash::{FxHashMap, FxHashSet};
 
 use super::reads::Found;
 use crate::analyses::transactions::initial::Initial;
@@ -51,10 +51,7 @@ impl Judge<'_, '_> {
             };
             if write.is_found {
                 in_order = false;
-                self.report
-                    .anomaly("duplicate-elements", self.txns, Some(key), &[by], |names| {
-                        format!("{} read {} twice", names[0], self.txns.value(element))
-                    });
+                self.report.duplicate(self.txns, (key, element), by);
             }
             if write.place > 0 || !write.is_last {
                 let count = counts.entry(write.txn).or_default();
@@ -142,8 +139,13 @@ impl Judge<'_, '_> {
                     let [one, other] = [others, order].map(|list| self.txns.list_of(list));
                     format!("{} read {one} and {} read {other}", names[0], names[1])
                 });
+            let mut seen: FxHashSet<Packed> = found.list.iter().skip(others.len()).collect();
             for element in others.iter() {
-                match self.writes.find(key, element) {
+                let writer = self.writes.find(key, element);
+                if !seen.insert(element) && matches!(writer, Writer::One(_)) {
+                    self.report.duplicate(self.txns, (key, element), txn);
+                }
+                match writer {
                     Writer::Missing if !self.initial.has(at_start, element) => {
                         self.report.unwritten(self.txns, (key, element), txn);
                     }
@@ -168,10 +170,14 @@ impl Judge<'_, '_> {
         }
         if found.own.updates {
             let written = written.iter().zip(others.iter());
-            let mut own = written.filter(|(writer, _)| *writer & !MORE == txn);
-            let early = own.find(|(_, element)| !found.own.appended.contains(element));
-            if let Some((_, element)) = early {
-                self.report.future(self.txns, (key, element), txn);
+            for (_, element) in written.filter(|(writer, _)| *writer & !MORE == txn) {
+                if !found.own.appended.contains(&element) {
+                    self.report.future(self.txns, (key, element), txn);
+                    break;
+                }
+                if found.list.iter().skip(others.len()).any(|it| it == element) {
+                    self.report.duplicate(self.txns, (key, element), txn);
+                }
             }
         }
         true

@@ -155,9 +155,9 @@ fn a_broken_guarantee_is_explained_step_by_step() {
             Objects::Registers,
             MonotonicReads,
             "non-monotonic-read",
-            "operation 4 read 2 of key 1, which operation 2 wrote; operation 6 came after operation 4 \
-             in the same process; operation 6 read 1 of key 1, so operation 0 must have written it \
-             later; operation 2 came after operation 0 in the same process",
+            "operation 2 came after operation 0 in the same process; operation 4 read 2 of key 1, \
+             which operation 2 wrote; operation 6 came after operation 4 in the same process; \
+             operation 6 read 1 of key 1, so operation 0 must have written it later",
         ),
     ] {
         let check = judge(row, objects, &[wanted]);
