@@ -8,8 +8,9 @@
 //! between *w* and *r*. If *u* must follow *w*, it must also follow *r*. If it must precede *r*, it
 //! must also precede *w*. The search adds these dependencies until it reaches a fixed point, and
 //! only then assumes one side of a choice. A contradiction refutes the last assumption it depends
-//! on. If it depends on none, no order exists. [`TopologicalOrder`] maintains the order as
-//! dependencies are added.
+//! on. If it depends on none, no order exists. Later assumptions stay, because most concern other
+//! parts of the history (Ginsberg, "Dynamic backtracking", 1993). [`TopologicalOrder`] maintains the
+//! order as dependencies come and go.
 //!
 //! Under snapshot isolation a transaction has two places in the order: its start and its commit.
 //! Transactions that write the same key must not overlap.
@@ -54,13 +55,6 @@ enum Chosen {
     Refuted,
 }
 
-/// An assumption: how many edges existed before it, and the alternative.
-struct Assumption {
-    edges: usize,
-    key: u32,
-    alternative: Dependency,
-}
-
 /// Searches for an order. The view must not have a cycle.
 pub(super) fn find(
     txns: &Txns<'_>,
@@ -93,7 +87,8 @@ struct Search<'s, 'a> {
     order: TopologicalOrder,
     /// The added dependencies, each with its key.
     added: Vec<(u32, Dependency)>,
-    assumed: Vec<Assumption>,
+    /// The alternative to each assumption, with its key.
+    assumed: Vec<(u32, Dependency)>,
     /// Keys to recheck because one of their transactions moved.
     dirty_keys: Vec<u32>,
     is_dirty: Vec<bool>,
@@ -245,11 +240,7 @@ impl Search<'_, '_> {
                     false => (choice.other, one),
                 };
                 let number = self.assumed.len() as u32;
-                self.assumed.push(Assumption {
-                    edges: self.added.len(),
-                    key: choice.key,
-                    alternative,
-                });
+                self.assumed.push((choice.key, alternative));
                 self.add(choice.key, chosen, vec![number]);
             }
             _ => return Ok(Chosen::Free),
@@ -284,12 +275,8 @@ impl Search<'_, '_> {
                 self.added.push((key, dependency));
                 return Ok(false);
             };
-            self.assumed.truncate(last as usize + 1);
-            if let Some(wrong) = self.assumed.pop() {
-                self.order.truncate(wrong.edges);
-                self.added.truncate(wrong.edges);
-                (key, dependency) = (wrong.key, wrong.alternative);
-            }
+            self.order.retract(last);
+            (key, dependency) = self.assumed[last as usize];
             let (from, to) = self.nodes(&dependency);
             match self.order.path(to, from, budget)? {
                 Some(others) => deps = union(deps, &others),

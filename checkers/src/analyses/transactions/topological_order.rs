@@ -1,6 +1,10 @@
 //! Maintains a topological order as edges are added and removed (Pearce and Kelly, "A dynamic
 //! topological sort algorithm", 2007). A new edge moves only nodes between its endpoints.
 
+use std::ops::RangeInclusive;
+
+use rustc_hash::FxHashMap;
+
 use super::graph::View;
 use super::parse::Txns;
 use crate::limits::{Budget, Exhausted};
@@ -30,6 +34,7 @@ struct Link {
     /// The next link with the same source, and the next link with the same target.
     next_out: u32,
     next_in: u32,
+    is_retracted: bool,
 }
 
 /// An acyclic graph with a topological order of its nodes.
@@ -43,6 +48,8 @@ pub(super) struct TopologicalOrder {
     fixed: usize,
     /// The assumptions behind each added link.
     deps: Vec<Deps>,
+    /// The links that depend on each assumption.
+    dependents: FxHashMap<u32, Vec<u32>>,
     /// For each node, the last search that reached it and the link it used.
     seen: Vec<(u32, u32)>,
     search: u32,
@@ -62,6 +69,7 @@ impl TopologicalOrder {
             ranks: vec![NONE; count],
             fixed: 0,
             deps: Vec::new(),
+            dependents: FxHashMap::default(),
             seen: vec![(0, NONE); count],
             search: 0,
             visits: 0,
@@ -117,6 +125,7 @@ impl TopologicalOrder {
             to,
             next_out: std::mem::replace(&mut self.outs[from as usize], number),
             next_in: std::mem::replace(&mut self.ins[to as usize], number),
+            is_retracted: false,
         });
     }
 
@@ -125,14 +134,10 @@ impl TopologicalOrder {
         self.deps.get(number).is_none_or(Vec::is_empty)
     }
 
-    /// Removes all added edges except the first `len`. The order is unchanged.
-    pub fn truncate(&mut self, len: usize) {
-        self.deps.truncate(len);
-        while self.links.len() > self.fixed + len {
-            if let Some(link) = self.links.pop() {
-                self.outs[link.from as usize] = link.next_out;
-                self.ins[link.to as usize] = link.next_in;
-            }
+    /// Removes the edges that depend on an assumption. The order is unchanged.
+    pub fn retract(&mut self, assumption: u32) {
+        for at in self.dependents.remove(&assumption).unwrap_or_default() {
+            self.links[at as usize].is_retracted = true;
         }
     }
 
@@ -162,7 +167,10 @@ impl TopologicalOrder {
             let mut at = self.outs[node as usize];
             while let Some(link) = self.links.get(at as usize) {
                 let next = link.to as usize;
-                if self.seen[next].0 != self.search && self.ranks[next] <= last {
+                if !link.is_retracted
+                    && self.seen[next].0 != self.search
+                    && self.ranks[next] <= last
+                {
                     self.seen[next] = (self.search, at);
                     left.push(link.to);
                 }
@@ -195,6 +203,10 @@ impl TopologicalOrder {
 
     /// Adds an edge that depends on `deps`. The edge must not close a cycle.
     pub fn add(&mut self, from: u32, to: u32, deps: Deps) {
+        for assumption in &deps {
+            let dependents = self.dependents.entry(*assumption).or_default();
+            dependents.push(self.links.len() as u32);
+        }
         self.link(from, to);
         self.deps.push(deps);
         let (first, last) = (self.rank(to), self.rank(from));
@@ -203,18 +215,8 @@ impl TopologicalOrder {
         }
         // Reuse the ranks of the affected nodes: ancestors of `from` first, then descendants of
         // `to`. Each group keeps its relative order.
-        let mut before = self.reachable(
-            from,
-            |links, link| (links[link].from, links[link].next_in),
-            true,
-            first,
-        );
-        let mut after = self.reachable(
-            to,
-            |links, link| (links[link].to, links[link].next_out),
-            false,
-            last,
-        );
+        let mut before = self.reachable(from, true, first..=last);
+        let mut after = self.reachable(to, false, first..=last);
         let by_rank =
             |nodes: &mut Vec<u32>| nodes.sort_unstable_by_key(|node| self.ranks[*node as usize]);
         by_rank(&mut before);
@@ -228,37 +230,26 @@ impl TopologicalOrder {
         self.moved.append(&mut before);
     }
 
-    /// Returns `node` and its descendants (ancestors if `backwards`) as far as rank `limit`.
-    fn reachable(
-        &mut self,
-        node: u32,
-        step: impl Fn(&[Link], usize) -> (u32, u32),
-        backwards: bool,
-        limit: u32,
-    ) -> Vec<u32> {
+    /// Returns `node` and its descendants (ancestors if `backwards`) that have these `ranks`.
+    fn reachable(&mut self, node: u32, backwards: bool, ranks: RangeInclusive<u32>) -> Vec<u32> {
         self.search += 1;
         self.seen[node as usize] = (self.search, NONE);
         let mut found = vec![node];
         let mut next = 0;
         while let Some(node) = found.get(next).copied() {
             next += 1;
-            let mut at = match backwards {
-                true => self.ins[node as usize],
-                false => self.outs[node as usize],
-            };
-            while at != NONE {
-                let (other, following) = step(&self.links, at as usize);
-                let rank = self.rank(other);
-                let is_near = if backwards {
-                    rank >= limit
-                } else {
-                    rank <= limit
+            let mut at = if backwards { &self.ins } else { &self.outs }[node as usize];
+            while let Some(link) = self.links.get(at as usize) {
+                let other;
+                (other, at) = match backwards {
+                    true => (link.from, link.next_in),
+                    false => (link.to, link.next_out),
                 };
-                if is_near && self.seen[other as usize].0 != self.search {
+                let is_new = self.seen[other as usize].0 != self.search;
+                if is_new && !link.is_retracted && ranks.contains(&self.rank(other)) {
                     self.seen[other as usize] = (self.search, NONE);
                     found.push(other);
                 }
-                at = following;
             }
         }
         found
