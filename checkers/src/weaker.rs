@@ -155,7 +155,7 @@ impl<M: Model> Checks<'_, M> {
         let search = Search {
             model: self.model,
             processes: &processes.into_values().collect::<Vec<_>>(),
-            access: |_| None,
+            access: |_: &M::Op| None,
         };
         let order = search.check(self.model.initial(part.key.as_ref()), &self.budget);
         answers.insert(0, (SequentialConsistency, order));

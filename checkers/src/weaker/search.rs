@@ -20,12 +20,12 @@ const REMEMBERED_BYTES_MAX: usize = 64 << 20;
 const STEPS_PER_CHECK: u64 = 64;
 
 /// The input of a search.
-pub(super) struct Search<'a, M: Model> {
+pub(super) struct Search<'a, M: Model, A> {
     pub model: &'a M,
     /// The operations of each process, in their order.
     pub processes: &'a [Vec<Interval<M::Op>>],
     /// Returns what an operation does to a register, if the object is one. It guides the search.
-    pub access: fn(&M::Op) -> Option<Access<u32>>,
+    pub access: A,
 }
 
 /// A configuration: each process's position and the model state.
@@ -46,11 +46,14 @@ struct Move {
     process: Reverse<usize>,
 }
 
-impl<M: Model> Search<'_, M> {
+impl<M: Model, A: Fn(&M::Op) -> Option<Access<u32>>> Search<'_, M, A> {
     /// Checks that some order of the operations respects process order and explains all results.
     pub(super) fn check(&self, initial: M::State, budget: &Budget) -> Answer {
         let start = self.observe(vec![0; self.processes.len()].into(), initial);
         let mut seen = FxHashSet::from_iter([Rc::clone(&start)]);
+        // Growing the table would hash every configuration again.
+        let calls: usize = self.processes.iter().map(Vec::len).sum();
+        seen.reserve(calls.min(STEPS_MAX as usize));
         let mut stack = vec![(None, start)];
         let (mut steps, mut bytes, mut awaited) = (0, 0, Vec::new());
         while let Some((tried, node)) = stack.last_mut() {

@@ -44,7 +44,7 @@ fn search(facts: &Facts<'_>, budget: &Budget) -> Answer {
     let search = Search {
         model: &Numbered,
         processes: &processes,
-        access: |access| Some(*access),
+        access: |access: &Access<u32>| Some(*access),
     };
     search.check(facts.initial, budget)
 }

@@ -237,7 +237,7 @@ fn compare_orders<M: Model>(model: &M, seed: u64, ops: &[M::Op]) -> bool {
     let search = Search {
         model,
         processes: &processes,
-        access: |_| None,
+        access: |_: &M::Op| None,
     };
     let found = search.check(initial.clone(), &budget());
     let truth = some_order(model, &initial, &mut processes.clone());
