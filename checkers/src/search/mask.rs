@@ -4,7 +4,7 @@ use std::fmt::Debug;
 use std::hash::Hash;
 
 /// A set of slots whose capacity is fixed at creation.
-pub(crate) trait Mask: Clone + Eq + Hash + Debug + 'static {
+pub(crate) trait Mask: Clone + Ord + Hash + Debug + 'static {
     /// Creates an empty set for slots below `width`.
     fn empty(width: usize) -> Self;
 
@@ -34,6 +34,12 @@ pub(crate) trait Mask: Clone + Eq + Hash + Debug + 'static {
     #[inline]
     fn and(&self, other: &Self) -> Self {
         combine(self.clone(), other, |mine, other| mine & other)
+    }
+
+    /// Returns the slots that are in only one of the sets.
+    #[inline]
+    fn xor(&self, other: &Self) -> Self {
+        combine(self.clone(), other, |mine, other| mine ^ other)
     }
 
     /// Returns the union.

@@ -13,6 +13,8 @@ pub(super) const DEAD: u32 = u32::MAX;
 const REPLACED: Used = Used::MAX;
 /// Up to this many configurations a scan is faster than a table.
 const SCANNED_MAX: usize = 12;
+/// Up to this many configurations, pruning finds duplicates faster than insertion does.
+const UNCHECKED_MAX: usize = 64;
 /// A table keeps room for this many configurations.
 const ROOM_KEPT: usize = 4096;
 
@@ -66,6 +68,15 @@ impl<M: Mask> ConfigSet<M> {
         }
         self.configs.clear();
         self.visited = 0;
+    }
+
+    /// Like `insert`, for a set that is pruned afterwards.
+    #[inline]
+    pub(super) fn push(&mut self, config: Config<M>, used: &UsedSets) {
+        match self.configs.len() < UNCHECKED_MAX {
+            true => self.configs.push(config),
+            false => self.insert(config, used),
+        }
     }
 
     /// Inserts a configuration unless the set has one that is at least as good.

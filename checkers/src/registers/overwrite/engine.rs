@@ -131,7 +131,7 @@ impl<M: Mask> Engine<M> {
     pub(super) fn emit(&mut self, mut config: Config<M>, returning: Pending) {
         self.canonicalise(&mut config);
         config.placed.flip(returning.index);
-        self.after.insert(config, &self.supply.used);
+        self.after.push(config, &self.supply.used);
         self.nodes += 1;
     }
 

@@ -1,7 +1,5 @@
 //! R9: prunes configurations that differ only in calls that can be hidden.
 
-use std::cmp::Reverse;
-
 use super::config::Config;
 use super::window::Window;
 use crate::search::{Mask, UsedSets};
@@ -22,20 +20,16 @@ const COMPARED_MAX: usize = 512;
 /// hides B's extra writes when they return. Hiding is possible because a write is placed as a cover
 /// or behind one, so it was invoked before the cover of every configuration that has placed it.
 pub(super) fn prune<M: Mask>(configs: &mut Vec<Config<M>>, window: &Window<M>, used: &UsedSets) {
-    // Sort each configuration before those that it dominates.
-    let first = |config: &Config<M>| (config.state, Reverse(config.cover));
-    let counts = |config: &Config<M>| {
-        (
-            config.placed.and(&window.writes).count(),
-            Reverse(config.placed.count()),
-            used.total(config.used),
-        )
+    // Sort each configuration before those that it dominates. As a number, a set of calls is less
+    // than its supersets.
+    let key = |config: &Config<M>| {
+        let first = u64::from(config.state) << 32 | u64::from(!config.cover);
+        (first, config.placed.xor(&window.observers))
     };
-    // Counting is slow, and only ties need it.
-    configs.sort_unstable_by_key(first);
-    for tied in configs.chunk_by_mut(|a, b| first(a) == first(b)) {
-        tied.sort_unstable_by_key(counts);
-    }
+    configs.sort_unstable_by(|a, b| {
+        let by_used = || used.total(a.used).cmp(&used.total(b.used));
+        key(a).cmp(&key(b)).then_with(by_used)
+    });
     let mut kept = 0;
     let mut group = 0;
     for at in 0..configs.len() {

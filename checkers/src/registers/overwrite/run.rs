@@ -1,5 +1,7 @@
 //! Advances the set of configurations through a history, one invocation or return at a time.
 
+use std::cmp::Reverse;
+
 use super::beam::Beam;
 use super::config::Config;
 use super::engine::{Engine, Mode};
@@ -180,7 +182,7 @@ impl<'h, M: Mask> Run<'h, M> {
             if is_placed {
                 let mut kept = config.clone();
                 kept.placed.flip(call.index);
-                engine.after.insert(kept, &engine.supply.used);
+                engine.after.push(kept, &engine.supply.used);
             } else if !(call.begins < config.cover && engine.hide(config, call)) {
                 engine.close(config, call)?;
             }
@@ -198,7 +200,11 @@ impl<'h, M: Mask> Run<'h, M> {
             prune(current, &engine.window, used);
         }
         if let Some(width) = engine.beam.filter(|&width| current.len() > width) {
-            current.sort_by_key(|config| (used.total(config.used), u32::MAX - config.cover));
+            current.sort_by_cached_key(|config| {
+                let early = config.placed.and(&engine.window.writes).count();
+                let placed = (early, Reverse(config.placed.count()));
+                (used.total(config.used), !config.cover, config.state, placed)
+            });
             current.truncate(width);
             engine.truncated = true;
         }
