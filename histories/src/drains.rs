@@ -7,6 +7,8 @@ use crate::{History, Operation, Outcome, Value};
 /// Jepsen's name for the operation that empties a queue.
 pub(crate) const DRAIN: &str = "drain";
 pub(crate) const DEQUEUE: &str = "dequeue";
+/// The result of a drain whose dequeues are all in the history.
+pub(crate) const EXHAUSTED: &str = "exhausted";
 
 impl History {
     /// Replaces each successful `drain` with dequeues over the same interval: one for each
@@ -14,7 +16,12 @@ impl History {
     ///
     /// Returns true if there was such a drain. In that case only client operations are kept.
     pub fn expand_drains(&mut self) -> bool {
-        let is_drain = |one: &Operation| &*one.f == DRAIN && one.outcome == Outcome::Ok;
+        let is_drain = |one: &Operation| {
+            // Any other result, such as a count, does not say which values were taken.
+            let has_values = matches!(one.output, Value::List(_) | Value::Nil);
+            let is_understood = has_values || one.output.as_text() == Some(EXHAUSTED);
+            &*one.f == DRAIN && one.outcome == Outcome::Ok && is_understood
+        };
         let operations = self.operations();
         if self.events.symbol(DRAIN).is_none() || !operations.iter().any(|one| is_drain(&one)) {
             return false;

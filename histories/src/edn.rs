@@ -1,14 +1,14 @@
 //! EDN, the data notation of Clojure (<https://github.com/edn-format/edn>), in which Jepsen writes
 //! histories.
 //!
-//! Besides the specification, the reader accepts Clojure's printed forms: ratios, `##NaN`,
+//! Besides the specification, the reader accepts Clojure's printed forms: ratios, vars, `##NaN`,
 //! hexadecimal numbers, regular expressions, metadata and `#:ns{…}` maps. Tags are ignored.
 
 use std::borrow::Cow;
 use std::fmt;
 
 use crate::Value;
-use crate::scanner::{Scanner, SyntaxDeviations, SyntaxError};
+use crate::scanner::{Scanner, SyntaxDeviations, SyntaxError, lookalike};
 
 /// The maximum nesting depth. It keeps the recursive reader from overflowing the stack.
 pub const DEPTH_MAX: usize = 64;
@@ -47,6 +47,8 @@ pub fn parse_value(text: &str) -> Result<Value, EdnError> {
 pub(crate) struct Reader<'a> {
     scanner: Scanner<'a>,
     depth: usize,
+    /// The offset of the last `...`, which Clojure prints for the rest of a long collection.
+    elision: Option<usize>,
 }
 
 /// A collection's closing delimiter and its description in error messages.
@@ -59,6 +61,7 @@ impl<'a> Reader<'a> {
         Reader {
             scanner: Scanner::new(text),
             depth: 0,
+            elision: None,
         }
     }
 
@@ -66,7 +69,7 @@ impl<'a> Reader<'a> {
     pub fn lenient(text: &'a str) -> Self {
         Reader {
             scanner: Scanner::lenient(text),
-            depth: 0,
+            ..Reader::new(text)
         }
     }
 
@@ -150,6 +153,16 @@ impl<'a> Reader<'a> {
         Ok(value)
     }
 
+    /// Parses the value of an operation. Elided elements would look lost, so they are an error.
+    pub fn whole_value(&mut self) -> Result<Value, SyntaxError> {
+        self.elision = None;
+        let value = self.value()?;
+        match self.elision {
+            Some(at) => Err(self.scanner.error_at(at, "a value that is not abridged")),
+            None => Ok(value),
+        }
+    }
+
     /// Skips whitespace, commas, comments and values discarded by `#_`.
     fn skip(&mut self) -> Result<(), SyntaxError> {
         loop {
@@ -192,6 +205,8 @@ impl<'a> Reader<'a> {
         match self.scanner.peek() {
             Some(b'{') => self.set(),
             Some(b'"') => self.regular_expression(),
+            // A var, as in the data of an exception.
+            Some(b'\'') => self.atom(),
             Some(b':') => {
                 self.scanner.take(b':');
                 let namespace = self.scanner.take_while(is_constituent);
@@ -260,7 +275,11 @@ impl<'a> Reader<'a> {
                 _ => self.value()?,
             };
             let is_keyword = self.peek()? == Some(b':');
-            entry(key, is_keyword, self.value()?);
+            let value = match self.depth == 0 && key.as_text() == Some("value") {
+                true => self.whole_value()?,
+                false => self.value()?,
+            };
+            entry(key, is_keyword, value);
         }
     }
 
@@ -268,7 +287,7 @@ impl<'a> Reader<'a> {
     fn keyword(&mut self, namespace: &str) -> Result<Value, SyntaxError> {
         let from = self.offset();
         self.scanner.take(b':');
-        let name = self.scanner.take_while(is_constituent);
+        let name = self.word()?;
         if name.is_empty() {
             return Err(self.error("a keyword"));
         }
@@ -289,7 +308,10 @@ impl<'a> Reader<'a> {
     /// Parses a number, `nil`, `true`, `false` or a symbol.
     fn atom(&mut self) -> Result<Value, SyntaxError> {
         let from = self.offset();
-        let word = self.scanner.take_while(is_constituent);
+        let word = self.word()?;
+        if matches!(word, "..." | "…") {
+            self.elision = Some(from);
+        }
         let mut digits = word.strip_prefix(['+', '-']).unwrap_or(word).bytes();
         if digits.next().is_some_and(|byte| byte.is_ascii_digit()) {
             return number(word).ok_or_else(|| self.scanner.error_at(from, "a number"));
@@ -300,6 +322,19 @@ impl<'a> Reader<'a> {
             "false" => Value::Bool(false),
             symbol => Value::from(symbol),
         })
+    }
+
+    /// Parses a name or number. A pasted space or quote must not pass for a part of it.
+    fn word(&mut self) -> Result<&'a str, SyntaxError> {
+        let from = self.offset();
+        let word = self.scanner.take_while(is_constituent);
+        if word.is_ascii() {
+            return Ok(word);
+        }
+        match word.find(|c| lookalike(c).is_some()) {
+            Some(at) => Err(self.scanner.error_at(from + at, "a plain space or quote")),
+            None => Ok(word),
+        }
     }
 
     fn string(&mut self) -> Result<Value, SyntaxError> {

@@ -5,8 +5,9 @@
 
 use crate::drains::{DEQUEUE, DRAIN};
 use crate::formats::{ReadError, ReadErrorKind};
+use crate::tuples::{QUERIES, has_steps};
 use crate::validate::Contradiction;
-use crate::{Event, EventType, Events, History, Position, Process};
+use crate::{Event, EventType, Events, History, Position, Process, Value};
 
 /// The largest backward time step that a race between recording threads can explain.
 ///
@@ -36,6 +37,7 @@ pub(crate) fn repair_and_validate(
             Contradiction::TimeGoesBack { .. } => Some(repair_times(events, present.indexes)?),
             Contradiction::IndexGoesBack { .. } => Some(sort_by_index(events)),
             Contradiction::StillOpen { .. } if !present.processes => assign_processes(events),
+            Contradiction::StillOpen { .. } => lift_drains(events),
             Contradiction::NotInvoked { .. } => add_invocations(events),
             Contradiction::OtherName { .. } => split_drains(events),
             _ => None,
@@ -51,8 +53,26 @@ pub(crate) fn repair_and_validate(
         let note = "no operation names a process: assuming one sequential process";
         notes.push(note.to_owned());
     }
+    let events = &history.events;
+    let is_open_tie = |at: &usize| {
+        events.times[at - 1] == events.times[*at]
+            && events.slots[at - 1] != events.slots[*at]
+            && follows_end(events, *at)
+    };
+    if let ties @ 1.. = (1..events.len()).filter(is_open_tie).count() {
+        notes.push(format!(
+            "invocations with the same time as the completion before them: {ties}; models take such \
+             operations for concurrent (without times, the order of the file counts)"
+        ));
+    }
     history.events.notes = notes;
     Ok(())
+}
+
+/// Returns true if the event is a client's invocation, and the one before it is not an invocation.
+fn follows_end(events: &Events, at: usize) -> bool {
+    let invokes = |at: usize| events.kinds[at] == EventType::Invoke;
+    at > 0 && invokes(at) && !invokes(at - 1) && events.process(at) != Process::Nemesis
 }
 
 /// Returns true if all times are equal, which would leave the order of events unknown.
@@ -79,8 +99,8 @@ fn repair_times(events: &mut Events, indexed: bool) -> Result<String, ReadError>
             return Err(ReadErrorKind::Unordered { back_ns }.at_line(line));
         }
         farthest_ns = farthest_ns.max(back_ns);
-        // Preserve ties: the order of simultaneous events is unknown.
-        let is_tie = time_ns == before && time_ns == adjusted;
+        // A tie would make an invocation concurrent with the completion before it.
+        let is_tie = time_ns == before && time_ns == adjusted && !follows_end(events, position);
         if time_ns <= adjusted && !is_tie && position > 0 {
             adjusted = adjusted.saturating_add(1);
         } else {
@@ -185,12 +205,23 @@ fn add_invocations(events: &mut Events) -> Option<String> {
         return None;
     }
     let timed = is_timed(events);
+    let is_keyed = (0..events.len()).filter(|at| is_client(*at)).all(|at| {
+        let value = events.value_of(events.values[at]);
+        matches!(value.as_list(), Some([key, _]) if key.as_list().is_none())
+    });
     let mut whole = Events::new();
     for (position, event) in events.iter().enumerate() {
         let line = events.line(position).unwrap_or(0);
         let mut push = |event: Event, in_log: Position| {
             let index = whole.len() as u64;
-            let time_ns = if timed { event.time_ns } else { index };
+            let time_ns = match (timed, whole.times.last()) {
+                (false, _) => index,
+                // Equal times would make the operations concurrent.
+                (true, Some(last)) if event.kind == EventType::Invoke && event.time_ns <= *last => {
+                    last.saturating_add(1).max(event.time_ns)
+                }
+                (true, last) => event.time_ns.max(last.copied().unwrap_or(0)),
+            };
             let event = Event {
                 index,
                 time_ns,
@@ -201,6 +232,7 @@ fn add_invocations(events: &mut Events) -> Option<String> {
         if is_client(position) {
             let invocation = Event {
                 kind: EventType::Invoke,
+                value: argument(&event, is_keyed),
                 node: None,
                 error: None,
                 path: Vec::new(),
@@ -214,6 +246,48 @@ fn add_invocations(events: &mut Events) -> Option<String> {
     let note = "no operation has an invocation: each completion is read as an operation of its own, \
                 one after the other";
     Some(note.to_owned())
+}
+
+/// Returns the argument that led to a completion. The value of a query is its result.
+fn argument(completion: &Event, is_keyed: bool) -> Value {
+    let is_query = QUERIES.contains(&&*completion.f) && !has_steps(&completion.value);
+    match completion.value.as_list() {
+        _ if !is_query => completion.value.clone(),
+        Some([_, steps]) if has_steps(steps) => completion.value.clone(),
+        Some([key, _]) if is_keyed => Value::List(vec![key.clone(), Value::Nil]),
+        _ => Value::Nil,
+    }
+}
+
+/// Gives a process of its own to each drain whose client logs whole dequeues while it is open.
+fn lift_drains(events: &mut Events) -> Option<String> {
+    let (drain, dequeue) = (events.symbol(DRAIN)?, events.symbol(DEQUEUE)?);
+    let unused = events.processes.clients().iter().max()?.checked_add(1)?;
+    // The invocation of each process's open drain.
+    let mut open: Vec<Option<usize>> = vec![None; events.processes.len()];
+    let mut lifted = 0;
+    for position in 0..events.len() {
+        let slot = events.slots[position];
+        let Some(open) = open.get_mut(slot as usize) else {
+            continue;
+        };
+        let invokes = events.kinds[position] == EventType::Invoke;
+        match (events.fs[position], *open) {
+            (f, _) if f == drain && invokes => *open = Some(position),
+            (f, Some(begun)) if f == drain => {
+                events.slots[position] = events.slots[begun];
+                *open = None;
+            }
+            (f, Some(begun)) if f == dequeue && invokes && events.slots[begun] == slot => {
+                events.slots[begun] = events.processes.client_slot(unused.checked_add(lifted)?);
+                lifted += 1;
+            }
+            // The drain was one of those that complete as a dequeue.
+            (_, Some(begun)) if events.slots[begun] == slot => *open = None,
+            _ => {}
+        }
+    }
+    (lifted > 0).then(|| format!("drains around dequeues get a process of their own: {lifted}"))
 }
 
 /// Renames `drain` invocations that complete as `dequeue`. Jepsen's queue clients log each dequeue

@@ -5,6 +5,7 @@
 
 use std::collections::{HashMap, HashSet};
 
+use crate::operations::CAS;
 use crate::{EventType, History, Packed, Process, Value};
 
 /// Longer decimals are left unchanged, because two of them could round to the same `f64`.
@@ -51,27 +52,40 @@ impl History {
     pub fn other_form(&self) -> Option<(Value, Value)> {
         let events = self.has_numeric_text().then_some(&self.events)?;
         let clients = (0..events.len()).filter(|at| events.process(*at) != Process::Nemesis);
+        let mut keys = vec![Packed::NIL; events.processes.len()];
         let (mut written, mut found) = (HashSet::new(), HashSet::new());
         for at in clients {
+            let mut value = events.values[at];
+            // The expected value of a compare-and-set is not written.
+            if events.kinds[at] == EventType::Invoke && events.symbol_name(events.fs[at]) == CAS {
+                value = events.list(value).and_then(|it| it.last()).unwrap_or(value);
+            }
+            // A completion may omit its key.
+            let slot = events.slots[at] as usize;
             match events.kinds[at] {
-                EventType::Invoke => written.insert(events.values[at]),
-                EventType::Ok => found.insert(events.values[at]),
+                EventType::Invoke => {
+                    keys[slot] = events.key(at);
+                    written.insert((keys[slot], value))
+                }
+                EventType::Ok => found.insert((keys[slot], value)),
                 EventType::Fail | EventType::Info => false,
             };
         }
-        let mut forms: HashMap<Value, Value> = HashMap::new();
+        let mut forms: HashMap<(Packed, Value), Value> = HashMap::new();
         let mut scalars = HashSet::new();
-        for packed in written {
+        for (key, packed) in written {
             each_scalar(&events.value_of(packed), &mut |value| {
-                scalars.insert(value.clone());
-                forms.entry(unify(value)).or_insert_with(|| value.clone());
+                scalars.insert((key, value.clone()));
+                forms
+                    .entry((key, unify(value)))
+                    .or_insert_with(|| value.clone());
             });
         }
         let mut pairs = Vec::new();
-        for packed in found {
+        for (key, packed) in found {
             each_scalar(&events.value_of(packed), &mut |value| {
-                if !scalars.contains(value)
-                    && let Some(form) = forms.get(&unify(value))
+                if !scalars.contains(&(key, value.clone()))
+                    && let Some(form) = forms.get(&(key, unify(value)))
                 {
                     pairs.push((value.clone(), form.clone()));
                 }
@@ -86,6 +100,13 @@ impl History {
     fn has_numeric_text(&self) -> bool {
         let mut texts = self.events.table.texts();
         texts.any(|text| number(text).is_some())
+    }
+}
+
+impl Value {
+    /// Returns the value with its numbers as [`History::unify_numbers`] writes them.
+    pub fn with_unified_numbers(&self) -> Value {
+        unify(self)
     }
 }
 
@@ -127,7 +148,9 @@ fn number(text: &str) -> Option<Value> {
     let digits = text.strip_suffix(['M', 'N']).unwrap_or(text);
     // Reject `inf` and `nan`, which the `f64` parser accepts.
     digits.bytes().next_back().filter(u8::is_ascii_digit)?;
-    if let Ok(whole) = digits.parse() {
+    let zeros = digits.split_once('.');
+    let zeros = zeros.filter(|(_, fraction)| fraction.bytes().all(|digit| digit == b'0'));
+    if let Ok(whole) = zeros.map_or(digits, |(whole, _)| whole).parse() {
         return Some(Value::Int(whole));
     }
     let number: f64 = digits.parse().ok()?;
@@ -158,6 +181,7 @@ mod tests {
             ("1.50", "\"1.5\""),
             ("1.5M", "\"1.5\""),
             ("-0.0", "0"),
+            ("12345678901234567.0", "12345678901234567"),
         ];
         for (text, expected) in rows {
             let found = number(text).map(|value| value.to_string());
@@ -172,7 +196,7 @@ mod tests {
             "N",
             "n1",
             "1 2",
-            "12345678901234567.0",
+            "12345678901234567.5",
             "1e99",
         ] {
             assert_eq!(number(text), None, "{text}");

@@ -232,6 +232,15 @@ impl<'a> Scanner<'a> {
     }
 }
 
+/// Returns the ASCII character that a typographic space or quote stands for.
+pub(crate) fn lookalike(character: char) -> Option<char> {
+    match character {
+        '“' | '”' | '„' => Some('"'),
+        '\u{200b}' | '\u{feff}' => Some(' '),
+        _ => (character.is_whitespace() && !character.is_ascii()).then_some(' '),
+    }
+}
+
 /// Returns the first token of `rest`, quoted, or `None` if `rest` is empty.
 fn token(rest: &str) -> Option<String> {
     let first = rest.chars().next()?;

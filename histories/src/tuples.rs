@@ -1,11 +1,28 @@
 //! Independent keys as Jepsen writes them: the value of an operation is a tuple `[key value]`.
 
+use crate::drains::DRAIN;
 use crate::events::NEMESIS;
 use crate::{EventType, Events, History, Packed, Process, Value};
 
-/// Operations that take no argument besides the key.
-const QUERIES: [&str; 8] = [
-    "read", "get", "dequeue", "drain", "pop", "acquire", "release", "generate",
+/// Operations that take no argument besides the key, and whose value is their result.
+pub(crate) const QUERIES: [&str; 7] = [
+    "read",
+    "get",
+    "dequeue",
+    "drain",
+    "pop",
+    "remove-min",
+    "generate",
+];
+
+/// Operations whose own argument is never a list.
+const ON_SCALARS: [&str; 6] = [
+    "acquire",
+    "release",
+    "increment",
+    "decrement",
+    "add-and-get",
+    "transfer",
 ];
 
 /// Whether the values of a history are tuples of key and value.
@@ -15,9 +32,10 @@ pub enum Tuples {
     No,
     /// They could be either tuples or ordinary two-element lists.
     Perhaps,
-    /// They must be tuples. No event has a key, and every argument is a two-element list. Reads and
-    /// similar queries have `[key nil]`, and there is at least one query or keyed transaction.
-    /// Every `cas` has `[key [expected new]]`, and results include the key too.
+    /// They must be tuples. No event has a key, every argument is a two-element list or nil, and
+    /// some operation has no other use for such a list: a query with `[key nil]`, a keyed
+    /// transaction, a lock. Every `cas` has `[key [expected new]]`, and whole reads include the
+    /// key unless they ask for several.
     Surely,
 }
 
@@ -35,63 +53,77 @@ impl History {
     /// Detects whether the values are `[key value]` tuples.
     pub fn tuples(&self) -> Tuples {
         let events = &self.events;
-        let (mut surely, mut has_query, mut any) = (true, false, false);
+        let (mut surely, mut has_proof, mut any, mut has_nil) = (true, false, false, false);
+        // Whether the queries name more than one key.
+        let (mut first_key, mut has_keys) = (None, false);
         for position in 0..events.len() {
             if events.process(position) == Process::Nemesis {
                 continue;
             }
-            if !events.key(position).is_nil() {
+            let name = events.symbol_name(events.fs[position]);
+            // An id with its key is unique among all keys, so it needs no splitting.
+            if !events.key(position).is_nil() || name == "generate" {
                 return Tuples::No;
             }
             if events.kinds[position] != EventType::Invoke {
+                continue;
+            }
+            if events.values[position].is_nil() {
+                has_nil = true;
                 continue;
             }
             let Some([key, value]) = tuple(events, events.values[position]) else {
                 return Tuples::No;
             };
             // This is a two-step transaction, whatever the operation's name.
-            if is_step(&key) && is_step(&value) {
+            if is_step(&key) && is_step(&value) && name != "cas" {
                 return Tuples::No;
             }
             any = true;
-            match events.symbol_name(events.fs[position]) {
+            match name {
+                _ if has_steps(&value) || ON_SCALARS.contains(&name) => has_proof = true,
                 "cas" => surely &= value.as_list().is_some_and(|pair| pair.len() == 2),
-                "write" => {}
-                name if QUERIES.contains(&name) => {
-                    has_query = true;
-                    surely &= value.is_nil();
+                _ if QUERIES.contains(&name) => {
+                    has_proof = true;
+                    has_keys |= *first_key.get_or_insert_with(|| key.clone()) != key;
+                    surely &= value.is_nil() || value.as_list() == Some(&[]);
                 }
-                _ if key.as_list().is_some() => return Tuples::No,
-                // This may be a keyed transaction: `[key steps]`.
-                _ => {
-                    let steps = value.as_list().unwrap_or_default();
-                    has_query |= !steps.is_empty() && steps.iter().all(is_step);
-                }
+                _ => {}
             }
         }
-        match (any, surely && has_query && !self.answers_are_bare()) {
-            (false, _) => Tuples::No,
-            (true, true) => Tuples::Surely,
-            (true, false) => Tuples::Perhaps,
+        if !any || (has_nil && !(has_proof && surely)) {
+            return Tuples::No;
+        }
+        let answers = answers(events);
+        // `contains [key element]` is answered with `[key true]`.
+        has_proof |= answers.contains(&Answer::Keyed);
+        // With one key, reads without it could also be those of a set of pairs that lost them all.
+        let is_doubtful =
+            !has_keys && self.answers_are_bare(&answers) && answers.contains(&Answer::List);
+        match surely && has_proof && !is_doubtful {
+            true => Tuples::Surely,
+            false => Tuples::Perhaps,
         }
     }
 
     /// Splits each operation's `[key value]` tuple into a key and a value.
     ///
-    /// A completion may have nil instead, as after a timeout. Some clients return results without
-    /// the key; those results are kept unchanged.
+    /// An operation without an argument stays without a key. A completion may have an
+    /// acknowledgement or a reason instead of the tuple, and some clients return all results without
+    /// the key. Those values are kept unchanged.
     ///
     /// # Errors
     ///
     /// Fails at the first client value that is not a tuple, and leaves the history unchanged.
     pub fn split_tuples(&mut self) -> Result<(), NotTuples> {
-        let answers_are_bare = self.answers_are_bare();
+        let answers = answers(&self.events);
+        let answers_are_bare = self.answers_are_bare(&answers);
         let mut split: Vec<(Packed, Packed)> = Vec::with_capacity(self.events.len());
-        for (position, answers) in (0..).zip(answers(&self.events)) {
+        for (position, answer) in (0..).zip(answers) {
             let (key, value) = (self.events.key(position), self.events.values[position]);
-            let completes = self.events.kinds[position] != EventType::Invoke;
             let nemesis = self.events.slots[position] == NEMESIS;
-            if nemesis || (completes && value.is_nil()) || (answers && answers_are_bare) {
+            let is_bare = answer == Answer::Word || (answer != Answer::None && answers_are_bare);
+            if nemesis || value.is_nil() || is_bare {
                 split.push((key, value));
                 continue;
             }
@@ -120,25 +152,33 @@ impl History {
         Ok(())
     }
 
-    /// Returns true if results omit the key. That requires a result that cannot be a tuple, and
-    /// either that no result can be one or that all results are plain lists of elements.
-    fn answers_are_bare(&self) -> bool {
+    /// Returns true if results omit the key: none repeats it, or all are plain lists of elements, of
+    /// which one may begin with the key by chance.
+    fn answers_are_bare(&self, answers: &[Answer]) -> bool {
         let events = &self.events;
-        let positions = (0..events.len()).zip(answers(events));
-        let (mut bare, mut tuples, mut lists) = (false, false, true);
-        for (position, _) in positions.filter(|(_, answers)| *answers) {
-            let value = events.value_of(events.values[position]);
-            lists &= value.as_list().is_some();
-            match value.as_list() {
-                Some([_, second]) => {
-                    tuples = true;
-                    lists &= second.as_list().is_none();
-                }
-                _ => bare = true,
-            }
+        let has = |answer: Answer| answers.contains(&answer);
+        let is_plain_list = |position: usize| {
+            let pair = tuple(events, events.values[position]);
+            pair.is_none_or(|[_, second]| second.as_list().is_none())
+        };
+        let mut pairs = (0..).zip(answers);
+        let are_lists = !has(Answer::Other)
+            && pairs.all(|(at, answer)| *answer != Answer::Keyed || is_plain_list(at));
+        match has(Answer::Keyed) {
+            true => has(Answer::List) && are_lists,
+            false => has(Answer::List) || has(Answer::Other),
         }
-        bare && (lists || !tuples)
     }
+}
+
+/// Returns true if `value` is the list of a transaction's steps.
+pub(crate) fn has_steps(value: &Value) -> bool {
+    let is_known = |step: &Value| {
+        let name = step.as_list().and_then(|step| step.first()?.as_text());
+        is_step(step) && matches!(name, Some("r" | "w" | "read" | "write" | "append"))
+    };
+    let steps = value.as_list().unwrap_or_default();
+    !steps.is_empty() && steps.iter().all(is_known)
 }
 
 /// Returns true if `value` looks like a transaction step: `[f key value]`.
@@ -147,22 +187,50 @@ fn is_step(value: &Value) -> bool {
     step.len() >= 2 && step[0].as_text().is_some()
 }
 
-/// Marks the events that carry a result: `ok` completions whose value is neither nil nor the
-/// invocation's argument.
-fn answers(events: &Events) -> Vec<bool> {
+/// What an event's value adds to its operation.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+enum Answer {
+    /// Nothing: it is the argument, a copy of it, or nil.
+    None,
+    /// An acknowledgement such as `true` or `:exhausted`, or the reason for a failure.
+    Word,
+    /// A result that can be a tuple.
+    Keyed,
+    /// A list that is no tuple.
+    List,
+    /// Any other result.
+    Other,
+}
+
+/// Classifies the value of each event.
+fn answers(events: &Events) -> Vec<Answer> {
     let mut asked = vec![Packed::NIL; events.processes.len()];
+    // In a set, any two elements look like a tuple.
+    let has_adds = events.symbol("add").is_some();
     let answers = (0..events.len()).map(|position| {
-        let value = events.values[position];
+        let (value, kind) = (events.values[position], events.kinds[position]);
         let Some(asked) = asked.get_mut(events.slots[position] as usize) else {
-            return false;
+            return Answer::None;
         };
-        match events.kinds[position] {
-            EventType::Invoke => {
-                *asked = value;
-                false
-            }
-            EventType::Ok => !value.is_nil() && value != *asked,
-            EventType::Fail | EventType::Info => false,
+        if kind == EventType::Invoke {
+            *asked = value;
+        }
+        if value.is_nil() || value == *asked {
+            return Answer::None;
+        }
+        let first = |packed: Packed| events.list(packed).and_then(|list| list.get(0));
+        let has_key = first(value) == first(*asked);
+        match events.list(value).map(|list| list.len()) {
+            Some(2) if has_key && kind != EventType::Ok => Answer::None,
+            _ if kind != EventType::Ok => Answer::Word,
+            Some(2) if has_key || !has_adds => Answer::Keyed,
+            // It may come without the key where dequeues have theirs.
+            Some(_) if events.symbol_name(events.fs[position]) == DRAIN => Answer::Word,
+            Some(_) => Answer::List,
+            None => match events.value_of(value) {
+                Value::Bool(_) | Value::Text(_) => Answer::Word,
+                _ => Answer::Other,
+            },
         }
     });
     answers.collect()

@@ -2,7 +2,7 @@
 
 use std::io::{self, Read};
 
-use super::error::{ReadError, ReadErrorKind};
+use super::error::ReadError;
 use super::{BYTE_ORDER_MARK, HISTORY_BYTES_MAX};
 
 /// The target block size. A block grows to fit a longer line.
@@ -19,14 +19,14 @@ pub(crate) struct Blocks<R> {
     ended: bool,
 }
 
-/// Calls `each` with every line's 1-based number and its text, including the line ending.
+/// Calls `each` with every line's 1-based number and its bytes, including the line ending.
 ///
 /// # Errors
 ///
-/// Fails if `each` fails, or if the source is unreadable, too long or not UTF-8.
+/// Fails if `each` fails, or if the source is unreadable or too long.
 pub(crate) fn each_line(
     source: impl Read,
-    mut each: impl FnMut(u32, &str) -> Result<(), ReadError>,
+    mut each: impl FnMut(u32, &[u8]) -> Result<(), ReadError>,
 ) -> Result<(), ReadError> {
     let mut blocks = Blocks::new(source, HISTORY_BYTES_MAX);
     let mut block = Vec::new();
@@ -34,8 +34,6 @@ pub(crate) fn each_line(
     while blocks.next_into(&mut block)? {
         for line in block.split_inclusive(|byte| *byte == b'\n') {
             number = number.saturating_add(1);
-            let line = std::str::from_utf8(line);
-            let line = line.map_err(|_| ReadErrorKind::NotText.at_line(number as usize))?;
             each(number, line)?;
         }
     }

@@ -28,6 +28,8 @@ pub(super) fn read(mut text: Window<impl Read>) -> Result<History, ReadError> {
     let layout = Layout::default();
     let mut objects = Lines::new(true);
     let is_array = text.take(|rest| Ok(layout.consume(rest, b'[')))?;
+    // `jq -s` puts an array into another.
+    let is_slurped = is_array && text.take(|rest| Ok(layout.consume(rest, b'[')))?;
     let mut more = text.take(|rest| Ok(layout.first(rest, is_array)))?;
     if more {
         let begin = text.begin();
@@ -47,7 +49,7 @@ pub(super) fn read(mut text: Window<impl Read>) -> Result<History, ReadError> {
         objects.push(fields)?;
         more = text.take(|rest| layout.has_next(rest, is_array))?;
     }
-    text.take(|rest| layout.end(rest))?;
+    text.take(|rest| layout.end(rest, is_slurped))?;
     let mut history = objects.into_validated()?;
     history.events.notes.extend(layout.seen.get().notes());
     Ok(history)
@@ -138,9 +140,13 @@ impl Layout {
         Ok((fields, self.at(&scanner)))
     }
 
-    /// Checks that only whitespace remains.
-    fn end(&self, text: &str) -> Result<((), usize), SyntaxError> {
+    /// Checks that only whitespace remains, after the end of the outer array if there is one.
+    fn end(&self, text: &str, is_slurped: bool) -> Result<((), usize), SyntaxError> {
         let mut scanner = Scanner::lenient(text);
+        json::skip_space(&mut scanner);
+        if is_slurped && !scanner.take(b']') {
+            return Err(scanner.error("one history in the outer array, and its `]`"));
+        }
         json::skip_space(&mut scanner);
         match scanner.peek() {
             Some(_) => Err(scanner.error("the end of the history")),

@@ -55,6 +55,8 @@ impl Fields {
     /// Fails if the field is already set.
     pub fn set(&mut self, style: Style, name: &str, value: Value) -> Result<(), String> {
         let field = match name {
+            // Jepsen's records hold -1 until they are stamped.
+            "index" | "time" if style == Style::Edn && value == Value::Int(-1) => return Ok(()),
             "index" => &mut self.index,
             "time" => &mut self.time,
             "process" => &mut self.process,
@@ -62,12 +64,16 @@ impl Fields {
             "f" => &mut self.f,
             "key" => &mut self.key,
             "value" => &mut self.value,
-            "node" => &mut self.node,
+            "node" if !matches!(value, Value::List(_) | Value::Map(_)) => &mut self.node,
             "error" => &mut self.error,
-            "path" => &mut self.path,
+            "path" if value.as_text().is_none() => &mut self.path,
             "position" if is_position(&value) => &mut self.position,
             "as_of" if is_position(&value) => &mut self.as_of,
             "stale" if matches!(value, Value::Bool(_) | Value::Nil) => &mut self.stale,
+            // Go and C# print the names of fields with capitals.
+            "Index" | "Process" | "Type" | "F" | "Key" | "Value" | "Error" => {
+                return self.set(style, &name.to_lowercase(), value);
+            }
             _ => {
                 self.passed_over.push(name.to_owned());
                 return Ok(());
@@ -143,6 +149,9 @@ impl HistoryBuilder {
     ///
     /// Fails if this operation has a process and the earlier ones had none.
     pub fn assign_process(&mut self, fields: &mut Fields) -> Result<(), ReadError> {
+        if fields.process.as_ref().and_then(Value::as_text) == Some("nemesis") {
+            return Ok(());
+        }
         let is_unnamed = fields.process.as_ref().is_none_or(Value::is_nil);
         if *self.anonymous.get_or_insert(is_unnamed) {
             if !is_unnamed {
@@ -163,6 +172,15 @@ impl HistoryBuilder {
     ///
     /// Fails if a required field is missing or a field has the wrong type.
     pub fn push(&mut self, mut fields: Fields) -> Result<Event, ReadError> {
+        if fields.kind.is_none() && !fields.passed_over.is_empty() {
+            fields.passed_over.truncate(PASSED_OVER_MAX);
+            return Err(fields.malformed(format!(
+                "expected an event with {}, found the fields {} (hint: a history is a sequence of \
+                 events, with nothing around it)",
+                self.style.quote("type"),
+                fields.passed_over.join(", ")
+            )));
+        }
         if self.passed_over.len() < PASSED_OVER_MAX {
             self.passed_over
                 .append(&mut fields.passed_over.drain(..).collect());
@@ -241,15 +259,9 @@ impl HistoryBuilder {
         self.events.len()
     }
 
-    /// Returns true if the printed `value` is a proper prefix of some event's printed value.
-    pub fn has_longer_value(&self, value: &Value) -> bool {
-        let written = value.to_string();
-        let written = written.trim_matches('"');
-        self.events.iter().any(|event| {
-            let other = event.value.to_string();
-            let other = other.trim_matches('"');
-            other.len() > written.len() && other.starts_with(written)
-        })
+    /// Returns the events so far.
+    pub fn events(&self) -> &Events {
+        &self.events
     }
 
     /// Returns the unvalidated events and the names of unknown fields.
@@ -305,6 +317,10 @@ impl HistoryBuilder {
             kind,
             f: match fields.f.take() {
                 Some(Value::Text(name)) if !name.is_empty() => self.name(&name),
+                // Composed nemeses have names such as `[:kill :start]`.
+                Some(name @ Value::List(_)) if process == Process::Nemesis => {
+                    self.name(&name.to_string())
+                }
                 other => return Err(self.expected("f", "a name", other.as_ref())),
             },
             key: fields.key.take().filter(|key| !key.is_nil()),
@@ -312,6 +328,7 @@ impl HistoryBuilder {
             node: match fields.node.take() {
                 None | Some(Value::Nil) => None,
                 Some(Value::Text(node)) => Some(self.name(&node)),
+                Some(Value::Int(node)) => Some(self.name(&node.to_string())),
                 other => return Err(self.expected("node", "a name", other.as_ref())),
             },
             error: error.map(|error| match error {

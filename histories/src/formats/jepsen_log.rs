@@ -15,12 +15,17 @@ use std::io::Read;
 use super::blocks::each_line;
 use super::error::{ReadError, ReadErrorKind, column};
 use super::fields::{Fields, HistoryBuilder, Style};
+use super::pasted::without_colours;
+use crate::drains::EXHAUSTED;
 use crate::edn::Reader;
-use crate::scanner::SyntaxError;
+use crate::scanner::{SyntaxError, lookalike};
 use crate::{Event, EventType, FailedCas, History, Value};
 
-/// The part of Jepsen that logs operations.
-const LOGGER: &str = "jepsen.util";
+/// The parts of Jepsen that log operations, in earlier and later versions.
+const LOGGERS: [&str; 2] = ["jepsen.util", "jepsen.print"];
+
+/// An operation begins within this many words of its line. Its value may have millions more.
+const PREFIX_WORDS_MAX: usize = 64;
 
 /// The name of the process that injects faults.
 const NEMESIS: &str = ":nemesis";
@@ -28,15 +33,27 @@ const NEMESIS: &str = ":nemesis";
 /// Reads the operations of a log. In this format, a failed `cas` observed a different value.
 pub(super) fn read(source: impl Read) -> Result<History, ReadError> {
     let mut builder = HistoryBuilder::new(Style::Edn);
-    let mut operations = 0;
-    each_line(source, |number, line| {
-        let line = &*strip_ansi(line);
+    let (mut operations, mut has_comments) = (0, false);
+    each_line(source, |number, bytes| {
+        // Unrelated lines may quote a server's output in any encoding.
+        let text = String::from_utf8_lossy(bytes);
+        let line = &*plain(&text);
         let Some(start) = operation_start(line) else {
             return Ok(());
         };
+        if is_comment(line) {
+            has_comments = true;
+            return Ok(());
+        }
+        if matches!(text, Cow::Owned(_)) {
+            return Err(ReadErrorKind::NotText.at_line(number as usize));
+        }
         operations += 1;
-        let event = builder.push(operation(line, start, number)?)?;
-        let is_whole = line.ends_with('\n') || is_pasted(line, start);
+        let mut fields = operation(line, start, number)?;
+        builder.assign_process(&mut fields)?;
+        let event = builder.push(fields)?;
+        // Jepsen writes tabs. A line without them was pasted, and people copy whole words.
+        let is_whole = line.ends_with('\n') || !line[start..].contains('\t');
         if !is_whole && !is_certainly_complete(&line[start..], &event, &builder) {
             let what = "the last line has no newline at its end, so that its value may be \
                         incomplete (hint: append a newline if the file is whole)";
@@ -49,27 +66,24 @@ pub(super) fn read(source: impl Read) -> Result<History, ReadError> {
                     \\tnil`, found none";
         return Err(ReadErrorKind::Malformed(what.to_owned()).nowhere());
     }
-    Ok(History {
-        failed_cas: FailedCas::Observed,
-        ..builder.finish()?
-    })
+    let mut history = builder.finish()?;
+    history.failed_cas = FailedCas::Observed;
+    if has_comments {
+        let note = "operations behind #, ; or // are ignored as comments";
+        history.events.notes.push(note.to_owned());
+    }
+    Ok(history)
 }
 
-/// Strips terminal colours and replaces non-breaking spaces. Either would make an operation look
-/// like an unrelated line.
-fn strip_ansi(line: &str) -> Cow<'_, str> {
-    if !line.contains('\u{1b}') && !line.contains('\u{a0}') {
-        return Cow::Borrowed(line);
+/// Strips terminal colours, and replaces typographic spaces up to the first string. Either would
+/// make an operation look like an unrelated line.
+fn plain(line: &str) -> Cow<'_, str> {
+    let line = without_colours(line);
+    if line.is_ascii() {
+        return line;
     }
-    let line = line.replace('\u{a0}', " ");
-    let mut pieces = line.split('\u{1b}');
-    let mut plain = pieces.next().unwrap_or_default().to_owned();
-    for piece in pieces {
-        // An escape sequence such as `[32m` ends at its first letter.
-        let end = piece.find(|c: char| c.is_ascii_alphabetic());
-        plain.push_str(end.map_or("", |end| &piece[end + 1..]));
-    }
-    Cow::Owned(plain)
+    let (head, tail) = line.split_at(line.find('"').unwrap_or(line.len()));
+    Cow::Owned(head.replace(|c| lookalike(c) == Some(' '), " ") + tail)
 }
 
 /// Returns true if one of the first `lines_max` lines is an operation.
@@ -78,40 +92,59 @@ pub(crate) fn is_log(bytes: &[u8], lines_max: usize) -> bool {
     lines
         .filter_map(|line| std::str::from_utf8(line).ok())
         .any(|line| {
-            let line = &*strip_ansi(line);
-            let typed = tokens(line).zip(tokens(line).skip(1));
-            typed
-                .into_iter()
-                .any(|((_, process), (_, kind))| is_process(process) && is_type(kind))
+            let line = &*plain(line);
+            let start = operation_start(line).filter(|_| !is_comment(line));
+            let mut words = tokens(&line[start.unwrap_or(line.len())..]).map(|(_, word)| word);
+            match (words.next(), words.next()) {
+                (Some(first), Some(second)) if is_process(first) => {
+                    is_type(second) || second == EventType::Invoke.name()
+                }
+                (first, _) => first.is_some_and(is_type),
+            }
         })
 }
 
-/// Returns the offset of the process field, if the line looks like an operation.
+/// Returns true if someone has put the line behind a comment mark.
+fn is_comment(line: &str) -> bool {
+    let line = line.trim_ascii_start();
+    let rest = line.trim_start_matches(['#', ';', '/']);
+    let mut words = tokens(rest).map(|(_, word)| word);
+    // Build logs number their steps: `#12 INFO …`.
+    let is_marked = rest.starts_with([' ', '\t'])
+        || (words.next().is_some_and(is_process) && words.next().is_some_and(is_type));
+    rest.len() < line.len() && is_marked
+}
+
+/// Returns the offset of the first field, if the line looks like an operation.
 fn operation_start(line: &str) -> Option<usize> {
-    let tabbed = |at: usize, token: &str| {
-        line[..at].ends_with('\t') || line[at + token.len()..].starts_with('\t')
+    let words: Vec<(usize, &str)> = tokens(line).take(PREFIX_WORDS_MAX).collect();
+    let word = |number: usize| words.get(number).map_or("", |(_, word)| *word);
+    let tab_follows = |number: usize| {
+        let end = words.get(number).map(|(at, word)| at + word.len());
+        end.is_some_and(|end| line[end..].starts_with('\t'))
     };
-    let typed = tokens(line)
-        .zip(tokens(line).skip(1))
-        .find(|((_, process), (at, kind))| {
-            is_type(kind) && (is_process(process) || tabbed(*at, kind))
-        });
-    if let Some(((start, _), _)) = typed {
-        return Some(start);
+    let is_name = |number: usize| word(number).starts_with([':', '"']);
+    // An operation begins its line, or follows the logger's name.
+    let logger = (0..words.len()).find(|it| LOGGERS.contains(&word(*it).trim_end_matches(':')));
+    let first = logger.map_or(0, |it| it + 1 + usize::from(word(it + 1) == "-"));
+    // Without a process, as people quote operations.
+    if is_type(word(first)) && is_name(first + 1) && !word(first + 2).is_empty() {
+        return Some(words[first].0);
     }
-    // The line has no known event type. It may still be an operation if it comes from the operation
-    // logger, or starts with a process and a tab.
-    let logged = tokens(line)
-        .skip_while(|(_, token)| token.trim_end_matches(':') != LOGGER)
-        .skip(1)
-        .find(|(_, token)| *token != "-");
-    let (start, first) = logged.or_else(|| tokens(line).next())?;
-    let followed_by_tab = line[start + first.len()..].starts_with('\t');
-    let looks_like_one = match logged {
-        Some(_) => is_process(first) || followed_by_tab,
-        None => is_process(first) && followed_by_tab,
+    // Elsewhere in a line, `3 :ok 3` is part of a map of results.
+    let typed = (0..words.len()).find(|&it| {
+        let is_placed = it == first || is_name(it + 2) || word(it + 2).is_empty();
+        let is_tabbed = tab_follows(it) || tab_follows(it + 1);
+        is_type(word(it + 1)) && (is_tabbed || (is_process(word(it)) && is_placed))
+    });
+    // A line without a known type may be a damaged operation.
+    let has_fields = is_name(first + 1) && is_name(first + 2) && !word(first + 3).is_empty();
+    let is_damaged = match logger {
+        Some(_) => is_process(word(first)) || tab_follows(first),
+        None => is_process(word(first)) && (tab_follows(first) || has_fields),
     };
-    looks_like_one.then_some(start)
+    let start = typed.or(is_damaged.then_some(first))?;
+    Some(words.get(start)?.0)
 }
 
 /// Reads the operation that begins at `start` in a line.
@@ -126,7 +159,9 @@ fn operation(line: &str, start: usize, number: u32) -> Result<Fields, ReadError>
         ..Fields::default()
     };
     let mut reader = Reader::new(text);
-    fields.process = Some(reader.value().map_err(failed)?);
+    if !tokens(text).next().is_some_and(|(_, first)| is_type(first)) {
+        fields.process = Some(reader.value().map_err(failed)?);
+    }
     fields.kind = Some(reader.value().map_err(failed)?);
     fields.f = Some(reader.value().map_err(failed)?);
     let at = reader.offset();
@@ -139,14 +174,16 @@ fn operation(line: &str, start: usize, number: u32) -> Result<Fields, ReadError>
         );
         return Ok(fields);
     }
-    fields.value = Some(reader.value().map_err(failed)?);
+    fields.value = Some(reader.whole_value().map_err(failed)?);
     let rest = &text[reader.offset()..];
     if rest.trim_ascii().is_empty() {
         return Ok(fields);
     }
-    // Pasted text has spaces instead of tabs. There, only `fail` and `info` may have a reason.
+    // Pasted text has spaces instead of tabs. There, what follows the value of an `ok` could be more
+    // of that value, unless it is named like an error.
     let kind = fields.kind.as_ref().and_then(Value::as_text);
-    let has_reason = matches!(kind, Some("fail" | "info"));
+    let has_reason = matches!(kind, Some("fail" | "info"))
+        || rest.trim_ascii().trim_start_matches('[').starts_with(':');
     if !rest.starts_with('\t') && !has_reason {
         return Err(malformed(
             format!(
@@ -161,27 +198,35 @@ fn operation(line: &str, start: usize, number: u32) -> Result<Fields, ReadError>
     Ok(fields)
 }
 
-/// Returns true if the line looks pasted: it starts with its operation and has no tabs. Such a line
-/// is assumed not to end mid-word.
-fn is_pasted(line: &str, start: usize) -> bool {
-    line[..start].trim_ascii().is_empty() && !line.contains('\t')
-}
-
 /// Returns true if truncation cannot have changed the meaning of a last line without a newline.
 ///
 /// `1` or `:time` could be a truncated value, but `[1 2]` and `nil` cannot. A number is accepted if
-/// it is not a prefix of another value in the file. A failure could have lost its reason, which
-/// matters only for a compare-and-set.
-fn is_certainly_complete(text: &str, last: &Event, before: &HistoryBuilder) -> bool {
+/// it is not a prefix of another value in the file, and a name if it also occurs before. A failure
+/// could have lost its reason, which matters only for a compare-and-set, in a file that gives any.
+fn is_certainly_complete(text: &str, last: &Event, builder: &HistoryBuilder) -> bool {
+    let events = builder.events();
+    let before = || events.iter().take(events.len() - 1);
     match last.kind {
         EventType::Info => true,
-        EventType::Fail => last.error.is_some() || &*last.f != "cas",
+        EventType::Fail => {
+            let has_reason =
+                |it: Event| it.kind == last.kind && it.f == last.f && it.error.is_some();
+            let is_cas = &*last.f == "cas" && last.error.is_none();
+            !is_cas || (text.trim_ascii_end().ends_with(']') && !before().any(has_reason))
+        }
         EventType::Invoke | EventType::Ok => {
             let word = tokens(text).last().map_or("", |(_, token)| token);
-            let is_closed =
-                word.ends_with([']', ')', '}', '"']) || ["nil", "true", "false"].contains(&word);
-            let is_number = last.value.as_int().is_some();
-            is_closed || (is_number && !before.has_longer_value(&last.value))
+            let is_closed = word.ends_with([']', ')', '}', '"'])
+                || ["nil", "true", "false", EXHAUSTED].contains(&word.trim_start_matches(':'));
+            let invocation = before().rfind(|it| it.process == last.process);
+            let is_echo =
+                last.kind == EventType::Ok && invocation.is_some_and(|it| it.value == last.value);
+            let is_known =
+                last.value.as_int().is_some() || before().any(|it| it.value == last.value);
+            let printed = |value: &Value| value.to_string().trim_matches('"').to_owned();
+            let own = printed(&last.value);
+            let is_longer = |other: String| other.len() > own.len() && other.starts_with(&own);
+            is_closed || is_echo || (is_known && !before().any(|it| is_longer(printed(&it.value))))
         }
     }
 }
@@ -194,7 +239,7 @@ fn tokens(line: &str) -> impl Iterator<Item = (usize, &str)> + Clone {
 }
 
 fn is_process(token: &str) -> bool {
-    token == NEMESIS || token.bytes().all(|byte| byte.is_ascii_digit())
+    token == NEMESIS || (!token.is_empty() && token.bytes().all(|byte| byte.is_ascii_digit()))
 }
 
 fn is_type(token: &str) -> bool {

@@ -93,6 +93,8 @@ pub(super) fn read_porcupine_kv(source: impl Read) -> Result<History, ReadError>
     let mut builder = HistoryBuilder::new(Style::Edn);
     let seen = SeenDeviations::default();
     each_line(source, |number, line| {
+        let line = str::from_utf8(line);
+        let line = line.map_err(|_| ReadErrorKind::NotText.at_line(number as usize))?;
         let (line, whole) = (line.trim_ascii_end(), line.ends_with('\n'));
         let failed = |error: SyntaxError| {
             let place = (number, column(line, error.offset));

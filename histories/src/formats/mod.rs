@@ -19,7 +19,7 @@ mod wrapping;
 mod write;
 
 use std::fmt;
-use std::fs::File;
+use std::fs::{self, File};
 use std::io::{Cursor, Read};
 use std::path::Path;
 use std::str::FromStr;
@@ -44,6 +44,13 @@ const DETECTION_LINES_MAX: usize = 100_000;
 
 /// The size of the file prefix that format detection tries first.
 const PREFIX_BYTES: u64 = 1 << 20;
+
+/// A file up to this size that does not parse is loaded whole, for the second tries that a
+/// short file gets.
+const PASTED_BYTES_MAX: u64 = 64 << 20;
+
+/// A log may start like EDN, with a comment or a prompt. This many lines tell them apart.
+const PREAMBLE_LINES_MAX: usize = 20;
 
 /// A history file format.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
@@ -184,7 +191,13 @@ fn read_open(path: &Path, format: Option<Format>) -> Result<(History, Format), R
         // The prefix was not enough to detect the format. Try the whole file.
         None => return read_bytes(&all(Cursor::new(bytes).chain(file))?, format),
     };
-    Ok((history?, recognised.unwrap_or(Format::Jsonl)))
+    let is_retried = metadata.is_file() && metadata.len() <= PASTED_BYTES_MAX;
+    match history {
+        Err(error) if is_retried && pasted::may_cause(&error.kind) => {
+            read_bytes(&fs::read(path).map_err(unreadable)?, format)
+        }
+        history => Ok((history?, recognised.unwrap_or(Format::Jsonl))),
+    }
 }
 
 /// Reads the source to its end. Fails if it exceeds `HISTORY_BYTES_MAX`.
@@ -221,21 +234,24 @@ fn read_bytes(bytes: &[u8], format: Option<Format>) -> Result<(History, Format),
     if wrapping::is_wrapped(bytes) {
         return read_bytes(&wrapping::unwrap(bytes)?, format);
     }
-    let read = read_text(bytes, format);
-    if let Err(error) = &read
-        && pasted::may_cause(&error.kind)
-        && let Some(text) = pasted::plain(bytes)
-        && let Ok((mut history, format)) = read_text(text.as_bytes(), format)
-    {
-        history.events.notes.push(pasted::NOTE.to_owned());
-        return Ok((history, format));
+    let error = match read_text(bytes, format) {
+        Err(error) if pasted::may_cause(&error.kind) => error,
+        read => return read,
+    };
+    match pasted::plain(bytes).map(|text| read_text(text.as_bytes(), format)) {
+        Some(Ok((mut history, format))) if !history.events.is_empty() => {
+            history.events.notes.push(pasted::NOTE.to_owned());
+            Ok((history, format))
+        }
+        // The reader that got further has found the real fault.
+        Some(Err(later)) if later.line > error.line => Err(later),
+        _ => Err(error),
     }
-    read
 }
 
 /// Parses `bytes` without unwrapping them or cleaning up pasted text.
-fn read_text(bytes: &[u8], format: Option<Format>) -> Result<(History, Format), ReadError> {
-    let format = match format {
+fn read_text(bytes: &[u8], named: Option<Format>) -> Result<(History, Format), ReadError> {
+    let format = match named {
         Some(format) => format,
         None => detect(bytes)?,
     };
@@ -244,7 +260,13 @@ fn read_text(bytes: &[u8], format: Option<Format>) -> Result<(History, Format), 
         Format::Edn => edn_lines::read(Cursor::new(bytes), bytes.len() as u64),
         format => read_source(bytes, bytes.len() as u64, format),
     };
-    Ok((history?, format))
+    match history {
+        // Only the first line was like Porcupine's.
+        Err(_) if named.is_none() && format == Format::PorcupineKv => {
+            read_text(bytes, Some(Format::Edn))
+        }
+        history => Ok((history?, format)),
+    }
 }
 
 /// Reads a history of about `length` bytes, buffering as little as the format allows.
@@ -275,6 +297,8 @@ pub fn detect(bytes: &[u8]) -> Result<Format, ReadError> {
     let bytes = bytes.strip_prefix(BYTE_ORDER_MARK).unwrap_or(bytes);
     let start = after_comments(bytes);
     let (object, element) = (inside(start, b'{'), inside(start, b'['));
+    // `jq -s` puts an array into another.
+    let slurped = element.map(|element| inside(element, b'[').unwrap_or(element));
     let begins = |text: Option<&[u8]>, bytes: &[u8]| {
         text.and_then(<[u8]>::first)
             .is_some_and(|first| bytes.contains(first))
@@ -283,12 +307,19 @@ pub fn detect(bytes: &[u8]) -> Result<Format, ReadError> {
         None => Err(ReadErrorKind::Empty.nowhere()),
         Some(b'{') if begins(object, b"\"") => Ok(Format::Jsonl),
         Some(b'{') if maps::is_porcupine_kv(start) => Ok(Format::PorcupineKv),
+        Some(b'(' | b'#' | b';') if jepsen_log::is_log(start, PREAMBLE_LINES_MAX) => {
+            Ok(Format::JepsenLog)
+        }
         Some(b'{' | b'(' | b'#' | b'^' | b';') => Ok(Format::Edn),
-        Some(b'[') if begins(element.and_then(|element| inside(element, b'{')), b"\"") => {
+        Some(b'[') if begins(slurped.and_then(|element| inside(element, b'{')), b"\"") => {
             Ok(Format::ElleJson)
         }
         Some(b'[') if begins(element, b"{]#^;") => Ok(Format::Edn),
         Some(_) if jepsen_log::is_log(start, DETECTION_LINES_MAX) => Ok(Format::JepsenLog),
+        Some(_) if start.starts_with(b"JEPSEN") => {
+            let what = "is in Jepsen's binary format (hint: name the history.edn beside it)";
+            Err(ReadErrorKind::Malformed(what.to_owned()).nowhere())
+        }
         Some(_) => Err(ReadErrorKind::Unrecognised.nowhere()),
     }
 }
@@ -298,10 +329,10 @@ fn inside(text: &[u8], byte: u8) -> Option<&[u8]> {
     Some(after_comments(text.strip_prefix(&[byte])?))
 }
 
-/// Skips leading whitespace and comment lines that start with `# ` or `##`.
+/// Skips leading whitespace and comment lines that start with `#` and no EDN.
 fn after_comments(text: &[u8]) -> &[u8] {
     let mut rest = text.trim_ascii_start();
-    while rest.starts_with(b"# ") || rest.starts_with(b"##") {
+    while let [b'#', b' ' | b'\t' | b'#' | b'!' | b'\r' | b'\n', ..] = rest {
         let newline = rest.iter().position(|byte| *byte == b'\n');
         rest = rest[newline.unwrap_or(rest.len())..].trim_ascii_start();
     }

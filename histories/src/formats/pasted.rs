@@ -1,23 +1,19 @@
-//! Cleans up text pasted from web pages, chats and editors.
+//! Cleans up text pasted from web pages, chats, terminals and editors.
+
+use std::borrow::Cow;
 
 use super::error::ReadErrorKind;
+use crate::scanner::lookalike;
 
-/// Typographic characters and their ASCII replacements.
-const LOOKALIKES: [(char, char); 7] = [
-    ('\u{a0}', ' '),
-    ('\u{2007}', ' '),
-    ('\u{202f}', ' '),
-    ('\u{200b}', ' '),
-    ('“', '"'),
-    ('”', '"'),
-    ('„', '"'),
-];
+/// What opens and closes a block of code in Markdown.
+const FENCE: &str = "```";
 
-/// Prefixes of lines to ignore: Markdown code fences and comments.
-const IGNORED_PREFIXES: [&str; 2] = ["```", "//"];
+/// Prefixes of lines to ignore: code fences, comments and shell prompts.
+const IGNORED_PREFIXES: [&str; 3] = [FENCE, "//", "$ "];
 
 /// The note added to a history that needed this cleanup.
-pub(super) const NOTE: &str = "lines that begin with ``` or // are ignored, and typographic spaces and quotes read as plain ones";
+pub(super) const NOTE: &str = "read as pasted text: comments, prompts, colours, quote marks and what surrounds a block of code \
+     are ignored, and typographic spaces and quotes read as plain ones";
 
 /// Returns true if pasting could have caused `error`.
 pub(super) fn may_cause(error: &ReadErrorKind) -> bool {
@@ -30,23 +26,46 @@ pub(super) fn may_cause(error: &ReadErrorKind) -> bool {
 /// Returns the cleaned text, or `None` if it is unchanged or not UTF-8.
 pub(super) fn plain(bytes: &[u8]) -> Option<String> {
     let text = str::from_utf8(bytes).ok()?;
+    let is_fence = |line: &str| line.trim_start().starts_with(FENCE);
+    // With more or fewer fences, it is not certain which side of them has the history.
+    let is_fenced = text.lines().filter(|line| is_fence(line)).count() == 2;
+    let mut is_outside = is_fenced;
     let mut plain = String::with_capacity(text.len());
     for line in text.split_inclusive('\n') {
-        let is_data = !IGNORED_PREFIXES
-            .iter()
-            .any(|start| line.trim_start().starts_with(start));
-        match is_data {
-            true => plain.extend(line.chars().map(to_ascii)),
+        is_outside ^= is_fenced && is_fence(line);
+        let line = without_colours(line);
+        // The marks of a quotation, and of a record in a sequence of JSON texts.
+        let line = line.trim_start_matches(['>', '\u{1e}']);
+        let is_prose = is_outside && !line.contains(['{', '\t']);
+        match is_prose || is_ignored(line) {
             // Lines keep their numbers.
-            false => plain.push('\n'),
+            true => plain.push('\n'),
+            false => plain.extend(line.chars().map(|c| lookalike(c).unwrap_or(c))),
         }
     }
     (plain != text).then_some(plain)
 }
 
-fn to_ascii(character: char) -> char {
-    let known = LOOKALIKES
-        .iter()
-        .find(|(lookalike, _)| *lookalike == character);
-    known.map_or(character, |(_, ascii)| *ascii)
+fn is_ignored(line: &str) -> bool {
+    let line = line.trim_start_matches([' ', '\t']);
+    // `#` also starts EDN's tags and sets, and the last line may be a tag that is cut off.
+    let is_comment = line.starts_with('#')
+        && line.ends_with('\n')
+        && !line.starts_with("#_")
+        && !line.contains(['{', '}', '[', ']', '"']);
+    is_comment || IGNORED_PREFIXES.iter().any(|start| line.starts_with(start))
+}
+
+/// Strips a terminal's escape sequences.
+pub(super) fn without_colours(line: &str) -> Cow<'_, str> {
+    let Some((plain, rest)) = line.split_once('\u{1b}') else {
+        return Cow::Borrowed(line);
+    };
+    let mut plain = plain.to_owned();
+    for piece in rest.split('\u{1b}') {
+        // A sequence such as `[32m` ends at its first letter.
+        let end = piece.find(|c: char| c.is_ascii_alphabetic());
+        plain.push_str(end.map_or("", |end| &piece[end + 1..]));
+    }
+    Cow::Owned(plain)
 }

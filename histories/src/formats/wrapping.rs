@@ -5,7 +5,7 @@ use flate2::read::MultiGzDecoder;
 use super::error::{ReadError, ReadErrorKind};
 
 /// The magic bytes of each wrapping.
-const WRAPPINGS: [(&[u8], Wrapping); 9] = [
+const WRAPPINGS: [(&[u8], Wrapping); 11] = [
     (b"\x1f\x8b", Wrapping::Gzip),
     (b"\x28\xb5\x2f\xfd", Wrapping::Other("zstd -dc FILE")),
     (b"\xfd7zXZ", Wrapping::Other("xz -dc FILE")),
@@ -13,6 +13,8 @@ const WRAPPINGS: [(&[u8], Wrapping); 9] = [
     (b"\x04\x22\x4d\x18", Wrapping::Other("lz4 -dc FILE")),
     (b"PK\x03\x04", Wrapping::Other("unzip -p FILE")),
     (b"7z\xbc\xaf", Wrapping::Other("7z x -so FILE")),
+    (b"\xff\xfe\0\0", Wrapping::Utf32(u32::from_le_bytes)),
+    (b"\0\0\xfe\xff", Wrapping::Utf32(u32::from_be_bytes)),
     (b"\xff\xfe", Wrapping::Utf16(u16::from_le_bytes)),
     (b"\xfe\xff", Wrapping::Utf16(u16::from_be_bytes)),
 ];
@@ -29,6 +31,7 @@ enum Wrapping {
     Gzip,
     /// Text as Windows writes it.
     Utf16(fn([u8; 2]) -> u16),
+    Utf32(fn([u8; 4]) -> u32),
     /// Classic Mac OS line endings.
     CarriageReturns,
     /// An unsupported format, with a command that prints its contents.
@@ -53,17 +56,18 @@ fn wrapping(beginning: &[u8]) -> Option<Wrapping> {
     {
         return Some(Wrapping::Other("tar -xOf FILE PATH"));
     }
-    // Detect UTF-16 without a byte order mark: a history's first characters each have a zero byte.
+    let text = beginning.trim_ascii_end();
+    // Without a byte order mark, the zero bytes of a history's first characters tell the encoding.
     match beginning {
+        [1..=255, 0, 0, 0, 1..=255, 0, 0, 0, ..] => Some(Wrapping::Utf32(u32::from_le_bytes)),
+        [0, 0, 0, 1..=255, 0, 0, 0, 1..=255, ..] => Some(Wrapping::Utf32(u32::from_be_bytes)),
         [first, 0, second, 0, ..] if *first > 0 && *second > 0 => {
             Some(Wrapping::Utf16(u16::from_le_bytes))
         }
         [0, first, 0, second, ..] if *first > 0 && *second > 0 => {
             Some(Wrapping::Utf16(u16::from_be_bytes))
         }
-        _ if !beginning.contains(&b'\n') && beginning.trim_ascii_end().contains(&b'\r') => {
-            Some(Wrapping::CarriageReturns)
-        }
+        _ if !text.contains(&b'\n') && text.contains(&b'\r') => Some(Wrapping::CarriageReturns),
         _ => None,
     }
 }
@@ -80,7 +84,15 @@ pub(super) fn unwrap(bytes: &[u8]) -> Result<Vec<u8>, ReadError> {
         inside = match wrapping(&inside) {
             None => return Ok(inside),
             Some(Wrapping::Gzip) => super::all(MultiGzDecoder::new(&*inside)).map_err(damaged)?,
-            Some(Wrapping::Utf16(number)) => of_utf16(&inside, number)?,
+            Some(Wrapping::Utf16(number)) => {
+                let (pairs, rest) = inside.as_chunks();
+                let characters = char::decode_utf16(pairs.iter().map(|pair| number(*pair)));
+                to_utf8(characters.map(Result::ok), rest)?
+            }
+            Some(Wrapping::Utf32(number)) => {
+                let (words, rest) = inside.as_chunks();
+                to_utf8(words.iter().map(|word| char::from_u32(number(*word))), rest)?
+            }
             Some(Wrapping::CarriageReturns) => {
                 let newline = |byte: &u8| if *byte == b'\r' { b'\n' } else { *byte };
                 inside.iter().map(newline).collect()
@@ -104,12 +116,15 @@ fn damaged(error: ReadError) -> ReadError {
     }
 }
 
-fn of_utf16(bytes: &[u8], number: fn([u8; 2]) -> u16) -> Result<Vec<u8>, ReadError> {
-    let (pairs, rest) = bytes.as_chunks::<2>();
-    let mut text = String::with_capacity(pairs.len());
+/// Collects decoded characters. `rest` is what was too short for another.
+fn to_utf8(
+    characters: impl Iterator<Item = Option<char>>,
+    rest: &[u8],
+) -> Result<Vec<u8>, ReadError> {
+    let mut text = String::new();
     let mut line = 1;
-    for character in char::decode_utf16(pairs.iter().map(|pair| number(*pair))) {
-        let character = character.map_err(|_| ReadErrorKind::NotText.at_line(line))?;
+    for character in characters {
+        let character = character.ok_or_else(|| ReadErrorKind::NotText.at_line(line))?;
         line += usize::from(character == '\n');
         text.push(character);
     }

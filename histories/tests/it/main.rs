@@ -9,9 +9,11 @@ mod formats;
 mod jepsen_log;
 mod jsonl;
 mod parts;
+mod pasted;
 mod positions;
 mod properties;
 mod recorder;
+mod shapes;
 mod views;
 mod wrapping;
 

@@ -15,6 +15,10 @@ fn utf16(text: &str, bytes: fn(u16) -> [u8; 2]) -> Vec<u8> {
     text.encode_utf16().flat_map(bytes).collect()
 }
 
+fn utf32(text: &str, bytes: fn(u32) -> [u8; 4]) -> Vec<u8> {
+    text.chars().map(u32::from).flat_map(bytes).collect()
+}
+
 fn gzip(bytes: &[u8]) -> Vec<u8> {
     let mut encoder = GzEncoder::new(Vec::new(), Compression::fast());
     encoder
@@ -34,6 +38,11 @@ fn wrappings_are_removed() {
         utf16(&marked, u16::to_be_bytes),
         utf16(EDN, u16::to_le_bytes),
         utf16(EDN, u16::to_be_bytes),
+        utf32(&marked, u32::to_le_bytes),
+        utf32(&marked, u32::to_be_bytes),
+        utf32(EDN, u32::to_le_bytes),
+        utf32(EDN, u32::to_be_bytes),
+        EDN.replacen('\n', "\r", 1).into_bytes(),
         gzip(EDN.as_bytes()),
         gzip(&utf16(&marked, u16::to_le_bytes)),
         // Concatenated gzip members.
@@ -55,12 +64,13 @@ fn wrappings_are_removed() {
 fn unsupported_and_damaged_wrappings_are_reported() {
     let mut tar = vec![b'x'; 512];
     tar[257..262].copy_from_slice(b"ustar");
-    let rows: [(&[u8], &str); 6] = [
+    let rows: [(&[u8], &str); 7] = [
         (
             b"\x28\xb5\x2f\xfd\0",
             "is compressed (hint: zstd -dc FILE |",
         ),
         (b"PK\x03\x04\0", "is compressed (hint: unzip -p FILE |"),
+        (b"JEPSEN\0\0\0\x01", "hint: name the history.edn"),
         (&tar, "is compressed (hint: tar -xOf FILE PATH |"),
         (&gzip(EDN.as_bytes())[..30], "is compressed, and damaged"),
         (b"{:f \"k\xe4se\"}", "hint: iconv -f WINDOWS-1252"),
