@@ -149,12 +149,12 @@ impl<'a> Counter<'a> {
                     adds.push((op, by));
                     read(by)
                 }
-                (f, None) if ADDS.contains(&f) => {
+                ("read" | "get", _) => read(0),
+                // An operation of another name may be an add too.
+                _ => {
                     is_clear = false;
                     false
                 }
-                ("read" | "get", _) => read(0),
-                _ => false,
             };
             tally.add("strange", usize::from(!is_understood));
         }

@@ -107,7 +107,8 @@ impl Model for MultiRegister {
         let operation = Recorded::new(self.name(), operation);
         let mut steps = Vec::new();
         match (&*operation.f, &operation.input, &operation.output) {
-            ("txn", Value::List(requested), _) => {
+            ("txn" | "write", Value::List(requested), _)
+            | ("read", Value::List(requested), Value::List(_)) => {
                 for step in self.answered(operation, requested)? {
                     steps.extend(self.parse_step(operation, step)?);
                 }
@@ -118,8 +119,7 @@ impl Model for MultiRegister {
             }
             ("write", Value::Map(entries), _) => {
                 operation.update()?;
-                let written = entries.iter();
-                steps.extend(written.map(|(r, v)| Step::Write(r.clone(), v.clone())));
+                steps.extend(entries.iter().cloned().map(|(r, v)| Step::Write(r, v)));
             }
             ("read", _, Value::Nil) => {}
             ("read", _, found) | ("txn" | "write", found, _) => {
