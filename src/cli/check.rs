@@ -1,23 +1,23 @@
 //! `whitewater check`: judge a recorded history, with no cluster.
 
+mod balances;
+mod choice;
+mod dialects;
+mod inference;
+
 use std::mem::ManuallyDrop;
 use std::path::Path;
-use std::str::FromStr;
 
 use checkers::certificate::{self, CertifyError, VerifyError};
-use checkers::{
-    Analysis, Cancel, Check, Consistency, Limits, ModelKind, ModelOptions, NilReads, Report,
-    Verdict,
-};
-use histories::{Format, History, Parts, Value};
+use checkers::{Cancel, Check, Limits, ModelKind, ModelOptions, Report, Verdict};
+use histories::{Format, History, Parts};
 use serde::Serialize;
-use workloads::Workload;
 
-use super::args::{CheckArgs, KeysArg, LimitArgs, NilReadsArg};
+use super::args::{CheckArgs, KeysArg, LimitArgs};
 use super::bounds::Bounds;
 use super::exit::Exit;
-use super::input::{Source, history_file, suggest};
-use super::{fail, jepsen, print, print_verdict};
+use super::input::{Source, history_file};
+use super::{fail, print, print_verdict};
 use crate::certificates::{self, WriteError};
 use crate::criteria::Criteria;
 use crate::judge::{Judged, judge, parts};
@@ -104,7 +104,7 @@ fn check_in_parts(
     let Some(parts) = parts.map_err(|error| error.to_string())? else {
         return Ok(None);
     };
-    let asked = criteria(args, parts.outline())?;
+    let asked = choice::criteria(args, parts.outline())?;
     // Foreign banks and queues are adapted as a whole: starting balances, drains.
     let is_adapted = asked.is_of_bank()
         || asked
@@ -115,7 +115,7 @@ fn check_in_parts(
         return Ok(None);
     }
     warn_if_torn(parts.outline());
-    let criteria = resolve_criteria(args, &mut parts.outline().clone(), Format::Jsonl)?;
+    let criteria = choice::resolve(args, &mut parts.outline().clone(), Format::Jsonl)?;
     let decided = parts::Decided::default();
     let (part, judged) = parts::judge_parts(parts, &decided, &criteria, &bounds.left(limits))?;
     Ok(Some((part, criteria, judged)))
@@ -203,6 +203,8 @@ fn write_report(
 fn note_number_format(history: &History, criteria: &Criteria, report: &mut Report) {
     let text = match report.verdict {
         Verdict::Valid => None,
+        // To a bank, the accounts 1 and "1" are the same.
+        Verdict::Invalid if criteria.is_of_bank() => None,
         Verdict::Invalid => history.other_form().map(|(found, written)| {
             format!(
                 "{found} was found and never written, but {written} was: --numbers-by-value takes them \
@@ -363,128 +365,9 @@ fn prepare(args: &CheckArgs) -> Result<(History, Criteria), String> {
         format: &args.format,
         keys: args.keys,
         failed_cas: args.failed_cas,
+        numbers_by_value: args.numbers_by_value,
     };
     let (mut history, format) = source.read()?;
-    if args.numbers_by_value {
-        history.unify_numbers();
-    }
-    let criteria = resolve_criteria(args, &mut history, format)?;
+    let criteria = choice::resolve(args, &mut history, format)?;
     Ok((history, criteria))
-}
-
-/// Applies the options to the criteria, and adapts the history to them.
-fn resolve_criteria(
-    args: &CheckArgs,
-    history: &mut History,
-    format: Format,
-) -> Result<Criteria, String> {
-    let mut criteria = criteria(args, history)?;
-    let models = args.consistency_models.iter().map(|name| {
-        let model = Consistency::from_str(name);
-        model.map_err(|error| suggest(&error, name, Consistency::ALL.map(Consistency::as_str)))
-    });
-    let models: Vec<Consistency> = models.collect::<Result<_, _>>()?;
-    if !models.is_empty() {
-        criteria.consistency = models;
-    }
-    if !criteria.consistency.is_empty() && !criteria.has_transactions() {
-        return Err(
-            "--consistency-model does nothing without the check list-append or rw-register"
-                .to_owned(),
-        );
-    }
-    if let Some(initial) = args.initial.as_deref().map(initial_value).transpose()? {
-        criteria.initial = Some(initial);
-    }
-    // Only Whitewater's own histories start with the bank workload's balances.
-    if args.initial.is_none() && history.header.run.is_none() && criteria.is_of_bank() {
-        infer_balances(args, history, &mut criteria);
-    }
-    let is_queue = |model: &ModelOptions| model.kind == ModelKind::FifoQueue;
-    if criteria.model.as_ref().is_some_and(is_queue) && history.expand_drains() {
-        say(format_args!(
-            "whitewater: {}: each drain is judged as the dequeues it stands for",
-            args.file.display()
-        ));
-    }
-    if let Some(model) = &mut criteria.model {
-        model.initial = criteria.initial.clone().or(missing_key(model.kind, format));
-        model.nil_reads = match args.nil_reads {
-            NilReadsArg::Observe => NilReads::Observe,
-            NilReadsArg::Any => NilReads::Any,
-        };
-    }
-    Ok(criteria)
-}
-
-/// Returns the requested criteria, or else infers them from the header or the Jepsen store.
-fn criteria(args: &CheckArgs, history: &History) -> Result<Criteria, String> {
-    if let Some(name) = &args.workload {
-        let workload = workloads::by_name(name)
-            .map_err(|error| suggest(&error, name, workloads::ALL.map(Workload::name)))?;
-        return Criteria::of_workload(workload.name(), workload.model().unwrap_or_default());
-    }
-    let model = args.model.as_deref().map(|name| {
-        let kind = ModelKind::from_str(name);
-        kind.map_err(|error| suggest(&error, name, ModelKind::ALL.map(ModelKind::as_str)))
-    });
-    let checks = args.checks.iter().map(|name| {
-        let analysis = Analysis::from_str(name);
-        analysis.map_err(|error| suggest(&error, name, Analysis::ALL.map(Analysis::as_str)))
-    });
-    let asked = Criteria {
-        model: model.transpose()?.map(ModelOptions::new),
-        analyses: checks.collect::<Result<_, _>>()?,
-        ..Criteria::default()
-    };
-    match &history.header.run {
-        _ if asked != Criteria::default() => Ok(asked),
-        Some(run) => Criteria::of_run(&run.system, &run.workload, &run.model),
-        None if args.file.is_dir() => {
-            let file = history_file(&args.file)?;
-            let (criteria, explanation) = jepsen::criteria(&file, history)?;
-            say(format_args!(
-                "whitewater: {}: {explanation}",
-                file.display()
-            ));
-            Ok(criteria)
-        }
-        None => Err(format!(
-            "{} does not say which model to check (hint: --model with one of {}; or --workload, \
-             or --check)",
-            args.file.display(),
-            ModelKind::ALL.map(ModelKind::as_str).join(", ")
-        )),
-    }
-}
-
-/// Infers a bank's initial balances from the first read. If that fails, a workload uses only its
-/// checks, because the model needs the balances.
-fn infer_balances(args: &CheckArgs, history: &History, criteria: &mut Criteria) {
-    let file = args.file.display();
-    criteria.initial = checkers::starting_balances(&history.operations());
-    match &criteria.initial {
-        Some(initial) => say(format_args!(
-            "whitewater: {file}: at the start the accounts hold {initial}, by what the first read \
-             shows (--initial says otherwise)"
-        )),
-        None if !criteria.analyses.is_empty() => {
-            criteria.model = None;
-            say(format_args!(
-                "whitewater: {file}: the first read does not show the initial balances, so only \
-                 totals and overdrafts are judged (--initial tells, as {{0 10, 1 10}})"
-            ));
-        }
-        None => {}
-    }
-}
-
-fn initial_value(text: &str) -> Result<Value, String> {
-    histories::edn::parse_value(text)
-        .map_err(|error| format!("--initial {text}: {error} (hint: e.g. 0, nil or {{:x 0, :y 0}})"))
-}
-
-/// In Porcupine's kv histories a key that is missing reads as the empty string.
-fn missing_key(kind: ModelKind, format: Format) -> Option<Value> {
-    (kind == ModelKind::Kv && format == Format::PorcupineKv).then(|| Value::from(""))
 }

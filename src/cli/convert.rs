@@ -46,6 +46,7 @@ fn try_convert(args: &ConvertArgs) -> Result<(), String> {
         format: &args.from,
         keys: args.keys,
         failed_cas: args.failed_cas,
+        numbers_by_value: false,
     };
     let (history, _) = source.read()?;
     write(&history, format, output, args.force)?;

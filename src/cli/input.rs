@@ -21,6 +21,8 @@ pub struct Source<'a> {
     pub keys: KeysArg,
     /// The meaning of a failed compare-and-set.
     pub failed_cas: Option<FailedCasArg>,
+    /// Whether all forms of a number are equal.
+    pub numbers_by_value: bool,
 }
 
 impl Source<'_> {
@@ -52,6 +54,9 @@ impl Source<'_> {
             Some(FailedCasArg::NoEffect) => history.failed_cas = FailedCas::NoEffect,
             None => {}
         }
+        if self.numbers_by_value {
+            history.unify_numbers();
+        }
         self.place_keys(&mut history)?;
         Ok((history, format))
     }
@@ -79,9 +84,9 @@ impl Source<'_> {
                 )),
             },
         }
-        history
-            .split_tuples()
-            .map_err(|error| format!("{name}: {error} (because of --keys tuple)"))?;
+        history.split_tuples().map_err(|error| {
+            format!("{name}: {error} (hint: --keys field takes no keys from values)")
+        })?;
         history
             .validate()
             .map_err(|error| format!("{name}: the history contradicts itself: {error}"))
@@ -120,6 +125,15 @@ pub fn history_file(file: &Path) -> Result<PathBuf, String> {
             return Err("`-` does not work on Windows (hint: name a file)".to_owned());
         }
         return Ok(PathBuf::from("/dev/stdin"));
+    }
+    if let Ok(target) = file.read_link()
+        && !file.exists()
+    {
+        return Err(format!(
+            "{}: is a link to {}, which does not exist (hint: name the folder that it is in)",
+            file.display(),
+            target.display()
+        ));
     }
     if !file.is_dir() {
         return Ok(file.to_owned());

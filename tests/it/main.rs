@@ -14,6 +14,7 @@ mod clocks;
 mod convert;
 mod course;
 mod definitions;
+mod dialects;
 mod disks;
 mod docker;
 mod engine;

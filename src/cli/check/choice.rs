@@ -1,0 +1,187 @@
+//! Turns the options of `check` and what a history says of itself into criteria.
+
+use std::str::FromStr;
+
+use checkers::{Analysis, Consistency, ModelKind, ModelOptions, NilReads};
+use histories::{Format, History, Outcome, Value};
+use workloads::Workload;
+
+use super::{balances, dialects, inference};
+use crate::cli::args::{CheckArgs, NilReadsArg};
+use crate::cli::input::{history_file, suggest};
+use crate::criteria::Criteria;
+use crate::judge::named_models::bounds;
+use crate::reports::progress::say;
+
+/// Jepsen's names for workloads and checkers that have another name here.
+const JEPSENS: [(&str, Analysis); 5] = [
+    ("set-full", Analysis::Set),
+    ("total-queue", Analysis::UnorderedQueue),
+    ("append", Analysis::ListAppend),
+    ("wr", Analysis::RwRegister),
+    (LONG_FORK, Analysis::RwRegister),
+];
+
+const LONG_FORK: &str = "long-fork";
+
+/// Applies the options to the criteria, and adapts the history to them.
+pub fn resolve(
+    args: &CheckArgs,
+    history: &mut History,
+    format: Format,
+) -> Result<Criteria, String> {
+    let file = args.file.display();
+    let mut criteria = criteria(args, history)?;
+    let models = args.consistency_models.iter().map(|name| consistency(name));
+    let models: Vec<Consistency> = models.collect::<Result<_, _>>()?;
+    if !models.is_empty() {
+        criteria.consistency = models;
+    }
+    if !criteria.consistency.is_empty() && !criteria.has_transactions() {
+        return Err(
+            "--consistency-model does nothing without the check list-append or rw-register"
+                .to_owned(),
+        );
+    }
+    if let Some(initial) = args.initial.as_deref().map(initial_value).transpose()? {
+        criteria.initial = Some(match args.numbers_by_value {
+            true => initial.with_unified_numbers(),
+            false => initial,
+        });
+    }
+    let mut notes = Vec::new();
+    if history.header.run.is_none() {
+        notes = dialects::adapt(history, &criteria, args.file.is_dir())
+            .map_err(|why| format!("{file}: {why}"))?;
+        // Only Whitewater's own histories start with the bank workload's balances.
+        if args.initial.is_none() && criteria.is_of_bank() {
+            notes.extend(balances::infer(history, &mut criteria));
+        }
+    }
+    let kind = criteria.model.as_ref().map(|model| model.kind);
+    if kind == Some(ModelKind::FifoQueue) && history.expand_drains() {
+        notes.push("each drain is judged as the dequeues it stands for".to_owned());
+    }
+    for note in notes {
+        say(format_args!("whitewater: {file}: {note}"));
+    }
+    if let Some(model) = &mut criteria.model {
+        let is_blank = || model.kind == ModelKind::Kv && has_blank_keys(history, format);
+        let missing = || is_blank().then(|| Value::from(""));
+        model.initial = criteria.initial.clone().or_else(missing);
+        model.nil_reads = match args.nil_reads {
+            NilReadsArg::Observe => NilReads::Observe,
+            NilReadsArg::Any => NilReads::Any,
+        };
+    }
+    Ok(criteria)
+}
+
+/// Returns the requested criteria, or else infers them from the header or the Jepsen store.
+pub fn criteria(args: &CheckArgs, history: &History) -> Result<Criteria, String> {
+    let mut names = args.workload.iter().chain(&args.checks);
+    // Snapshot isolation is the weakest model that forbids a long fork.
+    let fork = names.any(|name| name == LONG_FORK);
+    let consistency = Vec::from_iter(fork.then_some(Consistency::SnapshotIsolation));
+    if let Some(name) = &args.workload {
+        return Ok(Criteria {
+            consistency,
+            ..of_workload(name, history)?
+        });
+    }
+    let checks = args.checks.iter().map(|name| match jepsens(name) {
+        Some(check) => Ok(check),
+        None => Analysis::from_str(name)
+            .map_err(|error| suggest(&error, name, Analysis::ALL.map(Analysis::as_str))),
+    });
+    let model = args.model.as_deref().map(model).transpose()?;
+    let asked = Criteria {
+        model: model.map(ModelOptions::new),
+        analyses: checks.collect::<Result<_, _>>()?,
+        consistency,
+        ..Criteria::default()
+    };
+    match &history.header.run {
+        _ if asked != Criteria::default() => Ok(asked),
+        Some(run) => Criteria::of_run(&run.system, &run.workload, &run.model),
+        None if args.file.is_dir() => {
+            let file = history_file(&args.file)?;
+            let (criteria, explanation) =
+                inference::criteria(&file, history, &args.consistency_models)?;
+            say(format_args!(
+                "whitewater: {}: {explanation}",
+                file.display()
+            ));
+            Ok(criteria)
+        }
+        None => Err(format!(
+            "{} does not say which model to check (hint: --model with one of {}; or --workload, \
+             or --check)",
+            args.file.display(),
+            ModelKind::ALL.map(ModelKind::as_str).join(", ")
+        )),
+    }
+}
+
+fn of_workload(name: &str, history: &History) -> Result<Criteria, String> {
+    let own = workloads::by_name(name);
+    // Our `append` has one list and the operations `append` and `read`. Jepsen's has transactions.
+    let is_own = own.is_ok() && history.events.symbol("txn").is_none();
+    if let Some(check) = jepsens(name).filter(|_| !is_own) {
+        return Ok(Criteria {
+            analyses: vec![check],
+            ..Criteria::default()
+        });
+    }
+    let own = own.map_err(|error| suggest(&error, name, workloads::ALL.map(Workload::name)))?;
+    Criteria::of_workload(own.name(), own.model().unwrap_or_default())
+}
+
+fn jepsens(name: &str) -> Option<Analysis> {
+    let known = JEPSENS.into_iter().find(|(known, _)| *known == name);
+    known.map(|(_, check)| check)
+}
+
+fn model(name: &str) -> Result<ModelKind, String> {
+    ModelKind::from_str(name).map_err(|error| {
+        match Analysis::from_str(name).is_ok() || jepsens(name).is_some() {
+            true => format!("{error} (hint: --check {name})"),
+            false => suggest(&error, name, ModelKind::ALL.map(ModelKind::as_str)),
+        }
+    })
+}
+
+/// Parses a consistency model, also under the other names that Elle has for it.
+fn consistency(name: &str) -> Result<Consistency, String> {
+    Consistency::from_str(name).or_else(|error| match bounds(name) {
+        Some((weaker, stronger)) if weaker == stronger => Ok(weaker),
+        _ => Err(suggest(
+            &error,
+            name,
+            Consistency::ALL.map(Consistency::as_str),
+        )),
+    })
+}
+
+fn initial_value(text: &str) -> Result<Value, String> {
+    histories::edn::parse_value(text)
+        .map_err(|error| format!("--initial {text}: {error} (hint: e.g. 0, nil or {{:x 0, :y 0}})"))
+}
+
+/// Returns true if a missing key reads as the empty string, as in Porcupine's histories. Those are
+/// EDN, and which of the two formats is detected depends on the layout, so the reads decide.
+fn has_blank_keys(history: &History, format: Format) -> bool {
+    if !matches!(format, Format::PorcupineKv | Format::Edn) {
+        return false;
+    }
+    let (operations, events) = (history.operations(), &history.events);
+    let (get, blank) = (events.symbol("get"), events.find(&Value::from("")));
+    let all = || (0..operations.len()).map(|number| operations.packed(number));
+    let gets = || all().filter(|one| Some(one.f) == get && one.outcome == Outcome::Ok);
+    let found_nil = gets().any(|one| one.output.is_nil());
+    let found_blank = gets().any(|one| Some(one.output) == blank);
+    match format {
+        Format::PorcupineKv => found_blank || !found_nil,
+        _ => found_blank && !found_nil && !all().any(|one| Some(one.input) == blank),
+    }
+}

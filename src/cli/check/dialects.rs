@@ -1,0 +1,313 @@
+//! Translates the conventions of other tools' workloads into those that the checks know.
+
+use std::collections::{HashMap, HashSet};
+use std::mem::take;
+
+use checkers::{Analysis, ModelKind};
+use histories::{History, Operation, Outcome, Process, Value};
+
+use crate::criteria::Criteria;
+use crate::units::amount;
+
+/// What clients answer to a dequeue from an empty queue.
+const EMPTY: [&str; 2] = ["empty", "exhausted"];
+
+/// Rewrites some operations, and returns their number.
+type Change = fn(&mut [Operation]) -> usize;
+
+/// Adapts a foreign history to its criteria, and returns a note for each change. `is_stored` says
+/// that it was found in Jepsen's store.
+///
+/// # Errors
+///
+/// Fails if a check would blame the system for what the history does not say.
+pub fn adapt(
+    history: &mut History,
+    criteria: &Criteria,
+    is_stored: bool,
+) -> Result<Vec<String>, String> {
+    require_values(history)?;
+    let changes = changes(history, criteria, is_stored);
+    if changes.is_empty() {
+        return Ok(Vec::new());
+    }
+    let has = |check: Analysis| criteria.analyses.contains(&check);
+    let mut operations = history.operations().to_vec();
+    if has(Analysis::Set) || has(Analysis::EventualSet) {
+        require_updates(&operations, &["add", "broadcast"], "read")?;
+    }
+    if has(Analysis::Queue) || has(Analysis::UnorderedQueue) {
+        require_updates(&operations, &["enqueue"], "dequeue")?;
+    }
+    let is_by_object = matches!(criteria.initial, Some(Value::Map(_)));
+    if criteria.has_transactions() && is_by_object && has_several_keys(&operations) {
+        return Err("with independent keys, --initial is one value for all objects".to_owned());
+    }
+    let mut notes = Vec::new();
+    for (change, note) in changes {
+        if let count @ 1.. = change(&mut operations) {
+            notes.push(format!("{note} ({})", amount(count as u64, "operation")));
+        }
+    }
+    if !notes.is_empty() {
+        history.events = History::from_operations(&operations).events;
+    }
+    Ok(notes)
+}
+
+/// Returns the changes that the history may need, each with its note.
+fn changes(history: &History, criteria: &Criteria, is_stored: bool) -> Vec<(Change, &'static str)> {
+    let events = &history.events;
+    let has = |check: Analysis| criteria.analyses.contains(&check);
+    let model = criteria.model.as_ref().map(|model| model.kind);
+    let has_keys = || (0..events.len()).any(|at| !events.key(at).is_nil());
+    let has_empties = || {
+        EMPTY
+            .iter()
+            .any(|it| events.find(&Value::from(*it)).is_some())
+    };
+    let has_finals = is_stored || history.passed_over.iter().any(|field| field == "final?");
+    let rows: [(bool, Change, &str); 7] = [
+        (
+            criteria.has_transactions() && has_keys(),
+            separate_objects,
+            "transactions of different keys share no objects",
+        ),
+        (
+            criteria.is_of_bank(),
+            number_accounts,
+            "a list of balances has the accounts 0, 1, 2 …",
+        ),
+        (
+            has(Analysis::Echo),
+            unwrap_echoes,
+            "the field echo of a reply is its result",
+        ),
+        (
+            has(Analysis::Queue)
+                || has(Analysis::UnorderedQueue)
+                || (model == Some(ModelKind::FifoQueue) && has_empties()),
+            read_empties,
+            "a dequeue of :empty or :exhausted found the queue empty",
+        ),
+        (
+            has(Analysis::FinalCounter) && has_finals,
+            keep_last_reads,
+            "only the last read of each process is final",
+        ),
+        (
+            has(Analysis::Set) || has(Analysis::EventualSet) || model == Some(ModelKind::Set),
+            take_keys_of_sets,
+            "adds and results are tuples [key value]: the keys are taken from them",
+        ),
+        (
+            has(Analysis::Set),
+            match model {
+                None => doubt_unread_adds::<false>,
+                Some(_) => doubt_unread_adds::<true>,
+            },
+            "adds after the last read are not judged, and count as of unknown outcome",
+        ),
+    ];
+    let rows = rows.into_iter().filter(|(applies, ..)| *applies);
+    rows.map(|(_, change, note)| (change, note)).collect()
+}
+
+/// Refuses a history whose values are in a field of another name. It would always be valid.
+fn require_values(history: &History) -> Result<(), String> {
+    let events = &history.events;
+    let writes = ["write", "put"].iter().any(|f| events.symbol(f).is_some());
+    let operations = || (0..events.len()).filter(|at| events.process(*at) != Process::Nemesis);
+    if writes
+        && !history.passed_over.is_empty()
+        && operations().all(|at| events.values()[at].is_nil())
+    {
+        return Err(format!(
+            "no operation has a value (hint: if it is in one of the fields {}, rename that to value)",
+            history.passed_over.join(", ")
+        ));
+    }
+    Ok(())
+}
+
+/// Refuses a history in which every element that `query` found would seem to come from nowhere.
+fn require_updates(operations: &[Operation], names: &[&str], query: &str) -> Result<(), String> {
+    let is_update = |one: &&Operation| names.contains(&&*one.f);
+    let is_late = |one: &&Operation| one.input.is_nil() && one.output.as_int().is_some();
+    if let Some(one) = operations.iter().filter(is_update).find(is_late) {
+        return Err(format!(
+            "line {}: {} names its element only in the completion (hint: name it in the invocation, \
+             because an unknown outcome has no result)",
+            one.line.unwrap_or(0),
+            one.f
+        ));
+    }
+    let is_query = |one: &&Operation| [query, "drain"].contains(&&*one.f);
+    let has_found = |one: &Operation| match &one.output {
+        Value::List(elements) => !elements.is_empty(),
+        found => query != "read" && !found.is_nil(),
+    };
+    let other = operations.iter().find(|one| !is_query(one));
+    match other.filter(|_| !operations.iter().any(|one| is_update(&one))) {
+        Some(other) if operations.iter().filter(is_query).any(has_found) => Err(format!(
+            "no operation is called {} (hint: if {} adds the elements, rename it)",
+            names.join(" or "),
+            other.f
+        )),
+        _ => Ok(()),
+    }
+}
+
+/// Makes the key of an independent test part of the name of each object: `[f [key object] value]`.
+fn separate_objects(operations: &mut [Operation]) -> usize {
+    if !has_several_keys(operations) {
+        return 0;
+    }
+    for one in operations.iter_mut() {
+        let key = one.key.take().unwrap_or_default();
+        for steps in [&mut one.input, &mut one.output] {
+            let Value::List(steps) = steps else { continue };
+            for step in steps {
+                if let Value::List(step) = step
+                    && let Some(object) = step.get_mut(1)
+                {
+                    *object = Value::List(vec![key.clone(), take(object)]);
+                }
+            }
+        }
+    }
+    operations.len()
+}
+
+fn has_several_keys(operations: &[Operation]) -> bool {
+    operations.iter().any(|one| one.key != operations[0].key)
+}
+
+/// Some reads of independent sets have no tuple as their argument. A result `[key elements]` still
+/// shows that the adds are tuples, because a set of pairs holds nothing but pairs.
+fn take_keys_of_sets(operations: &mut [Operation]) -> usize {
+    let fits = |one: &Operation| match (&*one.f, one.input.as_list(), one.output.as_list()) {
+        _ if one.key.is_some() => false,
+        ("add", Some([_, _]), _) => true,
+        ("read", None, Some([key, Value::List(_)])) => key.as_list().is_none(),
+        (f, ..) => f == "read" && one.outcome != Outcome::Ok,
+    };
+    if !operations.iter().all(fits) || !operations.iter().any(|one| is_ok(one, "read")) {
+        return 0;
+    }
+    for one in operations.iter_mut() {
+        let (input, output) = (take(&mut one.input), take(&mut one.output));
+        match (&*one.f, input.as_list(), output.as_list()) {
+            ("add", Some([key, element]), _) => {
+                (one.key, one.input) = (Some(key.clone()), element.clone());
+            }
+            (_, _, Some([key, found])) => {
+                (one.key, one.output) = (Some(key.clone()), found.clone())
+            }
+            _ => {}
+        }
+    }
+    operations.len()
+}
+
+/// Earlier bank tests read a list of balances, in the order of the accounts.
+fn number_accounts(operations: &mut [Operation]) -> usize {
+    replace_results(operations, "read", |one| {
+        let balances = one.output.as_list()?.iter();
+        let accounts = (0..).zip(balances);
+        let accounts =
+            accounts.map(|(at, held)| Some((Value::Int(at), Value::Int(held.as_int()?))));
+        accounts.collect::<Option<_>>().map(Value::Map)
+    })
+}
+
+/// Maelstrom records the whole reply to an echo.
+fn unwrap_echoes(operations: &mut [Operation]) -> usize {
+    replace_results(operations, "echo", |one| {
+        let echo = one.output.get("echo").filter(|_| one.output != one.input);
+        echo.cloned()
+    })
+}
+
+fn read_empties(operations: &mut [Operation]) -> usize {
+    let is_empty = |value: &Value| value.as_text().is_some_and(|text| EMPTY.contains(&text));
+    if operations.iter().any(|one| is_empty(&one.input)) {
+        return 0;
+    }
+    replace_results(operations, "dequeue", |one| {
+        is_empty(&one.output).then_some(Value::Nil)
+    })
+}
+
+fn replace_results(
+    operations: &mut [Operation],
+    f: &str,
+    result: impl Fn(&Operation) -> Option<Value>,
+) -> usize {
+    let mut count = 0;
+    for one in operations.iter_mut().filter(|one| &*one.f == f) {
+        if let Some(result) = result(one) {
+            one.output = result;
+            count += 1;
+        }
+    }
+    count
+}
+
+/// Maelstrom lets the nodes settle, and then reads once more with each process. A read that merely
+/// follows the last add may still be stale.
+fn keep_last_reads(operations: &mut [Operation]) -> usize {
+    let mut goes_on = HashSet::new();
+    let is_early = |one: &&mut Operation| !goes_on.insert(one.process) && is_ok(one, "read");
+    operations
+        .iter_mut()
+        .rev()
+        .filter(is_early)
+        .map(doubt)
+        .count()
+}
+
+/// Jepsen's `set-full` reads all along, and need not end with a read. No read can show the adds
+/// after the last one. If `ORDERED`, an add stays certain if one that began after it was read.
+fn doubt_unread_adds<const ORDERED: bool>(operations: &mut [Operation]) -> usize {
+    // By key: the number of reads, and the index after which an acknowledgement binds no read.
+    let mut keys: HashMap<&Option<Value>, (usize, u64)> = HashMap::new();
+    let reads = || operations.iter().filter(|one| is_ok(one, "read"));
+    for read in reads() {
+        let (count, last) = keys.entry(&read.key).or_default();
+        (*count, *last) = (*count + 1, read.invoked.index);
+    }
+    let is_late = |add: &Operation, keys: &HashMap<&Option<Value>, (usize, u64)>| {
+        let (count, last) = keys.get(&add.key).copied().unwrap_or_default();
+        // A single read is meant to be the final one.
+        is_ok(add, "add") && count > 1 && add.ended.is_some_and(|end| end.index > last)
+    };
+    if !operations.iter().any(|one| is_late(one, &keys)) {
+        return 0;
+    }
+    let found = reads().flat_map(|read| {
+        let elements = read.output.as_list().unwrap_or_default();
+        elements.iter().map(|element| (&read.key, element))
+    });
+    let found: HashSet<(&Option<Value>, &Value)> = found.collect();
+    let is_found = |one: &Operation| found.contains(&(&one.key, &one.input));
+    for add in operations.iter().filter(|one| ORDERED && is_found(one)) {
+        let (_, last) = keys.entry(&add.key).or_default();
+        *last = add.invoked.index.max(*last);
+    }
+    let unread = operations
+        .iter()
+        .map(|one| is_late(one, &keys) && !is_found(one));
+    let unread: Vec<bool> = unread.collect();
+    let unread = operations.iter_mut().zip(unread).filter(|(_, is)| *is);
+    unread.map(|(one, _)| doubt(one)).count()
+}
+
+fn is_ok(operation: &Operation, f: &str) -> bool {
+    &*operation.f == f && operation.outcome == Outcome::Ok
+}
+
+/// Gives an operation an unknown outcome.
+pub fn doubt(operation: &mut Operation) {
+    (operation.outcome, operation.output) = (Outcome::Info, Value::Nil);
+}

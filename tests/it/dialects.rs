@@ -1,0 +1,227 @@
+//! The workloads and stores of other tools get the verdicts that their operations deserve.
+
+use std::fs;
+
+use crate::support::{store, text, whitewater};
+
+/// Writes entries as EDN. `f argument -> result` is a whole operation of process 0, `f argument`
+/// one that returns its argument, and `process :type f value` one event.
+fn edn(entries: &str) -> String {
+    let event = |process: &str, kind: &str, f: &str, value: &str| {
+        format!("{{:process {process}, :type {kind}, :f :{f}, :value {value}}}\n")
+    };
+    let entry = |entry: &str| match entry.trim().splitn(4, ' ').collect::<Vec<_>>()[..] {
+        [process, kind, f, value] if process.parse::<u8>().is_ok() => {
+            event(process, kind, f, value)
+        }
+        _ => {
+            let (f, rest) = entry.trim().split_once(' ').expect("a name and a value");
+            let (argument, result) = rest.split_once(" -> ").unwrap_or((rest, rest));
+            event("0", ":invoke", f, argument) + &event("0", ":ok", f, result)
+        }
+    };
+    entries.split(';').map(entry).collect()
+}
+
+/// Checks rows of entries, arguments, exit code and expected words.
+#[track_caller]
+fn check(rows: &[(&str, &str, i32, &str)]) {
+    let folder = store();
+    let file = folder.path().join("history");
+    for (entries, args, code, words) in rows {
+        fs::write(&file, edn(entries)).unwrap();
+        let mut all = vec!["check", text(&file)];
+        all.extend(args.split(' '));
+        whitewater(&all).expect(*code).says(&[words]);
+    }
+}
+
+const SKEW: &str = "0 :invoke txn [[:r 1 nil] [:append 2 1]]; 1 :invoke txn [[:r 2 nil] [:append 1 1]]; \
+                    0 :ok txn [[:r 1 nil] [:append 2 1]]; 1 :ok txn [[:r 2 nil] [:append 1 1]]; \
+                    txn [[:r 1 nil] [:r 2 nil]] -> [[:r 1 [1]] [:r 2 [1]]]";
+
+#[test]
+fn transactions() {
+    let keyed = "txn [7 [[:append 1 1]]]; txn [8 [[:append 1 2]]]; txn [8 [[:r 1 nil]]] -> ";
+    let (own, other) = (
+        format!("{keyed}[8 [[:r 1 [2]]]]"),
+        format!("{keyed}[8 [[:r 1 [1 2]]]]"),
+    );
+    let steps = "write [[:w 1 1]]; read [[:r 1 nil]] -> [[:r 1 1]]";
+    check(&[
+        (&own, "--check list-append", 0, "share no objects"),
+        (&other, "--check list-append", 1, "never written"),
+        (&own, "--check list-append --initial {1,[]}", 2, "one value"),
+        (&own, "--workload append", 0, "list-append"),
+        (&own, "--model list-append", 2, "--check list-append"),
+        (steps, "--workload long-fork", 0, "snapshot-isolation"),
+        (steps, "--model multi-register", 0, "VALID"),
+        (SKEW, "--check append --consistency-model PL-SI", 0, "VALID"),
+    ]);
+}
+
+#[test]
+fn sets_queues_and_others() {
+    let full = "add 1; read nil -> [1]; read nil -> [1]; add 2";
+    let reversed = "read nil -> []; 1 :invoke read nil; add 1; add 2; 1 :ok read [2]";
+    let keyed = "add [7 1]; add [8 2]; read nil -> [7 [1]]; read 8 -> [8 [2]]";
+    let empty = "enqueue 1; dequeue nil -> 1; dequeue nil -> :empty";
+    let echo = "echo \"a\" -> {:type \"echo_ok\", :echo \"a\"}";
+    let ids = "generate [7 nil] -> [7 1]; generate [8 nil] -> [8 1]";
+    let numbers = "read [1 nil] -> [1.0 0.0]; write [1 1]";
+    check(&[
+        (full, "--check set-full", 0, "after the last read"),
+        (full, "--workload set", 0, "after the last read"),
+        (
+            "add 1; read nil -> [1]; add 2",
+            "--check set",
+            3,
+            "unchecked",
+        ),
+        (reversed, "--check set", 0, "after the last read"),
+        (reversed, "--workload set", 1, "INVALID"),
+        (keyed, "--check set", 0, "keys are taken"),
+        (keyed, "--model set", 0, "keys are taken"),
+        (
+            "add nil -> 1; read nil -> [1]",
+            "--check set",
+            2,
+            "only in the completion",
+        ),
+        (
+            "insert 1; read nil -> [1]",
+            "--check set",
+            2,
+            "if insert adds",
+        ),
+        (
+            "inc 1; read nil -> 1",
+            "--check counter",
+            3,
+            "not about counters",
+        ),
+        (empty, "--check total-queue", 0, "found the queue empty"),
+        (empty, "--model fifo-queue", 0, "found the queue empty"),
+        (echo, "--check echo", 0, "the field echo"),
+        (
+            &echo.replace("\"a\"}", "\"b\"}"),
+            "--check echo",
+            1,
+            "changed",
+        ),
+        (ids, "--check unique-ids", 0, "VALID"),
+        (
+            numbers,
+            "--model register --initial 0.0 --numbers-by-value",
+            0,
+            "VALID",
+        ),
+    ]);
+}
+
+#[test]
+fn a_bank_whose_start_no_read_shows() {
+    let transfer = "transfer {:from 0, :to 1, :amount 2}";
+    let late = format!("{transfer}; read nil -> {{0 3, 1 9}}");
+    let then = |read: &str| format!("{late}; {transfer}; read nil -> {read}");
+    let listed = format!("read nil -> [5 5]; {transfer}; read nil -> [3 7]");
+    let overdrawn = format!("read nil -> {{0 -1, 1 13}}; {}", then("{0 1, 1 11}"));
+    let concurrent = format!("1 :invoke {transfer}; {overdrawn}");
+    check(&[
+        (&then("{0 1, 1 11}"), "--workload bank", 0, "{0 3, 1 9} on"),
+        (&then("{0 1, 1 11}"), "--model bank", 0, "{0 3, 1 9} on"),
+        (&then("{0 3, 1 9}"), "--workload bank", 1, "INVALID"),
+        // The check allows a read from before the first transfer, but none of a state that never was.
+        (&then("{0 5, 1 7}"), "--check bank", 0, "{0 3, 1 9} on"),
+        (&then("{0 2, 1 10}"), "--check bank", 1, "forks"),
+        (&then("{0 1, 1 12}"), "--check bank", 1, "wrong totals"),
+        (&concurrent, "--check bank", 1, "overdrawn"),
+        (&listed, "--workload bank", 0, "a list of balances"),
+    ]);
+}
+
+/// Neither the layout nor the name of a field may change a verdict.
+#[test]
+fn values_and_missing_keys() {
+    let folder = store();
+    let file = folder.path().join("history");
+    let kv = |found: &str| edn(&format!("get nil -> {found}")).replace(":f", ":key \"a\", :f");
+    for (history, code) in [
+        (kv("\"\""), 0),
+        (format!("[{}]", kv("\"\"")), 0),
+        (kv("nil"), 0),
+        (kv("\"\"") + &kv("nil"), 1),
+        (edn("put 1; get nil -> 2").replace(":value", ":val"), 2),
+    ] {
+        fs::write(&file, history).unwrap();
+        whitewater(&["check", text(&file), "--model", "kv"]).expect(code);
+    }
+}
+
+/// A row has the test's name, its log, its operations, the exit code and expected words.
+#[test]
+fn names_and_logs_of_stored_tests() {
+    let stale = "txn [[:append 1 1]]; 1 :invoke txn [[:r 1 nil]]; 1 :ok txn [[:r 1 nil]]; \
+                 2 :invoke txn [[:r 1 nil]]; 2 :ok txn [[:r 1 [1]]]";
+    let twice = "acquire nil; acquire nil; release nil; release nil";
+    let counted = "add 1; read nil -> 0; read nil -> 1";
+    let zero = "read nil -> 0; write 0";
+    let logged = " :consistency-models [:read-committed],\n";
+    let rows = [
+        ("pg append read committed", "", SKEW, 0, "read-committed"),
+        ("yb si.append", "", SKEW, 0, "snapshot-isolation"),
+        ("append RR (Strong-SI)", "", SKEW, 2, "has both"),
+        ("a strict serializable", "", stale, 1, "strict-serializable"),
+        ("a strong-serializable", "", stale, 1, "strict-serializable"),
+        ("txn-list-append", logged, SKEW, 0, "read-committed"),
+        (
+            "txn",
+            ":expected-consistency-model :prefix}",
+            SKEW,
+            2,
+            "expects prefix",
+        ),
+        ("g-counter", "", counted, 0, "final-counter"),
+        ("counter", "", counted, 1, "too low"),
+        ("reentrant-lock", "", twice, 0, "reentrant-mutex"),
+        ("non-reentrant-lock", "", twice, 1, "--model mutex"),
+        ("semaphore", "", twice, 2, "do not determine"),
+        ("pg2 register", "", zero, 0, "--initial 0"),
+        ("register", "", "read nil; read nil -> 0", 1, "INVALID"),
+        (
+            "total-queue",
+            "",
+            "enqueue 1; drain nil -> [1]",
+            0,
+            "unordered-queue",
+        ),
+        (
+            "broadcast",
+            "",
+            "broadcast 1; read nil -> [1]",
+            0,
+            "--check set",
+        ),
+        ("db", "", "put \"a\"; get nil -> \"a\"", 0, "--model kv"),
+    ];
+    for (name, log, entries, code, words) in rows {
+        let folder = store();
+        // No `latest` is left, and an earlier run was killed before it wrote anything.
+        let test = folder.path().join(name);
+        fs::create_dir_all(test.join("20260102T030404.000Z")).unwrap();
+        let run = test.join("20260102T030405.000Z");
+        fs::create_dir_all(&run).unwrap();
+        fs::write(run.join("history.edn"), "").unwrap();
+        fs::write(run.join("history.txt"), edn(entries)).unwrap();
+        fs::write(run.join("jepsen.log"), log).unwrap();
+        whitewater(&["check", text(folder.path())])
+            .expect(code)
+            .says(&[words]);
+    }
+    let folder = store();
+    let link = folder.path().join("latest");
+    std::os::unix::fs::symlink("elsewhere", &link).unwrap();
+    whitewater(&["check", text(&link)])
+        .expect(2)
+        .says(&["is a link to elsewhere"]);
+}
