@@ -134,6 +134,11 @@ impl Budget {
 
     /// Checks cancellation, memory use and the deadline. Call this every few hundred nodes.
     pub(crate) fn check(&self) -> Result<(), Exhausted> {
+        self.check_ahead(Duration::ZERO)
+    }
+
+    /// Like [`Budget::check`], for a caller that needs some time to stop.
+    pub(crate) fn check_ahead(&self, stopping: Duration) -> Result<(), Exhausted> {
         if self.cancel.is_cancelled() || self.stop.is_cancelled() {
             return Err(Exhausted::Cancelled);
         }
@@ -142,7 +147,7 @@ impl Budget {
         }
         if self
             .deadline
-            .is_some_and(|deadline| Instant::now() >= deadline)
+            .is_some_and(|deadline| Instant::now() + stopping >= deadline)
         {
             return Err(Exhausted::Time);
         }

@@ -5,6 +5,7 @@
 //! so it can also return the linearization.
 
 use std::cmp::Reverse;
+use std::time::Duration;
 
 use rustc_hash::FxHashSet;
 
@@ -19,6 +20,11 @@ use crate::limits::{Account, Budget, Exhausted};
 const NODES_PER_CHECK: u64 = 256;
 /// Trying this many classes of open calls costs as much as one node.
 const OPEN_PER_NODE: u64 = 16;
+/// So does building new states of this size. A budget of nodes then bounds the time and the memory
+/// of a search, however large its states are.
+const STATE_BYTES_PER_NODE: usize = 16 << 10;
+/// How fast small states are freed. The search stops early enough to free them within the limit.
+const FREED_BYTES_PER_US: usize = 2_000;
 
 /// Decides whether the problem is linearizable. Also returns the nodes spent.
 pub(crate) fn decide<M: Model>(problem: &Problem<'_, M>, budget: &Budget) -> (Decision, u64) {
@@ -118,8 +124,10 @@ impl<K: Mask> Search for DepthSearch<'_, K> {
             if step.node.position as usize >= self.timeline.moments.len() {
                 return Decision::Linearizable;
             }
+            let before = self.transitions.state_bytes();
             self.visit(step.node);
-            if let Err(limit) = self.count(turn) {
+            let built = (self.transitions.state_bytes() - before) / STATE_BYTES_PER_NODE;
+            if let Err(limit) = self.count(1 + built as u64, turn) {
                 let event = self.furthest;
                 return Decision::Undecided { limit, event };
             }
@@ -313,17 +321,19 @@ impl<'p, K: Mask> DepthSearch<'p, K> {
         }
     }
 
-    /// Counts one node, and enforces the limits and the end of the turn.
-    fn count(&mut self, turn: u64) -> Result<(), Exhausted> {
-        self.nodes += 1;
-        self.work += 1 + self.window.open.len() as u64 / OPEN_PER_NODE;
+    /// Counts the nodes of one visit, and enforces the limits and the end of the turn.
+    fn count(&mut self, nodes: u64, turn: u64) -> Result<(), Exhausted> {
+        self.nodes += nodes;
+        self.work += nodes + self.window.open.len() as u64 / OPEN_PER_NODE;
         if self.work >= NODES_PER_CHECK {
             self.work = 0;
             let node_bytes = size_of::<Step<K>>() + K::heap_bytes(self.timeline.width);
             let nodes = (self.seen.capacity() + self.stack.capacity()) * node_bytes;
             let bytes = nodes + self.transitions.bytes() + self.used.bytes;
             self.account.set(bytes as u64);
-            self.budget.check()?;
+            let freeing_us = self.transitions.state_bytes() / FREED_BYTES_PER_US;
+            self.budget
+                .check_ahead(Duration::from_micros(freeing_us as u64))?;
         }
         match self.nodes < turn {
             true => Ok(()),

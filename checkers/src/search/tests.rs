@@ -5,7 +5,7 @@ use seeds::Stream;
 
 use super::{Decision, Problem, decide, decide_in_order};
 use crate::limits::{Budget, Exhausted};
-use crate::models::{Kv, KvOp, MultiRegister, Transaction};
+use crate::models::{Element, Kv, KvOp, MultiRegister, Set, SetOp, Transaction};
 use crate::monitors::{Replayed, replay};
 use crate::oracle::{self, Interval};
 use crate::testing::{chance, problem, random_intervals, register_ops, shapes};
@@ -467,4 +467,32 @@ fn relaxing_a_history_preserves_linearizability() {
         prefix.retain(|interval| interval.ends.is_some() || !model.is_observer(&interval.op));
         assert!(holds(&prefix), "prefix of {cut}: {intervals:#?}");
     });
+}
+
+/// Goal: a budget of nodes also bounds the work on large states. Method: a set that grows to 2,000
+/// elements takes one visit for each, but its states take hundreds of megabytes.
+#[test]
+fn large_states_use_up_nodes() {
+    let add = |at: u64| Interval {
+        op: SetOp::Add(Element {
+            set: Value::Nil,
+            value: Value::Int(at as i64),
+        }),
+        begins: 2 * at,
+        ends: Some(2 * at + 1),
+    };
+    let model = Set::new(None, NilReads::Observe).unwrap();
+    let problem = problem(&model, &(0..2_000).map(add).collect::<Vec<_>>(), true);
+    let (decision, _) = decide(&problem, &Budget::of_memory(100 << 20).with_nodes(3_000));
+    let Decision::Undecided { limit, .. } = decision else {
+        panic!("{decision:?}");
+    };
+    assert_eq!(limit, Exhausted::Nodes);
+}
+
+#[test]
+fn the_time_to_stop_counts_against_the_limit() {
+    let hour = std::time::Duration::from_secs(3_600);
+    assert_eq!(budget().check(), Ok(()));
+    assert_eq!(budget().check_ahead(hour), Err(Exhausted::Time));
 }

@@ -2,7 +2,8 @@
 //!
 //! The engines see models only through this module, so they are compiled once for all models.
 
-use rustc_hash::FxHashMap;
+use indexmap::IndexSet;
+use rustc_hash::{FxBuildHasher, FxHashMap};
 
 use crate::Model;
 
@@ -44,8 +45,7 @@ impl<'p> Transitions<'p> {
         let mut numbered = Numbered {
             model,
             classes,
-            states: Vec::new(),
-            numbers: FxHashMap::default(),
+            states: IndexSet::default(),
             state_bytes: 0,
         };
         let starts = starts.iter().cloned();
@@ -84,9 +84,14 @@ impl<'p> Transitions<'p> {
         self.step(state, class).is_some()
     }
 
+    /// Estimates the memory of the states so far.
+    pub(crate) fn state_bytes(&self) -> usize {
+        self.steps.bytes()
+    }
+
     /// Estimates the memory in use.
     pub(crate) fn bytes(&self) -> usize {
-        self.rows.capacity() * 4 + self.tried.capacity() * 16 + self.steps.bytes()
+        self.rows.capacity() * 4 + self.tried.capacity() * 16 + self.state_bytes()
     }
 }
 
@@ -94,21 +99,20 @@ impl<'p> Transitions<'p> {
 struct Numbered<'p, M: Model> {
     model: &'p M,
     classes: &'p [M::Op],
-    states: Vec<M::State>,
-    numbers: FxHashMap<M::State, StateId>,
+    /// This set grows without hashing its states again, and frees them in the order of their
+    /// allocation. With a hash map, each takes seconds in which no limit is checked.
+    states: IndexSet<M::State, FxBuildHasher>,
     state_bytes: usize,
 }
 
 impl<M: Model> Numbered<'_, M> {
     fn intern(&mut self, state: M::State) -> StateId {
-        if let Some(&number) = self.numbers.get(&state) {
-            return number;
+        let (number, is_new) = self.states.insert_full(state);
+        if is_new {
+            // Twice the size leaves room for the allocator and for the growth of the set.
+            self.state_bytes += 2 * self.model.state_bytes(&self.states[number]) + 16;
         }
-        let number = self.states.len() as StateId;
-        self.state_bytes += 2 * self.model.state_bytes(&state) + 16;
-        self.states.push(state.clone());
-        self.numbers.insert(state, number);
-        number
+        number as StateId
     }
 }
 
