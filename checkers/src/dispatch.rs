@@ -109,7 +109,7 @@ pub(crate) fn decide<M: Model>(
     let (monitored, registers) = match subject {
         Subject::Part(part) => {
             let initial = model.initial(part.key.as_ref());
-            let (monitored, view) = model.views(&initial, &history);
+            let (monitored, view) = model.views(&initial, &history, &|| budget.check().is_err());
             match monitored {
                 Some(Monitored::Ordered(order)) => {
                     match monitors::replay(model, &initial, &history, &order) {
@@ -211,7 +211,8 @@ pub(crate) fn refute_aspect<M: Model>(
 /// Looks for a violation using only the model's monitor or the register engines.
 fn refuted_quickly<M: Model>(model: &M, part: &Part<M::Op>, budget: &Budget) -> Option<Violation> {
     let history = part.intervals();
-    let (calls, is_enough) = match model.views(&model.initial(part.key.as_ref()), &history) {
+    let initial = model.initial(part.key.as_ref());
+    let (calls, is_enough) = match model.views(&initial, &history, &|| budget.check().is_err()) {
         (Some(Monitored::Violated(calls)), _) => (calls, true),
         (Some(Monitored::ViolatedAt(call)), _) => (vec![call], false),
         (None, Some(view)) if !view.looks_ahead => {

@@ -219,12 +219,21 @@ methods! {
     fn monitor(&self, initial: &State, history: &[Interval<Op>]) -> Option<Monitored> {
         self.0.monitor(initial.typed(), &intervals(history))
     }
+    fn monitor_until(
+        &self,
+        initial: &State,
+        history: &[Interval<Op>],
+        is_late: &dyn Fn() -> bool,
+    ) -> Option<Monitored> {
+        self.0.monitor_until(initial.typed(), &intervals(history), is_late)
+    }
     fn views(
         &self,
         initial: &State,
         history: &[Interval<Op>],
+        is_late: &dyn Fn() -> bool,
     ) -> (Option<Monitored>, Option<RegisterView>) {
-        self.0.views(initial.typed(), &intervals(history))
+        self.0.views(initial.typed(), &intervals(history), is_late)
     }
     fn observed(&self, op: &Op) -> Option<Value> {
         self.0.observed(op.typed())

@@ -270,15 +270,27 @@ pub trait Model: Send + Sync {
         None
     }
 
-    /// Calls `monitor` and, unless it returns an order, `register_view`. As one call, it lets a
-    /// type-erased model convert the history only once.
+    /// Like `monitor`, for an algorithm that may search for long. It gives up once `is_late`.
+    #[doc(hidden)]
+    fn monitor_until(
+        &self,
+        initial: &Self::State,
+        history: &[Interval<Self::Op>],
+        _is_late: &dyn Fn() -> bool,
+    ) -> Option<Monitored> {
+        self.monitor(initial, history)
+    }
+
+    /// Calls `monitor_until` and, unless it returns an order, `register_view`. As one call, it lets
+    /// a type-erased model convert the history only once.
     #[doc(hidden)]
     fn views(
         &self,
         initial: &Self::State,
         history: &[Interval<Self::Op>],
+        is_late: &dyn Fn() -> bool,
     ) -> (Option<Monitored>, Option<RegisterView>) {
-        match self.monitor(initial, history) {
+        match self.monitor_until(initial, history, is_late) {
             Some(Monitored::Ordered(order)) => (Some(Monitored::Ordered(order)), None),
             monitored => (monitored, self.register_view(initial, history)),
         }

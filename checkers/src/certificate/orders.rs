@@ -127,7 +127,8 @@ fn order_of_part<M: Model>(
         return Ok(Some(order.into_iter().map(source).collect()));
     }
     // Use the order from the model's monitor if replaying it succeeds.
-    if let Some(Monitored::Ordered(order)) = model.monitor(&initial, &history)
+    let is_late = || budget.check().is_err();
+    if let Some(Monitored::Ordered(order)) = model.monitor_until(&initial, &history, &is_late)
         && monitors::replay(model, &initial, &history, &order) == Replayed::Explains
     {
         let source = |call: usize| part.members[call].source;

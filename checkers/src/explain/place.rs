@@ -4,7 +4,11 @@ use super::shrink::least;
 use super::weaken::{Only, Weaken, decide_without_search};
 use crate::Model;
 use crate::limits::Budget;
+use crate::registers::{self, RegisterHistory};
 use crate::search::{Decision, Problem};
+
+/// The time for one prefix. A monitor can search for seconds and still find no order.
+const PREFIX_TIME_MS: u64 = 300;
 
 /// The last return of a non-linearizable prefix.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -27,26 +31,46 @@ pub(super) fn first_bad_return<M: Model>(
     let returns = problem.returns(Only::All);
     // An undecided prefix counts as linearizable: the result must be a sure violation.
     let mut is_bad = |count: usize| {
-        let Some(&last) = returns[..count].last() else {
+        // A hint is near enough, unless the exact place can be had.
+        let is_wanted = is_first || hint.is_none();
+        let Some(&last) = returns[..count].last().filter(|_| is_wanted) else {
             return false;
         };
         let decision = budget.check().ok().and_then(|()| {
-            decide_without_search(&problem.weakened(last as usize + 1, |_| true), budget)
+            let prefix = problem.weakened(last as usize + 1, |_| true);
+            decide_without_search(&prefix, &budget.within_ms(PREFIX_TIME_MS))
         });
         is_first &= decision.is_some();
         matches!(decision, Some(Decision::NotLinearizable { .. }))
     };
-    let ends = hint.and_then(|calls| calls.iter().map(|&call| problem.return_of(call)).max());
-    let likely = ends.map(|end| returns.partition_point(|&position| position <= end));
-    let likely = likely.filter(|&likely| likely < returns.len());
-    let mut counts = likely.into_iter().chain([returns.len()]);
-    let bad = counts.find(|&count| is_bad(count))?;
-    // The answer is usually the last return, so go backward.
-    let good = least(bad, |back| (!is_bad(bad - back)).then_some(bad - back))?;
+    let likely = match hint {
+        Some(calls) => calls
+            .iter()
+            .map(|&call| problem.return_of(call) as usize)
+            .max(),
+        None => failure_of_view(problem, budget),
+    };
+    let likely = returns.partition_point(|&at| likely.is_none_or(|end| at as usize <= end));
+    // The answer is usually near, so the steps start small.
+    let good = match is_bad(likely) {
+        true => least(likely, |back| {
+            (!is_bad(likely - back)).then_some(likely - back)
+        })?,
+        false => least(returns.len() - likely, |on| {
+            is_bad(likely + on).then_some(likely + on - 1)
+        })?,
+    };
     Some(BadReturn {
         position: returns[good] as usize,
         is_first,
     })
+}
+
+/// Returns where the register view fails. If the view looks ahead, that is only an estimate.
+fn failure_of_view<M: Model>(problem: &Problem<'_, M>, budget: &Budget) -> Option<usize> {
+    let intervals = problem.intervals();
+    let view = problem.model.register_view(&problem.initial, &intervals)?;
+    registers::shortest_bad_prefix(&RegisterHistory::from_view(&view, &intervals), budget)
 }
 
 #[cfg(test)]

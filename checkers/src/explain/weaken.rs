@@ -171,7 +171,7 @@ pub(super) fn decide_without_search<M: Model>(
     }
     let mut event = 0;
     for start in &problem.starts {
-        match model.monitor(start, &intervals)? {
+        match model.monitor_until(start, &intervals, &|| budget.check().is_err())? {
             Monitored::Linearizable => return Some(Decision::Linearizable),
             Monitored::Ordered(order) => {
                 let replayed = monitors::replay(model, start, &intervals, &order);

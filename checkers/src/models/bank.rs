@@ -175,8 +175,17 @@ impl Model for Bank {
         }
     }
 
-    /// Uses reads of all balances to infer which transfers have not taken effect yet.
     fn monitor(&self, initial: &Balances, history: &[Interval<BankOp>]) -> Option<Monitored> {
+        self.monitor_until(initial, history, &|| false)
+    }
+
+    /// Uses reads of all balances to infer which transfers have not taken effect yet.
+    fn monitor_until(
+        &self,
+        initial: &Balances,
+        history: &[Interval<BankOp>],
+        is_late: &dyn Fn() -> bool,
+    ) -> Option<Monitored> {
         if history
             .iter()
             .any(|interval| matches!(interval.op, BankOp::Bound(_)))
@@ -184,7 +193,7 @@ impl Model for Bank {
             return projection::contradiction(initial, history);
         }
         let (start, sums) = sums_of(initial, history);
-        sums::decide(self, (initial, start), history, &sums)
+        sums::decide(self, (initial, start), history, &sums, is_late)
     }
 
     /// Returns the lower and the upper bound of each account, and then of pairs of accounts.

@@ -191,12 +191,21 @@ impl Model for Counter {
     }
 
     fn monitor(&self, initial: &i128, history: &[Interval<CounterOp>]) -> Option<Monitored> {
+        self.monitor_until(initial, history, &|| false)
+    }
+
+    fn monitor_until(
+        &self,
+        initial: &i128,
+        history: &[Interval<CounterOp>],
+        is_late: &dyn Fn() -> bool,
+    ) -> Option<Monitored> {
         if history.iter().any(|interval| is_projected(&interval.op)) {
             return None;
         }
         counter::decide(*initial, history).or_else(|| {
             let sums: Vec<Sum> = history.iter().map(|interval| sum(&interval.op)).collect();
-            sums::decide(self, (initial, *initial as u64), history, &sums)
+            sums::decide(self, (initial, *initial as u64), history, &sums, is_late)
         })
     }
 

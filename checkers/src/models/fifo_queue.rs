@@ -130,9 +130,18 @@ impl Model for FifoQueue {
         initial: &Self::State,
         history: &[Interval<FifoQueueOp>],
     ) -> Option<Monitored> {
+        self.monitor_until(initial, history, &|| false)
+    }
+
+    fn monitor_until(
+        &self,
+        initial: &Self::State,
+        history: &[Interval<FifoQueueOp>],
+        is_late: &dyn Fn() -> bool,
+    ) -> Option<Monitored> {
         let moves = |op: &Self::Op| self.moves(op);
         fifo_queue::decide(initial, history, moves)
-            .or_else(|| pairing::decide(Discipline::Fifo, initial, history, moves))
+            .or_else(|| pairing::decide(Discipline::Fifo, initial, history, moves, is_late))
     }
 
     fn state_bytes(&self, state: &Self::State) -> usize {

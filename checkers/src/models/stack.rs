@@ -122,11 +122,20 @@ impl Model for Stack {
     }
 
     fn monitor(&self, initial: &Pile, history: &[Interval<StackOp>]) -> Option<Monitored> {
+        self.monitor_until(initial, history, &|| false)
+    }
+
+    fn monitor_until(
+        &self,
+        initial: &Pile,
+        history: &[Interval<StackOp>],
+        is_late: &dyn Fn() -> bool,
+    ) -> Option<Monitored> {
         let mut held: Vec<Value> = initial.elements().cloned().collect();
         held.reverse();
         let moves = |op: &Self::Op| self.moves(op);
         stack::decide(&held, history, moves)
-            .or_else(|| pairing::decide(Discipline::Lifo, &held, history, moves))
+            .or_else(|| pairing::decide(Discipline::Lifo, &held, history, moves, is_late))
     }
 
     fn state_bytes(&self, _state: &Pile) -> usize {

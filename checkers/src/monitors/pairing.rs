@@ -47,13 +47,14 @@ pub(crate) fn decide<Op>(
     held: &[Value],
     history: &[Interval<Op>],
     moves: impl Fn(&Op) -> Option<Moves>,
+    is_late: &dyn Fn() -> bool,
 ) -> Option<Monitored> {
     let container = Container::of(held, history, &moves);
     if container.values.iter().all(|ops| ops.puts.len() <= 1) {
         return None;
     }
     let initial_names: Vec<Value> = (0..held.len() as i64).map(Value::Int).collect();
-    Pairing::new(discipline, container).find(|pairing| {
+    Pairing::new(discipline, container).find(is_late, |pairing| {
         let named = history.iter().zip(pairing.names(history.len()));
         let renamed: Vec<_> = named
             .map(|(interval, name)| Interval {
@@ -199,7 +200,11 @@ impl Pairing {
     }
 
     /// Repairs the pairing until `judge` finds a linearization, or gives up.
-    fn find(mut self, judge: impl Fn(&Self) -> Option<Monitored>) -> Option<Monitored> {
+    fn find(
+        mut self,
+        is_late: &dyn Fn() -> bool,
+        judge: impl Fn(&Self) -> Option<Monitored>,
+    ) -> Option<Monitored> {
         if self.took.iter().any(Option::is_none) {
             return None;
         }
@@ -207,7 +212,7 @@ impl Pairing {
         let mut suspects: Vec<usize> = (0..self.puts.len()).collect();
         for turn in 0..TOTAL_EVENTS_MAX / events.max(1) {
             let steps_left = self.steps_left;
-            self.resolve_conflicts(suspects)?;
+            self.resolve_conflicts(suspects, is_late)?;
             if turn > 0 && self.steps_left == steps_left {
                 // Nothing was swapped, so the monitor would reject the pairing again.
                 return None;
@@ -221,7 +226,11 @@ impl Pairing {
     }
 
     /// Resolves conflicts by swaps, starting with these puts.
-    fn resolve_conflicts(&mut self, suspects: Vec<usize>) -> Option<()> {
+    fn resolve_conflicts(
+        &mut self,
+        suspects: Vec<usize>,
+        is_late: &dyn Fn() -> bool,
+    ) -> Option<()> {
         let mut queue = VecDeque::from(suspects);
         let mut conflicts = Vec::new();
         while let Some(put) = queue.pop_front() {
@@ -229,7 +238,7 @@ impl Pairing {
             if self.conflicts(put, &mut conflicts) == 0 {
                 continue;
             }
-            self.steps_left = self.steps_left.checked_sub(1)?;
+            self.steps_left = self.steps_left.checked_sub(1).filter(|_| !is_late())?;
             let moved = match self.chance.chance(1, 2) {
                 true => put,
                 false => *self.chance.pick(&conflicts)?,

@@ -112,8 +112,9 @@ pub(crate) fn decide<M: Model>(
     initial: (&M::State, u64),
     history: &[Interval<M::Op>],
     sums: &[Sum],
+    is_late: &dyn Fn() -> bool,
 ) -> Option<Monitored> {
-    let with = |effort| decide_with(model, initial, history, sums, effort);
+    let with = |effort| decide_with(model, initial, history, sums, effort, is_late);
     with(Effort::USUAL).or_else(|| {
         let is_short = history.len() <= THOROUGH_CALLS_MAX;
         is_short.then(|| with(Effort::THOROUGH)).flatten()
@@ -126,6 +127,7 @@ fn decide_with<M: Model>(
     history: &[Interval<M::Op>],
     sums: &[Sum],
     effort: Effort,
+    is_late: &dyn Fn() -> bool,
 ) -> Option<Monitored> {
     let (state, total) = initial;
     let start = Configuration {
@@ -164,7 +166,7 @@ fn decide_with<M: Model>(
         exact: effort.with_open || !history.iter().any(is_open),
         effort,
     }
-    .find()
+    .find(is_late)
 }
 
 /// The end of the trail.
@@ -234,10 +236,11 @@ struct Search<'a, M: Model> {
 }
 
 impl<M: Model> Search<'_, M> {
-    fn find(mut self) -> Option<Monitored> {
+    fn find(mut self, is_late: &dyn Fn() -> bool) -> Option<Monitored> {
         while let Some(&(_, call, ends)) = self.events.get(self.now.position) {
             self.save();
             let can_continue = match ends {
+                true if is_late() => return None,
                 true => self.end(call)?,
                 false => self.begin(call),
             };

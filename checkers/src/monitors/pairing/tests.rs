@@ -150,3 +150,20 @@ fn all_small_histories() {
         assert_eq!(tally.wrong, 0, "{:?}", tally.example);
     }
 }
+
+/// Goal: the search for a pairing keeps the time limit. Method: some histories need a swap, and
+/// these stay undecided once it is late.
+#[test]
+fn no_swap_is_made_once_it_is_late() {
+    fn gives_up<M: Model>(model: &M, discipline: Discipline, op: fn(ValueOps) -> M::Op) -> bool {
+        let initial = model.initial(None);
+        let mut histories = (0..SEEDS).map(|seed| with_ops(simulate(seed, discipline, 0, 2), op));
+        histories.any(|history| {
+            let late = model.monitor_until(&initial, &history, &|| true);
+            late.is_none() && model.monitor(&initial, &history).is_some()
+        })
+    }
+    let (queue, stack) = models();
+    assert!(gives_up(&queue, Discipline::Fifo, queue_op));
+    assert!(gives_up(&stack, Discipline::Lifo, stack_op));
+}

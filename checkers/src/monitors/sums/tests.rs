@@ -194,7 +194,7 @@ fn judge_counter(history: &[Interval<CounterOp>], effort: Effort) -> Comparison 
             CounterOp::Reached(_) | CounterOp::Below(_) => unreachable!("only in projections"),
         })
         .collect();
-    let verdict = decide_with(&counter, (&0, 0), history, &sums, effort);
+    let verdict = decide_with(&counter, (&0, 0), history, &sums, effort, &|| false);
     compare(&counter, history, verdict)
 }
 
@@ -238,7 +238,7 @@ fn judge_bank(bank: &Bank, history: &[Interval<BankOp>], effort: Effort) -> Comp
     let initial = bank.initial(None);
     let (start, sums) = sums_of(&initial, history);
     let start = (&initial, start);
-    let verdict = decide_with(bank, start, history, &sums, effort);
+    let verdict = decide_with(bank, start, history, &sums, effort, &|| false);
     compare(bank, history, verdict)
 }
 
@@ -301,4 +301,31 @@ fn low_limits_never_cause_a_wrong_verdict() {
         random(SEEDS, |seed| judge_random_counter(seed, effort)).assert_never_wrong();
         random(SEEDS, |seed| judge_random_bank(seed, effort)).assert_never_wrong();
     }
+}
+
+#[test]
+fn the_search_gives_up_once_it_is_late() {
+    fn assert_gives_up<M: Model>(model: &M, row: &str) {
+        let recorded = samples(row);
+        let interval = |(at, sample)| Interval {
+            op: model.parse(sample).unwrap().unwrap(),
+            begins: at,
+            ends: Some(10 + at),
+        };
+        let history: Vec<_> = (0..).zip(&recorded).map(interval).collect();
+        let initial = model.initial(None);
+        assert!(model.monitor(&initial, &history).is_some(), "{row}");
+        let late = model.monitor_until(&initial, &history, &|| true);
+        assert!(late.is_none(), "{row}");
+    }
+    let counter = Counter::new(None, NilReads::Observe).unwrap();
+    assert_gives_up(
+        &counter,
+        "add 2 -> nil; add -3 -> nil; add 7 -> nil; read nil -> 4",
+    );
+    let bank = bank("{a 5}");
+    assert_gives_up(
+        &bank,
+        "transfer {:from a, :to b, :amount 5} -> nil; read nil -> {b 5}",
+    );
 }
