@@ -272,9 +272,9 @@ impl State {
                 };
                 let corrupted = stale.is_some();
                 let answer = self.change(request);
-                let found = stale.unwrap_or_else(|| self.whole(request.key.as_ref()));
+                let found = || stale.unwrap_or_else(|| self.whole(request.key.as_ref()));
                 let answer = match is_read {
-                    true => self.seen_by(request, found),
+                    true => self.seen_by(request, found()),
                     false => answer,
                 };
                 (answer, corrupted)
