@@ -5,8 +5,9 @@
 //! 3. Shrink each candidate to a *core*: a few operations that are not linearizable by themselves.
 //!    The smallest wins (`shrink`).
 //! 4. Confirm the core with the [`oracle`](crate::oracle).
-//! 5. Describe the core in sentences (`reasons`).
+//! 5. Choose the operations to list (`context`), and describe them in sentences (`reasons`).
 
+mod context;
 mod lanes;
 mod orders;
 mod pairs;
@@ -24,7 +25,7 @@ use histories::{Operations, Outcome};
 pub use lanes::lanes;
 pub use pattern::Pattern;
 
-use shrink::{Shrunk, Size, Smallest};
+use shrink::{Shrunk, Smallest};
 
 use crate::dispatch::{self, Violation};
 use crate::limits::{Budget, Limits};
@@ -67,13 +68,11 @@ pub(crate) fn explain<M: Model>(
         );
         return (disagreement(reason), None);
     }
-    // Open calls are optional, so the others are not linearizable without them either.
-    let has_context = Size::of(core).has_context;
-    let listed = core.calls.iter().filter(|call| !(has_context && call.open));
+    let listed = context::listed(core, &budget);
     let last = core.moments.last().map(|moment| moment.call as usize);
-    let is_last = |call| last.is_some_and(|last| core.calls[last] == call);
-    let culprit = listed.clone().copied().position(is_last);
-    let listed = listed.map(|call| {
+    let culprit = listed.iter().position(|&call| Some(call) == last);
+    let shown = listed.iter().map(|&call| {
+        let call = core.calls[call];
         let operation = operations.get(call.source as usize);
         CoreOperation {
             weakened: call.open && operation.outcome == Outcome::Ok,
@@ -82,13 +81,13 @@ pub(crate) fn explain<M: Model>(
     });
     let counterexample = Counterexample {
         key: key.filter(|key| !key.is_nil()).cloned(),
-        core: listed.collect(),
+        core: shown.collect(),
         culprit: culprit.unwrap_or_default(),
         any_start: core.starts.len() > 1 || core.pinned.is_some(),
         prefix_events: event.map_or(subject.moments().len(), |event| event + 1) as u64,
         confirmed: has_order == Some(false),
         minimal: shrunk.minimal,
-        explanation: reasons::reasons(core, operations, subject, &budget),
+        explanation: reasons::reasons(core, &listed, operations, subject, &budget),
         guarantees: None,
     };
     let unexplained = last.map_or("them".to_owned(), |last| {

@@ -30,10 +30,10 @@ impl<M: Model> Explainer<'_, '_, M> {
         update.or_else(holders).or_else(back).or_else(reversed)
     }
 
-    /// Returns the calls that are not open.
+    /// Returns the listed calls that are not open.
     pub(super) fn bounded(&self) -> impl Iterator<Item = usize> {
-        let calls = &self.core.calls;
-        (0..calls.len()).filter(|call| !calls[*call].open)
+        let listed = self.listed.iter().copied();
+        listed.filter(|call| !self.core.calls[*call].open)
     }
 
     /// Returns whether a call is bounded, or is the only writer of a value that a bounded call saw.

@@ -4,7 +4,6 @@ use histories::{Operation, Operations, Outcome, Point, Value};
 use rustc_hash::FxHashSet;
 
 use super::pattern::Pattern;
-use super::shrink::Size;
 use crate::limits::Budget;
 use crate::model::brief;
 use crate::normalise;
@@ -25,34 +24,39 @@ const ORDERED_CALLS_MAX: usize = 4;
 /// Returns the reasons why the core is not linearizable, simplest first.
 pub(super) fn reasons<M: Model>(
     core: &Problem<'_, M>,
+    listed: &[usize],
     operations: &Operations<'_>,
     subject: &Subject<M::Op>,
     budget: &Budget,
 ) -> Vec<String> {
-    let (size, calls) = (Size::of(core), core.calls.len());
+    let calls = core.calls.len();
     let mut reasons = match core.moments.last() {
-        Some(last) if size.listed > LISTED_MAX || calls > CALLS_MAX => vec![format!(
+        Some(last) if listed.len() > LISTED_MAX || calls > CALLS_MAX => vec![format!(
             "no short contradiction was found: it takes {calls} operations to rule out {}, too \
              many to explain",
             name_of_call(core, last.call as usize, operations)
         )],
-        _ => contradictions(core, operations, subject, budget),
+        _ => contradictions(core, listed, operations, subject, budget),
     };
     if reasons.len() > REASONS_MAX {
         let more = reasons.len() - REASONS_MAX + 1;
         reasons.truncate(REASONS_MAX - 1);
         reasons.push(format!("and so on, {more} more"));
     }
-    if size.listed < calls {
-        reasons.push(context(core, operations));
+    if listed.len() < calls {
+        reasons.push(context(core, listed, operations));
     }
     reasons
 }
 
-/// Names the open calls of a core that is too large to list them.
-fn context<M: Model>(core: &Problem<'_, M>, operations: &Operations<'_>) -> String {
-    let open = core.calls.iter().filter(|call| call.open);
-    let sources: Vec<usize> = open.map(|call| call.source as usize).collect();
+/// Names the calls that are not listed.
+fn context<M: Model>(
+    core: &Problem<'_, M>,
+    listed: &[usize],
+    operations: &Operations<'_>,
+) -> String {
+    let others = (0..core.calls.len()).filter(|call| listed.binary_search(call).is_err());
+    let sources: Vec<usize> = others.map(|it| core.calls[it].source as usize).collect();
     let is_unknown = |source: &&usize| operations.outcome(**source).0 != Outcome::Ok;
     let (earlier, named) = sources.split_at(sources.len().saturating_sub(CONTEXT_NAMED_MAX));
     let index = |source: &usize| operations.packed(*source).invoked.index.to_string();
@@ -72,6 +76,7 @@ fn context<M: Model>(core: &Problem<'_, M>, operations: &Operations<'_>) -> Stri
 /// Describes the anomalies in the core, or else why its orders fail.
 fn contradictions<M: Model>(
     core: &Problem<'_, M>,
+    listed: &[usize],
     operations: &Operations<'_>,
     subject: &Subject<M::Op>,
     budget: &Budget,
@@ -85,6 +90,7 @@ fn contradictions<M: Model>(
     let (writers, knows_all_writers) = writers(core, operations, key);
     let explainer = Explainer {
         core,
+        listed,
         recorded: recorded
             .map(|call| operations.get(call.source as usize))
             .collect(),
@@ -97,7 +103,7 @@ fn contradictions<M: Model>(
             .explain_observation(call)
             .or_else(|| explainer.explain_missing_update(call))
     };
-    let mut named: Vec<NamedAnomaly> = (0..core.calls.len()).filter_map(explain_call).collect();
+    let mut named: Vec<NamedAnomaly> = listed.iter().copied().filter_map(explain_call).collect();
     if named.is_empty() {
         let takes = || explainer.explain_takes(operations, key);
         named.extend(
@@ -173,6 +179,7 @@ pub(super) type NamedAnomaly = (Pattern, String);
 
 pub(super) struct Explainer<'a, 'm, M: Model> {
     pub core: &'a Problem<'m, M>,
+    pub listed: &'a [usize],
     /// The operation of each call of the core.
     recorded: Vec<Operation>,
     pub writers: Vec<Writer>,

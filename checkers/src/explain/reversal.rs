@@ -6,7 +6,7 @@ use histories::{Operations, Outcome, Value};
 use super::pattern::Pattern;
 use super::reasons::{Explainer, NamedAnomaly};
 use super::shrink::{CHECK_NODES_MIN, READABLE_MAX};
-use super::weaken::Weaken;
+use super::weaken::{Weaken, decide_without_search};
 use crate::limits::Budget;
 use crate::normalise::Part;
 use crate::search::{Decision, Problem};
@@ -19,10 +19,11 @@ const CALLS_MAX: usize = 12;
 const NODES_MAX: u64 = 5_000;
 /// How many operations to search backward for an old state.
 const EARLIER_MAX: usize = 10_000;
-/// How many moments an observation is moved back, in the order tried, and the time for
-/// all tries.
+/// How many moments an observation is moved back, unless it is moved to the start.
 const BACK_MOMENTS: [usize; 2] = [256, 2_048];
-const BACK_TIME_MS: u64 = 800;
+/// The time for each window, without and with the general search.
+const MONITOR_TIME_MS: u64 = 200;
+const SEARCH_TIME_MS: u64 = 400;
 /// How far the window reaches past the core. What follows tells which observer was wrong.
 const AFTER_MOMENTS: usize = 64;
 /// How many calls are considered for the start of the window.
@@ -46,7 +47,7 @@ impl<M: Model> Explainer<'_, '_, M> {
                 }
             })
         };
-        if let Some((first, second)) = self.ordered().find(is_stale) {
+        if let Some((first, second)) = self.ordered().filter(is_stale).last() {
             let (late, earlier) = (self.named(second), self.named_before(first, second)?);
             let why = format!("{late} shows a state older than {earlier}");
             return Some((Pattern::StaleRead, why));
@@ -88,7 +89,7 @@ impl<M: Model> Explainer<'_, '_, M> {
         let source = |call: usize| self.core.calls[call].source;
         let observers = self.bounded().filter(|&it| self.observation(it).is_some());
         let observers: Vec<usize> = observers.collect();
-        let budget = budget.within_ms(BACK_TIME_MS).with_nodes(CHECK_NODES_MIN);
+        let budget = budget.with_nodes(CHECK_NODES_MIN);
         let first = source(*observers.first()?);
         let last = source(self.core.moments.last()?.call as usize);
         let model = self.core.model;
@@ -97,16 +98,36 @@ impl<M: Model> Explainer<'_, '_, M> {
         let end = whole.return_of(whole.call_of(last)?) as usize + AFTER_MOMENTS;
         // The shorter the pin, the fewer updates may or may not have come before it.
         let length = |(pin, _): &(u32, _)| whole.return_of(*pin) as usize - whole.begin_of(*pin);
-        let late = BACK_MOMENTS.into_iter().find_map(|back| {
+        let prefix = whole.weakened(end, |_| true);
+        let [short, long] = BACK_MOMENTS.map(|back| {
             // A pin gives the window a start state that did exist.
             let pins = whole.pins(begins.saturating_sub(back)).take(PINS_MAX);
-            let window = match pins.min_by_key(length) {
-                Some((pin, start)) => whole.pinned_at(pin, start, end, |_| true),
-                None => whole.weakened(end, |_| true),
+            let (pin, start) = pins.min_by_key(length)?;
+            Some(whole.pinned_at(pin, start, end, |_| true))
+        });
+        // A monitor does best far from the open updates around a pin. A search needs few calls.
+        let attempts = [
+            (&None, false),
+            (&long, false),
+            (&short, true),
+            (&long, true),
+        ];
+        let late = attempts.into_iter().find_map(|(window, may_search)| {
+            let window = window.as_ref().unwrap_or(&prefix);
+            let budget = budget.within_ms(if may_search {
+                SEARCH_TIME_MS
+            } else {
+                MONITOR_TIME_MS
+            });
+            let fits = |call| {
+                let moved = moved_back(window, source(call), subject.key());
+                match may_search {
+                    true => moved.decide(&budget) == Decision::Linearizable,
+                    false => decide_without_search(&moved, &budget) == Some(Decision::Linearizable),
+                }
             };
-            let fits = |call| moved_back(&window, source(call), subject.key()).decide(&budget);
             let mut latest_first = observers.iter().rev();
-            latest_first.find(|&&it| budget.check().is_ok() && fits(it) == Decision::Linearizable)
+            latest_first.find(|&&it| budget.check().is_ok() && fits(it))
         })?;
         let why = format!(
             "{} shows a state that was gone when it began: the operations around it fit if it \

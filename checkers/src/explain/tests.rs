@@ -1,6 +1,7 @@
 //! Tests that counterexamples and their explanations are correct.
 
 mod bank;
+mod context;
 mod long;
 mod past;
 mod reduced;

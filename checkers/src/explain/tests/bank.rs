@@ -97,3 +97,12 @@ fn the_read_at_which_the_history_fails_need_not_be_the_stale_one() {
     let is_named = |read| why.starts_with(&format!("stale read: the read of {read} "));
     assert!(is_named(90) || is_named(110), "{why}");
 }
+
+/// The balances were never read while they held, and they are older than any window.
+#[test]
+fn balances_from_long_ago_are_a_stale_read() {
+    let mut all = [10, 20, 40].map(|amount| done('a', 'b', amount)).to_vec();
+    all.extend(vec![read([30, 170, 100, 100]); 1_100]);
+    all.push(read([70, 130, 100, 100]));
+    assert_eq!(shown(&[], &all).pattern(), Some(Pattern::StaleRead));
+}

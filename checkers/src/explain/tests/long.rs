@@ -1,6 +1,6 @@
 //! Tests that long histories get small counterexamples and only accurate pattern names.
 
-use super::judged;
+use super::{indexes, judged};
 use crate::{ModelKind, Pattern};
 
 /// Builds a row in which the operations run sequentially.
@@ -133,4 +133,21 @@ fn of_two_overlapping_reads_that_disagree_one_is_stale() {
     row += "0 add 1 -> nil @1000 1003; 1 remove 1 -> nil @1001 1002; \
             2 read nil -> [] @1010 1013; 3 read nil -> [1] @1011 1012";
     assert_eq!(shown(ModelKind::Set, &row), (2, Some(Pattern::StaleRead)));
+}
+
+/// One open remove explains either of two disappearances, but not both. The proof needs every
+/// remove in between, only because it ended before the element was last seen.
+#[test]
+fn updates_that_matter_only_by_their_end_are_not_listed() {
+    let vanishes = ["0 add 1 -> nil", "0 contains 1 -> false"];
+    let mut all = vec!["9 remove 1 -> ?"];
+    all.extend(vanishes);
+    all.extend(["0 add 1 -> nil", "0 remove 1 -> nil"].repeat(20));
+    all.extend(vanishes);
+    let row = in_turn(all.into_iter().map(str::to_owned));
+    let found = judged(ModelKind::Set, &row).counterexample.unwrap();
+    assert_eq!(indexes(&found), [2, 4, 86, 88], "{found:#?}");
+    assert_eq!(found.pattern(), Some(Pattern::StaleRead), "{found:#?}");
+    let last = found.explanation.last().unwrap();
+    assert!(last.contains("(1 of unknown outcome)"), "{last}");
 }
