@@ -85,7 +85,9 @@ impl<M: Model> Explainer<'_, '_, M> {
                 let op = self.op(*call);
                 !model.is_observer(op) && replaced::writes(model, op, &held)
             });
-            (writes.count() + usize::from(is_present_at_start) <= 1).then(|| {
+            // A version never returns, whatever else was written.
+            let is_version = matches!(model.marks(self.op(one)), Some((_, Marks::Leaves(_))));
+            (is_version || writes.count() + usize::from(is_present_at_start) <= 1).then(|| {
                 format!(
                     "{} and {} both replaced {}, which was there once",
                     self.named(one),

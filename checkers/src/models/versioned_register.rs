@@ -2,6 +2,7 @@
 
 mod op;
 
+use std::cmp::Reverse;
 use std::sync::Arc;
 
 use histories::{Operation, Value};
@@ -10,7 +11,7 @@ use rustc_hash::FxHashSet;
 use super::initial::{InitialError, parse_initial};
 use crate::model::{Interval, Recorded, key_of, show};
 use crate::monitors::versioned_register;
-use crate::{Marks, Model, ModelError, Monitored, NilReads};
+use crate::{Marks, Model, ModelError, Monitored, NilReads, Touches};
 pub use op::VersionedOp;
 
 /// The model `versioned-register`: each key holds a value and a version that every update
@@ -201,30 +202,62 @@ impl Model for VersionedRegister {
         Some((Value::Nil, marks))
     }
 
-    /// A compare-and-set names a version without its value, so it can observe an open write whose
-    /// value was never read.
+    /// The version is the one location. An update that did not report it cannot name its effect.
+    fn touches(&self, op: &VersionedOp) -> Option<Touches> {
+        let (finds, leaves) = match op {
+            VersionedOp::Read(version, _) => (Some(*version), None),
+            VersionedOp::Write(_, version) => (None, Some((*version)?)),
+            VersionedOp::Cas(expected, _, version) => (Some(*expected), Some((*version)?)),
+            VersionedOp::Mismatch(_) => (None, None),
+        };
+        let held = |version: u64| (Value::Nil, Value::Int(version.cast_signed()));
+        let [finds, leaves] = [finds, leaves].map(|it| it.map(held).into_iter().collect());
+        Some(Touches { finds, leaves })
+    }
+
+    /// An update is observed by a read or a compare-and-set that may have found its version, and by
+    /// any mismatch.
     fn unobserved(
         &self,
-        _starts: &[Self::State],
+        starts: &[Self::State],
         completed: &[&VersionedOp],
         open: &[&VersionedOp],
     ) -> Vec<bool> {
-        let names_version =
-            |op: &&VersionedOp| matches!(op, VersionedOp::Cas(..) | VersionedOp::Mismatch(_));
-        let vague = completed.iter().chain(open).any(names_version);
-        let mut read: FxHashSet<&Value> = FxHashSet::default();
-        for op in completed {
-            if let VersionedOp::Read(_, value) = op {
-                read.insert(value);
+        use VersionedOp::{Cas, Mismatch, Read, Write};
+        let start = starts.iter().map(|it| it.version).min().unwrap_or(0);
+        let has_mismatch = completed.iter().any(|op| matches!(op, Mismatch(_)));
+        // The versions and values that were found, and the largest version found without its value.
+        let (mut versions, mut values, mut vague) = (FxHashSet::default(), FxHashSet::default(), 0);
+        let mut unobserved = vec![true; open.len()];
+        // A compare-and-set is observed only by those that expect larger versions.
+        let mut open: Vec<_> = open.iter().zip(unobserved.iter_mut().map(Some)).collect();
+        open.sort_by_key(|(op, _)| match op {
+            Cas(expected, ..) => Reverse(Some(*expected)),
+            _ => Reverse(None),
+        });
+        for (op, is_unobserved) in completed.iter().map(|op| (op, None)).chain(open) {
+            let is_found = |above: u64, value, version: &Option<u64>| match version {
+                Some(version) => above < *version && (has_mismatch || versions.contains(version)),
+                None => has_mismatch || above < vague || values.contains(value),
+            };
+            if let Some(is_unobserved) = is_unobserved {
+                match op {
+                    Write(value, made) if is_found(start, value, made) => {}
+                    Cas(old, value, made) if start <= *old && is_found(*old, value, made) => {}
+                    _ => continue,
+                }
+                *is_unobserved = false;
+            }
+            if let Read(version, _) | Cas(version, ..) = op {
+                versions.insert(*version);
+            }
+            match op {
+                Read(version, value) if start < *version => _ = values.insert(value),
+                Cas(expected, ..) => vague = vague.max(*expected),
+                _ => {}
             }
         }
-        open.iter()
-            .map(|op| match op {
-                VersionedOp::Read(..) | VersionedOp::Mismatch(_) => true,
-                VersionedOp::Write(value, _) => !vague && !read.contains(value),
-                VersionedOp::Cas(..) => false,
-            })
-            .collect()
+        unobserved
     }
 
     fn monitor(&self, initial: &Versioned, history: &[Interval<VersionedOp>]) -> Option<Monitored> {

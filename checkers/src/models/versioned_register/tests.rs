@@ -3,11 +3,12 @@
 use seeds::Stream;
 
 use super::*;
-use crate::testing::{chance, each_history, judge_rows, random_intervals, samples};
-use crate::{ModelKind, ModelOptions, Verdict, oracle};
+use crate::monitors::compare::{Comparison, compare, without_unobserved_from};
+use crate::testing::{chance, each_history, history_of, judge_rows, random_intervals, samples};
+use crate::{
+    Cancel, Limits, ModelKind, ModelOptions, Pattern, Verdict, linearizability, normalise,
+};
 use Verdict::{Invalid, Valid};
-
-const NODES_MAX: u64 = 10_000_000;
 
 fn register() -> VersionedRegister {
     VersionedRegister::new(None, NilReads::default()).unwrap()
@@ -70,6 +71,60 @@ fn versioned_register_histories() {
 }
 
 #[test]
+fn the_monitor_needs_no_value_for_a_version() {
+    let open = "1 write a -> ?; 2 write b -> ?";
+    for (row, is_valid) in [
+        ("cas [4 c] -> 5", true),
+        ("cas [4 c] -> 5; read nil -> [7 a]", true),
+        ("cas [4 c] -> 5; cas [6 c] -> 7; read nil -> [9 a]", false),
+        ("cas [4 c] -> 5; write c -> 6; read nil -> [5 c]", false),
+        ("3 cas [2 c] -> ?; read nil -> [4 c]", true),
+        ("write c -> 1; cas [1 c] -> false; write c -> 3", true),
+        ("write c -> 1; cas [1 c] -> false; write c -> 2", false),
+        ("write c -> 1; cas [1 c] -> false; read nil -> [1 c]", false),
+        ("cas [4 c] -> true; cas [4 d] -> true", false),
+    ] {
+        let (model, history) = (register(), history_of(&format!("{open}; {row}")));
+        let history = normalise::parts(&model, &history.operations()).unwrap()[0].intervals();
+        let expected = match is_valid {
+            true => Comparison::Linearizable,
+            false => Comparison::Violated,
+        };
+        let found = model.monitor(&model.initial(None), &history);
+        assert_eq!(compare(&model, &history, found), expected, "{row}");
+    }
+}
+
+#[test]
+fn a_fault_after_many_open_writes_has_a_short_counterexample() {
+    let open = (1..=40).map(|process| format!("{process} write {process} -> ?; "));
+    let writes = |versions: std::ops::Range<u64>| {
+        String::from_iter(versions.map(|version| format!("write v -> {version}; ")))
+    };
+    let before = String::from_iter(open) + "cas [40 c] -> 41; " + &writes(42..100);
+    for (fault, pattern) in [
+        (
+            "write v -> 100; read nil -> [90 v]",
+            Some(Pattern::StaleRead),
+        ),
+        (
+            "cas [99 a] -> 100; cas [99 b] -> 101",
+            Some(Pattern::LostUpdate),
+        ),
+        ("write a -> 100; write b -> 100", None),
+    ] {
+        let history = history_of(&format!("{before}{fault}; {}", writes(102..200)));
+        let options = ModelOptions::new(ModelKind::VersionedRegister);
+        let (limits, cancel) = (Limits::default(), Cancel::new());
+        let judged = linearizability(&history.operations(), &options, &limits, &cancel);
+        let found = judged.unwrap().counterexample.unwrap();
+        let culprit = found.core[found.culprit].operation.invoked.index;
+        assert_eq!((found.pattern(), culprit), (pattern, 200), "{found:#?}");
+        assert!(found.core.len() <= 6, "{found:#?}");
+    }
+}
+
+#[test]
 fn malformed_input_is_refused() {
     let rows = [
         (
@@ -115,36 +170,20 @@ struct Verdicts {
 
 impl Verdicts {
     /// Checks that the monitor's verdict, if any, is right and that the blamed calls conflict.
+    /// Also checks that the unobserved calls can be dropped.
     fn compare(&mut self, intervals: &[Interval<VersionedOp>]) {
         let model = register();
         let initial = model.initial(None);
-        let truth = |intervals: &[Interval<VersionedOp>]| {
-            oracle::is_linearizable(&model, &initial, intervals, NODES_MAX).unwrap()
-        };
-        let Some(verdict) = model.monitor(&initial, intervals) else {
-            self.undecided += 1;
-            return;
-        };
-        let expected = truth(intervals);
-        match verdict {
-            Monitored::Linearizable | Monitored::Ordered(_) => {
-                assert!(expected, "{intervals:#?}");
-                self.valid += 1;
-            }
-            Monitored::ViolatedAt(_) => unreachable!("the monitor blames calls"),
-            Monitored::Violated(calls) => {
-                assert!(!expected, "{calls:?} {intervals:#?}");
-                let weak: Vec<_> = intervals
-                    .iter()
-                    .enumerate()
-                    .map(|(call, interval)| Interval {
-                        ends: interval.ends.filter(|_| calls.contains(&call)),
-                        ..interval.clone()
-                    })
-                    .collect();
-                assert!(!truth(&weak), "{calls:?} {intervals:#?}");
-                self.invalid += 1;
-            }
+        match compare(&model, intervals, model.monitor(&initial, intervals)) {
+            Comparison::Linearizable => self.valid += 1,
+            Comparison::Violated => self.invalid += 1,
+            Comparison::NotApplicable => self.undecided += 1,
+            Comparison::Wrong(how) => panic!("{how}"),
+        }
+        let later = Versioned::above(1, Value::Int(1)).unwrap();
+        for start in [initial, later] {
+            let kept = without_unobserved_from(&model, &[start], intervals);
+            assert!(!matches!(kept, Comparison::Wrong(_)), "{intervals:#?}");
         }
     }
 }
@@ -200,6 +239,7 @@ fn small_histories_agree_with_the_oracle() {
     let mut verdicts = Verdicts::default();
     for (count, stride) in [(2, 1), (3, 7), (4, 499)] {
         each_history(count, stride, &ops, |_, whole| {
+            verdicts.compare(whole);
             verdicts.compare(&cut(whole, u64::MAX));
         });
     }
@@ -248,12 +288,22 @@ fn random_histories_and_their_prefixes_agree_with_the_oracle() {
     let mut chance = chance(8);
     let mut verdicts = Verdicts::default();
     for _ in 0..2_000 {
-        let whole = random_history(&mut chance);
+        let mut whole = random_history(&mut chance);
         let end = whole.iter().filter_map(|interval| interval.ends).max();
         for end in 0..=end.unwrap_or(0) + 1 {
             verdicts.compare(&cut(&whole, end));
         }
+        // Open calls without their versions, and with them as in a counterexample.
+        for _ in 0..whole.len() {
+            let call = chance.below(whole.len() as u64) as usize;
+            whole[call].ends = None;
+            verdicts.compare(&whole);
+            verdicts.compare(&cut(&whole, u64::MAX));
+        }
     }
-    let least = verdicts.valid.min(verdicts.invalid).min(verdicts.undecided);
-    assert!(least > 1_000, "{verdicts:?}");
+    let least = verdicts.valid.min(verdicts.invalid);
+    assert!(
+        least > 1_000 && verdicts.undecided < least / 10,
+        "{verdicts:?}"
+    );
 }
