@@ -77,4 +77,4 @@ pub fn check<M: Model>(
 }
 
 #[cfg(test)]
-mod tests;
+pub(crate) mod tests;

@@ -17,7 +17,7 @@ use crate::limits::{Budget, Exhausted, time_left_ms};
 use crate::models::{InitialError, ModelKind, ModelOptions};
 use crate::normalise;
 use crate::subject::Subject;
-use crate::witness::{self, Witness};
+use crate::witness::{self, Log, Witness};
 use crate::words::amount;
 use crate::{Cancel, Check, Counterexample, Limits, Model, ModelError, weaker};
 use words::{NAME, disagreement, name_of};
@@ -162,12 +162,13 @@ fn decide_all<M: Model>(
     let mut order: Vec<usize> = (0..parts.len()).collect();
     order.sort_by_key(|&part| std::cmp::Reverse(parts[part].operations()));
     let alone = parts.len() == 1 && limits.threads != 1;
+    let log = Log::of(operations);
     let taken = AtomicUsize::new(0);
     let decided = Mutex::new(Vec::with_capacity(parts.len()));
     let work = || {
         while let Some(&part) = order.get(taken.fetch_add(1, Ordering::Relaxed)) {
             let (finding, witness) = match budget.check() {
-                Ok(()) => decide(model, operations, &parts[part], budget, alone),
+                Ok(()) => decide(model, operations, &log, &parts[part], budget, alone),
                 Err(limit) => (Finding::Undecided { limit, event: 0 }, Witness::Absent),
             };
             if matches!(finding, Finding::Violated(_)) && !limits.all {
@@ -201,13 +202,20 @@ fn decide_all<M: Model>(
 fn decide<M: Model>(
     model: &M,
     operations: &Operations<'_>,
+    log: &Log,
     part: &Subject<M::Op>,
     budget: &Budget,
     alone: bool,
 ) -> (Finding, Witness) {
     let has_positions = operations.events().log_positions().next().is_some();
     let witness = match has_positions {
-        true => witness::of(model, operations, &part.part(model, operations), budget),
+        true => witness::of(
+            model,
+            operations,
+            log,
+            &part.part(model, operations),
+            budget,
+        ),
         false => Witness::Absent,
     };
     let finding = match witness {

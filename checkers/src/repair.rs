@@ -23,7 +23,7 @@ use crate::oracle::Interval;
 use crate::registers::{self, RegisterHistory};
 use crate::{Access, Model, ModelError, Touches, search};
 
-pub(crate) use walk::Walk;
+use walk::Walk;
 
 /// The windows to try, in order. Each has the number of operations before the illegal step, the
 /// minimum number from that step on, and the number of unused open operations that may be inserted.

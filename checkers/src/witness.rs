@@ -1,25 +1,19 @@
 //! Tries the order of the system's own log as a linearization.
 //!
-//! A history can record each operation's [`Position`] in the system's log. If that order linearizes
-//! a part, no search is needed. The positions are untrusted: the order is verified like any other,
-//! and an order that does not fit proves nothing.
+//! A history can record each operation's [`Position`] in the system's log. That orders the
+//! completed operations. The open ones can only have taken effect in the gaps, at the positions
+//! that no completed update has (`gaps`). The positions are untrusted: the order is verified like
+//! any other, and an order that does not fit proves nothing.
+
+mod gaps;
 
 use histories::{Operations, Position};
 
 use crate::Model;
 use crate::limits::Budget;
 use crate::monitors::{self, Replayed};
-use crate::normalise::{Member, Part};
-use crate::repair::Walk;
-
-/// An illegal step may reveal that an open operation took effect earlier. That operation may be
-/// inserted up to this many steps back.
-const BACK_MAX: usize = 16;
-/// How many open operations may be inserted at one point, and how many of the latest are tried.
-const UNKNOWN_IN_A_ROW_MAX: usize = 2;
-const UNKNOWN_TRIED_MAX: usize = 32;
-/// Each step copies the state, so an ever-growing state would take quadratic time.
-const STATE_BYTES_MAX: usize = 16 << 10;
+use crate::normalise::Part;
+use gaps::{Step, Stop};
 
 /// The result of trying a part's log positions.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -32,117 +26,106 @@ pub(crate) enum Witness {
     DoesNotFit,
 }
 
+/// The sorted positions of the changes that any part of a history reports.
+pub(crate) struct Log(Vec<u64>);
+
+impl Log {
+    pub(crate) fn of(operations: &Operations<'_>) -> Self {
+        let positions = operations.events().log_positions();
+        Log::of_changes(positions.filter_map(|(_, at)| at.change).collect())
+    }
+
+    fn of_changes(mut changes: Vec<u64>) -> Self {
+        changes.sort_unstable();
+        changes.dedup();
+        Log(changes)
+    }
+
+    /// Counts the changes from `first` to `last`.
+    fn count(&self, first: u64, last: u64) -> u64 {
+        let rest = &self.0[self.0.partition_point(|&change| change < first)..];
+        rest.partition_point(|&change| change <= last) as u64
+    }
+}
+
 /// Tries the order of the system's log.
 pub(crate) fn of<M: Model>(
     model: &M,
     operations: &Operations<'_>,
+    log: &Log,
     part: &Part<M::Op>,
     budget: &Budget,
 ) -> Witness {
-    let Some(places) = places(model, operations, part) else {
+    let Some(steps) = steps(model, operations, log, part) else {
         return Witness::Absent;
     };
-    let history = part.intervals();
-    let initial = model.initial(part.key.as_ref());
-    let (mut placed, mut unknown): (Vec<usize>, Vec<usize>) =
-        (0..history.len()).partition(|&call| places[call].is_some());
-    // An observer follows the change that it saw. The stable sort keeps ties in invocation order.
-    placed.sort_by_key(|&call| (places[call], model.is_observer(&history[call].op)));
-    let mut walk = Walk::new(model, &initial, &history, BACK_MAX);
-    for call in placed {
-        if model.state_bytes(walk.back(0).0) > STATE_BYTES_MAX || budget.check().is_err() {
-            return Witness::Absent;
-        }
-        if walk.take(call).is_none() && take_with_open(&mut walk, call, &mut unknown).is_none() {
-            return Witness::DoesNotFit;
-        }
-    }
-    match monitors::replay(model, &initial, &history, &walk.order) {
-        Replayed::Explains => Witness::Explains,
-        Replayed::DoesNot => Witness::DoesNotFit,
-        Replayed::TooLarge => Witness::Absent,
+    let (initial, history) = (model.initial(part.key.as_ref()), part.intervals());
+    let order = gaps::fill(model, &initial, &history, &steps, budget);
+    match order.map(|order| monitors::replay(model, &initial, &history, &order)) {
+        Ok(Replayed::Explains) => Witness::Explains,
+        Ok(Replayed::DoesNot) | Err(Stop::NoOrder) => Witness::DoesNotFit,
+        Ok(Replayed::TooLarge) | Err(Stop::Limit) => Witness::Absent,
     }
 }
 
-/// Ranks each member by the number of known log changes up to the point where it took effect. Open
-/// members without a position get no rank. Returns `None` if no member has a position.
-fn places<M: Model>(
+/// How an operation relates to its position. Operations with one position go in this order.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Role {
+    /// It made the change there.
+    Makes,
+    /// It is an update that reports only the state that answered, so it may have changed nothing.
+    MayMake,
+    /// It saw the change there, or has no position of its own.
+    Follows,
+}
+
+/// Sorts the completed members by their positions. Returns `None` if no member has one.
+fn steps<M: Model>(
     model: &M,
     operations: &Operations<'_>,
+    log: &Log,
     part: &Part<M::Op>,
-) -> Option<Vec<Option<usize>>> {
-    // The change that a response reports, and the log position at which the operation took effect.
-    let reported = |member: &Member<M::Op>| {
+) -> Option<Vec<Step>> {
+    let mut seen = Vec::new();
+    let places = part.members.iter().map(|member| {
         let Position { change, as_of, .. } = operations.log_position(member.source as usize);
-        match model.is_observer(&member.op) {
+        // A read is no observer if it narrows what is known of the state.
+        let writes_nothing = || (model.touches(&member.op)).is_some_and(|it| it.leaves.is_empty());
+        if model.is_observer(&member.op) || writes_nothing() {
+            seen.extend(change);
             // A read may return an old change that was still current at `as_of`.
-            true => (change, as_of.or(change)),
-            // An update takes effect at its own change, however late the response was produced.
-            false => (change.or(as_of), change.or(as_of)),
+            return Some((as_of.or(change)?, Role::Follows));
         }
-    };
-    let reported: Vec<_> = part.members.iter().map(reported).collect();
-    let mut changes: Vec<u64> = reported.iter().filter_map(|(change, _)| *change).collect();
-    changes.sort_unstable();
-    changes.dedup();
-    let place = |at: u64| changes.partition_point(|&change| change <= at);
-    let mut places: Vec<_> = reported.into_iter().map(|(_, at)| at.map(place)).collect();
+        // An update takes effect at its own change, however late the response was produced.
+        (change.map(|at| (at, Role::Makes))).or(as_of.map(|at| (at, Role::MayMake)))
+    });
+    let places: Vec<Option<(u64, Role)>> = places.collect();
     places.iter().any(Option::is_some).then_some(())?;
-    // Observers and operations without a position follow all that returned before their invocation.
-    let mut reached = 0;
+    // Reads and operations without a position follow all that returned before their invocation.
+    let (mut sorted, mut reached) = (Vec::<(u64, Role, usize)>::new(), 0);
     for moment in &part.moments {
-        let number = (moment >> 1) as usize;
-        let (member, place) = (&part.members[number], &mut places[number]);
-        if moment & 1 == 1 {
-            reached = reached.max(place.unwrap_or_default());
-        } else if !member.open && (place.is_none() || model.is_observer(&member.op)) {
-            *place = (*place).max(Some(reached));
+        let call = (moment >> 1) as usize;
+        match (moment & 1, places[call].unwrap_or((0, Role::Follows))) {
+            (1, _) => reached = reached.max(sorted[call].0),
+            (_, (at, Role::Follows)) => sorted.push((at.max(reached), Role::Follows, call)),
+            (_, (at, role)) => sorted.push((at, role, call)),
         }
     }
-    Some(places)
-}
-
-/// Takes `call` after inserting the fewest open operations that make it legal, as late as possible.
-fn take_with_open<M: Model>(
-    walk: &mut Walk<'_, M>,
-    call: usize,
-    unknown: &mut Vec<usize>,
-) -> Option<()> {
-    let (back, calls) = (1..=UNKNOWN_IN_A_ROW_MAX).find_map(|count| {
-        (0..=walk.undoable()).find_map(|back| {
-            let (state, again) = walk.back(back);
-            let after = [again, &[call]].concat();
-            Some((back, preceded(walk, state, &after, unknown, count)?))
-        })
-    })?;
-    unknown.retain(|call| !calls.contains(call));
-    walk.replace(back, &calls)
-}
-
-/// Returns `after` preceded by `count` open operations, such that all are legal from `state`.
-fn preceded<M: Model>(
-    walk: &Walk<'_, M>,
-    state: &M::State,
-    after: &[usize],
-    unknown: &[usize],
-    count: usize,
-) -> Option<Vec<usize>> {
-    if count == 0 {
-        let step = |state, &call| walk.step(&state, call);
-        after[1..]
-            .iter()
-            .try_fold(walk.step(state, after[0])?, step)?;
-        return Some(after.to_vec());
-    }
-    let end = walk.history[after[0]].ends;
-    let has_begun = |&call: &usize| end.is_none_or(|end| walk.history[call].begins < end);
-    let tried = unknown.iter().copied().rev().filter(has_begun);
-    tried.take(UNKNOWN_TRIED_MAX).find_map(|call| {
-        let mut others = unknown.to_vec();
-        others.retain(|&other| other != call);
-        let rest = preceded(walk, &walk.step(state, call)?, after, &others, count - 1)?;
-        Some([&[call], &rest[..]].concat())
-    })
+    sorted.retain(|&(.., call)| !part.members[call].open);
+    sorted.sort_unstable();
+    // A change that only a read reports is that of an open update.
+    let (seen, mut first) = (Log::of_changes(seen), 0);
+    let step = |(at, role, call): (u64, Role, usize)| {
+        let last = at.checked_sub(u64::from(role != Role::Follows));
+        let free = last.filter(|&last| first <= last).map_or(0, |last| {
+            let all = (last - first).saturating_add(1);
+            all.saturating_sub(log.count(first, last)) + seen.count(first, last)
+        });
+        first = at.saturating_add(1);
+        let room = places[call].map_or(u64::MAX, |_| free);
+        Step { call, room }
+    };
+    Some(sorted.into_iter().map(step).collect())
 }
 
 #[cfg(test)]

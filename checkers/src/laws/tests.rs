@@ -10,7 +10,7 @@ mod wrong;
 
 /// Returns a model's sample operations, in sets separated by `|`, and its initial value. The
 /// samples use few values, so that the operations interact.
-fn vocabulary(kind: ModelKind) -> (&'static str, &'static str) {
+pub(crate) fn vocabulary(kind: ModelKind) -> (&'static str, &'static str) {
     match kind {
         ModelKind::Register => (
             "read nil -> nil; read nil -> 1; read nil -> 2; write 1 -> nil; write 2 -> nil; \

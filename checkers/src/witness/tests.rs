@@ -1,28 +1,30 @@
 //! Tests that a correct log order avoids the search and that a wrong one never changes the verdict.
 
-use histories::{Events, History, Operation, Outcome, Position};
+use histories::{Events, History, Operation, Outcome, Point, Position, Value};
 use seeds::Stream;
 
-use super::{Witness, of};
+use super::{Log, Witness, of};
+use crate::laws::tests::vocabulary;
 use crate::limits::Budget;
-use crate::testing::{chance, operations};
-use crate::{Cancel, Judgement, Kv, Limits, ModelKind, ModelOptions, NilReads, Verdict};
+use crate::testing::{chance, operations, samples};
+use crate::{Cancel, Judgement, Limits, Model, ModelKind, ModelOptions, Verdict};
 use crate::{linearizability, normalise};
 
 /// Builds a history in which `place` gives each operation's log position.
 fn with_places(operations: &[Operation], place: impl Fn(&Operation) -> Option<u64>) -> History {
+    with_positions(operations, |one| place(one).map(Position::of_change))
+}
+
+fn with_positions(
+    operations: &[Operation],
+    position: impl Fn(&Operation) -> Option<Position>,
+) -> History {
     let plain = History::from_operations(operations);
     let mut events = Events::new();
     for event in plain.events.iter() {
         let completes = |one: &&Operation| one.ended.is_some_and(|end| end.index == event.index);
-        let change = operations.iter().find(completes).and_then(&place);
-        events.push_at(
-            event,
-            Position {
-                change,
-                ..Position::default()
-            },
-        );
+        let position = operations.iter().find(completes).and_then(&position);
+        events.push_at(event, position.unwrap_or_default());
     }
     History {
         events,
@@ -31,11 +33,21 @@ fn with_places(operations: &[Operation], place: impl Fn(&Operation) -> Option<u6
 }
 
 fn witness(history: &History) -> Witness {
-    let model = Kv::new(None, NilReads::Observe).unwrap();
-    let operations = history.operations();
+    witness_for(&ModelOptions::new(ModelKind::Kv), history)
+}
+
+/// Tries the positions of the first part.
+fn witness_for(options: &ModelOptions, history: &History) -> Witness {
+    let (model, operations) = (options.model().unwrap(), history.operations());
     let parts = normalise::parts(&model, &operations).unwrap();
     let budget = Budget::new(&Limits::default(), &Cancel::new());
-    of(&model, &operations, &parts[0], &budget)
+    of(
+        &model,
+        &operations,
+        &Log::of(&operations),
+        &parts[0],
+        &budget,
+    )
 }
 
 fn judge(history: &History) -> Judgement {
@@ -95,6 +107,112 @@ fn an_observed_open_update_is_inserted_into_the_order() {
     }
 }
 
+/// Tries a row in the format of [`samples`]. `places` has the positions of the completed operations.
+fn witness_of_row(kind: ModelKind, row: &str, places: &[u64]) -> Witness {
+    let operations = samples(row);
+    let history = with_places(&operations, |one| {
+        let mut completed = operations.iter().filter(|it| it.outcome == Outcome::Ok);
+        Some(places[completed.position(|it| it == one)?])
+    });
+    witness_for(&ModelOptions::new(kind), &history)
+}
+
+/// Returns `count` open operations, each by a process of its own. `#` stands for its number.
+fn open(count: usize, call: &str) -> String {
+    let one = |at: usize| format!("{} {} -> ?; ", at + 1, call.replace('#', &at.to_string()));
+    (0..count).map(one).collect()
+}
+
+#[test]
+fn open_updates_take_effect_only_where_the_log_has_room() {
+    use ModelKind::{Counter, Register, Stack, VersionedRegister};
+    use Witness::{DoesNotFit, Explains};
+    let added = "add 1 -> nil; 1 add 1 -> ?; 2 add 1 -> ?; add 1 -> nil; read nil -> 4";
+    let other_key = "add 1 -> nil; 1 add 1 -> ?; add@k 1 -> nil; add 1 -> nil; read nil -> 3";
+    let oldest = open(40, "write #") + "read nil -> 0";
+    let burst = open(40, "add 1") + "read nil -> 40";
+    let buried = ["push 1 -> nil; ".repeat(50), "pop nil -> 1; ".repeat(50)].concat();
+    let buried = format!("1 push 2 -> ?; {buried} pop nil -> 2");
+    let mismatch = "1 cas [0 b] -> false @0 3; write a -> 1 @1 2";
+    for (kind, row, places, expected) in [
+        (Counter, added, &[1, 4, 4][..], Explains),
+        (Counter, added, &[1, 3, 3], DoesNotFit),
+        (Counter, other_key, &[1, 2, 4, 4], Explains),
+        (Counter, other_key, &[1, 2, 3, 3], DoesNotFit),
+        (Register, &oldest, &[0], Explains),
+        (Counter, &burst, &[40], Explains),
+        (Stack, &buried, &Vec::from_iter(1..=101), Explains),
+        (VersionedRegister, mismatch, &[1, 1], Explains),
+    ] {
+        let found = witness_of_row(kind, row, places);
+        assert_eq!(found, expected, "{row} {places:?}");
+    }
+}
+
+/// Applies random samples in turn, with overlapping intervals. Some updates get an unknown outcome.
+/// Returns the history with correct positions. Reads report the position that they saw, or `as_of`.
+fn logged(options: &ModelOptions, samples: &[Operation], chance: &mut Stream) -> History {
+    let model = options.model().unwrap();
+    let parsed = samples.iter().filter(|sample| sample.key.is_none());
+    let parsed = parsed.filter_map(|sample| Some((sample, model.parse(sample).unwrap()?)));
+    // The samples of other processes own locks by their process, which changes here.
+    let parsed: Vec<_> = parsed.filter(|(sample, _)| sample.process == 0).collect();
+    let (mut state, mut last) = (model.initial(None), 0);
+    let (mut operations, mut positions) = (Vec::new(), Vec::new());
+    for _ in 0..400 {
+        let (sample, op) = &parsed[chance.below(parsed.len() as u64) as usize];
+        let Some(next) = model.step(&state, op) else {
+            continue;
+        };
+        let process = operations.len() as u64;
+        let point = |turn: u64| Point {
+            index: turn * 1_000 + process,
+            time_ns: turn * 1_000 + process,
+        };
+        let mut operation = Operation {
+            process,
+            invoked: point(process + chance.below(8)),
+            ended: Some(point(process + 8 + chance.below(8))),
+            ..(*sample).clone()
+        };
+        let is_update = next != state;
+        if is_update && chance.chance(1, 20) {
+            (operation.outcome, operation.output) = (Outcome::Info, Value::Nil);
+            operation.ended = None;
+        }
+        // An update that changes nothing still has its entry. A versioned register has none.
+        let is_read =
+            model.is_observer(op) || (!is_update && options.kind == ModelKind::VersionedRegister);
+        last += u64::from(!is_read);
+        positions.push(match is_read && chance.chance(1, 2) {
+            true => Position {
+                as_of: Some(last),
+                ..Position::default()
+            },
+            false => Position::of_change(last),
+        });
+        operations.push(operation);
+        state = next;
+    }
+    with_positions(&operations, |one| Some(positions[one.process as usize]))
+}
+
+#[test]
+fn correct_positions_fit_every_model() {
+    for kind in ModelKind::ALL {
+        let (rows, initial) = vocabulary(kind);
+        let options = ModelOptions {
+            initial: Some(histories::edn::parse_value(initial).unwrap()),
+            ..ModelOptions::new(kind)
+        };
+        for (row, seed) in rows.split('|').flat_map(|row| [(row, 1), (row, 2)]) {
+            let history = logged(&options, &samples(row), &mut chance(seed));
+            let found = witness_for(&options, &history);
+            assert_eq!(found, Witness::Explains, "{kind} {seed}");
+        }
+    }
+}
+
 /// Generates a small random history whose results may be wrong.
 fn row(chance: &mut Stream) -> String {
     let mut row = String::new();
@@ -142,7 +260,7 @@ fn no_position_changes_a_verdict() {
 
 #[test]
 fn large_states_silently_fall_back_to_the_engines() {
-    let long = "a".repeat(super::STATE_BYTES_MAX);
+    let long = "a".repeat(super::gaps::STATE_BYTES_MAX);
     let operations = operations(&format!("0 p {long} 0 1; 1 a b 2 3"));
     let history = with_places(&operations, |one| Some(one.invoked.index));
     assert_eq!(witness(&history), Witness::Absent);
