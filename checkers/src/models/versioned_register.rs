@@ -202,11 +202,12 @@ impl Model for VersionedRegister {
         Some((Value::Nil, marks))
     }
 
-    /// The version is the one location. An update that did not report it cannot name its effect.
+    /// The version is the one location. Plain writes give no hint: with one for every operation,
+    /// the search would index them all, which takes longer than the monitor.
     fn touches(&self, op: &VersionedOp) -> Option<Touches> {
         let (finds, leaves) = match op {
             VersionedOp::Read(version, _) => (Some(*version), None),
-            VersionedOp::Write(_, version) => (None, Some((*version)?)),
+            VersionedOp::Write(..) => return None,
             VersionedOp::Cas(expected, _, version) => (Some(*expected), Some((*version)?)),
             VersionedOp::Mismatch(_) => (None, None),
         };
