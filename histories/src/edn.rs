@@ -49,6 +49,10 @@ pub(crate) struct Reader<'a> {
     depth: usize,
     /// The offset of the last `...`, which Clojure prints for the rest of a long collection.
     elision: Option<usize>,
+    /// The number of sets so far.
+    sets: usize,
+    /// Whether the last operation's value had a set in it.
+    pub has_set: bool,
 }
 
 /// A collection's closing delimiter and its description in error messages.
@@ -62,6 +66,8 @@ impl<'a> Reader<'a> {
             scanner: Scanner::new(text),
             depth: 0,
             elision: None,
+            sets: 0,
+            has_set: false,
         }
     }
 
@@ -156,7 +162,9 @@ impl<'a> Reader<'a> {
     /// Parses the value of an operation. Elided elements would look lost, so they are an error.
     pub fn whole_value(&mut self) -> Result<Value, SyntaxError> {
         self.elision = None;
+        let sets = self.sets;
         let value = self.value()?;
+        self.has_set = self.sets > sets;
         match self.elision {
             Some(at) => Err(self.scanner.error_at(at, "a value that is not abridged")),
             None => Ok(value),
@@ -246,6 +254,7 @@ impl<'a> Reader<'a> {
     fn set(&mut self) -> Result<Value, SyntaxError> {
         let mut values = self.elements(BRACE)?;
         values.sort_unstable();
+        self.sets += 1;
         Ok(Value::List(values))
     }
 

@@ -70,6 +70,8 @@ pub struct Events {
     pub(crate) table: Values,
     /// Descriptions of the repairs made while reading the file.
     pub(crate) notes: Vec<String>,
+    /// Whether a client's value was written with an EDN set.
+    pub(crate) has_sets: bool,
     /// Explicit invocation and completion pairs. If `None`, events are paired by process.
     pub(crate) pairs: Option<Vec<[u32; 2]>>,
 }

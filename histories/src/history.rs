@@ -25,6 +25,12 @@ impl History {
         &self.events.notes
     }
 
+    /// Returns whether a client's value had an EDN set in the file. A set is read as a sorted list,
+    /// so the order of its elements means nothing.
+    pub fn has_sets(&self) -> bool {
+        self.events.has_sets
+    }
+
     /// Checks that the history is consistent: indexes and times never go back, every completion has
     /// an invocation with the same name and key, and no process has two operations open.
     ///

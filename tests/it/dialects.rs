@@ -41,6 +41,27 @@ const SKEW: &str = "0 :invoke txn [[:r 1 nil] [:append 2 1]]; 1 :invoke txn [[:r
                     txn [[:r 1 nil] [:r 2 nil]] -> [[:r 1 [1]] [:r 2 [1]]]";
 
 #[test]
+fn sets_are_not_taken_for_lists() {
+    let appends = "txn [[:append 1 2]]; txn [[:append 1 1]]; txn [[:r 1 nil]] -> ";
+    let (set, list) = (
+        format!("{appends}[[:r 1 #{{1 2}}]]"),
+        format!("{appends}[[:r 1 [2 1]]]"),
+    );
+    let appends = "append 2; append 1; read nil -> #{1 2}";
+    check(&[
+        (&set, "--check list-append", 2, "a value is a set"),
+        (appends, "--model append-list", 2, "a value is a set"),
+        (&list, "--check list-append", 0, "VALID"),
+        (
+            &list,
+            "--check list-append --nil-reads any",
+            0,
+            "only to a model",
+        ),
+    ]);
+}
+
+#[test]
 fn transactions() {
     let keyed = "txn [7 [[:append 1 1]]]; txn [8 [[:append 1 2]]]; txn [8 [[:r 1 nil]]] -> ";
     let (own, other) = (

@@ -43,6 +43,8 @@ pub(crate) struct Fields {
     pub stale: Option<Value>,
     /// Whether the value was written as a keyword, such as `:timed-out`.
     pub value_is_keyword: bool,
+    /// Whether the value had an EDN set in it.
+    pub has_set: bool,
     /// The names of unknown fields.
     pub passed_over: Vec<String>,
 }
@@ -128,6 +130,7 @@ pub(crate) struct HistoryBuilder {
     /// read as sequential calls by one process.
     anonymous: Option<bool>,
     passed_over: BTreeSet<String>,
+    has_sets: bool,
 }
 
 impl HistoryBuilder {
@@ -140,6 +143,7 @@ impl HistoryBuilder {
             timed: None,
             anonymous: None,
             passed_over: BTreeSet::new(),
+            has_sets: false,
         }
     }
 
@@ -187,6 +191,7 @@ impl HistoryBuilder {
         }
         match self.event(&mut fields) {
             Ok(event) => {
+                self.has_sets |= fields.has_set && event.process != Process::Nemesis;
                 self.events
                     .push_with_line(&event, fields.position(), fields.line);
                 Ok(event)
@@ -241,6 +246,7 @@ impl HistoryBuilder {
             *mine = mine.or(others);
         }
         self.passed_over.append(&mut other.passed_over);
+        self.has_sets |= other.has_sets;
         if other.indexed == Some(false) {
             other.events.number_from(self.events.len() as u64);
         }
@@ -280,6 +286,7 @@ impl HistoryBuilder {
             indexes: self.indexed == Some(true),
             processes: self.anonymous != Some(true),
         };
+        let has_sets = self.has_sets;
         let (events, passed_over) = self.into_events();
         let mut history = History {
             events,
@@ -287,7 +294,10 @@ impl HistoryBuilder {
             ..History::default()
         };
         match foreign::repair_and_validate(&mut history, present) {
-            Ok(()) => Ok(history),
+            Ok(()) => {
+                history.events.has_sets = has_sets;
+                Ok(history)
+            }
             Err(error) if !present.processes => Err(error.for_single_process()),
             Err(error) => Err(error),
         }

@@ -175,6 +175,7 @@ fn operation(line: &str, start: usize, number: u32) -> Result<Fields, ReadError>
         return Ok(fields);
     }
     fields.value = Some(reader.whole_value().map_err(failed)?);
+    fields.has_set = reader.has_set;
     let rest = &text[reader.offset()..];
     if rest.trim_ascii().is_empty() {
         return Ok(fields);

@@ -62,6 +62,9 @@ pub fn resolve(
     if kind == Some(ModelKind::FifoQueue) && history.expand_drains() {
         notes.push("each drain is judged as the dequeues it stands for".to_owned());
     }
+    if matches!(args.nil_reads, NilReadsArg::Any) && !criteria.analyses.is_empty() {
+        notes.push("--nil-reads applies only to a model, not to the checks".to_owned());
+    }
     for note in notes {
         say(format_args!("whitewater: {file}: {note}"));
     }

@@ -27,6 +27,7 @@ pub fn adapt(
     is_stored: bool,
 ) -> Result<Vec<String>, String> {
     require_values(history)?;
+    require_lists(history, criteria)?;
     let changes = changes(history, criteria, is_stored);
     if changes.is_empty() {
         return Ok(Vec::new());
@@ -128,6 +129,20 @@ fn require_values(history: &History) -> Result<(), String> {
         ));
     }
     Ok(())
+}
+
+/// Refuses sets where the order of a read is judged. They are read as sorted lists.
+fn require_lists(history: &History, criteria: &Criteria) -> Result<(), String> {
+    let is_list = (criteria.model.as_ref()).is_some_and(|it| it.kind == ModelKind::AppendList);
+    let is_ordered = |check: &Analysis| matches!(check, Analysis::ListAppend | Analysis::Log);
+    match history.has_sets() && (is_list || criteria.analyses.iter().any(is_ordered)) {
+        true => Err(
+            "a value is a set, #{…}, which does not show the order of the appends (hint: \
+                     record lists, or judge a set with --check set)"
+                .to_owned(),
+        ),
+        false => Ok(()),
+    }
 }
 
 /// Refuses a history in which every element that `query` found would seem to come from nowhere.

@@ -286,11 +286,9 @@ impl FromStr for Consistency {
     type Err = UnknownConsistency;
 
     fn from_str(name: &str) -> Result<Self, UnknownConsistency> {
-        // Elle uses both names.
-        let usual = name.replace("strong-serializable", "strict-serializable");
         let found = Consistency::ALL
             .into_iter()
-            .find(|one| one.as_str() == usual);
+            .find(|one| one.as_str() == name);
         found.ok_or_else(|| UnknownConsistency {
             name: name.to_owned(),
         })
