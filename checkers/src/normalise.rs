@@ -336,7 +336,9 @@ impl<Op: Clone + Eq + Hash> Part<Op> {
 
     /// Fills `moments` and sorts `members` by invocation.
     fn put_in_order(&mut self, operations: &Operations<'_>) {
+        // The invocations are sorted already. Apart from the returns, they are one run to the sort.
         let mut stamped = Vec::with_capacity(2 * self.members.len());
+        let mut returns = Vec::with_capacity(self.members.len());
         for (number, member) in (0..).zip(&self.members) {
             let (process, invoked, ended) = operations.span(member.source as usize);
             stamped.push(Stamped {
@@ -349,7 +351,7 @@ impl<Op: Clone + Eq + Hash> Part<Op> {
                 // An `Ok` operation with no recorded completion returns at the end of the history.
                 let (index, time_ns) =
                     ended.map_or((u64::MAX, u64::MAX), |end| (end.index, end.time_ns));
-                stamped.push(Stamped {
+                returns.push(Stamped {
                     index,
                     time_ns,
                     moment: number << 1 | 1,
@@ -357,6 +359,7 @@ impl<Op: Clone + Eq + Hash> Part<Op> {
                 });
             }
         }
+        stamped.extend(returns);
         self.moments = order_moments(stamped);
         self.number_by_invocation();
     }

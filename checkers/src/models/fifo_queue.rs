@@ -1,5 +1,6 @@
 //! A queue, first in, first out.
 
+use std::slice;
 use std::sync::Arc;
 
 use histories::{Operation, Value};
@@ -89,7 +90,7 @@ impl Model for FifoQueue {
     fn step(&self, state: &Self::State, op: &FifoQueueOp) -> Option<Self::State> {
         match op {
             FifoQueueOp::Enqueue(value) => {
-                Some(Arc::new(state.iter().chain([value]).cloned().collect()))
+                Some(Arc::new([state, slice::from_ref(value)].concat()))
             }
             FifoQueueOp::Dequeue(value) => {
                 (state.first() == Some(value)).then(|| without_front(state))
