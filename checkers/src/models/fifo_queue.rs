@@ -89,9 +89,7 @@ impl Model for FifoQueue {
 
     fn step(&self, state: &Self::State, op: &FifoQueueOp) -> Option<Self::State> {
         match op {
-            FifoQueueOp::Enqueue(value) => {
-                Some(Arc::new([state, slice::from_ref(value)].concat()))
-            }
+            FifoQueueOp::Enqueue(value) => Some(Arc::new([state, slice::from_ref(value)].concat())),
             FifoQueueOp::Dequeue(value) => {
                 (state.first() == Some(value)).then(|| without_front(state))
             }

@@ -202,7 +202,7 @@ impl Model for VersionedRegister {
         Some((Value::Nil, marks))
     }
 
-    /// The version is the one location. Plain writes give no hint: with one for every operation,
+    /// The version is the one location. Writes give no hint: with one for every operation,
     /// the search would index them all, which takes longer than the monitor.
     fn touches(&self, op: &VersionedOp) -> Option<Touches> {
         let (finds, leaves) = match op {

@@ -168,7 +168,7 @@ impl<M: Model> Search<'_, M> {
     /// Changes some of the first `passed` gaps so that the step `goal` is legal. Returns the first
     /// of them and the state before it. Their new contents are in `former`.
     fn mend(&mut self, goal: usize, passed: usize) -> Option<(usize, M::State)> {
-        // All of `former` has been inserted again.
+        // `fill` has inserted all of `former` again.
         self.former.clear();
         let earned = goal.checked_sub(self.goal)? as u64 * NODES_PER_STEP;
         self.nodes = NODES_MAX.min(self.nodes + earned);

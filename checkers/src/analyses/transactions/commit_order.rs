@@ -278,7 +278,17 @@ impl Search<'_, '_> {
             self.order.retract(last);
             (key, dependency) = self.assumed[last as usize];
             let (from, to) = self.nodes(&dependency);
-            match self.order.path(to, from, budget)? {
+            // What is learned may rest only on earlier assumptions, or the search might not end.
+            let mut against = self.order.path(to, from, budget)?;
+            while let Some(&later) = against
+                .as_ref()
+                .and_then(|it| it.last())
+                .filter(|it| **it > last)
+            {
+                self.order.retract(later);
+                against = self.order.path(to, from, budget)?;
+            }
+            match against {
                 Some(others) => deps = union(deps, &others),
                 None => {
                     self.add(key, dependency, deps);

@@ -291,14 +291,21 @@ fn is_lost(txns: &Txns<'_>, versions: &dyn Versions, cycle: &[Link], link: &Link
     if !goes_back || !matches!(link.kind, Kind::Ww | Kind::Rw) {
         return false;
     }
-    versions.last_reader(link.key).is_some_and(|last| {
-        let reads = txns.values(last, StepKind::Read, link.key);
-        let is_read = |value: &Packed| reads.iter().any(|read| txns.list(*read).contains(*value));
-        !txns
-            .values(link.to, StepKind::Write, link.key)
+    versions.readers(link.key).is_some_and(|readers| {
+        let last = [readers.begun_last, readers.ended_last];
+        !last
             .iter()
-            .any(is_read)
+            .any(|reader| shows(txns, *reader, link.to, link.key))
     })
+}
+
+/// Returns whether a read of a list has an append of `writer`.
+fn shows(txns: &Txns<'_>, reader: u32, writer: u32, key: u32) -> bool {
+    let reads = txns.values(reader, StepKind::Read, key);
+    let is_read = |value: &Packed| reads.iter().any(|read| txns.list(*read).contains(*value));
+    txns.values(writer, StepKind::Write, key)
+        .iter()
+        .any(is_read)
 }
 
 fn describe_link(txns: &Txns<'_>, versions: &dyn Versions, link: &Link) -> String {
@@ -314,7 +321,14 @@ fn describe_link(txns: &Txns<'_>, versions: &dyn Versions, link: &Link) -> Strin
         [value] => format!("{to} wrote {} there", txns.value(value)),
         _ => format!("{to} wrote there"),
     };
-    match (link.kind, versions.third(link.kind, link.from, link.key)) {
+    // A third transaction may prove the dependency.
+    let third = match link.kind {
+        Kind::Ww => (versions.readers(link.key).map(|readers| readers.longest))
+            .filter(|reader| shows(txns, *reader, link.from, link.key)),
+        Kind::Rw => versions.source(link.from, link.key),
+        _ => None,
+    };
+    match (link.kind, third) {
         (Kind::Ww, None) => format!("{from} wrote key {} before {}", key(), wrote()),
         (Kind::Ww, Some(reader)) => {
             let (reader, list) = (name(reader), last_read(reader));

@@ -113,11 +113,11 @@ impl<'d, 'a> Decisions<'d, 'a> {
     }
 
     /// Runs `step` on each undecided demand. It gets the whole budget if a wanted model implies the
-    /// demand, and is undecided or `names` its anomaly by this step.
+    /// demand. Unless the step `is_always_needed`, that model must still be undecided.
     fn each(
         &mut self,
         demands: &[Demand],
-        names: bool,
+        is_always_needed: bool,
         step: impl Fn(&mut Self, Demand, &Budget) -> Result<(), Exhausted>,
     ) {
         let is_open = |this: &Self, demand| matches!(this.standing(demand), Standing::Undecided(_));
@@ -125,8 +125,9 @@ impl<'d, 'a> Decisions<'d, 'a> {
             if !is_open(self, demand) {
                 continue;
             }
-            let needs =
-                |wanted: &Demand| wanted.implies(demand) && (names || is_open(self, *wanted));
+            let needs = |wanted: &Demand| {
+                wanted.implies(demand) && (is_always_needed || is_open(self, *wanted))
+            };
             let budget = match self.wanted.iter().any(needs) {
                 true => self.budget,
                 false => self.spare.get_or_insert_with(|| {
@@ -134,6 +135,7 @@ impl<'d, 'a> Decisions<'d, 'a> {
                     self.budget.within_ms(SPARE_MS + more_ms)
                 }),
             };
+            // Time that has run out stays so. No step runs after one that it builds on has failed.
             let budget = budget.clone();
             if let Err(limit) = budget.check().and_then(|()| step(self, demand, &budget)) {
                 self.limit.get_or_insert(limit);

@@ -3,6 +3,8 @@
 mod judge;
 mod reads;
 
+use std::cmp::max_by_key;
+
 use histories::List;
 
 use super::graph::{Edge, Kind};
@@ -10,7 +12,7 @@ use super::groups::Groups;
 use super::initial::Initial;
 use super::parse::{NEVER, Txns};
 use super::report::Report;
-use super::versions::{Accesses, ObservedRead, Open, Versions, Written};
+use super::versions::{Accesses, ObservedRead, Open, Readers, Versions, Written};
 use super::writes::Writes;
 use judge::{Judge, MORE, UNKNOWN};
 use reads::{Own, each_found};
@@ -45,9 +47,7 @@ struct Places {
     /// If the key has unread appends, the first of its two hubs. It precedes all their writers. The
     /// second precedes only those that had not read the whole list.
     hub: Option<u32>,
-    /// The transactions of the longest read and of the last one.
-    longest: u32,
-    last: u32,
+    readers: Option<Readers>,
 }
 
 /// A read of a list, without the reader's own trailing appends.
@@ -79,7 +79,7 @@ impl Lists {
         let mut judge = Judge {
             txns,
             initial,
-            writes: Writes::of(txns, initial),
+            writes: Writes::of(txns, initial, report.wanted()),
             took_effect: txns.all().iter().map(|txn| txn.is_ok()).collect(),
             written: Vec::new(),
             report,
@@ -91,8 +91,12 @@ impl Lists {
                 start,
                 count: judge.written.len() - start,
                 is_contradicted: !in_order,
-                longest: longest.map_or(NEVER, |(_, by)| by),
-                ..Places::default()
+                hub: None,
+                readers: longest.map(|(_, by)| Readers {
+                    longest: by,
+                    begun_last: by,
+                    ended_last: by,
+                }),
             }
         });
         let mut places: Vec<Places> = places.collect();
@@ -100,7 +104,11 @@ impl Lists {
         for txn in txns.acknowledged() {
             each_found(txns, txn, &mut own, |found| {
                 let places = &mut places[found.key as usize];
-                places.last = txn;
+                if let Some(readers) = &mut places.readers {
+                    readers.begun_last = txn;
+                    readers.ended_last =
+                        max_by_key(readers.ended_last, txn, |it| txns.get(*it).ended);
+                }
                 if let Some(longest) = longest[found.key as usize] {
                     places.is_contradicted |= !judge.read(txn, &found, longest, places.start);
                 }
@@ -276,14 +284,8 @@ impl Versions for Lists {
         self.each_edge_of_unread(&updates, add);
     }
 
-    fn third(&self, kind: Kind, _from: u32, key: u32) -> Option<u32> {
-        let longest = (kind == Kind::Ww).then(|| self.keys[key as usize].longest);
-        longest.filter(|txn| *txn != NEVER)
-    }
-
-    fn last_reader(&self, key: u32) -> Option<u32> {
-        let places = &self.keys[key as usize];
-        (places.count > 0).then_some(places.last)
+    fn readers(&self, key: u32) -> Option<Readers> {
+        self.keys[key as usize].readers
     }
 
     fn open(&self) -> Open {

@@ -50,7 +50,7 @@ struct Own {
 
 impl Registers {
     pub fn new(txns: &Txns<'_>, initial: &Initial<'_>, report: &mut Report) -> Self {
-        let mut writes = Writes::of(txns, initial);
+        let mut writes = Writes::of(txns, initial, report.wanted());
         let mut own = vec![Own::default(); txns.keys().len()];
         let mut took_effect: Vec<bool> = txns.all().iter().map(|txn| txn.is_ok()).collect();
         let mut reads = Vec::new();
@@ -204,15 +204,11 @@ impl Versions for Registers {
         }
     }
 
-    fn third(&self, kind: Kind, from: u32, key: u32) -> Option<u32> {
+    fn source(&self, txn: u32, key: u32) -> Option<u32> {
         let reads = self.reads[self.reads.partition_point(|read| read.key < key)..].iter();
-        let mut reads = reads.take_while(|read| read.key == key && kind == Kind::Rw);
-        let read = reads.find(|read| read.txn == from && read.is_first)?;
+        let mut reads = reads.take_while(|read| read.key == key);
+        let read = reads.find(|read| read.txn == txn && read.is_first)?;
         Some(read.source).filter(|source| *source != START)
-    }
-
-    fn last_reader(&self, _key: u32) -> Option<u32> {
-        None
     }
 
     fn open(&self) -> Open {

@@ -130,7 +130,7 @@ fn assert_anomalies(row: &str, objects: Objects, kinds: &[&str]) {
 
 #[test]
 fn anomalies_of_lists() {
-    let rows: [(&str, &[&str]); 35] = [
+    let rows: [(&str, &[&str]); 32] = [
         ("0-1 ok a1=1; 2-3 ok r1=[1]", &[]),
         ("0-1 ok a1=1, r1=[1], a1=2, r1=[1 2]; 2-3 ok r1=[1 2]", &[]),
         ("0-3 ok a1=1; 1-4 ok a1=2; 5-6 ok r1=[2 1]", &[]),
@@ -172,13 +172,6 @@ fn anomalies_of_lists() {
             "0-9 ok a1=1, a1=2, a1=3; 2-3 ok r1=[1 1]; 4-5 ok r1=[1 2 3]",
             &["duplicate-elements", "incompatible-order"],
         ),
-        // A retry writes the values of its aborted transaction again.
-        ("0-1 fail a1=1; 2-3 ok a1=1; 4-5 ok r1=[1]", &[]),
-        (
-            "0-1 fail a1=1; 2-3 ok a1=1; 4-5 ok r1=[]",
-            &["G-single-realtime"],
-        ),
-        ("0-1 fail a1=1; 2-3 fail a1=1; 4-5 ok r1=[1]", &["G1a"]),
         ("0-9 ok a1=1; 2-3 ok r1=[1 7]", &["unwritten"]),
         ("0-9 ok a1=1; 2-3 ok r1=[7 1]", &["unwritten"]),
         ("0-1 ok a1=1; 2-3 ok a1=2, r1=[1]", &["internal"]),
@@ -238,7 +231,7 @@ fn anomalies_of_lists() {
 
 #[test]
 fn anomalies_of_registers() {
-    let rows: [(&str, &[&str]); 22] = [
+    let rows: [(&str, &[&str]); 21] = [
         ("0-1 ok w1=1; 2-3 ok r1=1", &[]),
         (
             "0-1 ok r1=nil, w1=1, r1=1; 2-3 ok r1=1, w1=2; 4-5 ok r1=2",
@@ -276,13 +269,12 @@ fn anomalies_of_registers() {
             &["G-nonadjacent"],
         ),
         ("0-1 ok w1=1; 2-3 ok r1=nil", &["G-single-realtime"]),
-        // A repeated value is ambiguous only if it is read, and may have committed twice.
+        // A repeated value is ambiguous only if it is read.
         (
             "0-1 ok w1=1; 2-3 ok w1=1; 4-5 ok r1=nil",
             &["G-single-realtime"],
         ),
         ("0-1 ok w1=1; 2-3 ok w1=1; 4-5 ok w1=2; 6-7 ok r1=2", &[]),
-        ("0-1 fail w1=1; 2-3 ok w1=1; 4-5 ok r1=1", &[]),
     ];
     for (row, kinds) in rows {
         assert_anomalies(row, Objects::Registers, kinds);
@@ -533,4 +525,32 @@ fn serializable_implies_no_session_guarantee() {
         summary.ends_with("the weakest that are contradicted: read-your-writes"),
         "{summary}"
     );
+}
+
+/// A retry writes the values of its aborted transaction again. Read uncommitted may read either.
+#[test]
+fn an_aborted_write_is_a_source_only_where_it_may_be_read() {
+    use Verdict::{Invalid, Unknown, Valid};
+    let models = [
+        Consistency::ReadUncommitted,
+        Consistency::StrictSerializable,
+    ];
+    for (row, verdicts) in [
+        (
+            "0-1 fail a1=1; 2-3 ok a1=1; 4-5 ok r1=[1]",
+            [Unknown, Valid],
+        ),
+        ("0-1 fail a1=1; 2-3 ok a1=1; 4-5 ok r1=[]", [Valid, Invalid]),
+        (
+            "0-1 fail a1=1; 2-3 ok a1=1; 4-5 ok r1=[1 1]",
+            [Unknown, Invalid],
+        ),
+        (
+            "0-1 fail a1=1; 2-3 fail a1=1; 4-5 ok r1=[1]",
+            [Unknown, Invalid],
+        ),
+    ] {
+        let found = models.map(|model| judge(row, Objects::Lists, &[model]).verdict);
+        assert_eq!(found, verdicts, "{row}");
+    }
 }

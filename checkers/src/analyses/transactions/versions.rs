@@ -1,7 +1,7 @@
 //! What the reads show about the versions of each key. Lists and registers show different things,
 //! and the rest of the check sees them through this interface.
 
-use super::graph::{Edge, Kind};
+use super::graph::Edge;
 use super::groups::Groups;
 
 /// The facts that follow from the reads without a search.
@@ -10,15 +10,26 @@ pub(super) trait Versions {
     fn hubs(&self) -> u32;
     /// Calls `add` for every dependency.
     fn each_edge(&self, add: &mut dyn FnMut(u32, Edge));
-    /// Returns a third transaction behind a dependency: the one whose read of a list orders two
-    /// appends, or the one that wrote what `from` read of a register.
-    fn third(&self, kind: Kind, from: u32, key: u32) -> Option<u32>;
-    /// Returns the last transaction that read a key, if a read shows all earlier writes.
-    fn last_reader(&self, key: u32) -> Option<u32>;
+    /// Returns the transactions whose reads of a list explain its dependencies.
+    fn readers(&self, _key: u32) -> Option<Readers> {
+        None
+    }
+    /// Returns the writer of the value that a transaction read from a register.
+    fn source(&self, _txn: u32, _key: u32) -> Option<u32> {
+        None
+    }
     /// Returns the writes whose order is unknown, and the reads that depend on it.
     fn open(&self) -> Open;
     /// Returns the reads and writes for the guarantees.
     fn accesses(&self) -> Accesses;
+}
+
+/// The transactions that read the most of a list, and those that read it last.
+#[derive(Debug, Clone, Copy)]
+pub(super) struct Readers {
+    pub longest: u32,
+    pub begun_last: u32,
+    pub ended_last: u32,
 }
 
 /// The reads and writes to be ordered, by key.

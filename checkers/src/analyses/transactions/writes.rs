@@ -4,6 +4,7 @@ use histories::Packed;
 
 use super::groups::Groups;
 use super::initial::Initial;
+use super::models::Consistency;
 use super::parse::{StepKind, Txns};
 use super::report::Report;
 use crate::words::amount;
@@ -49,7 +50,11 @@ pub(super) enum Writer {
 
 impl Writes {
     /// Indexes all writes. An initial value counts as one more write of that value.
-    pub fn of(txns: &Txns<'_>, initial: &Initial<'_>) -> Self {
+    pub fn of(txns: &Txns<'_>, initial: &Initial<'_>, wanted: &[Consistency]) -> Self {
+        // A client that retries an aborted transaction writes its values again. If a read of the
+        // aborted write is forbidden anyway, the retry is the only source that can be right.
+        let forbids_aborted = wanted.iter().any(|model| model.forbids("G1a"));
+        let is_void = |write: &Write| forbids_aborted && txns.get(write.txn).is_aborted();
         let mut by_key = Groups::new(txns.keys().len(), |add| {
             for txn in 0..txns.len() as u32 {
                 for step in txns.steps_of(txn, StepKind::Write) {
@@ -75,9 +80,8 @@ impl Writes {
             }
             writes.sort_unstable_by_key(|write| write.value);
             for equal in writes.chunk_by_mut(|one, other| one.value == other.value) {
-                // A client that retries an aborted transaction writes its values again.
-                equal.sort_unstable_by_key(|write| txns.get(write.txn).is_aborted());
-                let live = equal.iter().filter(|it| !txns.get(it.txn).is_aborted());
+                equal.sort_unstable_by_key(is_void);
+                let live = equal.iter().filter(|write| !is_void(write));
                 let is_initial = initial.has(*name, equal[0].value);
                 equal[0].source = match (live.count(), is_initial) {
                     (0 | 1, false) => Source::Only,

@@ -48,6 +48,11 @@ fn a_reason_names_its_pattern_first_and_all_its_transactions() {
             "operation 0 wrote 1 there, which the last read of that key lacks",
         ),
         (
+            "0-1 ok a1=1; 2-9 ok r1=[1]; 4-5 ok r1=[]",
+            "stale read: G-single-realtime (1): ",
+            "operation 4 read key 1 before operation 0 wrote 1 there",
+        ),
+        (
             "0-1@1 ok a1=1; 2-3@1 ok a1=2; 4-9 ok r1=[2]",
             "lost write: G0-process (1): ",
             "before operation 0 wrote 1 there, as operation 4 read [2]",
@@ -83,4 +88,13 @@ fn a_reason_names_its_pattern_first_and_all_its_transactions() {
             "{reason}"
         );
     }
+}
+
+#[test]
+fn a_read_is_no_evidence_for_the_order_of_appends_that_it_lacks() {
+    let row = "0-9 ok r2=[], a1=1, a3=1; 1-8 ok r3=[], a1=2, a2=1; 2-3 ok r1=[]";
+    let check = judge(row, Objects::Lists, &[Consistency::SnapshotIsolation]);
+    let reason = check.reason.expect("invalid");
+    assert!(reason.contains("wrote key 1 before"), "{reason}");
+    assert!(!reason.contains(", as operation"), "{reason}");
 }
