@@ -3,12 +3,12 @@
 //! An owner certainly *holds* a lock from the completion of a granted acquire to the invocation of
 //! its release, unless an earlier release by that owner may have taken effect late. Without a
 //! release, the hold lasts until the last event of the owner's process. A lease may have expired
-//! after that.
+//! after that. But a failed release frees nothing: the hold goes on, unless its process crashed.
 
 use std::cmp::Reverse;
 
 use histories::{Point, Value};
-use rustc_hash::FxHashMap;
+use rustc_hash::{FxHashMap, FxHashSet};
 
 use super::op::{Highest, Op, by_key};
 use super::tally::Tally;
@@ -33,10 +33,14 @@ const COUNTS: [&str; 10] = [
 /// given must be larger than `initial`.
 pub(super) fn check(ops: &[Op], initial: Option<i64>) -> Check {
     let mut tally = Tally::new("lock", &COUNTS);
-    let mut last_events: FxHashMap<u64, Point> = FxHashMap::default();
+    let mut ends = Ends::default();
     for op in ops {
-        let last = last_events.entry(op.process).or_default();
+        let last = ends.last.entry(op.process).or_default();
         *last = op.invoked.max(op.ended.unwrap_or_default()).max(*last);
+        ends.time_ns = ends.time_ns.max(last.time_ns);
+        if op.may_have_happened() && !op.is_ok() {
+            ends.crashed.insert(op.process);
+        }
         let name = match (&*op.f, op.is_ok(), op.is_refused()) {
             ("acquire" | "release" | "write", false, _) if op.may_have_happened() => "unknown",
             ("acquire" | "release" | "write", false, _) => continue,
@@ -51,12 +55,24 @@ pub(super) fn check(ops: &[Op], initial: Option<i64>) -> Check {
         tally.add(name, 1);
     }
     for (key, ops) in by_key(ops) {
-        judge_holds(key, &holds(&ops, &last_events, &mut tally), &mut tally);
+        judge_holds(key, &holds(&ops, &ends, &mut tally), &mut tally);
         judge_tokens(key, &ops, initial, &mut tally);
     }
     tally.require("granted", "no acquire was granted");
     tally.finish_about("locks")
 }
+
+/// How the processes and the history end.
+#[derive(Default)]
+struct Ends {
+    last: FxHashMap<u64, Point>,
+    /// The processes that had an unknown outcome.
+    crashed: FxHashSet<u64>,
+    time_ns: u64,
+}
+
+/// The index at which a hold ends that outlasts the history.
+const NEVER: u64 = u64::MAX;
 
 /// An interval in which an owner certainly holds the lock.
 struct Hold<'a> {
@@ -64,45 +80,54 @@ struct Hold<'a> {
     acquire: &'a Op,
     from: Point,
     until: Point,
+    /// Whether it ends without a release, so that only an expired lease can have freed the lock.
+    expires: bool,
 }
 
 fn is_accepted(op: &Op, f: &str) -> bool {
     op.is(f) && op.done().is_some() && !op.is_refused()
 }
 
-/// Returns whether the owner may no longer hold the lock after this operation. A failed release
-/// counts only if the owner had already lost the lock (`:not-held`, `:not-lock-owner`).
-fn ends_hold(op: &Op) -> bool {
-    let error = op.error.as_deref().unwrap_or_default();
-    // "not leader" says nothing about the lock.
-    let of_lock = ["held", "hold", "own", "lock", "found"];
-    let had_lost = error.trim_start_matches(':').starts_with("not")
-        && of_lock.iter().any(|word| error.contains(word));
-    op.is("release") && (op.may_have_happened() || had_lost)
+fn may_release(release: &Op) -> bool {
+    release.may_have_happened() && !release.is_refused()
+}
+
+/// Returns whether an error begins by saying that the caller does not hold the lock, as `:not-held`
+/// and "lock is not owned" do. "not leader" and "host not found" say nothing about the lock.
+fn had_lost(error: &str) -> bool {
+    let error = error.to_lowercase();
+    let words = error.split(|letter: char| !letter.is_alphanumeric());
+    let mut words = words.filter(|word| !["", "the", "lock", "is"].contains(word));
+    let of_lock = ["held", "holder", "owned", "owner", "locked", "found"];
+    words.next() == Some("not") && words.next().is_some_and(|word| of_lock.contains(&word))
 }
 
 /// Returns all holds, sorted by start.
-fn holds<'a>(ops: &[&'a Op], last: &FxHashMap<u64, Point>, tally: &mut Tally) -> Vec<Hold<'a>> {
+fn holds<'a>(ops: &[&'a Op], ends: &Ends, tally: &mut Tally) -> Vec<Hold<'a>> {
     // Each owner's releases, with the last moment at which one of them so far may have taken effect.
     let mut releases: FxHashMap<Owner, Vec<(&Op, Option<u64>)>> = FxHashMap::default();
+    // Each owner's last release that freed nothing.
+    let mut failed: FxHashMap<Owner, &Op> = FxHashMap::default();
     let mut holds = Vec::new();
     for &op in ops {
         let takes = is_accepted(op, "acquire");
-        if !takes && !ends_hold(op) {
+        if !takes && !op.is("release") {
             continue;
         }
+        let has_failed = !op.may_have_happened() && !op.error.as_deref().is_some_and(had_lost);
         match (Owner::of("lock", op), op.ended) {
+            (owner, _) if has_failed => failed.extend(owner.map(|owner| (owner, op))),
             (Err(_), _) => tally.add("strange", 1),
             (Ok(owner), Some(from)) if takes => holds.push(Hold {
                 owner,
                 acquire: op,
                 from,
                 until: from,
+                expires: false,
             }),
             (Ok(owner), _) => {
                 let releases = releases.entry(owner).or_default();
-                let may_release = op.may_have_happened() && !op.is_refused();
-                let own = may_release.then(|| op.done().unwrap_or(u64::MAX));
+                let own = may_release(op).then(|| op.done().unwrap_or(u64::MAX));
                 releases.push((op, own.max(releases.last().and_then(|last| last.1))));
             }
         }
@@ -112,10 +137,16 @@ fn holds<'a>(ops: &[&'a Op], last: &FxHashMap<u64, Point>, tally: &mut Tally) ->
         let next = releases.partition_point(|(release, _)| !hold.acquire.precedes(release));
         // An earlier release may have taken effect after this acquire.
         let latest = releases[..next].last().and_then(|last| last.1);
-        if latest < Some(hold.acquire.began()) {
-            let released = releases.get(next).map(|(release, _)| release.invoked);
-            hold.until = released.unwrap_or(last[&hold.acquire.process]);
+        if latest >= Some(hold.acquire.began()) {
+            continue;
         }
+        let keeps = |op: &&Op| hold.acquire.precedes(op) && !ends.crashed.contains(&op.process);
+        let (index, time_ns) = (NEVER, ends.time_ns);
+        (hold.until, hold.expires) = match releases.get(next) {
+            Some((release, _)) => (release.invoked, !may_release(release)),
+            None if failed.get(&hold.owner).is_some_and(keeps) => (Point { index, time_ns }, false),
+            None => (ends.last[&hold.acquire.process], true),
+        };
     }
     holds.sort_by_key(|hold| hold.from);
     holds
@@ -124,21 +155,34 @@ fn holds<'a>(ops: &[&'a Op], last: &FxHashMap<u64, Point>, tally: &mut Tally) ->
 fn judge_holds(key: &Value, holds: &[Hold<'_>], tally: &mut Tally) {
     // Among the holds so far, the two that end last and have different owners.
     let mut longest: Vec<&Hold<'_>> = Vec::new();
-    for hold in holds {
+    for (before, hold) in [None].into_iter().chain(holds.iter().map(Some)).zip(holds) {
         if let Some(other) = longest.iter().find(|other| other.owner != hold.owner)
             && hold.from.index < other.until.index
             // An empty hold conflicts only if its whole acquire lies within the other hold.
             && (hold.from.index < hold.until.index || other.acquire.precedes(hold.acquire))
         {
+            let assumed = match other.until.index {
+                NEVER => " (its release failed, and the lock is assumed to have no lease)",
+                _ => "",
+            };
             let text = || {
                 format!(
-                    "{} and {} hold it at once: granted by {}, and by {} before it was released",
+                    "{} and {} hold it at once: granted by {}, and by {} before it was \
+                     released{assumed}",
                     other.owner, hold.owner, other.acquire, hold.acquire
                 )
             };
             tally.violation("two holders", key, text, &[other.acquire, hold.acquire]);
             let until = hold.until.min(other.until).time_ns;
             tally.time("two holders for", until.saturating_sub(hold.from.time_ns));
+        } else if let Some(before) = before.filter(|it| it.expires && it.owner != hold.owner) {
+            let text = || {
+                format!(
+                    "{} got the lock that {} did not release; if it has no lease, use --model mutex",
+                    hold.acquire, before.owner
+                )
+            };
+            tally.oddity("leases assumed", key, text, &[before.acquire, hold.acquire]);
         }
         longest.push(hold);
         longest.sort_by_key(|hold| Reverse(hold.until));
@@ -187,22 +231,6 @@ fn judge_tokens(key: &Value, ops: &[&Op], initial: Option<i64>, tally: &mut Tall
                 format!("{write} was accepted with the token {token}, after {other} with {larger}")
             };
             tally.violation("stale writes accepted", key, text, &[other, write]);
-        }
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    #[test]
-    fn a_failed_release_ends_the_hold_only_if_the_lock_was_lost() {
-        let mut release = super::Op(crate::testing::operations("0 release nil 2 x").remove(0));
-        for (error, ends) in [
-            (":not-held", true),
-            ("not-lock-owner", true),
-            ("not leader", false),
-        ] {
-            release.0.error = Some(error.into());
-            assert_eq!(super::ends_hold(&release), ends, "{error}");
         }
     }
 }

@@ -112,3 +112,66 @@ fn locks() {
         ],
     );
 }
+
+/// Judges a row in which each failed operation ends at once, with this error.
+fn judge_failing(row: &str, error: &str) -> Check {
+    let mut operations = samples(row);
+    for failed in &mut operations {
+        if failed.outcome == histories::Outcome::Fail {
+            let (index, time_ns) = (failed.invoked.index + 1, failed.invoked.time_ns);
+            failed.ended = Some(histories::Point { index, time_ns });
+            failed.error = Some(error.into());
+        }
+    }
+    judge(Analysis::Lock, operations)
+}
+
+/// Goal: only an error about the lock shows that its owner had lost it.
+#[test]
+fn a_failed_release_ends_the_hold_only_if_the_lock_was_lost() {
+    for (error, verdict) in [
+        (":not-held", Valid),
+        ("not-lock-owner", Valid),
+        ("Lock is not owned by this session", Valid),
+        ("[:not-found 404]", Valid),
+        ("timeout", Invalid),
+        ("not leader", Invalid),
+        ("not-leader-unknown", Invalid),
+        ("not connected: server is down", Invalid),
+        ("not enough blocks", Invalid),
+        ("nothing found", Invalid),
+        ("host not found", Invalid),
+    ] {
+        let row = "0 acquire nil -> true; 0 release nil -> x; 1 acquire nil -> true";
+        assert_eq!(judge_failing(row, error).verdict, verdict, "{error}");
+    }
+}
+
+/// Goal: a history does not show whether a lock has a lease, so a verdict says what it assumed.
+#[test]
+fn a_verdict_says_what_it_assumes_about_leases() {
+    let (none, expired) = (Some("assumed to have no lease"), Some("leases assumed"));
+    for (between, verdict, assumed) in [
+        ("0 release nil -> x", Invalid, none),
+        ("0 release nil -> x; 0 release nil -> x", Invalid, none),
+        ("0 release nil -> x; 0 acquire@k nil -> ?", Valid, expired),
+        ("0 release nil -> false", Valid, expired),
+        ("", Valid, expired),
+        ("0 release nil -> x; 0 release nil -> true", Valid, None),
+        ("0 release nil -> x; 0 release nil -> ?", Valid, None),
+        ("2 release nil -> x; 0 release nil -> true", Valid, None),
+        (
+            "0 release nil -> x; 0 release nil -> true; 0 acquire nil -> true",
+            Valid,
+            expired,
+        ),
+    ] {
+        let row = format!("0 acquire nil -> true; {between}; 1 acquire nil -> true");
+        let check = judge_failing(&row, "timeout");
+        assert_eq!(check.verdict, verdict, "{row}");
+        let said = format!("{:?} {:?}", check.reason, check.details);
+        let found = [none, expired].into_iter().flatten();
+        let found: Vec<&str> = found.filter(|words| said.contains(words)).collect();
+        assert_eq!(found, assumed.as_slice(), "{row}\n{said}");
+    }
+}
