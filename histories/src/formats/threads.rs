@@ -53,12 +53,7 @@ pub(super) fn read<L: Lines>(
     }
     if block.len() as u64 >= length || whole.is_torn() {
         // There is probably only one block, but `length` is an estimate.
-        while blocks.next_into(&mut block)? {
-            if !whole.read(&block) {
-                return Ok(None);
-            }
-        }
-        return Ok(Some(whole));
+        return read_alone(whole, &mut blocks);
     }
     let read_so_far = block.len() as u64;
     let events = whole.builder().events_len() as u64;
@@ -69,10 +64,24 @@ pub(super) fn read<L: Lines>(
     read_on(whole, blocks, threads.min(THREADS_MAX))
 }
 
+/// Reads the remaining blocks on this thread.
+fn read_alone<L: Lines>(
+    mut whole: L,
+    blocks: &mut Blocks<impl Read>,
+) -> Result<Option<L>, ReadError> {
+    let mut block = Vec::new();
+    while blocks.next_into(&mut block)? {
+        if !whole.read(&block) {
+            return Ok(None);
+        }
+    }
+    Ok(Some(whole))
+}
+
 /// A block's number and its parsed lines, or `None` if the parser rejected it.
 type Part<L> = (usize, Result<Option<L>, BlockError>);
 
-/// Reads the blocks after the first.
+/// Reads the blocks after the first, on as many of the `threads` as the system grants.
 fn read_on<L: Lines>(
     mut whole: L,
     blocks: Blocks<impl Read + Send>,
@@ -81,9 +90,14 @@ fn read_on<L: Lines>(
     let blocks = Mutex::new((blocks, 0));
     let (parts_in, parts) = sync_channel(2 * threads);
     thread::scope(|scope| {
-        for _ in 0..threads {
+        let start = |_: &usize| {
             let (blocks, parts_in) = (&blocks, parts_in.clone());
-            scope.spawn(move || read_blocks(blocks, &parts_in));
+            let work = move || read_blocks(blocks, &parts_in);
+            thread::Builder::new().spawn_scoped(scope, work).is_ok()
+        };
+        if (0..threads).take_while(start).count() == 0 {
+            let mut blocks = blocks.lock().unwrap_or_else(PoisonError::into_inner);
+            return read_alone(whole, &mut blocks.0);
         }
         drop(parts_in);
         let mut waiting = BTreeMap::new();

@@ -103,15 +103,16 @@ impl<R: Read> Chunks<R> {
         Ok(self.torn)
     }
 
-    /// Like `read`, but decodes the contents on a second thread.
+    /// Like `read`, but decodes the contents on a second thread if the system grants one.
     pub fn read_on_two_threads(&mut self, events: &mut Events) -> Result<bool, ReadError> {
         let (mut stamps, mut contents) = events.halves();
-        let (mine, others) = thread::scope(|scope| {
+        let results = thread::scope(|scope| {
             let (to_other, raws) = sync_channel::<Arc<RawChunk>>(WAITING_CHUNKS_MAX);
-            let other = scope.spawn(move || {
+            let work = move || {
                 raws.iter()
                     .try_for_each(|raw| decode::contents(&mut contents, &raw))
-            });
+            };
+            let other = thread::Builder::new().spawn_scoped(scope, work).ok()?;
             let mut spare: Vec<Arc<RawChunk>> = Vec::new();
             let mine = loop {
                 let mut raw = take_unused(&mut spare);
@@ -131,11 +132,12 @@ impl<R: Read> Chunks<R> {
             };
             drop(to_other);
             let others = other.join();
-            (
-                mine,
-                others.unwrap_or_else(|panic| panic::resume_unwind(panic)),
-            )
+            let others = others.unwrap_or_else(|panic| panic::resume_unwind(panic));
+            Some((mine, others))
         });
+        let Some((mine, others)) = results else {
+            return self.read(events);
+        };
         match (mine, others) {
             (Ok(()), Ok(())) => Ok(self.torn),
             (Err(ReaderError::Decode(mine)), Err(others)) => Err(mine.min(others).error(0)),
