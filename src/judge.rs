@@ -175,6 +175,10 @@ pub fn judge(
         let mut check = analysis.check(&operations, &context);
         if check.verdict == Verdict::Invalid {
             check.details.extend(promised_while.clone());
+            // In a Maelstrom run, `protocol::amend` may still withdraw the verdict.
+            if !is_maelstrom {
+                cancel.note_violation();
+            }
         }
         if analysis.is_of_transactions() && criteria.consistency.is_empty() {
             for (name, stronger) in of_maelstrom::proved_by_stronger(&nemesis) {
@@ -288,7 +292,7 @@ pub(crate) fn judge_file(
     if criteria.is_by_key()
         && let Some((parts, decided)) = early.finish(path, &limits)?
     {
-        return parts::judge_parts(parts, &decided, &criteria, &limits);
+        return parts::judge_parts(parts, &decided, &criteria, &limits, &Cancel::new());
     }
     let format = Encoding::from(plan.history_format).format();
     let history = histories::read_file(path, Some(format)).map_err(|error| error.to_string())?;

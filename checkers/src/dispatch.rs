@@ -130,19 +130,14 @@ pub(crate) fn decide<M: Model>(
         }
         Subject::Register(_) => (None, subject.registers(model)),
     };
+    let cross_check = |nodes: u64| budget.with_nodes(nodes.min(budget.nodes)).for_cross_check();
     let by_registers = registers.and_then(|registers| {
-        // The cross-check must not exhaust the time limit on a part that is already decided.
-        let nodes = match monitored {
-            Some(_) => CROSS_CHECK_NODES_MAX + history.len() as u64 * CROSS_CHECK_NODES_PER_CALL,
-            None => u64::MAX,
-        };
-        let budget = budget.with_nodes(nodes.min(budget.nodes));
-        by_registers(model, operations, subject, registers, &budget, in_parallel)
+        let nodes = CROSS_CHECK_NODES_MAX + history.len() as u64 * CROSS_CHECK_NODES_PER_CALL;
+        let share = monitored.as_ref().map(|_| cross_check(nodes));
+        let budget = share.as_ref().unwrap_or(budget);
+        by_registers(model, operations, subject, registers, budget, in_parallel)
     });
-    let by_search = |budget: &Budget| {
-        let part = subject.part(model, operations);
-        search_alone(model, &part, budget)
-    };
+    let by_search = |budget: &Budget| search_alone(model, &subject.part(model, operations), budget);
     let monitored = match by_registers {
         None => monitored.or_else(|| refute_by_hints(model, subject)),
         Some(_) => monitored,
@@ -153,11 +148,10 @@ pub(crate) fn decide<M: Model>(
             None => by_search(budget),
         },
         (None, Some(finding)) => finding,
-        (Some(monitored), None) => {
-            let nodes = CROSS_CHECK_NODES_MAX.min(budget.nodes);
-            agree(monitored, by_search(&budget.with_nodes(nodes)), &history)
+        (Some(monitored), second) => {
+            let second = second.unwrap_or_else(|| by_search(&cross_check(CROSS_CHECK_NODES_MAX)));
+            agree(monitored, second, &history)
         }
-        (Some(monitored), Some(finding)) => agree(monitored, finding, &history),
     }
 }
 
@@ -168,7 +162,7 @@ fn refute_by_hints<M: Model>(model: &M, subject: &Subject<M::Op>) -> Option<Moni
     };
     let overdrawn = moves::overdrawn(model, part);
     let stale = || search::stale(&part.problem(model, false));
-    let replaced = || replaced::too_often(model, part);
+    let replaced = || replaced::too_often(model, &model.initial(part.key.as_ref()), part);
     let calls = overdrawn.or_else(replaced).or_else(stale)?;
     Some(Monitored::Violated(
         calls.into_iter().map(|call| call as usize).collect(),

@@ -4,11 +4,16 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::time::{Duration, Instant};
 
+/// Work that a verdict does not need gets this fraction of the limits.
+const OPTIONAL_PARTS: u32 = 4;
+/// The time limit of one cross-check.
+const CROSS_CHECK_TIME: Duration = Duration::from_secs(1);
+
 /// Resource limits for a check. Reaching a limit gives the verdict `Unknown`, never `Valid`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Limits {
     /// The time limit for the whole check, in milliseconds. If a violation is found late,
-    /// explaining it may take a fifth longer.
+    /// explaining it may take a tenth longer.
     pub time_ms: u64,
     /// The memory limit for all searches together, in bytes, estimated from their table sizes.
     pub memory_bytes: u64,
@@ -19,19 +24,16 @@ pub struct Limits {
 }
 
 impl Limits {
-    /// Returns the limits for work that follows the verdict of a check started at `begin`.
-    pub(crate) fn after_verdict(&self, begin: Instant) -> Limits {
+    /// Returns the limits for work that follows the verdict of a check started at `begin`. It gets
+    /// the time that is left, but at least `least_ms`.
+    pub(crate) fn after_verdict(&self, begin: Instant, least_ms: u64) -> Limits {
+        let elapsed = u64::try_from(begin.elapsed().as_millis()).unwrap_or(u64::MAX);
         Limits {
-            time_ms: time_left_ms(self.time_ms, begin),
+            time_ms: self.time_ms.saturating_sub(elapsed).max(least_ms),
+            memory_bytes: self.memory_bytes / u64::from(OPTIONAL_PARTS),
             ..*self
         }
     }
-}
-
-/// Returns what is left of `time_ms` since `begin`, but at least a fifth of it.
-pub(crate) fn time_left_ms(time_ms: u64, begin: Instant) -> u64 {
-    let elapsed = u64::try_from(begin.elapsed().as_millis()).unwrap_or(u64::MAX);
-    time_ms.saturating_sub(elapsed).max(time_ms / 5)
 }
 
 impl Default for Limits {
@@ -46,24 +48,41 @@ impl Default for Limits {
     }
 }
 
-/// A shared flag that cancels a check. A cancelled check has the verdict `Unknown`.
+/// A shared handle that cancels a check. A cancelled check has the verdict `Unknown`.
 #[derive(Debug, Clone, Default)]
-pub struct Cancel(Arc<AtomicBool>);
+pub struct Cancel(Arc<Flags>);
+
+#[derive(Debug, Default)]
+struct Flags {
+    cancelled: AtomicBool,
+    violated: AtomicBool,
+}
 
 impl Cancel {
-    /// Creates an unset flag.
+    /// Creates a handle that is not cancelled.
     pub fn new() -> Self {
         Cancel::default()
     }
 
-    /// Sets the flag for all clones.
+    /// Cancels the checks that use this handle or a clone of it.
     pub fn cancel(&self) {
-        self.0.store(true, Ordering::Relaxed);
+        self.0.cancelled.store(true, Ordering::Relaxed);
     }
 
-    /// Returns whether the flag is set.
+    /// Returns whether the handle was cancelled.
     pub fn is_cancelled(&self) -> bool {
-        self.0.load(Ordering::Relaxed)
+        self.0.cancelled.load(Ordering::Relaxed)
+    }
+
+    /// Records that a check has found a violation. The linearizability check does so before it
+    /// explains one, for a caller that cannot wait for the explanation.
+    pub fn note_violation(&self) {
+        self.0.violated.store(true, Ordering::Relaxed);
+    }
+
+    /// Returns whether a violation was noted.
+    pub fn has_violation(&self) -> bool {
+        self.0.violated.load(Ordering::Relaxed)
     }
 }
 
@@ -80,19 +99,23 @@ pub(crate) enum Exhausted {
 #[derive(Debug, Clone)]
 pub(crate) struct Budget {
     deadline: Option<Instant>,
-    memory_bytes: u64,
+    /// The cross-checks of all keys end by then, which leaves time for the keys that wait.
+    cross_check_deadline: Option<Instant>,
+    pub(crate) memory_bytes: u64,
     /// The limit on nodes (units of work) for one search, or `u64::MAX` for none.
     pub(crate) nodes: u64,
     held_bytes: Arc<AtomicU64>,
-    cancel: Cancel,
+    pub(crate) cancel: Cancel,
     /// Set when another key was found in violation.
     stop: Cancel,
 }
 
 impl Budget {
     pub(crate) fn new(limits: &Limits, cancel: &Cancel) -> Self {
+        let (now, time) = (Instant::now(), Duration::from_millis(limits.time_ms));
         Budget {
-            deadline: Instant::now().checked_add(Duration::from_millis(limits.time_ms)),
+            deadline: now.checked_add(time),
+            cross_check_deadline: now.checked_add(time / OPTIONAL_PARTS),
             cancel: cancel.clone(),
             ..Budget::of_memory(limits.memory_bytes)
         }
@@ -102,6 +125,7 @@ impl Budget {
     pub(crate) fn of_memory(memory_bytes: u64) -> Self {
         Budget {
             deadline: None,
+            cross_check_deadline: None,
             memory_bytes,
             nodes: u64::MAX,
             held_bytes: Arc::default(),
@@ -124,6 +148,17 @@ impl Budget {
         Budget {
             deadline: [self.deadline, requested].into_iter().flatten().min(),
             ..self.clone()
+        }
+    }
+
+    /// Returns the share for a second opinion on a part that is already decided.
+    pub(crate) fn for_cross_check(self) -> Self {
+        let own = self.deadline.map(|_| Instant::now() + CROSS_CHECK_TIME);
+        let deadlines = [own, self.deadline, self.cross_check_deadline];
+        Budget {
+            deadline: deadlines.into_iter().flatten().min(),
+            memory_bytes: self.memory_bytes / u64::from(OPTIONAL_PARTS),
+            ..self
         }
     }
 

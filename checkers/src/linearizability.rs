@@ -13,7 +13,7 @@ use crate::columns;
 use crate::dispatch::{self, Finding};
 use crate::erased::Erased;
 use crate::explain;
-use crate::limits::{Budget, Exhausted, time_left_ms};
+use crate::limits::{Budget, Exhausted};
 use crate::models::{InitialError, ModelKind, ModelOptions};
 use crate::normalise;
 use crate::subject::Subject;
@@ -26,8 +26,9 @@ pub(crate) mod words;
 
 /// How many undecided keys are named.
 const UNDECIDED_SHOWN_MAX: usize = 10;
-/// The weaker guarantees get what the explanation leaves of this time, but at least a fifth of it.
+/// The weaker guarantees get what the explanation leaves of the first time, but at least the second.
 const AFTER_VERDICT_MS: u64 = 1_800;
+const GUARANTEES_MS_MIN: u64 = 360;
 
 /// The result of a linearizability check.
 #[derive(Debug, Clone, PartialEq)]
@@ -121,15 +122,21 @@ fn judge<M: Model>(
         Finding::Violated(violation) => Some((&parts[decided.part], violation)),
         _ => None,
     });
-    if let Some(contradiction) = contradiction(&parts, &decided) {
-        judgement.check = contradiction;
+    let disputed = decided.iter().find_map(|decided| match decided.finding {
+        Finding::Disagreement(who) => Some((name_of(parts[decided.part].key()), who)),
+        _ => None,
+    });
+    if let Some((key, who)) = disputed {
+        judgement.check = disagreement(format!("{key}{who} contradict each other"));
     } else if let Some((part, violation)) = violated.next() {
-        let (verdict_at, left) = (Instant::now(), limits.after_verdict(begin));
+        let verdict_at = Instant::now();
+        let left = limits.after_verdict(begin, limits.time_ms / 10);
         (judgement.check, judgement.counterexample) =
             explain::explain(model, operations, part, violation, &left, cancel);
         if let Some(found) = &mut judgement.counterexample {
-            let mut left = limits.after_verdict(begin);
-            left.time_ms = left.time_ms.min(time_left_ms(AFTER_VERDICT_MS, verdict_at));
+            let mut left = limits.after_verdict(begin, 0);
+            let own_ms = AFTER_VERDICT_MS.saturating_sub(verdict_at.elapsed().as_millis() as u64);
+            left.time_ms = left.time_ms.min(own_ms.max(GUARANTEES_MS_MIN));
             found.guarantees = weaker::guarantees(model, operations, part, &left, cancel);
         }
         // The other violated keys get no counterexample.
@@ -171,8 +178,11 @@ fn decide_all<M: Model>(
                 Ok(()) => decide(model, operations, &log, &parts[part], budget, alone),
                 Err(limit) => (Finding::Undecided { limit, event: 0 }, Witness::Absent),
             };
-            if matches!(finding, Finding::Violated(_)) && !limits.all {
-                budget.stop();
+            if let Finding::Violated(_) = finding {
+                budget.cancel.note_violation();
+                if !limits.all {
+                    budget.stop();
+                }
             }
             if let Ok(mut decided) = decided.lock() {
                 decided.push(Decided {
@@ -242,20 +252,6 @@ fn misfit<Op: Clone + Eq + std::hash::Hash>(
     Some(format!(
         "{first}no order was found from the positions in the system's log{keys}; judged without them"
     ))
-}
-
-/// Returns an `Unknown` check if engines disagree about any part.
-fn contradiction<Op: Clone + Eq + std::hash::Hash>(
-    parts: &[Subject<Op>],
-    decided: &[Decided],
-) -> Option<Check> {
-    decided.iter().find_map(|decided| match decided.finding {
-        Finding::Disagreement(who) => {
-            let key = name_of(parts[decided.part].key());
-            Some(disagreement(format!("{key}{who} contradict each other")))
-        }
-        _ => None,
-    })
 }
 
 /// Returns an `Unknown` check if any part is undecided or its result is missing.

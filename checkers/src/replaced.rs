@@ -17,10 +17,18 @@ type Held = (Value, Value);
 /// Finds, in one pass, a value that was replaced more often than it had been written. Returns the
 /// member indexes of the completed operations that replaced it. Returns `None` if there is no such
 /// value or the model gives no `touches` hint.
-pub(crate) fn too_often<M: Model>(model: &M, part: &Part<M::Op>) -> Option<Vec<u32>> {
+pub(crate) fn too_often<M: Model>(
+    model: &M,
+    start: &M::State,
+    part: &Part<M::Op>,
+) -> Option<Vec<u32>> {
     let touches = part.members.iter().map(|member| model.touches(&member.op));
     let touches: Vec<Touches> = touches.collect::<Option<_>>()?;
-    let at_start = at_start(model, part, &touches);
+    // The reads of the operations that are legal at the start show the initial values.
+    let members = part.members.iter().zip(&touches);
+    let possible = members.filter(|(member, _)| model.step(start, &member.op).is_some());
+    let finds = possible.flat_map(|(_, touched)| &touched.finds);
+    let at_start: FxHashMap<&Value, &Value> = finds.map(|(place, value)| (place, value)).collect();
     let may_begin_with =
         |(place, value): &Held| at_start.get(place).is_none_or(|held| *held == value);
     // How often each value was written and not yet replaced.
@@ -46,20 +54,6 @@ pub(crate) fn too_often<M: Model>(model: &M, part: &Part<M::Op>) -> Option<Vec<u
         }
     }
     None
-}
-
-/// Infers initial values by location from the reads of operations that are legal in the initial
-/// state.
-fn at_start<'t, M: Model>(
-    model: &M,
-    part: &Part<M::Op>,
-    touches: &'t [Touches],
-) -> FxHashMap<&'t Value, &'t Value> {
-    let initial = model.initial(part.key.as_ref());
-    let members = part.members.iter().zip(touches);
-    let possible = members.filter(|(member, _)| model.step(&initial, &member.op).is_some());
-    let finds = possible.flat_map(|(_, touched)| &touched.finds);
-    finds.map(|(place, value)| (place, value)).collect()
 }
 
 /// Returns the values that an operation replaces, according to the model's hints.

@@ -26,26 +26,46 @@ pub struct HugePages;
 /// Windows has this descriptor too, but no name for it.
 const STDOUT: libc::c_int = 1;
 
-/// The message and exit code for a failed allocation.
-static LAST_WORDS: OnceLock<(String, u8)> = OnceLock::new();
+/// Chooses the message and exit code for a failed allocation.
+type LastWords = dyn Fn() -> (&'static str, u8) + Send + Sync;
 
-/// Makes a failed allocation print `text` to standard output and exit with `code`, instead of
-/// raising SIGABRT. Only the first call has an effect.
-pub fn last_words(text: String, code: u8) {
-    let _ = LAST_WORDS.set((text, code));
+static LAST_WORDS: OnceLock<Box<LastWords>> = OnceLock::new();
+
+/// Makes a failed allocation print a text to standard output and exit with a code, instead of
+/// raising SIGABRT. `choose` must not allocate or wait. Only the first call has an effect.
+pub fn last_words(choose: impl Fn() -> (&'static str, u8) + Send + Sync + 'static) {
+    let _ = LAST_WORDS.set(Box::new(choose));
 }
+
+/// Adapts the allocator to an address space of `bytes`. Call this before any thread starts.
+///
+/// glibc reserves 64 MiB for each thread's arena. If that fails, it tries again for every block and
+/// then maps the block separately, which is far slower. So threads share few arenas.
+#[cfg(all(target_os = "linux", target_env = "gnu"))]
+pub fn fit_address_space(bytes: u64) {
+    let arenas = (bytes >> 30).clamp(1, 1 << 10) as libc::c_int;
+    // SAFETY: this only sets a parameter of the allocator, under its lock.
+    unsafe {
+        libc::mallopt(libc::M_ARENA_MAX, arenas);
+    }
+}
+
+/// Does nothing: only glibc reserves address space for each thread.
+#[cfg(not(all(target_os = "linux", target_env = "gnu")))]
+pub fn fit_address_space(_bytes: u64) {}
 
 /// Returns `block`, or exits if it is null and `last_words` was called.
 #[inline]
 fn exit_if_null(block: *mut u8) -> *mut u8 {
     if block.is_null()
-        && let Some((text, code)) = LAST_WORDS.get()
+        && let Some(choose) = LAST_WORDS.get()
     {
+        let (text, code) = choose();
         // This code must not allocate or wait for any of the program's locks.
         // SAFETY: `text` lives as long as the program, which exits here.
         unsafe {
             libc::write(STDOUT, text.as_ptr().cast(), text.len() as _);
-            libc::_exit(i32::from(*code));
+            libc::_exit(i32::from(code));
         }
     }
     block

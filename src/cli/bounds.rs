@@ -1,5 +1,6 @@
 //! Enforces a check's limits when its engines cannot: while the history is read, and during long
 //! steps between the engines' deadline checks. A failed allocation stops the check in the same way.
+//! A violation that was found by then is reported without its explanation.
 
 use std::fs;
 use std::process;
@@ -7,7 +8,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::thread;
 use std::time::{Duration, Instant};
 
-use checkers::{Check, Limits, Report};
+use checkers::{Cancel, Check, Limits, Report};
 
 use super::args::CheckArgs;
 use super::exit::Exit;
@@ -15,12 +16,20 @@ use super::print;
 use crate::judge::Judged;
 use crate::reports::json::{self, Document};
 use crate::reports::text;
+use crate::units::ms;
 
 /// The interval for polling the clock and memory use.
 const PERIOD: Duration = Duration::from_millis(20);
-/// The minimum grace period after the time limit. It lets engines explain a violation that they
-/// have already found.
-const GRACE: Duration = Duration::from_secs(2);
+/// The engines stop this fraction of their time early, to free their memory and to explain a
+/// violation that they found late.
+const RESERVE_PARTS: u32 = 10;
+/// The grace period after the time limit. With a short limit, the reserve is too small for the steps
+/// that never read the clock.
+const GRACE: Duration = Duration::from_millis(200);
+
+/// The kernel's labels for the memory in use, and for the address space in use.
+const RESIDENT: &str = "VmRSS:";
+const MAPPED: &str = "VmSize:";
 
 /// The requested limits. Without them, reading a history is unbounded.
 #[derive(Debug)]
@@ -28,7 +37,11 @@ pub struct Bounds {
     begin: Instant,
     time: Option<Duration>,
     memory_kib: Option<u64>,
+    /// The limit of `ulimit -v`.
+    address_space_bytes: Option<u64>,
     watch: Arc<Mutex<Watch>>,
+    /// The handle on which the checks note a violation.
+    pub cancel: Cancel,
 }
 
 /// State shared with the watchdog thread.
@@ -44,9 +57,23 @@ impl Bounds {
     /// Starts enforcing the limits.
     pub fn new(args: &CheckArgs) -> Self {
         let json = args.output.json;
+        let cancel = Cancel::new();
         let refused =
             "the system refused more memory (hint: ulimit -v, or the limit of the container)";
-        hugepages::last_words(unknown(refused, json), Exit::Undecided.code());
+        // Both texts are made now, while there is memory.
+        let [unknown, invalid] = [false, true].map(|has_violation| {
+            let (text, code) = stopped(refused, has_violation, json);
+            (&*text.leak(), code)
+        });
+        let noted = cancel.clone();
+        hugepages::last_words(move || match noted.has_violation() {
+            true => invalid,
+            false => unknown,
+        });
+        let address_space_bytes = number_in("/proc/self/limits", "Max address space");
+        if let Some(bytes) = address_space_bytes {
+            hugepages::fit_address_space(bytes);
+        }
         let begin = Instant::now();
         let time = args.limits.check_time.map(Duration::from_millis);
         let memory_kib = args.limits.check_memory.map(|mib| mib.saturating_mul(1024));
@@ -56,8 +83,8 @@ impl Bounds {
             is_over: false,
         }));
         if time.is_some() || memory_kib.is_some() {
-            let watch = Arc::clone(&watch);
-            let watchdog = move || enforce_limits(&watch, memory_kib, json);
+            let (watch, cancel) = (Arc::clone(&watch), cancel.clone());
+            let watchdog = move || enforce_limits(&watch, memory_kib, &cancel, json);
             // If the thread fails to start, the engines still enforce their limits.
             let _ = thread::Builder::new()
                 .name("limits".to_owned())
@@ -67,7 +94,9 @@ impl Bounds {
             begin,
             time,
             memory_kib,
+            address_space_bytes,
             watch,
+            cancel,
         }
     }
 
@@ -75,16 +104,18 @@ impl Bounds {
     pub fn left(&self, limits: Limits) -> Limits {
         let mut watch = lock(&self.watch);
         watch.activity = "judging the history";
-        watch.deadline = watch.deadline.map(|deadline| {
-            let grace = self.time.unwrap_or_default() / 4;
-            deadline + grace.max(GRACE)
-        });
+        watch.deadline = watch.deadline.map(|deadline| deadline + GRACE);
         let time_ms = self.time.map_or(limits.time_ms, |time| {
-            let left = time.saturating_sub(self.begin.elapsed()).as_millis();
-            u64::try_from(left).unwrap_or(u64::MAX)
+            let left = time.saturating_sub(self.begin.elapsed());
+            ms(left - left / RESERVE_PARTS)
         });
         let memory_bytes = self.memory_kib.map_or(limits.memory_bytes, |limit| {
-            limit.saturating_sub(resident_kib()).saturating_mul(1024)
+            limit
+                .saturating_sub(used_kib(RESIDENT))
+                .saturating_mul(1024)
+        });
+        let memory_bytes = self.address_space_bytes.map_or(memory_bytes, |limit| {
+            memory_bytes.min(limit.saturating_sub(used_kib(MAPPED) * 1024))
         });
         Limits {
             time_ms,
@@ -104,7 +135,7 @@ fn lock(watch: &Mutex<Watch>) -> MutexGuard<'_, Watch> {
 }
 
 /// Exits the process if the check exceeds a limit.
-fn enforce_limits(watch: &Mutex<Watch>, memory_kib: Option<u64>, json: bool) {
+fn enforce_limits(watch: &Mutex<Watch>, memory_kib: Option<u64>, cancel: &Cancel, json: bool) {
     loop {
         thread::sleep(PERIOD);
         // Hold the lock until exit, so that nothing else is printed.
@@ -118,34 +149,47 @@ fn enforce_limits(watch: &Mutex<Watch>, memory_kib: Option<u64>, json: bool) {
             .is_some_and(|deadline| Instant::now() > deadline)
         {
             format!("the time limit was reached while {activity} (hint: a higher --check-time)")
-        } else if memory_kib.is_some_and(|limit| resident_kib() > limit) {
+        } else if memory_kib.is_some_and(|limit| used_kib(RESIDENT) > limit) {
             format!("the memory limit was reached while {activity} (hint: a higher --check-memory)")
         } else {
             continue;
         };
-        print(&unknown(&why, json));
-        process::exit(Exit::Undecided.code().into());
+        let (text, code) = stopped(&why, cancel.has_violation(), json);
+        print(&text);
+        process::exit(code.into());
     }
 }
 
-/// Returns this process's resident memory, or 0 if it is unavailable.
-fn resident_kib() -> u64 {
-    let status = fs::read_to_string("/proc/self/status").unwrap_or_default();
-    let line = status.lines().find_map(|line| line.strip_prefix("VmRSS:"));
-    let kib = line.and_then(|line| line.trim().strip_suffix("kB")?.trim().parse().ok());
-    kib.unwrap_or(0)
+/// Returns this process's memory of one kind, or 0 if it is unavailable.
+fn used_kib(kind: &str) -> u64 {
+    number_in("/proc/self/status", kind).unwrap_or(0)
 }
 
-/// Formats an `unknown` verdict with this reason.
-fn unknown(why: &str, json: bool) -> String {
+/// Returns the number that follows `label` in a file of the kernel.
+fn number_in(file: &str, label: &str) -> Option<u64> {
+    let text = fs::read_to_string(file).ok()?;
+    let rest = text.lines().find_map(|line| line.strip_prefix(label))?;
+    rest.split_whitespace().next()?.parse().ok()
+}
+
+/// Returns the text and the exit code of a check that was stopped for this reason.
+fn stopped(why: &str, has_violation: bool, json: bool) -> (String, u8) {
+    let check = match has_violation {
+        true => Check::invalid(
+            "limits",
+            format!("a violation was found, but not explained: {why}"),
+        ),
+        false => Check::unknown("limits", why),
+    };
     let judged = Judged {
-        report: Report::new(0, 0, vec![Check::unknown("limits", why)], None),
+        report: Report::new(0, 0, vec![check], None),
         coverage: Vec::new(),
         messages: None,
         elapsed_ms: 0,
     };
-    match json {
+    let text = match json {
         true => format!("{}\n", json::to_text(&Document::of_check(&judged))),
         false => text::headline(&judged.report, None),
-    }
+    };
+    (text, Exit::from(judged.report.verdict).code())
 }

@@ -61,7 +61,7 @@ pub fn check(args: &CheckArgs) -> Exit {
         all: args.all,
         ..limits(&args.limits)
     });
-    let judged = judge(&history, &criteria, &limits, &Cancel::new());
+    let judged = judge(&history, &criteria, &limits, &bounds.cancel);
     bounds.end();
     match judged {
         Ok(mut judged) => {
@@ -117,7 +117,8 @@ fn check_in_parts(
     warn_if_torn(parts.outline());
     let criteria = choice::resolve(args, &mut parts.outline().clone(), Format::Jsonl)?;
     let decided = parts::Decided::default();
-    let (part, judged) = parts::judge_parts(parts, &decided, &criteria, &bounds.left(limits))?;
+    let limits = bounds.left(limits);
+    let (part, judged) = parts::judge_parts(parts, &decided, &criteria, &limits, &bounds.cancel)?;
     Ok(Some((part, criteria, judged)))
 }
 

@@ -34,6 +34,7 @@ pub fn judge_parts(
     decided: &Decided,
     criteria: &Criteria,
     limits: &Limits,
+    cancel: &Cancel,
 ) -> Result<(History, Judged), String> {
     let start = Instant::now();
     let mut total = Total::default();
@@ -54,8 +55,7 @@ pub fn judge_parts(
             run.faults
                 .retain(|kind| is_last && !total.has_exercised(kind));
         }
-        let judged =
-            judge(&part, criteria, limits, &Cancel::new()).map_err(|error| error.to_string())?;
+        let judged = judge(&part, criteria, limits, cancel).map_err(|error| error.to_string())?;
         total.add(&judged, is_last);
         if is_last || shows_operations(&judged.report) {
             part.header = parts.outline().header.clone();

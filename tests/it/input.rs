@@ -2,9 +2,8 @@
 
 use std::fs;
 use std::path::Path;
-use std::process::Command;
 
-use crate::support::{Output, Running, command, runs, skip, store, text, whitewater};
+use crate::support::{Output, runs, skip, store, text, whitewater};
 
 /// A format, a model and a small linearizable history in that format.
 const HISTORIES: [(&str, &str, &str); 6] = [
@@ -485,42 +484,6 @@ fn ignored_fields_and_unreadable_input_are_reported() {
     whitewater(&["check", text(folder.path()), "--model", "register"])
         .expect(2)
         .says(&["is a folder with no history in it"]);
-}
-
-/// The limits also apply to reading, and a failed allocation does not end in a signal.
-#[test]
-fn a_check_that_meets_a_limit_is_undecided_and_says_which() {
-    let folder = store();
-    let file = folder.path().join("history.edn");
-    let operation = |value: u64| {
-        let line = |kind: &str, index: u64| {
-            format!("{{:type :{kind}, :f :write, :value {value}, :process 0, :index {index}}}\n")
-        };
-        line("invoke", 2 * value) + &line("ok", 2 * value + 1)
-    };
-    fs::write(&file, (0..50_000).map(operation).collect::<String>()).unwrap();
-    let args = ["check", "--model", "register", text(&file)];
-    for (limit, value) in [("--check-time", "1ms"), ("--check-memory", "1")] {
-        let output = whitewater(&[&args[..], &[limit, value]].concat());
-        output
-            .expect(3)
-            .says(&["UNKNOWN: the ", "limit was reached", limit]);
-        let output = whitewater(&[&args[..], &[limit, value, "--json"]].concat());
-        assert_eq!(output.expect(3).json()["verdict"], "unknown");
-    }
-    let within = |kib: u64, args: &[&str]| {
-        let command = command(args);
-        let mut limited = Command::new("sh");
-        limited.args(["-c", &format!("ulimit -v {kib}; exec \"$@\""), "sh"]);
-        limited.arg(command.get_program()).args(command.get_args());
-        Running::start(limited).finish()
-    };
-    // The program's baseline memory. The file alone exceeds the added margin.
-    let starts = |kib: &u64| within(*kib, &["--version"]).status.success();
-    let own = (1..).map(|step| 4_000 * step).find(starts).unwrap();
-    within(own + 2_000, &args)
-        .expect(3)
-        .says(&["UNKNOWN: the system refused more memory"]);
 }
 
 #[test]

@@ -28,6 +28,7 @@ mod kills;
 mod known;
 mod lab;
 mod library;
+mod limits;
 mod long;
 mod machine;
 mod maelstrom;

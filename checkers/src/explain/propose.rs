@@ -59,6 +59,17 @@ pub(super) fn in_general<P: Weaken>(
         None => (whole.returns(Only::All).get(WHOLE_RETURNS_MAX))
             .is_some_and(|&position| (position as usize) < end),
     };
+    // A pair is short enough, and the search for a core without context may run out of time.
+    if let Some(pair) = hinted
+        .as_ref()
+        .filter(|it| is_long && Size::of(*it).listed == 2)
+    {
+        smallest.keep(Some(Shrunk {
+            core: pair.weakened(pair.moments(), |_| true),
+            minimal: false,
+            contradicted: false,
+        }));
+    }
     let local = |left: &Budget| suffix(whole, end, &left.with_nodes(budget.nodes));
     if is_long && smallest.shrink(local) && smallest.is_short() {
         return;

@@ -16,7 +16,7 @@ use crate::{Model, Moves};
 const REASONS_MAX: usize = 8;
 /// Cores that list more calls, or have more in all, get no explanation.
 const LISTED_MAX: usize = 64;
-const CALLS_MAX: usize = 1_024;
+const CALLS_MAX: usize = 4_096;
 /// How many calls of the context are named.
 const CONTEXT_NAMED_MAX: usize = 32;
 /// The orders of larger cores are not tried.

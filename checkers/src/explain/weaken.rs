@@ -2,9 +2,10 @@
 
 use crate::limits::{Budget, Exhausted};
 use crate::monitors::{self, Replayed};
+use crate::normalise::Part;
 use crate::registers::{self, Access, Excerpt, Opinion, RegisterHistory};
 use crate::search::{self, Decision, Problem};
-use crate::{Model, Monitored, repair};
+use crate::{Model, Monitored, repair, replaced};
 
 /// A history that can be reduced in ways that preserve linearizability.
 pub(super) trait Weaken: Sized {
@@ -168,6 +169,11 @@ pub(super) fn decide_without_search<M: Model>(
             Opinion::Violated(_) => return Some(Decision::NotLinearizable { event: last }),
             _ => {}
         }
+    }
+    if let (Some(_), [start]) = (&problem.facts, &problem.starts[..])
+        && replaced::too_often(model, start, &Part::of_intervals(None, &intervals)).is_some()
+    {
+        return Some(Decision::NotLinearizable { event: last });
     }
     let mut event = 0;
     for start in &problem.starts {

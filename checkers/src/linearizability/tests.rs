@@ -15,6 +15,8 @@ use crate::{
 
 use Verdict::{Invalid, Valid};
 
+mod limits;
+
 fn judge(options: &ModelOptions, row: &str) -> Judgement {
     judge_within(
         options,

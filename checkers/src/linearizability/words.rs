@@ -2,8 +2,8 @@
 
 use histories::Value;
 
+use crate::Check;
 use crate::model::brief;
-use crate::{Check, Verdict};
 
 /// The check's name.
 pub(crate) const NAME: &str = "linearizability";
@@ -19,10 +19,7 @@ pub(crate) fn name_of(key: Option<&Value>) -> String {
 
 /// Returns the result for a violation.
 pub(crate) fn violated(reason: String) -> Check {
-    Check {
-        verdict: Verdict::Invalid,
-        ..Check::invalid(NAME, reason)
-    }
+    Check::invalid(NAME, reason)
 }
 
 /// Returns the result for a disagreement between engines.

@@ -3,6 +3,8 @@
 //! The configuration set engine always runs. The zone engine also runs if values are unique.
 //! Otherwise a single pass looks for reads of values that no call can have written.
 
+use std::{panic, thread};
+
 use super::overwrite;
 use super::unwritten::unwritten;
 use super::zones::{self, Zones};
@@ -56,11 +58,19 @@ pub(crate) fn decide(
     };
     let out_of_thin_air = || unwritten(history).map(|call| Zones::Violated { calls: vec![call] });
     let by_zones = || zones::decide(history).or_else(out_of_thin_air);
-    let by_set = || overwrite::decide(history, LookAhead::On, &first);
-    let (zones, (set, nodes)) = match in_parallel && history.calls.len() > CALLS_ALONE_MAX {
-        true => rayon::join(by_zones, by_set),
-        false => (by_zones(), by_set()),
-    };
+    let by_set = |budget: &Budget| overwrite::decide(history, LookAhead::On, budget);
+    let together = (in_parallel && history.calls.len() > CALLS_ALONE_MAX).then(|| {
+        thread::scope(|scope| {
+            let zones = thread::Builder::new().spawn_scoped(scope, by_zones).ok()?;
+            let set = by_set(&first);
+            let zones = zones.join();
+            Some((zones.unwrap_or_else(|it| panic::resume_unwind(it)), set))
+        })
+    });
+    let (zones, (set, nodes)) = together.flatten().unwrap_or_else(|| match by_zones() {
+        None => (None, by_set(&first)),
+        zones => (zones, by_set(&first.for_cross_check())),
+    });
     let opinion = match (zones, set) {
         (Some(Zones::Linearizable), Decision::NotLinearizable { .. })
         | (Some(Zones::Violated { .. }), Decision::Linearizable) => Opinion::Disagreement,
@@ -97,13 +107,16 @@ fn has_open_cas(history: &RegisterHistory) -> bool {
 pub(crate) fn decide_excerpt(excerpt: &Excerpt, budget: &Budget) -> Decision {
     let history = &excerpt.history;
     let last = history.moments.len().saturating_sub(1);
-    if last < EXACT_MOMENTS_MAX {
-        return overwrite::decide(history, LookAhead::Off, budget).0;
-    }
-    match zones::decide(history) {
-        Some(Zones::Linearizable) => Decision::Linearizable,
-        Some(Zones::Violated { .. }) => Decision::NotLinearizable { event: last },
-        None => match overwrite::decide(history, LookAhead::On, budget).0 {
+    let exactly = |budget: &Budget| overwrite::decide(history, LookAhead::Off, budget).0;
+    match (zones::decide(history), last < EXACT_MOMENTS_MAX) {
+        (Some(Zones::Linearizable), _) => Decision::Linearizable,
+        (Some(Zones::Violated { .. }), true) => match exactly(&budget.clone().for_cross_check()) {
+            Decision::Undecided { .. } => Decision::NotLinearizable { event: last },
+            exact => exact,
+        },
+        (Some(Zones::Violated { .. }), false) => Decision::NotLinearizable { event: last },
+        (None, true) => exactly(budget),
+        (None, false) => match overwrite::decide(history, LookAhead::On, budget).0 {
             Decision::NotLinearizable { .. } => Decision::NotLinearizable { event: last },
             other => other,
         },

@@ -39,7 +39,11 @@ fn transactions(model: &MultiRegister) -> Vec<Op> {
 fn judge(model: &MultiRegister, history: &[Interval<Op>]) -> Comparison {
     let mut history = history.to_vec();
     history.sort_by_key(|interval| interval.begins);
-    let found = too_often(model, &Part::of_intervals(None, &history));
+    let found = too_often(
+        model,
+        &model.initial(None),
+        &Part::of_intervals(None, &history),
+    );
     let calls = |calls: Vec<u32>| calls.into_iter().map(|call| call as usize).collect();
     compare(
         model,

@@ -18,7 +18,7 @@ use crate::limits::{Account, Budget, Exhausted};
 
 /// The number of nodes between budget checks.
 const NODES_PER_CHECK: u64 = 256;
-/// Trying this many classes of open calls costs as much as one node.
+/// Trying this many pending calls, or classes of open calls, costs as much as one node.
 const OPEN_PER_NODE: u64 = 16;
 /// So does building new states of this size. A budget of nodes then bounds the time and the memory
 /// of a search, however large its states are.
@@ -196,6 +196,8 @@ impl<'p, K: Mask> DepthSearch<'p, K> {
     /// Pushes the node's successors, with the most promising on top.
     fn visit(&mut self, mut node: Node<K>) {
         self.seek(node.position as usize);
+        let pending = self.window.updates.len() + self.window.observers.len();
+        self.work += pending as u64 / OPEN_PER_NODE;
         let call = self.timeline.moments[self.position].call;
         let class = self.timeline.calls[call as usize].class;
         let slot = self.timeline.slots[call as usize];
@@ -288,7 +290,7 @@ impl<'p, K: Mask> DepthSearch<'p, K> {
 
     /// R6: returns whether `node` cannot be completed after placing a call of `class`.
     fn is_doomed(&mut self, class: u32, node: &Node<K>) -> bool {
-        let Some(outlook) = &self.outlook else {
+        let Some(outlook) = &mut self.outlook else {
             return false;
         };
         let mut placed = node.placed.clone();

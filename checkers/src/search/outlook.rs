@@ -14,6 +14,8 @@ pub(super) struct Outlook<'p> {
     counts: Vec<Counts>,
     /// For each location, the facts that must still be read and that no future call writes.
     scarce: Vec<Vec<Fact>>,
+    /// The number of the latest call of [`Outlook::is_doomed`]. Older marks need no clearing.
+    round: u64,
 }
 
 /// The calls on one fact.
@@ -25,6 +27,9 @@ struct Counts {
     unreturned: i32,
     /// The future calls that may write it.
     sources: i32,
+    /// The latest rounds in which an unplaced call of the window read it, and wrote it.
+    found_in: u64,
+    left_in: u64,
 }
 
 impl<'p> Outlook<'p> {
@@ -34,6 +39,7 @@ impl<'p> Outlook<'p> {
             facts,
             counts: vec![Counts::default(); facts.places.len()],
             scarce: vec![Vec::new(); facts.places_len()],
+            round: 0,
         };
         for &call in calls {
             outlook.shift(call, false, 1);
@@ -82,7 +88,7 @@ impl<'p> Outlook<'p> {
     /// Returns whether the call just placed, of `class`, destroyed a needed fact that cannot be
     /// restored. `is_left` tells the unplaced calls, and `has_more` the classes with unused calls.
     pub(super) fn is_doomed(
-        &self,
+        &mut self,
         class: u32,
         window: &Window,
         is_left: impl Fn(&Pending) -> bool,
@@ -92,21 +98,25 @@ impl<'p> Outlook<'p> {
         let left = &facts.leaves[class as usize];
         let rivals = |&fact: &Fact| &self.scarce[facts.places[fact as usize] as usize];
         let mut gone = left.iter().flat_map(rivals).filter(|f| !left.contains(f));
-        gone.any(|fact| {
-            let finds = |class: u32| facts.finds[class as usize].contains(fact);
-            let leaves = |class: u32| facts.leaves[class as usize].contains(fact);
-            let mut pending = window.updates.iter().chain(&window.observers);
-            let is_needed = self.counts[*fact as usize].finders > 0
-                || pending.any(|call| is_left(call) && finds(call.class));
-            is_needed
-                && !window
-                    .updates
-                    .iter()
-                    .any(|call| is_left(call) && leaves(call.class))
-                && !window
-                    .open
-                    .iter()
-                    .any(|open| leaves(open.class) && has_more(open))
+        if gone.clone().next().is_none() {
+            return false;
+        }
+        // One pass over the window serves all facts. There can be as many as pending calls.
+        self.round += 1;
+        let (round, counts) = (self.round, &mut self.counts);
+        let pending = window.updates.iter().chain(&window.observers);
+        let pending = pending.filter(|it| is_left(it)).map(|it| it.class as usize);
+        for &fact in pending.clone().flat_map(|class| &facts.finds[class]) {
+            counts[fact as usize].found_in = round;
+        }
+        let open = window.open.iter().filter(|open| has_more(open));
+        let writers = pending.chain(open.map(|open| open.class as usize));
+        for &fact in writers.flat_map(|class| &facts.leaves[class]) {
+            counts[fact as usize].left_in = round;
+        }
+        gone.any(|&fact| {
+            let counts = counts[fact as usize];
+            (counts.finders > 0 || counts.found_in == round) && counts.left_in != round
         })
     }
 }

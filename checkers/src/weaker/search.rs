@@ -77,7 +77,8 @@ impl<M: Model, A: Fn(&M::Op) -> Option<Access<u32>>> Search<'_, M, A> {
             }
             if seen.insert(Rc::clone(&node)) {
                 bytes += self.model.state_bytes(&node.state) + size_of_val(&*node.places);
-                if bytes > REMEMBERED_BYTES_MAX {
+                // The table and the stack take about as much again.
+                if bytes > REMEMBERED_BYTES_MAX || 2 * bytes as u64 > budget.memory_bytes {
                     return Answer::Undecided("limit of memory reached".to_owned());
                 }
                 stack.push((None, node));

@@ -120,7 +120,8 @@ fn follow(bytes: &[u8], cancel: &Cancel) -> (NamedTempFile, Early) {
 /// Makes the final check. Returns it without the line on the live check, and whether it had one.
 fn finish(file: &NamedTempFile, early: Early) -> (Judged, bool) {
     let (parts, decided) = early.finish(file.path(), &limits()).unwrap().unwrap();
-    let (_, mut judged) = judge_parts(parts, &decided, &criteria(), &limits()).unwrap();
+    let (_, mut judged) =
+        judge_parts(parts, &decided, &criteria(), &limits(), &Cancel::new()).unwrap();
     let details = &mut judged.report.checks.last_mut().unwrap().details;
     let line = details.pop_if(|line| line.starts_with("the live check had decided"));
     (judged, line.is_some())

@@ -23,6 +23,8 @@ use crate::limits::{Account, Budget, Exhausted};
 const SHOWN_MAX: usize = 10;
 /// The number of transactions between budget checks.
 const BUDGET_CHECK_TXNS: u32 = 256;
+/// The memory for a pair of writers: in its process's table, in the table of all, and as an edge.
+const PAIR_BYTES: u64 = 128;
 
 /// A write that a transaction must see if it must see this session up to this turn.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -302,7 +304,9 @@ impl<'s, 'a> Sessions<'s, 'a> {
             };
             for txn in session {
                 if txn % BUDGET_CHECK_TXNS == 0 {
-                    account.set(32 * judged.pairs.values().map(Pairs::len).sum::<usize>() as u64);
+                    account.set(
+                        PAIR_BYTES * judged.pairs.values().map(Pairs::len).sum::<usize>() as u64,
+                    );
                     budget.check()?;
                 }
                 if past.horizon == NEVER {

@@ -10,6 +10,8 @@ use crate::search::Mask;
 
 /// The number of configurations that one return may visit, as a multiple of the beam width.
 const CLOSURE_PER_BEAM: usize = 16;
+/// Looking for writes of this many values costs as much as one node.
+const VALUES_PER_NODE: u64 = 8;
 
 /// The last step that led to a configuration. It restricts the next step.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -113,6 +115,7 @@ impl<M: Mask> Engine<M> {
         }
         values.sort_unstable();
         values.dedup();
+        self.nodes += values.len() as u64 / VALUES_PER_NODE;
         for value in values {
             // The returning call goes first in its class, and placing it finishes the sequence.
             if returning.access != Access::Write(value)
