@@ -95,20 +95,23 @@ fn optional_work_fits_into_the_address_space() {
 }
 
 /// Goal: a violation is reported even if the memory runs out afterwards. Method: `--check` copies
-/// every operation, which takes far more than the verdict of the model before it.
+/// the long values of failed writes, which the model before it skips.
 #[test]
 fn a_violation_outlasts_a_lack_of_memory() {
     let folder = store();
-    let write = |value: u64| ("write", value.to_string(), value.to_string());
+    let long = "0 ".repeat(1_000);
+    let event = |kind| format!("{{:type :{kind}, :f :write, :value [{long}], :process 1}}\n");
+    let failed = (event("invoke") + &event("fail")).repeat(2_000);
     let read = ("read", "nil".to_owned(), "-1".to_owned());
-    let file = history(folder.path(), (0..50_000).map(write).chain([read]));
+    let file = history(folder.path(), [read].into_iter());
+    fs::write(&file, failed + &fs::read_to_string(&file).unwrap()).unwrap();
     let args = [
         "check",
         text(&file),
         "--model",
         "register",
         "--check",
-        "set",
+        "unique-ids",
     ];
     let own = own_kib();
     let mut outputs = (1..40).map(|step| within(own + 3_000 * step, &args));
