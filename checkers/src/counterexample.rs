@@ -16,6 +16,9 @@ pub struct Counterexample {
     /// If there would be more than six, those that merely may have taken effect are not listed, and
     /// the last sentence of `explanation` names them. The contradiction remains whichever of them
     /// took effect. `confirmed` and `minimal` take them into account.
+    ///
+    /// If more than six remain and they form a sum, as in a counter or a bank, only up to three
+    /// reads are listed. The contradiction then needs the others too, and `explanation` counts them.
     pub core: Vec<CoreOperation>,
     /// The index in `core` of the operation that cannot be linearized by the time it returns.
     pub culprit: usize,

@@ -241,6 +241,9 @@ methods! {
     fn written(&self, op: &Op) -> Option<Value> {
         self.0.written(op.typed())
     }
+    fn term(&self, op: &Op) -> Option<(i128, Option<i128>)> {
+        self.0.term(op.typed())
+    }
     fn lacks(&self, observation: &Op, update: &Op) -> bool {
         self.0.lacks(observation.typed(), update.typed())
     }

@@ -5,10 +5,12 @@
 //! 3. Shrink each candidate to a *core*: a few operations that are not linearizable by themselves.
 //!    The smallest wins (`shrink`).
 //! 4. Confirm the core with the [`oracle`](crate::oracle).
-//! 5. Choose the operations to list (`context`), and describe them in sentences (`reasons`).
+//! 5. Choose the operations to list (`context`, `sums`), and describe them in sentences (`reasons`).
 
+mod changes;
 mod context;
 mod lanes;
+mod lost;
 mod orders;
 mod pairs;
 mod pattern;
@@ -18,6 +20,7 @@ mod reasons;
 mod reduce;
 mod reversal;
 mod shrink;
+mod sums;
 mod weaken;
 
 use histories::{Operations, Outcome};
@@ -68,7 +71,9 @@ pub(crate) fn explain<M: Model>(
         );
         return (disagreement(reason), None);
     }
-    let listed = context::listed(core, &budget);
+    let needed = context::listed(core, &budget);
+    let (listed, summary) = sums::abridged(core, &needed).unzip();
+    let listed = listed.as_ref().unwrap_or(&needed);
     let last = core.moments.last().map(|moment| moment.call as usize);
     let culprit = listed.iter().position(|&call| Some(call) == last);
     let shown = listed.iter().map(|&call| {
@@ -87,7 +92,7 @@ pub(crate) fn explain<M: Model>(
         prefix_events: event.map_or(subject.moments().len(), |event| event + 1) as u64,
         confirmed: has_order == Some(false),
         minimal: shrunk.minimal,
-        explanation: reasons::reasons(core, &listed, operations, subject, &budget),
+        explanation: reasons::reasons(core, &needed, summary, operations, subject, &budget),
         guarantees: None,
     };
     let unexplained = last.map_or("them".to_owned(), |last| {

@@ -316,6 +316,13 @@ pub trait Model: Send + Sync {
         false
     }
 
+    /// Returns what the operation adds to a sum that is 0 in the initial state, and the sum that it
+    /// found before adding. Only the wording of explanations depends on it.
+    #[doc(hidden)]
+    fn term(&self, _op: &Self::Op) -> Option<(i128, Option<i128>)> {
+        None
+    }
+
     #[doc(hidden)]
     #[deprecated(note = "has no effect; `register_view` is used instead")]
     fn access(&self, _op: &Self::Op) -> Option<Access<Value>> {

@@ -6,6 +6,7 @@ use rustc_hash::FxHashSet;
 use super::pattern::Pattern;
 use super::reasons::{Explainer, NamedAnomaly, bounded_end, describe_process};
 use crate::model::{brief, is_done};
+use crate::words::amount;
 use crate::{Marks, Model, Moves, replaced};
 
 impl<M: Model> Explainer<'_, '_, M> {
@@ -73,10 +74,17 @@ impl<M: Model> Explainer<'_, '_, M> {
         )
     }
 
-    /// Finds two calls that both replaced a value that was present at most once.
+    /// Finds two calls that made the same version, or replaced a value that was there at most once.
     fn lost_update(&self) -> Option<String> {
         let (model, core) = (self.core.model, self.core);
         self.pairs().find_map(|(one, other)| {
+            let made = |call| model.marks(self.op(call));
+            if let Some((_, Marks::Leaves(version))) =
+                made(one).filter(|_| made(one) == made(other))
+            {
+                let (one, other) = (self.named(one), self.named(other));
+                return Some(format!("{one} and {other} both made version {version}"));
+            }
             let others = replaced::by(model, self.op(other));
             let mut replaced = replaced::by(model, self.op(one)).into_iter();
             let held = replaced.find(|held| others.contains(held))?;
@@ -104,7 +112,7 @@ impl<M: Model> Explainer<'_, '_, M> {
 
     /// Finds a lock that was granted while it was held.
     fn two_holders(&self) -> Option<String> {
-        let last = self.core.moments.last()?.call as usize;
+        let last = self.last()?;
         let mut others = (0..self.core.calls.len())
             .rev()
             .filter(|&call| call != last);
@@ -124,11 +132,25 @@ impl<M: Model> Explainer<'_, '_, M> {
             (0..self.core.calls.len()).filter(|&call| !self.core.model.is_observer(self.op(call)));
         let is_plain = is_done(self.operation(last))
             && updates.all(|call| (call == last) != (process(call) == process(holder)));
-        is_plain.then(|| {
+        let granted = self.named(last);
+        if is_plain {
+            let holder = describe_process(self.operation(holder));
+            return Some(format!(
+                "{granted} was granted while {holder} held the lock"
+            ));
+        }
+        let model = self.core.model;
+        let grants = self.bounded().filter(|&call| self.is_granted(call)).count();
+        let is_release =
+            |&call: &usize| !self.is_granted(call) && !model.is_observer(self.op(call));
+        let releases = (0..self.core.calls.len()).filter(is_release).count();
+        let held = model.step(&self.core.initial, self.op(holder))?;
+        let is_rival = is_done(self.operation(last)) && model.step(&held, self.op(last)).is_none();
+        (is_rival && grants > releases + 1).then(|| {
             format!(
-                "{} was granted while {} held the lock",
-                self.named(last),
-                describe_process(self.operation(holder))
+                "{granted} was granted while the lock was held: that makes {grants} grants and at \
+                 most {}",
+                amount(releases as u64, "release")
             )
         })
     }
@@ -141,7 +163,7 @@ impl<M: Model> Explainer<'_, '_, M> {
                 .as_int()
                 .filter(|_| self.is_granted(call) && !is_done(self.operation(call)))
         };
-        let last = self.core.moments.last()?.call as usize;
+        let last = self.last()?;
         let (given, begins) = (token(last)?, self.operation(last).invoked.index);
         let earlier = (0..self.core.calls.len()).find(|&call| {
             token(call) >= Some(given)
@@ -157,7 +179,7 @@ impl<M: Model> Explainer<'_, '_, M> {
     /// Finds a take that returned the wrong one of two values in a container.
     fn out_of_order_take(&self) -> Option<String> {
         let moves = |call: usize| self.core.model.moves(self.op(call));
-        let last = self.core.moments.last()?.call as usize;
+        let last = self.last()?;
         let (3, Moves::Takes(taken)) = (self.core.calls.len(), moves(last)?) else {
             return None;
         };

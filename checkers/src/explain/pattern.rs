@@ -5,13 +5,13 @@ use std::fmt;
 /// A named kind of anomaly.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub enum Pattern {
-    /// An observation of a value that had been overwritten before it began.
+    /// An observation of a state that was gone before it began.
     StaleRead,
-    /// Two operations replaced the same value, which was there once.
+    /// Two operations replaced the same value, which was there once, or made the same version.
     LostUpdate,
-    /// An acknowledged update that a later observation lacks.
+    /// An acknowledged update that the last observation still lacks.
     LostWrite,
-    /// A value that was inserted once was taken more than once.
+    /// One update shows twice, or a value that was inserted once was taken more than once.
     AppliedTwice,
     /// Two clients held a lock at the same time.
     TwoHolders,

@@ -21,28 +21,33 @@ const CALLS_MAX: usize = 4_096;
 const CONTEXT_NAMED_MAX: usize = 32;
 /// The orders of larger cores are not tried.
 const ORDERED_CALLS_MAX: usize = 4;
-/// Returns the reasons why the core is not linearizable, simplest first.
+
+/// Returns the reasons why the core is not linearizable, simplest first. A long sum has a `summary`
+/// of its terms.
 pub(super) fn reasons<M: Model>(
     core: &Problem<'_, M>,
     listed: &[usize],
+    summary: Option<String>,
     operations: &Operations<'_>,
     subject: &Subject<M::Op>,
     budget: &Budget,
 ) -> Vec<String> {
     let calls = core.calls.len();
+    let is_sum = summary.is_some();
     let mut reasons = match core.moments.last() {
-        Some(last) if listed.len() > LISTED_MAX || calls > CALLS_MAX => vec![format!(
+        Some(last) if !is_sum && (listed.len() > LISTED_MAX || calls > CALLS_MAX) => vec![format!(
             "no short contradiction was found: it takes {calls} operations to rule out {}, too \
              many to explain",
             name_of_call(core, last.call as usize, operations)
         )],
-        _ => contradictions(core, listed, operations, subject, budget),
+        _ => contradictions(core, listed, is_sum, operations, subject, budget),
     };
     if reasons.len() > REASONS_MAX {
         let more = reasons.len() - REASONS_MAX + 1;
         reasons.truncate(REASONS_MAX - 1);
         reasons.push(format!("and so on, {more} more"));
     }
+    reasons.extend(summary);
     if listed.len() < calls {
         reasons.push(context(core, listed, operations));
     }
@@ -77,6 +82,7 @@ fn context<M: Model>(
 fn contradictions<M: Model>(
     core: &Problem<'_, M>,
     listed: &[usize],
+    is_sum: bool,
     operations: &Operations<'_>,
     subject: &Subject<M::Op>,
     budget: &Budget,
@@ -87,7 +93,10 @@ fn contradictions<M: Model>(
         invoked.time_ns != invoked.index
     });
     let recorded = core.calls.iter();
-    let (writers, knows_all_writers) = writers(core, operations, key);
+    let (writers, knows_all_writers) = match is_sum {
+        true => (Vec::new(), false),
+        false => writers(core, operations, key),
+    };
     let explainer = Explainer {
         core,
         listed,
@@ -98,22 +107,35 @@ fn contradictions<M: Model>(
         knows_all_writers,
         has_times,
     };
-    let explain_call = |call| {
+    let explain_call = |&call: &usize| {
         explainer
             .explain_observation(call)
             .or_else(|| explainer.explain_missing_update(call))
     };
-    let mut named: Vec<NamedAnomaly> = listed.iter().copied().filter_map(explain_call).collect();
+    let explain_short = || {
+        explainer
+            .explain_pairs()
+            .or_else(|| explainer.explain_takes(operations, key))
+            .or_else(|| explainer.explain_reversal(operations))
+            .or_else(|| explainer.explain_repetition())
+    };
+    let lost = explainer.explain_lost_write(subject, operations);
+    let mut named = Vec::from_iter(lost.or_else(|| explainer.explain_sum(subject)));
+    // These compare all pairs of calls, which are too many in a long sum.
+    if named.is_empty() && !is_sum {
+        named.extend(listed.iter().filter_map(explain_call));
+        named.extend(named.is_empty().then(explain_short).flatten());
+    }
+    if let [(Pattern::StaleRead, _)] = named[..]
+        && let Some(lost) = explainer.explain_by_change(operations, subject, budget, true)
+    {
+        named = vec![lost];
+    }
     if named.is_empty() {
-        let takes = || explainer.explain_takes(operations, key);
-        named.extend(
-            explainer
-                .explain_pairs()
-                .or_else(takes)
-                .or_else(|| explainer.explain_single_call())
-                .or_else(|| explainer.explain_reversal(operations))
-                .or_else(|| explainer.explain_late_observation(operations, subject, budget)),
-        );
+        let changed = explainer.explain_by_change(operations, subject, budget, false);
+        let single = || explainer.explain_single_call();
+        let low = || explainer.explain_low_read(subject);
+        named.extend(changed.or_else(single).or_else(low));
     }
     let mut reasons = match named.is_empty() {
         true => Vec::from_iter(
@@ -268,7 +290,7 @@ impl<M: Model> Explainer<'_, '_, M> {
             self.named(call),
             self.named_before(missing, call)?
         );
-        Some((Pattern::LostWrite, lacks))
+        Some((Pattern::StaleRead, lacks))
     }
 
     /// Explains a value that was taken more often than it had been inserted.
@@ -389,7 +411,7 @@ impl<M: Model> Explainer<'_, '_, M> {
         if count <= ORDERED_CALLS_MAX && !(0..count).any(|call| self.sets_bound(call)) {
             return None;
         }
-        let last = self.core.moments.last()?.call as usize;
+        let last = self.last()?;
         let others = |count: usize| amount(count as u64, "other operation");
         Some(match (self.bounded().count(), self.ordered().next()) {
             (2, Some((first, second))) if count > 2 => format!(
@@ -435,6 +457,11 @@ impl<M: Model> Explainer<'_, '_, M> {
         calls
             .iter()
             .any(|call| !call.open && call.source == writer.source)
+    }
+
+    /// Returns the call whose return ends the core.
+    pub(super) fn last(&self) -> Option<usize> {
+        Some(self.core.moments.last()?.call as usize)
     }
 
     pub(super) fn op(&self, call: usize) -> &M::Op {

@@ -3,6 +3,7 @@
 mod bank;
 mod context;
 mod long;
+mod names;
 mod past;
 mod reduced;
 mod words;

@@ -211,6 +211,16 @@ impl Model for Bank {
         projection::aspect(op, thing)
     }
 
+    /// The sum is the total of all accounts, or of those in the projection.
+    fn term(&self, op: &BankOp) -> Option<(i128, Option<i128>)> {
+        let all = |held: &Balances| held.iter().map(|it| i128::from(it.1)).sum::<i128>();
+        Some(match op {
+            BankOp::Read(found) => (0, Some(all(found) - all(&self.initial))),
+            BankOp::Transfer(_) | BankOp::Refused(_) => (0, None),
+            BankOp::Bound(bound) => bound.term(&self.initial),
+        })
+    }
+
     fn state_bytes(&self, state: &Balances) -> usize {
         size_of::<Self::State>() + 64 + state.len() * size_of::<(Arc<str>, i64)>()
     }

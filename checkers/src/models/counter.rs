@@ -209,6 +209,11 @@ impl Model for Counter {
         })
     }
 
+    fn term(&self, op: &CounterOp) -> Option<(i128, Option<i128>)> {
+        let found = count(op).map(|count| i128::from(count) - amount(op) - self.initial);
+        (!is_projected(op)).then_some((amount(op), found))
+    }
+
     fn describe(&self, op: &CounterOp) -> String {
         match op {
             CounterOp::Add(amount) => format!("addition of {amount}"),

@@ -56,7 +56,7 @@ fn transfers_that_may_have_happened_are_context() {
     assert!(many.core.iter().all(|it| it.is_bounded()), "{many:#?}");
     assert!(indexes(&many).contains(&1_000), "{many:#?}");
     assert_eq!(indexes(&many)[many.culprit], 1_002);
-    assert_eq!(many.pattern(), Some(Pattern::StaleRead));
+    assert_eq!(many.pattern(), Some(Pattern::LostWrite));
     let last = many.explanation.last().unwrap();
     let expected = "not listed: 6 other operations that may have taken effect by then (6 of \
                     unknown outcome); the contradiction remains whichever of them did: 70";

@@ -97,7 +97,7 @@ fn a_set_that_is_too_hard_to_search_is_refuted_by_one_element() {
         );
     }
     row += "0 add 0 -> nil @3000 3001; 0 read nil -> [] @3002 3003";
-    assert_eq!(shown(ModelKind::Set, &row), (2, Some(Pattern::StaleRead)));
+    assert_eq!(shown(ModelKind::Set, &row), (2, Some(Pattern::LostWrite)));
 }
 
 #[test]
@@ -119,7 +119,7 @@ fn another_element_is_tried_if_the_first_needs_many_operations() {
     all.extend(["0 add 1 -> nil", "0 remove 1 -> nil"].repeat(10));
     all.push("0 read nil -> [1]");
     let row = in_turn(all.into_iter().map(str::to_owned));
-    assert_eq!(shown(ModelKind::Set, &row), (2, Some(Pattern::StaleRead)));
+    assert_eq!(shown(ModelKind::Set, &row), (2, Some(Pattern::LostWrite)));
 }
 
 #[test]

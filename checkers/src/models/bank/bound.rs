@@ -88,6 +88,15 @@ impl Bound {
         }
     }
 
+    /// See [`Model::term`](crate::Model::term).
+    pub(super) fn term(&self, initial: &Balances) -> (i128, Option<i128>) {
+        let start = i128::from(self.accounts.balance(initial));
+        match self.does {
+            Does::Adds(amount) => (amount.into(), None),
+            Does::Finds(found) => (0, Some(i128::from(found) - start)),
+        }
+    }
+
     pub(super) fn describe(&self) -> String {
         let accounts = match &self.accounts {
             Accounts(only, None) => format!("account {only}"),

@@ -111,7 +111,7 @@ fn a_fault_after_many_open_writes_has_a_short_counterexample() {
             "cas [99 a] -> 100; cas [99 b] -> 101",
             Some(Pattern::LostUpdate),
         ),
-        ("write a -> 100; write b -> 100", None),
+        ("write a -> 100; write b -> 100", Some(Pattern::LostUpdate)),
     ] {
         let history = history_of(&format!("{before}{fault}; {}", writes(102..200)));
         let options = ModelOptions::new(ModelKind::VersionedRegister);
