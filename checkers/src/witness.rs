@@ -56,15 +56,25 @@ pub(crate) fn of<M: Model>(
     part: &Part<M::Op>,
     budget: &Budget,
 ) -> Witness {
-    let Some(steps) = steps(model, operations, log, part) else {
-        return Witness::Absent;
-    };
+    let order = order(model, operations, log, part, budget);
+    order.err().unwrap_or(Witness::Explains)
+}
+
+/// Returns the members in the order of the system's log, if that is a linearization.
+pub(crate) fn order<M: Model>(
+    model: &M,
+    operations: &Operations<'_>,
+    log: &Log,
+    part: &Part<M::Op>,
+    budget: &Budget,
+) -> Result<Vec<usize>, Witness> {
+    let steps = steps(model, operations, log, part).ok_or(Witness::Absent)?;
     let (initial, history) = (model.initial(part.key.as_ref()), part.intervals());
     let order = gaps::fill(model, &initial, &history, &steps, budget);
-    match order.map(|order| monitors::replay(model, &initial, &history, &order)) {
-        Ok(Replayed::Explains) => Witness::Explains,
-        Ok(Replayed::DoesNot) | Err(Stop::NoOrder) => Witness::DoesNotFit,
-        Ok(Replayed::TooLarge) | Err(Stop::Limit) => Witness::Absent,
+    match order.map(|order| (monitors::replay(model, &initial, &history, &order), order)) {
+        Ok((Replayed::Explains, order)) => Ok(order),
+        Ok((Replayed::DoesNot, _)) | Err(Stop::NoOrder) => Err(Witness::DoesNotFit),
+        Ok((Replayed::TooLarge, _)) | Err(Stop::Limit) => Err(Witness::Absent),
     }
 }
 

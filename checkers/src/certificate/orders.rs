@@ -9,6 +9,7 @@ use crate::linearizability::words::name_of;
 use crate::monitors::{self, Replayed};
 use crate::normalise::{self, Part};
 use crate::repair::repair_order;
+use crate::witness::{self, Log};
 use crate::{Cancel, JudgeError, Limits, Model, ModelError, Monitored, registers, search};
 
 /// Why there is no certificate.
@@ -55,33 +56,32 @@ pub fn certify_of<M: Model>(
 ) -> Result<Vec<PartOrder>, CertifyError> {
     let parts = normalise::parts(model, operations)?;
     let budget = Budget::new(limits, cancel);
-    let work = || {
-        let parts = parts.par_iter();
-        parts
-            .map(|part| certify_part(model, operations, part, &budget))
-            .collect()
-    };
+    let log = Log::of(operations);
+    let certify = |part| certify_part(model, operations, &log, part, &budget);
     // Fall back to the current thread if no threads can be spawned.
     let pool = rayon::ThreadPoolBuilder::new()
         .num_threads(limits.threads)
         .build();
     match pool {
-        Ok(pool) if parts.len() > 1 => pool.install(work),
-        _ => parts
-            .iter()
-            .map(|part| certify_part(model, operations, part, &budget))
-            .collect(),
+        Ok(pool) if parts.len() > 1 => pool.install(|| parts.par_iter().map(certify).collect()),
+        _ => parts.iter().map(certify).collect(),
     }
 }
 
 fn certify_part<M: Model>(
     model: &M,
     operations: &Operations<'_>,
+    log: &Log,
     part: &Part<M::Op>,
     budget: &Budget,
 ) -> Result<PartOrder, CertifyError> {
     let name = || name_of(part.key.as_ref());
-    match order_of_part(model, part, budget) {
+    let source = |call: usize| part.members[call].source;
+    let order = match witness::order(model, operations, log, part, budget) {
+        Ok(order) => Ok(Some(order.into_iter().map(source).collect())),
+        Err(_) => order_of_part(model, part, budget),
+    };
+    match order {
         Ok(Some(order)) => {
             let index = |&source: &u32| operations.packed(source as usize).invoked.index;
             Ok(PartOrder {

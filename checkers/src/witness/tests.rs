@@ -4,6 +4,7 @@ use histories::{Events, History, Operation, Outcome, Point, Position, Value};
 use seeds::Stream;
 
 use super::{Log, Witness, of};
+use crate::certificate::certify_of;
 use crate::laws::tests::vocabulary;
 use crate::limits::Budget;
 use crate::testing::{chance, operations, samples};
@@ -265,4 +266,16 @@ fn large_states_silently_fall_back_to_the_engines() {
     let history = with_places(&operations, |one| Some(one.invoked.index));
     assert_eq!(witness(&history), Witness::Absent);
     assert_eq!(judge(&history).check.verdict, Verdict::Valid);
+}
+
+#[test]
+fn a_certificate_has_the_order_of_the_log() {
+    let operations = operations("0 p a 0 3; 1 p b 1 2");
+    for (places, expected) in [([1, 2], [0, 1]), ([2, 1], [1, 0])] {
+        let history = with_places(&operations, |one| Some(places[one.process as usize]));
+        let model = ModelOptions::new(ModelKind::Kv).model().unwrap();
+        let (limits, cancel) = (Limits::default(), Cancel::new());
+        let orders = certify_of(&model, &history.operations(), &limits, &cancel).unwrap();
+        assert_eq!(orders[0].order, expected);
+    }
 }
