@@ -39,7 +39,15 @@ pub struct Counterexample {
     pub guarantees: Option<Guarantees>,
 }
 
+/// Starts the sentence that counts the other terms of a long sum.
+pub(crate) const ABRIDGED: &str = "not listed, but part of the contradiction";
+
 impl Counterexample {
+    /// Returns whether the contradiction also needs operations that `explanation` only counts.
+    pub fn is_abridged(&self) -> bool {
+        self.explanation.iter().any(|it| it.starts_with(ABRIDGED))
+    }
+
     /// Returns the pattern named at the start of the explanation, if any.
     pub fn pattern(&self) -> Option<Pattern> {
         let (name, _) = self.explanation.first()?.split_once(':')?;
@@ -50,11 +58,12 @@ impl Counterexample {
 
 impl Serialize for Counterexample {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        let mut fields = serializer.serialize_struct("Counterexample", 10)?;
+        let mut fields = serializer.serialize_struct("Counterexample", 11)?;
         let pattern = self.pattern().map(Pattern::as_str);
         fields.serialize_field("pattern", &pattern)?;
         fields.serialize_field("key", &self.key.as_ref().map(Json))?;
         fields.serialize_field("operations", &self.core)?;
+        fields.serialize_field("abridged", &self.is_abridged())?;
         fields.serialize_field("culprit", &self.culprit)?;
         fields.serialize_field("any_start", &self.any_start)?;
         fields.serialize_field("prefix_events", &self.prefix_events)?;

@@ -258,7 +258,8 @@ fn counterexample(facts: &Facts, found: &Counterexample) -> Markup {
         p {
             "These " (found.core.len()) " operations"
             @if let Some(key) = &found.key { " on key " code { (plain(key)) } }
-            " contradict each other: no order that respects their times explains what they "
+            @if found.is_abridged() { " contradict a sum of others" } @else { " contradict each other" }
+            ": no order that respects their times explains what they "
             "returned. It takes the first " (found.prefix_events) " events of the key to see it. "
             (confirmed) " " (minimal)
         }

@@ -264,6 +264,12 @@ fn explain(counterexample: &Counterexample, history: &History) -> String {
         .map(|core| &core.operation)
         .collect();
     let what = match operations.len() {
+        1 if counterexample.is_abridged() => {
+            "this operation contradicts a sum of others".to_owned()
+        }
+        count if counterexample.is_abridged() => {
+            format!("these {count} operations contradict a sum of others")
+        }
         1 => "this operation cannot have happened".to_owned(),
         count => format!("these {count} operations contradict each other"),
     };

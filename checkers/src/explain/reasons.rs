@@ -394,7 +394,8 @@ impl<M: Model> Explainer<'_, '_, M> {
     /// Explains an observation that is impossible no matter which other operations took effect.
     fn explain_single_call(&self) -> Option<NamedAnomaly> {
         let call = self.bounded().next()?;
-        let is_alone = self.bounded().count() == 1 && self.starts_from_initial();
+        let completed = self.core.calls.iter().filter(|call| !call.open);
+        let is_alone = completed.count() == 1 && self.starts_from_initial();
         (is_alone && self.observation(call).is_some()).then(|| {
             let why = format!(
                 "{} has a result that no operation until then can have caused",

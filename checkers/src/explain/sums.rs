@@ -4,6 +4,7 @@ use super::pattern::Pattern;
 use super::reasons::{Explainer, NamedAnomaly, describe_process};
 use super::shrink::READABLE_MAX;
 use crate::Model;
+use crate::counterexample::ABRIDGED;
 use crate::normalise::Part;
 use crate::search::Problem;
 use crate::subject::Subject;
@@ -33,7 +34,7 @@ pub(super) fn abridged<M: Model>(
         .filter(|(_, term)| matches!(term, (0, Some(_))));
     let reads = reads.count() as u64;
     let summary = format!(
-        "not listed, but part of the contradiction: {} with a sum of {}{}",
+        "{ABRIDGED}: {} with a sum of {}{}",
         amount(others.len() as u64 - reads, "update"),
         others.iter().map(|(_, (adds, _))| adds).sum::<i128>(),
         match reads {
