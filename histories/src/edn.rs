@@ -47,12 +47,19 @@ pub fn parse_value(text: &str) -> Result<Value, EdnError> {
 pub(crate) struct Reader<'a> {
     scanner: Scanner<'a>,
     depth: usize,
-    /// The offset of the last `...`, which Clojure prints for the rest of a long collection.
-    elision: Option<usize>,
-    /// The number of sets so far.
-    sets: usize,
-    /// Whether the last operation's value had a set in it.
+    /// What the last operation's value had in it.
+    pub marks: Marks,
+    /// The same, for all that was read since that value began.
+    seen: Marks,
+}
+
+/// What a [`Value`] does not keep of its text.
+#[derive(Debug, Clone, Copy, Default)]
+pub(crate) struct Marks {
+    /// A set of two or more elements, whose order is lost.
     pub has_set: bool,
+    /// `...`, which Clojure prints for the rest of a long collection.
+    pub is_abridged: bool,
 }
 
 /// A collection's closing delimiter and its description in error messages.
@@ -65,9 +72,8 @@ impl<'a> Reader<'a> {
         Reader {
             scanner: Scanner::new(text),
             depth: 0,
-            elision: None,
-            sets: 0,
-            has_set: false,
+            marks: Marks::default(),
+            seen: Marks::default(),
         }
     }
 
@@ -159,16 +165,12 @@ impl<'a> Reader<'a> {
         Ok(value)
     }
 
-    /// Parses the value of an operation. Elided elements would look lost, so they are an error.
-    pub fn whole_value(&mut self) -> Result<Value, SyntaxError> {
-        self.elision = None;
-        let sets = self.sets;
+    /// Parses the value of an operation, and sets its marks.
+    pub fn marked_value(&mut self) -> Result<Value, SyntaxError> {
+        self.seen = Marks::default();
         let value = self.value()?;
-        self.has_set = self.sets > sets;
-        match self.elision {
-            Some(at) => Err(self.scanner.error_at(at, "a value that is not abridged")),
-            None => Ok(value),
-        }
+        self.marks = self.seen;
+        Ok(value)
     }
 
     /// Skips whitespace, commas, comments and values discarded by `#_`.
@@ -254,7 +256,7 @@ impl<'a> Reader<'a> {
     fn set(&mut self) -> Result<Value, SyntaxError> {
         let mut values = self.elements(BRACE)?;
         values.sort_unstable();
-        self.sets += 1;
+        self.seen.has_set |= values.len() > 1;
         Ok(Value::List(values))
     }
 
@@ -285,7 +287,7 @@ impl<'a> Reader<'a> {
             };
             let is_keyword = self.peek()? == Some(b':');
             let value = match self.depth == 0 && key.as_text() == Some("value") {
-                true => self.whole_value()?,
+                true => self.marked_value()?,
                 false => self.value()?,
             };
             entry(key, is_keyword, value);
@@ -318,9 +320,7 @@ impl<'a> Reader<'a> {
     fn atom(&mut self) -> Result<Value, SyntaxError> {
         let from = self.offset();
         let word = self.word()?;
-        if matches!(word, "..." | "…") {
-            self.elision = Some(from);
-        }
+        self.seen.is_abridged |= matches!(word, "..." | "…");
         let mut digits = word.strip_prefix(['+', '-']).unwrap_or(word).bytes();
         if digits.next().is_some_and(|byte| byte.is_ascii_digit()) {
             return number(word).ok_or_else(|| self.scanner.error_at(from, "a number"));

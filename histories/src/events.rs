@@ -72,6 +72,8 @@ pub struct Events {
     pub(crate) notes: Vec<String>,
     /// Whether a client's value was written with an EDN set.
     pub(crate) has_sets: bool,
+    /// Whether every value is a pair, and the file lacks the invocations that would tell why.
+    pub(crate) may_hide_keys: bool,
     /// Explicit invocation and completion pairs. If `None`, events are paired by process.
     pub(crate) pairs: Option<Vec<[u32; 2]>>,
 }

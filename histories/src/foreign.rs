@@ -61,8 +61,8 @@ pub(crate) fn repair_and_validate(
     };
     if let ties @ 1.. = (1..events.len()).filter(is_open_tie).count() {
         notes.push(format!(
-            "invocations with the same time as the completion before them: {ties}; models take such \
-             operations for concurrent (without times, the order of the file counts)"
+            "models take two operations for concurrent if one begins at the very time that the other \
+             ends (cases: {ties}; remove the times to make the order of the file count)"
         ));
     }
     history.events.notes = notes;
@@ -205,7 +205,7 @@ fn add_invocations(events: &mut Events) -> Option<String> {
         return None;
     }
     let timed = is_timed(events);
-    let is_keyed = (0..events.len()).filter(|at| is_client(*at)).all(|at| {
+    let are_pairs = (0..events.len()).filter(|at| is_client(*at)).all(|at| {
         let value = events.value_of(events.values[at]);
         matches!(value.as_list(), Some([key, _]) if key.as_list().is_none())
     });
@@ -232,7 +232,7 @@ fn add_invocations(events: &mut Events) -> Option<String> {
         if is_client(position) {
             let invocation = Event {
                 kind: EventType::Invoke,
-                value: argument(&event, is_keyed),
+                value: argument(&event),
                 node: None,
                 error: None,
                 path: Vec::new(),
@@ -242,6 +242,9 @@ fn add_invocations(events: &mut Events) -> Option<String> {
         }
         push(event, events.log_position(position));
     }
+    let lacks_argument =
+        |at: usize| whole.values[at].is_nil() && whole.process(at) != Process::Nemesis;
+    whole.may_hide_keys = are_pairs && (0..whole.len()).any(lacks_argument);
     *events = whole;
     let note = "no operation has an invocation: each completion is read as an operation of its own, \
                 one after the other";
@@ -249,12 +252,11 @@ fn add_invocations(events: &mut Events) -> Option<String> {
 }
 
 /// Returns the argument that led to a completion. The value of a query is its result.
-fn argument(completion: &Event, is_keyed: bool) -> Value {
+fn argument(completion: &Event) -> Value {
     let is_query = QUERIES.contains(&&*completion.f) && !has_steps(&completion.value);
     match completion.value.as_list() {
         _ if !is_query => completion.value.clone(),
         Some([_, steps]) if has_steps(steps) => completion.value.clone(),
-        Some([key, _]) if is_keyed => Value::List(vec![key.clone(), Value::Nil]),
         _ => Value::Nil,
     }
 }

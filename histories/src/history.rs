@@ -25,10 +25,16 @@ impl History {
         &self.events.notes
     }
 
-    /// Returns whether a client's value had an EDN set in the file. A set is read as a sorted list,
-    /// so the order of its elements means nothing.
+    /// Returns whether a client's value had an EDN set of two or more elements. A set is read as a
+    /// sorted list, so their order means nothing.
     pub fn has_sets(&self) -> bool {
         self.events.has_sets
+    }
+
+    /// Returns whether the file cannot show if its values are tuples `[key value]`: all are pairs,
+    /// and its queries have no invocations.
+    pub fn may_hide_keys(&self) -> bool {
+        self.events.may_hide_keys
     }
 
     /// Checks that the history is consistent: indexes and times never go back, every completion has

@@ -15,15 +15,12 @@ pub(crate) const QUERIES: [&str; 7] = [
     "generate",
 ];
 
-/// Operations whose own argument is never a list.
-const ON_SCALARS: [&str; 6] = [
-    "acquire",
-    "release",
-    "increment",
-    "decrement",
-    "add-and-get",
-    "transfer",
-];
+/// Operations whose own argument is a number.
+const ON_NUMBERS: [&str; 3] = ["increment", "decrement", "add-and-get"];
+
+/// Operations for which `[key nil]` and `[key map]` have no other meaning. Another pair may name
+/// the owner of a lock.
+const ON_MAPS: [&str; 3] = ["acquire", "release", "transfer"];
 
 /// Whether the values of a history are tuples of key and value.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -34,8 +31,9 @@ pub enum Tuples {
     Perhaps,
     /// They must be tuples. No event has a key, every argument is a two-element list or nil, and
     /// some operation has no other use for such a list: a query with `[key nil]`, a keyed
-    /// transaction, a lock. Every `cas` has `[key [expected new]]`, and whole reads include the
-    /// key unless they ask for several.
+    /// transaction, a lock with `[key nil]`. Every `cas` has `[key [expected new]]`, whole reads
+    /// include the key unless they ask for several, and no operation without an argument has a
+    /// result.
     Surely,
 }
 
@@ -81,7 +79,11 @@ impl History {
             }
             any = true;
             match name {
-                _ if has_steps(&value) || ON_SCALARS.contains(&name) => has_proof = true,
+                _ if has_steps(&value) || ON_NUMBERS.contains(&name) => has_proof = true,
+                _ if ON_MAPS.contains(&name) => {
+                    has_proof = true;
+                    surely &= matches!(value, Value::Nil | Value::Map(_));
+                }
                 "cas" => surely &= value.as_list().is_some_and(|pair| pair.len() == 2),
                 _ if QUERIES.contains(&name) => {
                     has_proof = true;
@@ -95,6 +97,10 @@ impl History {
             return Tuples::No;
         }
         let answers = answers(events);
+        // Such a result may be about any key, or all.
+        if answers.iter().any(|it| matches!(it, Answer::Unasked(_))) {
+            return Tuples::No;
+        }
         // `contains [key element]` is answered with `[key true]`.
         has_proof |= answers.contains(&Answer::Keyed);
         // With one key, reads without it could also be those of a set of pairs that lost them all.
@@ -108,9 +114,9 @@ impl History {
 
     /// Splits each operation's `[key value]` tuple into a key and a value.
     ///
-    /// An operation without an argument stays without a key. A completion may have an
-    /// acknowledgement or a reason instead of the tuple, and some clients return all results without
-    /// the key. Those values are kept unchanged.
+    /// An operation without an argument takes the key of its result, if it has one. Other
+    /// completions may have an acknowledgement or a reason instead of the tuple, and some clients
+    /// return all results without the key. Those values are kept unchanged.
     ///
     /// # Errors
     ///
@@ -122,7 +128,11 @@ impl History {
         for (position, answer) in (0..).zip(answers) {
             let (key, value) = (self.events.key(position), self.events.values[position]);
             let nemesis = self.events.slots[position] == NEMESIS;
-            let is_bare = answer == Answer::Word || (answer != Answer::None && answers_are_bare);
+            let is_bare = match answer {
+                Answer::None | Answer::Unasked(_) => false,
+                Answer::Word => true,
+                Answer::Keyed | Answer::List | Answer::Other => answers_are_bare,
+            };
             if nemesis || value.is_nil() || is_bare {
                 split.push((key, value));
                 continue;
@@ -130,7 +140,11 @@ impl History {
             match tuple(&self.events, value) {
                 Some([first, second]) if key.is_nil() => {
                     let second = self.events.pack(&second);
-                    split.push((self.events.pack(&first), second));
+                    let key = self.events.pack(&first);
+                    if let Answer::Unasked(invocation) = answer {
+                        split[invocation].0 = key;
+                    }
+                    split.push((key, second));
                 }
                 _ => {
                     let value = self.events.value_of(value);
@@ -198,22 +212,24 @@ enum Answer {
     Keyed,
     /// A list that is no tuple.
     List,
+    /// The result of an operation without an argument, which was invoked at this position.
+    Unasked(usize),
     /// Any other result.
     Other,
 }
 
 /// Classifies the value of each event.
 fn answers(events: &Events) -> Vec<Answer> {
-    let mut asked = vec![Packed::NIL; events.processes.len()];
+    let mut asked = vec![(0, Packed::NIL); events.processes.len()];
     // In a set, any two elements look like a tuple.
     let has_adds = events.symbol("add").is_some();
     let answers = (0..events.len()).map(|position| {
         let (value, kind) = (events.values[position], events.kinds[position]);
-        let Some(asked) = asked.get_mut(events.slots[position] as usize) else {
+        let Some((invocation, asked)) = asked.get_mut(events.slots[position] as usize) else {
             return Answer::None;
         };
         if kind == EventType::Invoke {
-            *asked = value;
+            (*invocation, *asked) = (position, value);
         }
         if value.is_nil() || value == *asked {
             return Answer::None;
@@ -223,6 +239,7 @@ fn answers(events: &Events) -> Vec<Answer> {
         match events.list(value).map(|list| list.len()) {
             Some(2) if has_key && kind != EventType::Ok => Answer::None,
             _ if kind != EventType::Ok => Answer::Word,
+            _ if asked.is_nil() => Answer::Unasked(*invocation),
             Some(2) if has_key || !has_adds => Answer::Keyed,
             // It may come without the key where dequeues have theirs.
             Some(_) if events.symbol_name(events.fs[position]) == DRAIN => Answer::Word,

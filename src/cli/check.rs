@@ -9,14 +9,14 @@ use std::mem::ManuallyDrop;
 use std::path::Path;
 
 use checkers::certificate::{self, CertifyError, VerifyError};
-use checkers::{Cancel, Check, Limits, ModelKind, ModelOptions, Report, Verdict};
-use histories::{Format, History, Parts};
+use checkers::{Cancel, Check, Limits, ModelOptions, Report, Verdict};
+use histories::{Format, History, Parts, Tuples};
 use serde::Serialize;
 
 use super::args::{CheckArgs, KeysArg, LimitArgs};
 use super::bounds::Bounds;
 use super::exit::Exit;
-use super::input::{Source, history_file};
+use super::input::{Form, Source, history_file};
 use super::{fail, print, print_verdict};
 use crate::certificates::{self, WriteError};
 use crate::criteria::Criteria;
@@ -41,9 +41,9 @@ pub fn check(args: &CheckArgs) -> Exit {
             Err(problem) => fail(Exit::Usage, problem),
         };
     }
-    let (history, criteria) = match prepare(args) {
+    let (history, criteria, notes) = match prepare(args) {
         // The process exits next. Freeing millions of values would take a tenth of its time.
-        Ok((history, criteria)) => (ManuallyDrop::new(history), criteria),
+        Ok((history, criteria, notes)) => (ManuallyDrop::new(history), criteria, notes),
         Err(problem) => {
             bounds.end();
             return fail(Exit::Usage, problem);
@@ -68,6 +68,7 @@ pub fn check(args: &CheckArgs) -> Exit {
             if !args.numbers_by_value {
                 note_number_format(&history, &criteria, &mut judged.report);
             }
+            qualify(&mut judged.report, notes);
             let exit = show(args, &history, &criteria, &judged);
             match &args.certificate {
                 Some(file) => match model_of(&criteria) {
@@ -104,18 +105,21 @@ fn check_in_parts(
     let Some(parts) = parts.map_err(|error| error.to_string())? else {
         return Ok(None);
     };
-    let asked = choice::criteria(args, parts.outline())?;
-    // Foreign banks and queues are adapted as a whole: starting balances, drains.
-    let is_adapted = asked.is_of_bank()
-        || asked
-            .model
-            .as_ref()
-            .is_some_and(|it| it.kind == ModelKind::FifoQueue);
-    if !asked.is_by_key() || (is_adapted && parts.outline().header.run.is_none()) {
+    let is_foreign = parts.outline().header.run.is_none();
+    // The criteria of a store follow from all its operations, and dialects are adapted as a whole.
+    if is_foreign && args.file.is_dir() {
+        return Ok(None);
+    }
+    let (asked, _) = choice::criteria(args, parts.outline())?;
+    if !asked.is_by_key() || (is_foreign && dialects::may_apply(&asked)) {
         return Ok(None);
     }
     warn_if_torn(parts.outline());
-    let criteria = choice::resolve(args, &mut parts.outline().clone(), Format::Jsonl)?;
+    let form = Form {
+        format: Format::Jsonl,
+        tuples: Tuples::No,
+    };
+    let (criteria, _) = choice::resolve(args, &mut parts.outline().clone(), form)?;
     let decided = parts::Decided::default();
     let limits = bounds.left(limits);
     let (part, judged) = parts::judge_parts(parts, &decided, &criteria, &limits, &bounds.cancel)?;
@@ -197,6 +201,17 @@ fn write_report(
         messages: None,
     };
     std::fs::write(file, page.render())
+}
+
+/// Adds what the verdict rests on to its details, because standard error is in no report.
+fn qualify(report: &mut Report, notes: Vec<String>) {
+    let verdict = report.verdict;
+    let checks = report.checks.iter_mut();
+    let deciding =
+        checks.min_by_key(|check| (check.verdict != verdict, check.name == "assumptions"));
+    if let Some(check) = deciding {
+        check.details.splice(..0, notes);
+    }
 }
 
 /// Adds a note if the verdict may depend on number formats: a value was read in a different format
@@ -359,8 +374,8 @@ fn model_of(criteria: &Criteria) -> Result<&ModelOptions, String> {
     })
 }
 
-/// Reads the history and determines its criteria.
-fn prepare(args: &CheckArgs) -> Result<(History, Criteria), String> {
+/// Reads the history and determines its criteria, with notes on what was assumed.
+fn prepare(args: &CheckArgs) -> Result<(History, Criteria, Vec<String>), String> {
     let source = Source {
         file: &args.file,
         format: &args.format,
@@ -368,7 +383,7 @@ fn prepare(args: &CheckArgs) -> Result<(History, Criteria), String> {
         failed_cas: args.failed_cas,
         numbers_by_value: args.numbers_by_value,
     };
-    let (mut history, format) = source.read()?;
-    let criteria = choice::resolve(args, &mut history, format)?;
-    Ok((history, criteria))
+    let (mut history, form) = source.read()?;
+    let (criteria, notes) = choice::resolve(args, &mut history, form)?;
+    Ok((history, criteria, notes))
 }

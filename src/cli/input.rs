@@ -25,13 +25,21 @@ pub struct Source<'a> {
     pub numbers_by_value: bool,
 }
 
+/// How a history was written.
+#[derive(Debug, Clone, Copy)]
+pub struct Form {
+    pub format: Format,
+    /// `Surely` if the keys were taken from tuples, and `Perhaps` if that was left in doubt.
+    pub tuples: Tuples,
+}
+
 impl Source<'_> {
-    /// Reads the history and returns it with its format.
+    /// Reads the history and returns it with its form.
     ///
     /// # Errors
     ///
     /// Fails if the history is unreadable or malformed. The message names the file and line.
-    pub fn read(&self) -> Result<(History, Format), String> {
+    pub fn read(&self) -> Result<(History, Form), String> {
         let file = history_file(self.file)?;
         let named = match self.format {
             "auto" => None,
@@ -57,26 +65,32 @@ impl Source<'_> {
         if self.numbers_by_value {
             history.unify_numbers();
         }
-        self.place_keys(&mut history)?;
-        Ok((history, format))
+        let tuples = self.place_keys(&mut history)?;
+        Ok((history, Form { format, tuples }))
     }
 
     /// Extracts the keys from the values if they are tuples.
-    fn place_keys(&self, history: &mut History) -> Result<(), String> {
+    fn place_keys(&self, history: &mut History) -> Result<Tuples, String> {
         let name = self.file.display();
         match self.keys {
-            KeysArg::Field => return Ok(()),
+            KeysArg::Field => return Ok(Tuples::No),
             KeysArg::Tuple => {}
             // Whitewater histories always have a key field instead of tuples.
-            KeysArg::Auto if history.header.run.is_some() => return Ok(()),
+            KeysArg::Auto if history.header.run.is_some() => return Ok(Tuples::No),
+            KeysArg::Auto if history.may_hide_keys() => {
+                return Err(format!(
+                    "{name}: every value is a list of two, and no invocation shows what it means \
+                     (hint: --keys tuple for tuples [key value], else --keys field)"
+                ));
+            }
             KeysArg::Auto => match history.tuples() {
-                Tuples::No => return Ok(()),
+                Tuples::No => return Ok(Tuples::No),
                 Tuples::Perhaps => {
                     say(format_args!(
                         "whitewater: every argument in {name} is a list of two: if these are tuples \
                          [key value] of independent keys, say --keys tuple; if not, --keys field"
                     ));
-                    return Ok(());
+                    return Ok(Tuples::Perhaps);
                 }
                 Tuples::Surely => say(format_args!(
                     "whitewater: the values in {name} are tuples [key value]: the keys are taken \
@@ -89,7 +103,8 @@ impl Source<'_> {
         })?;
         history
             .validate()
-            .map_err(|error| format!("{name}: the history contradicts itself: {error}"))
+            .map_err(|error| format!("{name}: the history contradicts itself: {error}"))?;
+        Ok(Tuples::Surely)
     }
 }
 

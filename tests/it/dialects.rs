@@ -5,7 +5,8 @@ use std::fs;
 use crate::support::{store, text, whitewater};
 
 /// Writes entries as EDN. `f argument -> result` is a whole operation of process 0, `f argument`
-/// one that returns its argument, and `process :type f value` one event.
+/// one that returns its argument, and `process :type f value` one event. More fields may follow a
+/// value.
 fn edn(entries: &str) -> String {
     let event = |process: &str, kind: &str, f: &str, value: &str| {
         format!("{{:process {process}, :type {kind}, :f :{f}, :value {value}}}\n")
@@ -52,6 +53,12 @@ fn sets_are_not_taken_for_lists() {
         (&set, "--check list-append", 2, "a value is a set"),
         (appends, "--model append-list", 2, "a value is a set"),
         (&list, "--check list-append", 0, "VALID"),
+        (
+            "txn [[:r 1 nil]] -> [[:r 1 #{}]]; txn [[:append 1 1]]; txn [[:r 1 nil]] -> [[:r 1 #{1}]]",
+            "--check list-append",
+            0,
+            "VALID",
+        ),
         (
             &list,
             "--check list-append --nil-reads any",
@@ -149,16 +156,118 @@ fn a_bank_whose_start_no_read_shows() {
     let overdrawn = format!("read nil -> {{0 -1, 1 13}}; {}", then("{0 1, 1 11}"));
     let concurrent = format!("1 :invoke {transfer}; {overdrawn}");
     check(&[
-        (&then("{0 1, 1 11}"), "--workload bank", 0, "{0 3, 1 9} on"),
-        (&then("{0 1, 1 11}"), "--model bank", 0, "{0 3, 1 9} on"),
+        (
+            &then("{0 1, 1 11}"),
+            "--workload bank",
+            0,
+            "that read, {0 3, 1 9}",
+        ),
+        (
+            &then("{0 1, 1 11}"),
+            "--model bank",
+            0,
+            "that read, {0 3, 1 9}",
+        ),
         (&then("{0 3, 1 9}"), "--workload bank", 1, "INVALID"),
         // The check allows a read from before the first transfer, but none of a state that never was.
-        (&then("{0 5, 1 7}"), "--check bank", 0, "{0 3, 1 9} on"),
+        (
+            &then("{0 5, 1 7}"),
+            "--check bank",
+            0,
+            "that read, {0 3, 1 9}",
+        ),
         (&then("{0 2, 1 10}"), "--check bank", 1, "forks"),
         (&then("{0 1, 1 12}"), "--check bank", 1, "wrong totals"),
         (&concurrent, "--check bank", 1, "overdrawn"),
         (&listed, "--workload bank", 0, "a list of balances"),
+        (
+            &listed.replace(":from 0, :to 1", ":from 1, :to 2"),
+            "--check bank",
+            2,
+            "accounts are 0 to 1",
+        ),
+        (&late, "--check bank", 3, "balances are not known"),
     ]);
+}
+
+#[test]
+fn a_guess_changes_no_verdict() {
+    let early = "add 1; read nil -> [1]; read nil -> [1]; add 2";
+    let unanswered = format!("{early}; 0 :invoke read nil; 0 :fail read nil");
+    let unread = "read nil -> []; read nil -> []; add 1";
+    let finals = "add 1; read nil -> 7, :final? true; read nil -> 1, :final? true";
+    let pairs = "0 :ok write [1 2]; 0 :ok write [3 4]; 0 :ok read [1 2]";
+    let holders = "acquire [:n1 1]; 1 :invoke acquire [:n2 2]; 1 :ok acquire [:n2 2]";
+    let drained = "enqueue [1 5]; enqueue [1 6]; dequeue [1 nil] -> [1 5]; drain nil -> [[1 6]]";
+    let routed = "txn [[:append 1 1]], :key 1; txn [[:r 1 nil]], :key 2 -> [[:r 1 [1]]], :key 2";
+    let set = "add [1 5]; read nil -> [1 [5]]";
+    // The transfer ends when the first read begins, so it may come after it.
+    let tie = "transfer {:from 0, :to 1, :amount 1}, :time 1 -> nil, :time 5; \
+               read nil, :time 5 -> {0 7, 1 3}, :time 6; read nil, :time 7 -> {0 6, 1 4}, :time 8; \
+               transfer {:from 0, :to 1, :amount 1}, :time 9 -> nil, :time 10";
+    check(&[
+        (&unanswered, "--check set", 3, "unchecked"),
+        (early, "--check set --check eventual-set", 3, "UNKNOWN"),
+        (unread, "--check set", 3, "unchecked"),
+        (finals, "--check final-counter", 1, "found 7"),
+        (pairs, "--model register", 2, "--keys tuple"),
+        (pairs, "--model register --keys field", 1, "stale read"),
+        (pairs, "--model register --keys tuple", 0, "VALID"),
+        (holders, "--check lock", 3, "--keys tuple"),
+        (drained, "--check queue", 0, "VALID"),
+        (routed, "--check list-append", 0, "VALID"),
+        (set, "--check set --keys field", 1, "INVALID"),
+        (tie, "--model bank", 0, "VALID"),
+    ]);
+}
+
+/// Only the last reads of a stored test are final, and only for the check of final reads.
+#[test]
+fn final_reads_of_a_stored_counter() {
+    let stale = "add 1; read nil -> 99; read nil -> 1";
+    let keyed = "add 1, :key 1; read nil, :key 1 -> 7, :key 1; add 1, :key 2; \
+                 read nil, :key 2 -> 1, :key 2";
+    let failed = "add 1; read nil -> 7; 0 :invoke read nil; 0 :fail read nil";
+    for (entries, more, code) in [
+        (stale, &[][..], 0),
+        (stale, &["--check", "counter"], 1),
+        (stale, &["--model", "counter"], 1),
+        (keyed, &[], 1),
+        (failed, &[], 1),
+    ] {
+        let folder = store();
+        fs::write(folder.path().join("history.edn"), edn(entries)).unwrap();
+        let args = ["check", text(folder.path()), "--check", "final-counter"];
+        whitewater(&[&args, more].concat()).expect(code);
+    }
+}
+
+#[test]
+fn the_report_has_what_a_verdict_rests_on() {
+    let folder = store();
+    let (file, report) = (
+        folder.path().join("history.edn"),
+        folder.path().join("report"),
+    );
+    let transfer = "transfer {:from 0, :to 1, :amount 2}";
+    let bank = format!("{transfer}; read nil -> {{0 3, 1 9}}; {transfer}");
+    let set = "add 1; read nil -> [1]; read nil -> [1]; add 2";
+    let blank = "get nil, :key 1 -> \"\", :key 1; put \"a\", :key 1";
+    for (entries, more, words) in [
+        (&*bank, &["--check", "bank"][..], "judged from that read"),
+        (set, &["--check", "set"], "after the last read"),
+        (blank, &["--model", "kv"], "--initial nil"),
+        ("read nil -> 0; write 0", &[], "--initial 0"),
+    ] {
+        fs::write(&file, edn(entries)).unwrap();
+        let args = ["check", text(folder.path()), "--report", text(&report)];
+        whitewater(&[&args, more].concat()).expect(0);
+        assert!(
+            fs::read_to_string(&report).unwrap().contains(words),
+            "{words}"
+        );
+    }
+    check(&[(blank, "--model kv --format edn", 1, "INVALID")]);
 }
 
 /// Neither the layout nor the name of a field may change a verdict.
@@ -187,11 +296,18 @@ fn names_and_logs_of_stored_tests() {
     let twice = "acquire nil; acquire nil; release nil; release nil";
     let counted = "add 1; read nil -> 0; read nil -> 1";
     let zero = "read nil -> 0; write 0";
+    let written = "txn [[:write 1 1]]; 1 :invoke txn [[:read 1 nil]]; 1 :ok txn [[:read 1 nil]]; \
+                   txn [[:read 1 nil]] -> [[:read 1 1]]";
     let logged = " :consistency-models [:read-committed],\n";
     let rows = [
         ("pg append read committed", "", SKEW, 0, "read-committed"),
         ("yb si.append", "", SKEW, 0, "snapshot-isolation"),
-        ("append RR (Strong-SI)", "", SKEW, 2, "has both"),
+        ("append serializable (Strong-SI)", "", SKEW, 2, "has both"),
+        ("db 5.0-rc.1 append", "", stale, 1, "strict-serializable"),
+        ("pg serializable", "", written, 0, "rw-register"),
+        ("pg", logged, written, 0, "the test's log"),
+        ("dirtyread", "", zero, 2, "do not determine"),
+        ("db", "", "launch 1", 2, "no model or check fits"),
         ("a strict serializable", "", stale, 1, "strict-serializable"),
         ("a strong-serializable", "", stale, 1, "strict-serializable"),
         ("txn-list-append", logged, SKEW, 0, "read-committed"),

@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use super::error::{ReadError, ReadErrorKind};
 use super::plain::{self, InternCache};
+use crate::edn::Marks;
 use crate::foreign::{self, PresentFields};
 use crate::{Event, EventType, Events, History, Position, Process, Value};
 
@@ -43,8 +44,8 @@ pub(crate) struct Fields {
     pub stale: Option<Value>,
     /// Whether the value was written as a keyword, such as `:timed-out`.
     pub value_is_keyword: bool,
-    /// Whether the value had an EDN set in it.
-    pub has_set: bool,
+    /// What the value's EDN had in it.
+    pub marks: Marks,
     /// The names of unknown fields.
     pub passed_over: Vec<String>,
 }
@@ -72,10 +73,6 @@ impl Fields {
             "position" if is_position(&value) => &mut self.position,
             "as_of" if is_position(&value) => &mut self.as_of,
             "stale" if matches!(value, Value::Bool(_) | Value::Nil) => &mut self.stale,
-            // Go and C# print the names of fields with capitals.
-            "Index" | "Process" | "Type" | "F" | "Key" | "Value" | "Error" => {
-                return self.set(style, &name.to_lowercase(), value);
-            }
             _ => {
                 self.passed_over.push(name.to_owned());
                 return Ok(());
@@ -190,8 +187,14 @@ impl HistoryBuilder {
                 .append(&mut fields.passed_over.drain(..).collect());
         }
         match self.event(&mut fields) {
+            // The missing elements would look lost.
+            Ok(event) if fields.marks.is_abridged && event.process != Process::Nemesis => {
+                let what = "expected a value that is not abridged, found `...` (hint: print the \
+                            history with *print-length* set to nil)";
+                Err(fields.malformed(what.to_owned()))
+            }
             Ok(event) => {
-                self.has_sets |= fields.has_set && event.process != Process::Nemesis;
+                self.has_sets |= fields.marks.has_set && event.process != Process::Nemesis;
                 self.events
                     .push_with_line(&event, fields.position(), fields.line);
                 Ok(event)

@@ -33,12 +33,12 @@ const NEMESIS: &str = ":nemesis";
 /// Reads the operations of a log. In this format, a failed `cas` observed a different value.
 pub(super) fn read(source: impl Read) -> Result<History, ReadError> {
     let mut builder = HistoryBuilder::new(Style::Edn);
-    let (mut operations, mut has_comments) = (0, false);
+    let (mut operations, mut has_comments, mut has_processes) = (0, false, false);
     each_line(source, |number, bytes| {
         // Unrelated lines may quote a server's output in any encoding.
         let text = String::from_utf8_lossy(bytes);
         let line = &*plain(&text);
-        let Some(start) = operation_start(line) else {
+        let Some(start) = operation_start(line, has_processes) else {
             return Ok(());
         };
         if is_comment(line) {
@@ -50,10 +50,10 @@ pub(super) fn read(source: impl Read) -> Result<History, ReadError> {
         }
         operations += 1;
         let mut fields = operation(line, start, number)?;
+        has_processes |= fields.process.as_ref().and_then(Value::as_int).is_some();
         builder.assign_process(&mut fields)?;
         let event = builder.push(fields)?;
-        // Jepsen writes tabs. A line without them was pasted, and people copy whole words.
-        let is_whole = line.ends_with('\n') || !line[start..].contains('\t');
+        let is_whole = line.ends_with('\n') || is_pasted(line, start);
         if !is_whole && !is_certainly_complete(&line[start..], &event, &builder) {
             let what = "the last line has no newline at its end, so that its value may be \
                         incomplete (hint: append a newline if the file is whole)";
@@ -93,7 +93,7 @@ pub(crate) fn is_log(bytes: &[u8], lines_max: usize) -> bool {
         .filter_map(|line| std::str::from_utf8(line).ok())
         .any(|line| {
             let line = &*plain(line);
-            let start = operation_start(line).filter(|_| !is_comment(line));
+            let start = operation_start(line, false).filter(|_| !is_comment(line));
             let mut words = tokens(&line[start.unwrap_or(line.len())..]).map(|(_, word)| word);
             match (words.next(), words.next()) {
                 (Some(first), Some(second)) if is_process(first) => {
@@ -115,8 +115,9 @@ fn is_comment(line: &str) -> bool {
     rest.len() < line.len() && is_marked
 }
 
-/// Returns the offset of the first field, if the line looks like an operation.
-fn operation_start(line: &str) -> Option<usize> {
+/// Returns the offset of the first field, if the line looks like an operation. `has_processes` says
+/// that an earlier operation named its process.
+fn operation_start(line: &str, has_processes: bool) -> Option<usize> {
     let words: Vec<(usize, &str)> = tokens(line).take(PREFIX_WORDS_MAX).collect();
     let word = |number: usize| words.get(number).map_or("", |(_, word)| *word);
     let tab_follows = |number: usize| {
@@ -127,13 +128,15 @@ fn operation_start(line: &str) -> Option<usize> {
     // An operation begins its line, or follows the logger's name.
     let logger = (0..words.len()).find(|it| LOGGERS.contains(&word(*it).trim_end_matches(':')));
     let first = logger.map_or(0, |it| it + 1 + usize::from(word(it + 1) == "-"));
-    // Without a process, as people quote operations.
-    if is_type(word(first)) && is_name(first + 1) && !word(first + 2).is_empty() {
+    // Without a process, as people quote operations. A line of a test's results may look the same.
+    let is_quoted = is_type(word(first)) && word(first + 1).starts_with(':');
+    if is_quoted && !word(first + 2).is_empty() && (!has_processes || tab_follows(first)) {
         return Some(words[first].0);
     }
-    // Elsewhere in a line, `3 :ok 3` is part of a map of results.
+    // Elsewhere in a line, `3 :ok 3` is part of a map of results, and `3 :ok replies` is prose.
     let typed = (0..words.len()).find(|&it| {
-        let is_placed = it == first || is_name(it + 2) || word(it + 2).is_empty();
+        let has_value = word(it + 2).starts_with(char::is_alphabetic) && !word(it + 3).is_empty();
+        let is_placed = it == first || is_name(it + 2) || word(it + 2).is_empty() || has_value;
         let is_tabbed = tab_follows(it) || tab_follows(it + 1);
         is_type(word(it + 1)) && (is_tabbed || (is_process(word(it)) && is_placed))
     });
@@ -174,8 +177,8 @@ fn operation(line: &str, start: usize, number: u32) -> Result<Fields, ReadError>
         );
         return Ok(fields);
     }
-    fields.value = Some(reader.whole_value().map_err(failed)?);
-    fields.has_set = reader.has_set;
+    fields.value = Some(reader.marked_value().map_err(failed)?);
+    fields.marks = reader.marks;
     let rest = &text[reader.offset()..];
     if rest.trim_ascii().is_empty() {
         return Ok(fields);
@@ -197,6 +200,12 @@ fn operation(line: &str, start: usize, number: u32) -> Result<Fields, ReadError>
     let reason = crate::edn::parse_value(rest).unwrap_or_else(|_| rest.trim_ascii().into());
     fields.error = Some(reason);
     Ok(fields)
+}
+
+/// Returns true if the line looks pasted: it starts with its operation and has no tabs. People copy
+/// whole words.
+fn is_pasted(line: &str, start: usize) -> bool {
+    line[..start].trim_ascii().is_empty() && !line.contains('\t')
 }
 
 /// Returns true if truncation cannot have changed the meaning of a last line without a newline.

@@ -180,7 +180,7 @@ pub(super) fn operation(
         fields.value_is_keyword |= is_keyword && name == "value";
         fields.set(Style::Edn, name, value)
     })?;
-    fields.has_set = std::mem::take(&mut reader.has_set);
+    fields.marks = std::mem::take(&mut reader.marks);
     Ok(match set {
         Ok(()) => Ok(fields),
         Err(what) => Err(fields.malformed(what)),

@@ -131,6 +131,8 @@ fn a_last_line_without_newline() {
             "1\t:invoke\t:write\t12\n1\t:info\t:write\t:timed-out\n0\t:invoke\t:read\tnil\n";
         refused(&format!("{longer}{line}"), None, &cut.replace("h:1", "h:4"));
     }
+    let spaced = "INFO jepsen.util - 0 :invoke :write 12\nINFO jepsen.util - 1 :invoke :write 1";
+    refused(spaced, None, &cut.replace("h:1", "h:2"));
     // A failed `cas` may have lost its reason, if failures have one in this file.
     let failed = "0\t:invoke\t:cas\t[1 2]\n0\t:fail\t:cas\t[1 2]";
     let text = format!("{failed}\t:timeout\n{failed}");
@@ -140,7 +142,6 @@ fn a_last_line_without_newline() {
         "0\t:invoke\t:write\t12\n1\t:invoke\t:write\t1\n1\t:ok\t:write\t1",
         "0\t:invoke\t:write\t:a\n1\t:invoke\t:read\tnil\n1\t:ok\t:read\t:a",
         "0\t:invoke\t:drain\tnil\n0\t:ok\t:drain\t:exhausted",
-        "INFO jepsen.util - 0 :invoke :write 12\nINFO jepsen.util - 1 :invoke :write 1",
     ] {
         let whole = read(&format!("{text}\n"), None).expect(text);
         assert_eq!(read(text, None).expect(text), whole);

@@ -77,6 +77,11 @@ fn layouts_of_a_log() {
         format!("(base) me@host$ cat history.txt\n{LOG}"),
         format!("{LOG}# 1 :invoke :write 2\n;1\t:ok\t:write\t2\n"),
         format!("{LOG}INFO jepsen.core {{:read {{:count 3 :ok 3 :fail 0 :info 0}}}}\n"),
+        format!("{LOG} :ok \"#{{0 2 4..9}}\", :lost \"#{{}}\"\n"),
+        format!(" :ok \"#{{0}}\", :lost \"#{{}}\"\n{LOG}"),
+        format!("{LOG} :ok :all, :lost :none\n"),
+        LOG.replace("0 :invoke :read", "[n2] 0 :invoke read")
+            .replace("0 :ok :read", "[n2] 0 :ok read"),
         format!("{LOG}INFO maelstrom.process: got 3 :ok replies\n"),
     ] {
         is_the_same(text.as_bytes());
@@ -104,7 +109,7 @@ fn damage_is_named() {
         ),
         (
             b"{:process 0 :type :ok :f :read :value [1 ...]}",
-            "not abridged",
+            "*print-length*",
         ),
         (
             b"```\n{:process 0 :type :okay :f :read}\n```",

@@ -30,7 +30,7 @@ fn fields_in_other_forms() {
         event(":index -1 :time -1"),
         event(":node [:n1 :n2] :path \"/a\""),
         event(":exception {:data {:var #'a/b, :rest (1 2 ...)}}"),
-        r#"{"Process":0,"Type":"invoke","F":"write","Value":1}"#.to_owned(),
+        r#"{"process":0,"type":"invoke","f":"write","value":1,"Value":2,"Index":7}"#.to_owned(),
         r#"[[{"process":0,"type":"invoke","f":"write","value":1}]]"#.to_owned(),
     ] {
         let found = read(&text, None).expect(&text);
@@ -38,7 +38,7 @@ fn fields_in_other_forms() {
     }
     let numbered = read(&event(":node 2"), None).unwrap();
     assert_eq!(numbered.events.get(0).node.as_deref(), Some("2"));
-    let composed = "{:process :nemesis :type :info :f [:kill :start]}\n{:type :invoke :f :read}";
+    let composed = "{:process :nemesis :type :info :f [:kill :start] :value (1 ...)}\n{:type :invoke :f :read}";
     assert_eq!(read(composed, None).unwrap().operations().len(), 1);
 }
 
@@ -81,7 +81,8 @@ fn a_result_is_no_argument() {
     let plain = history("0 ok add 1; 0 ok read [1 2]");
     assert_eq!(shown(&plain), ["nil add 1 1", "nil read nil [1 2]"]);
     let mut keyed = history("0 ok add [7 1]; 0 ok read [7 [1]]");
-    assert_eq!(keyed.tuples(), Tuples::Surely);
+    assert_eq!(keyed.tuples(), Tuples::No);
+    assert!(keyed.may_hide_keys() && !plain.may_hide_keys());
     keyed.split_tuples().unwrap();
     assert_eq!(shown(&keyed), ["7 add 1 1", "7 read nil [1]"]);
 }
@@ -107,7 +108,7 @@ fn a_drain_around_its_dequeues() {
 #[test]
 fn tuples_of_every_workload() {
     for (entries, last) in [
-        ("0 invoke acquire [7 :a]", "7 acquire \"a\" nil"),
+        ("0 invoke acquire [7 nil]", "7 acquire nil nil"),
         ("0 invoke remove-min [7 nil]", "7 remove-min nil nil"),
         (
             "0 invoke contains [7 1]; 0 ok contains [7 true]",
@@ -148,6 +149,15 @@ fn tuples_of_every_workload() {
         assert_eq!(shown(&found).last().unwrap(), last);
     }
     assert_eq!(history("0 invoke generate [7 nil]").tuples(), Tuples::No);
+}
+
+#[test]
+fn pairs_that_prove_no_keys() {
+    let owner = history("0 invoke acquire [:n1 1]; 0 ok acquire [:n1 2]");
+    assert_eq!(owner.tuples(), Tuples::Perhaps);
+    let mut drained = history("0 invoke dequeue [1 nil]; 1 invoke drain nil; 1 ok drain [[1 6]]");
+    assert_eq!(drained.tuples(), Tuples::No);
+    assert!(drained.split_tuples().is_err());
 }
 
 /// Neither a write to another key nor the expected value of a `cas` explains a read.

@@ -22,9 +22,9 @@ pub fn infer(history: &mut History, criteria: &mut Criteria) -> Option<String> {
     if let Some((initial, rest)) = rest_to_judge(history, criteria) {
         history.events = rest.events;
         let note = format!(
-            "the first read does not show the initial balances, so the order is judged from its \
-             {initial} on, and earlier operations count as of unknown outcome (--initial tells the \
-             start, as {{0 10, 1 10}})"
+            "the first read does not show the initial balances, so the order is judged from that \
+             read, {initial}, and earlier operations count as of unknown outcome (--initial tells \
+             the start, as {{0 10, 1 10}})"
         );
         criteria.initial = Some(initial);
         return Some(note);
@@ -38,7 +38,7 @@ pub fn infer(history: &mut History, criteria: &mut Criteria) -> Option<String> {
 }
 
 /// Returns the balances of the first read and the history from there, in the form that suits the
-/// criteria. Returns `None` if the totals decide anyway.
+/// criteria. Returns `None` if the totals decide anyway, or the check would have no transfer left.
 fn rest_to_judge(history: &History, criteria: &mut Criteria) -> Option<(Value, History)> {
     let all = history.operations().to_vec();
     if all.iter().any(|one| one.key != all[0].key) {
@@ -51,7 +51,11 @@ fn rest_to_judge(history: &History, criteria: &mut Criteria) -> Option<(Value, H
     let first = reads()
         .filter(|read| total(read).is_some())
         .min_by_key(|read| read.ended)?;
-    if !criteria.analyses.is_empty() && reads().any(|read| total(read) != total(first)) {
+    let is_later = |one: &Operation| {
+        &*one.f == "transfer" && one.outcome == Outcome::Ok && precedes(first, one)
+    };
+    let totals_differ = reads().any(|read| total(read) != total(first));
+    if !criteria.analyses.is_empty() && (totals_differ || !all.iter().any(is_later)) {
         return None;
     }
     let rest = starting_at(first, &all, false);
@@ -83,8 +87,8 @@ fn is_linearizable(history: &History, model: &ModelOptions) -> bool {
 fn starting_at(first: &Operation, all: &[Operation], may_be_stale: bool) -> History {
     let mut operations = Vec::with_capacity(all.len());
     for mut one in all.iter().cloned() {
-        let is_early = Some(one.invoked) < first.ended && one.outcome != Outcome::Fail;
-        let is_before = one.outcome == Outcome::Ok && one.ended < Some(first.invoked);
+        let is_early = !precedes(first, &one) && one.outcome != Outcome::Fail;
+        let is_before = one.outcome == Outcome::Ok && precedes(&one, first);
         match &*one.f {
             "transfer" if is_early && one.output == Value::Bool(false) => continue,
             "transfer" if is_before && !may_be_stale => continue,
@@ -99,6 +103,11 @@ fn starting_at(first: &Operation, all: &[Operation], may_be_stale: bool) -> Hist
         operations.push(one);
     }
     History::from_operations(&operations)
+}
+
+/// Compares times as the model does: equal ones make operations concurrent.
+fn precedes(one: &Operation, other: &Operation) -> bool {
+    (one.ended).is_some_and(|end| end.time_ns < other.invoked.time_ns)
 }
 
 /// Returns the sum of a read's balances, unless one is negative or no number.

@@ -3,12 +3,12 @@
 use std::str::FromStr;
 
 use checkers::{Analysis, Consistency, ModelKind, ModelOptions, NilReads};
-use histories::{Format, History, Outcome, Value};
+use histories::{Format, History, Outcome, Tuples, Value};
 use workloads::Workload;
 
 use super::{balances, dialects, inference};
-use crate::cli::args::{CheckArgs, NilReadsArg};
-use crate::cli::input::{history_file, suggest};
+use crate::cli::args::{CheckArgs, KeysArg, NilReadsArg};
+use crate::cli::input::{Form, history_file, suggest};
 use crate::criteria::Criteria;
 use crate::judge::named_models::bounds;
 use crate::reports::progress::say;
@@ -24,14 +24,21 @@ const JEPSENS: [(&str, Analysis); 5] = [
 
 const LONG_FORK: &str = "long-fork";
 
-/// Applies the options to the criteria, and adapts the history to them.
+const BLANK_KEYS: &str = "a get found \"\", which nobody wrote, and none found nil: keys are taken to \
+                          start as \"\", as in Porcupine's histories (--initial nil says otherwise)";
+
+const PAIRS: &str =
+    "the lists of two are taken for plain values (--keys tuple takes keys from them)";
+
+/// Applies the options to the criteria, and adapts the history to them. Returns the criteria, and
+/// notes on all that was assumed.
 pub fn resolve(
     args: &CheckArgs,
     history: &mut History,
-    format: Format,
-) -> Result<Criteria, String> {
+    form: Form,
+) -> Result<(Criteria, Vec<String>), String> {
     let file = args.file.display();
-    let mut criteria = criteria(args, history)?;
+    let (mut criteria, explanation) = criteria(args, history)?;
     let models = args.consistency_models.iter().map(|name| consistency(name));
     let models: Vec<Consistency> = models.collect::<Result<_, _>>()?;
     if !models.is_empty() {
@@ -51,8 +58,13 @@ pub fn resolve(
     }
     let mut notes = Vec::new();
     if history.header.run.is_none() {
-        notes = dialects::adapt(history, &criteria, args.file.is_dir())
-            .map_err(|why| format!("{file}: {why}"))?;
+        let origin = dialects::Origin {
+            is_stored: args.file.is_dir(),
+            had_tuples: form.tuples == Tuples::Surely,
+            may_have_tuples: args.keys == KeysArg::Auto,
+        };
+        notes =
+            dialects::adapt(history, &criteria, origin).map_err(|why| format!("{file}: {why}"))?;
         // Only Whitewater's own histories start with the bank workload's balances.
         if args.initial.is_none() && criteria.is_of_bank() {
             notes.extend(balances::infer(history, &mut criteria));
@@ -65,32 +77,44 @@ pub fn resolve(
     if matches!(args.nil_reads, NilReadsArg::Any) && !criteria.analyses.is_empty() {
         notes.push("--nil-reads applies only to a model, not to the checks".to_owned());
     }
-    for note in notes {
-        say(format_args!("whitewater: {file}: {note}"));
-    }
     if let Some(model) = &mut criteria.model {
-        let is_blank = || model.kind == ModelKind::Kv && has_blank_keys(history, format);
-        let missing = || is_blank().then(|| Value::from(""));
-        model.initial = criteria.initial.clone().or_else(missing);
+        model.initial = criteria.initial.clone();
+        let may_be_porcupines = match form.format {
+            Format::Edn => args.format == "auto",
+            format => format == Format::PorcupineKv,
+        };
+        let is_open = model.kind == ModelKind::Kv && model.initial.is_none() && may_be_porcupines;
+        if is_open && has_blank_keys(history, form.format) {
+            model.initial = Some(Value::from(""));
+            notes.extend((form.format == Format::Edn).then(|| BLANK_KEYS.to_owned()));
+        }
         model.nil_reads = match args.nil_reads {
             NilReadsArg::Observe => NilReads::Observe,
             NilReadsArg::Any => NilReads::Any,
         };
     }
-    Ok(criteria)
+    for note in &notes {
+        say(format_args!("whitewater: {file}: {note}"));
+    }
+    // These were printed when they were found.
+    notes.splice(..0, explanation);
+    notes.extend((form.tuples == Tuples::Perhaps).then(|| PAIRS.to_owned()));
+    Ok((criteria, notes))
 }
 
-/// Returns the requested criteria, or else infers them from the header or the Jepsen store.
-pub fn criteria(args: &CheckArgs, history: &History) -> Result<Criteria, String> {
+/// Returns the requested criteria, or else infers them from the header or the Jepsen store. Those
+/// of a store come with an explanation.
+pub fn criteria(args: &CheckArgs, history: &History) -> Result<(Criteria, Option<String>), String> {
     let mut names = args.workload.iter().chain(&args.checks);
     // Snapshot isolation is the weakest model that forbids a long fork.
     let fork = names.any(|name| name == LONG_FORK);
     let consistency = Vec::from_iter(fork.then_some(Consistency::SnapshotIsolation));
     if let Some(name) = &args.workload {
-        return Ok(Criteria {
+        let criteria = Criteria {
             consistency,
             ..of_workload(name, history)?
-        });
+        };
+        return Ok((criteria, None));
     }
     let checks = args.checks.iter().map(|name| match jepsens(name) {
         Some(check) => Ok(check),
@@ -105,17 +129,19 @@ pub fn criteria(args: &CheckArgs, history: &History) -> Result<Criteria, String>
         ..Criteria::default()
     };
     match &history.header.run {
-        _ if asked != Criteria::default() => Ok(asked),
-        Some(run) => Criteria::of_run(&run.system, &run.workload, &run.model),
+        _ if asked != Criteria::default() => Ok((asked, None)),
+        Some(run) => Ok((
+            Criteria::of_run(&run.system, &run.workload, &run.model)?,
+            None,
+        )),
         None if args.file.is_dir() => {
             let file = history_file(&args.file)?;
-            let (criteria, explanation) =
-                inference::criteria(&file, history, &args.consistency_models)?;
+            let (criteria, explanation) = inference::criteria(&file, history, args)?;
             say(format_args!(
                 "whitewater: {}: {explanation}",
                 file.display()
             ));
-            Ok(criteria)
+            Ok((criteria, Some(explanation)))
         }
         None => Err(format!(
             "{} does not say which model to check (hint: --model with one of {}; or --workload, \
@@ -174,9 +200,6 @@ fn initial_value(text: &str) -> Result<Value, String> {
 /// Returns true if a missing key reads as the empty string, as in Porcupine's histories. Those are
 /// EDN, and which of the two formats is detected depends on the layout, so the reads decide.
 fn has_blank_keys(history: &History, format: Format) -> bool {
-    if !matches!(format, Format::PorcupineKv | Format::Edn) {
-        return false;
-    }
     let (operations, events) = (history.operations(), &history.events);
     let (get, blank) = (events.symbol("get"), events.find(&Value::from("")));
     let all = || (0..operations.len()).map(|number| operations.packed(number));

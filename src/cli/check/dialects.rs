@@ -15,8 +15,29 @@ const EMPTY: [&str; 2] = ["empty", "exhausted"];
 /// Rewrites some operations, and returns their number.
 type Change = fn(&mut [Operation]) -> usize;
 
-/// Adapts a foreign history to its criteria, and returns a note for each change. `is_stored` says
-/// that it was found in Jepsen's store.
+/// What is known of a history besides its operations.
+#[derive(Debug, Clone, Copy)]
+pub struct Origin {
+    /// It was found in Jepsen's store.
+    pub is_stored: bool,
+    /// Its keys were taken from tuples.
+    pub had_tuples: bool,
+    /// The user has not said where its keys are.
+    pub may_have_tuples: bool,
+}
+
+/// Returns true if a file outside a store may need changes for these criteria.
+pub fn may_apply(criteria: &Criteria) -> bool {
+    use Analysis::{Echo, EventualSet, Queue, Set, UnorderedQueue};
+    let model = criteria.model.as_ref().map(|model| model.kind);
+    let has_dialect =
+        |it: &Analysis| matches!(it, Echo | EventualSet | Queue | Set | UnorderedQueue);
+    criteria.is_of_bank()
+        || matches!(model, Some(ModelKind::FifoQueue | ModelKind::Set))
+        || criteria.analyses.iter().any(has_dialect)
+}
+
+/// Adapts a foreign history to its criteria, and returns a note for each change.
 ///
 /// # Errors
 ///
@@ -24,15 +45,15 @@ type Change = fn(&mut [Operation]) -> usize;
 pub fn adapt(
     history: &mut History,
     criteria: &Criteria,
-    is_stored: bool,
+    origin: Origin,
 ) -> Result<Vec<String>, String> {
     require_values(history)?;
     require_lists(history, criteria)?;
-    let changes = changes(history, criteria, is_stored);
-    if changes.is_empty() {
+    let changes = changes(history, criteria, origin);
+    let has = |check: Analysis| criteria.analyses.contains(&check);
+    if changes.is_empty() && !has(Analysis::EventualSet) {
         return Ok(Vec::new());
     }
-    let has = |check: Analysis| criteria.analyses.contains(&check);
     let mut operations = history.operations().to_vec();
     if has(Analysis::Set) || has(Analysis::EventualSet) {
         require_updates(&operations, &["add", "broadcast"], "read")?;
@@ -40,7 +61,10 @@ pub fn adapt(
     if has(Analysis::Queue) || has(Analysis::UnorderedQueue) {
         require_updates(&operations, &["enqueue"], "dequeue")?;
     }
-    let is_by_object = matches!(criteria.initial, Some(Value::Map(_)));
+    if criteria.is_of_bank() {
+        require_numbered_accounts(&operations)?;
+    }
+    let is_by_object = origin.had_tuples && matches!(criteria.initial, Some(Value::Map(_)));
     if criteria.has_transactions() && is_by_object && has_several_keys(&operations) {
         return Err("with independent keys, --initial is one value for all objects".to_owned());
     }
@@ -57,20 +81,18 @@ pub fn adapt(
 }
 
 /// Returns the changes that the history may need, each with its note.
-fn changes(history: &History, criteria: &Criteria, is_stored: bool) -> Vec<(Change, &'static str)> {
+fn changes(history: &History, criteria: &Criteria, origin: Origin) -> Vec<(Change, &'static str)> {
     let events = &history.events;
     let has = |check: Analysis| criteria.analyses.contains(&check);
     let model = criteria.model.as_ref().map(|model| model.kind);
-    let has_keys = || (0..events.len()).any(|at| !events.key(at).is_nil());
     let has_empties = || {
         EMPTY
             .iter()
             .any(|it| events.find(&Value::from(*it)).is_some())
     };
-    let has_finals = is_stored || history.passed_over.iter().any(|field| field == "final?");
     let rows: [(bool, Change, &str); 7] = [
         (
-            criteria.has_transactions() && has_keys(),
+            criteria.has_transactions() && origin.had_tuples,
             separate_objects,
             "transactions of different keys share no objects",
         ),
@@ -92,17 +114,21 @@ fn changes(history: &History, criteria: &Criteria, is_stored: bool) -> Vec<(Chan
             "a dequeue of :empty or :exhausted found the queue empty",
         ),
         (
-            has(Analysis::FinalCounter) && has_finals,
+            // Any other criterion needs the earlier reads.
+            origin.is_stored && model.is_none() && criteria.analyses == [Analysis::FinalCounter],
             keep_last_reads,
-            "only the last read of each process is final",
+            "only a process's last read of a key is final, and earlier reads are not judged",
         ),
         (
-            has(Analysis::Set) || has(Analysis::EventualSet) || model == Some(ModelKind::Set),
+            origin.may_have_tuples
+                && (has(Analysis::Set)
+                    || has(Analysis::EventualSet)
+                    || model == Some(ModelKind::Set)),
             take_keys_of_sets,
             "adds and results are tuples [key value]: the keys are taken from them",
         ),
         (
-            has(Analysis::Set),
+            has(Analysis::Set) && !has(Analysis::EventualSet),
             match model {
                 None => doubt_unread_adds::<false>,
                 Some(_) => doubt_unread_adds::<true>,
@@ -170,6 +196,29 @@ fn require_updates(operations: &[Operation], names: &[&str], query: &str) -> Res
             other.f
         )),
         _ => Ok(()),
+    }
+}
+
+/// Refuses lists of balances, unless the transfers show that the accounts are numbered from 0.
+fn require_numbered_accounts(operations: &[Operation]) -> Result<(), String> {
+    let reads = operations.iter().filter(|one| is_ok(one, "read"));
+    let lengths = reads.filter_map(|read| Some(read.output.as_list()?.len()));
+    let Some(count @ 1..) = lengths.max() else {
+        return Ok(());
+    };
+    let transfers = operations.iter().filter(|one| &*one.f == "transfer");
+    let accounts = transfers.flat_map(|one| [one.input.get("from"), one.input.get("to")]);
+    // To a bank, 1 and "1" are the same account.
+    let number = |account: &Value| account.to_string().trim_matches('"').parse().ok();
+    let numbers: HashSet<Option<usize>> = accounts.flatten().map(number).collect();
+    let are_listed = numbers.iter().all(|it| it.is_some_and(|it| it < count));
+    match numbers.is_empty() || (are_listed && numbers.contains(&Some(0))) {
+        true => Ok(()),
+        false => Err(format!(
+            "a read is a list of balances, but the transfers do not show that the accounts are 0 to \
+             {} (hint: record a map from account to balance)",
+            count - 1
+        )),
     }
 }
 
@@ -272,14 +321,16 @@ fn replace_results(
 /// Maelstrom lets the nodes settle, and then reads once more with each process. A read that merely
 /// follows the last add may still be stale.
 fn keep_last_reads(operations: &mut [Operation]) -> usize {
-    let mut goes_on = HashSet::new();
-    let is_early = |one: &&mut Operation| !goes_on.insert(one.process) && is_ok(one, "read");
-    operations
-        .iter_mut()
-        .rev()
-        .filter(is_early)
-        .map(doubt)
-        .count()
+    let (mut goes_on, mut count) = (HashSet::new(), 0);
+    for one in operations.iter_mut().rev() {
+        let is_read = is_ok(one, "read");
+        let supersedes = is_read || &*one.f == "add";
+        if supersedes && !goes_on.insert((one.process, one.key.clone())) && is_read {
+            doubt(one);
+            count += 1;
+        }
+    }
+    count
 }
 
 /// Jepsen's `set-full` reads all along, and need not end with a read. No read can show the adds
@@ -297,7 +348,12 @@ fn doubt_unread_adds<const ORDERED: bool>(operations: &mut [Operation]) -> usize
         // A single read is meant to be the final one.
         is_ok(add, "add") && count > 1 && add.ended.is_some_and(|end| end.index > last)
     };
-    if !operations.iter().any(|one| is_late(one, &keys)) {
+    // The test did try a final read, so it meant all adds to be judged.
+    let is_failed_final = |one: &Operation| {
+        let last = keys.get(&one.key).map(|(_, last)| *last);
+        &*one.f == "read" && one.outcome != Outcome::Ok && Some(one.invoked.index) > last
+    };
+    if operations.iter().any(is_failed_final) || !operations.iter().any(|one| is_late(one, &keys)) {
         return 0;
     }
     let found = reads().flat_map(|read| {
@@ -314,6 +370,11 @@ fn doubt_unread_adds<const ORDERED: bool>(operations: &mut [Operation]) -> usize
         .iter()
         .map(|one| is_late(one, &keys) && !is_found(one));
     let unread: Vec<bool> = unread.collect();
+    // With no add left to judge, the check itself says that none was read.
+    let mut all = operations.iter().zip(&unread);
+    if !all.any(|(one, is_unread)| is_ok(one, "add") && !is_unread) {
+        return 0;
+    }
     let unread = operations.iter_mut().zip(unread).filter(|(_, is)| *is);
     unread.map(|(one, _)| doubt(one)).count()
 }
@@ -325,4 +386,35 @@ fn is_ok(operation: &Operation, f: &str) -> bool {
 /// Gives an operation an unknown outcome.
 pub fn doubt(operation: &mut Operation) {
     (operation.outcome, operation.output) = (Outcome::Info, Value::Nil);
+}
+
+#[cfg(test)]
+mod tests {
+    use checkers::ModelOptions;
+
+    use super::*;
+
+    /// A history that is judged in parts is not adapted.
+    #[test]
+    fn may_apply_covers_every_change_of_a_file() {
+        let text = b"{:process 0, :type :ok, :f :dequeue, :value :empty}";
+        let history = histories::read("h", text, None).expect("one operation");
+        let origin = Origin {
+            is_stored: false,
+            had_tuples: false,
+            may_have_tuples: true,
+        };
+        let checks = Analysis::ALL.map(|check| Criteria {
+            analyses: vec![check],
+            ..Criteria::default()
+        });
+        let models = ModelKind::ALL.map(|kind| Criteria {
+            model: Some(ModelOptions::new(kind)),
+            ..Criteria::default()
+        });
+        for criteria in checks.iter().chain(&models) {
+            let has_changes = !changes(&history, criteria, origin).is_empty();
+            assert_eq!(may_apply(criteria), has_changes, "{criteria:?}");
+        }
+    }
 }

@@ -7,17 +7,19 @@ use std::path::Path;
 use checkers::{Analysis, Consistency, ModelKind, ModelOptions};
 use histories::{EventType, History, Outcome, Process, Value};
 
+use crate::cli::args::CheckArgs;
 use crate::cli::jepsen;
 use crate::criteria::Criteria;
 use crate::judge::named_models::bounds;
 
-/// Words that identify tests whose operations look familiar but have different semantics.
+/// Parts of the names of tests whose operations look familiar but have different semantics. `-` is
+/// the start of a word.
 const OTHER_TESTS: [&str; 10] = [
     "adya",
     "causal",
     "comments",
     "dirty",
-    "g2",
+    "-g2",
     "monotonic",
     "sequential",
     "multitable",
@@ -25,8 +27,9 @@ const OTHER_TESTS: [&str; 10] = [
     "lww",
 ];
 
-/// Other spellings of consistency models in the names of tests.
-const SPELLINGS: [(&str, Consistency); 9] = [
+/// Other spellings of consistency models in the names of tests. `rc` is not one: it is also a
+/// release candidate.
+const SPELLINGS: [(&str, Consistency); 6] = [
     (
         "strong-session-si",
         Consistency::StrongSessionSnapshotIsolation,
@@ -36,9 +39,6 @@ const SPELLINGS: [(&str, Consistency); 9] = [
     ("strict-1sr", Consistency::StrictSerializable),
     ("strong-1sr", Consistency::StrictSerializable),
     ("si", Consistency::SnapshotIsolation),
-    ("rr", Consistency::RepeatableRead),
-    ("rc", Consistency::ReadCommitted),
-    ("ru", Consistency::ReadUncommitted),
 ];
 
 /// A model or check for a history.
@@ -93,8 +93,7 @@ impl Name {
     }
 }
 
-/// Infers the criteria, and returns them with a message that explains the choice. `asked` are the
-/// consistency models on the command line.
+/// Infers the criteria, and returns them with a message that explains the choice.
 ///
 /// # Errors
 ///
@@ -102,17 +101,18 @@ impl Name {
 pub fn criteria(
     file: &Path,
     history: &History,
-    asked: &[String],
+    args: &CheckArgs,
 ) -> Result<(Criteria, String), String> {
     let test = jepsen::test_name(file);
     let name = Name::new(&test);
-    let (operations, fitting) = fitting(history, &name);
+    let (asked, logged) = (&args.consistency_models, jepsen::logged_consistency(file));
+    let has_consistency = !(asked.is_empty() && logged.is_empty() && name.consistency().is_empty());
+    let (operations, fitting) = fitting(history, &name, has_consistency);
     let judge = match fitting[..] {
-        [judge] if !OTHER_TESTS.iter().any(|word| name.has(word)) => judge,
+        [judge] if !OTHER_TESTS.iter().any(|part| name.0.contains(part)) => judge,
         [] => {
             return Err(format!(
-                "{}: nothing here is known to judge {operations} (hint: --model, --check or \
-                 --workload)",
+                "{}: no model or check fits {operations} (hint: --model, --check or --workload)",
                 file.display()
             ));
         }
@@ -131,8 +131,12 @@ pub fn criteria(
         Judge::Check(check) => criteria.analyses.push(check),
     }
     let mut options = judge.to_string();
+    let mut sources = format!("{operations} and the name {test:?}");
     if criteria.has_transactions() && asked.is_empty() {
-        criteria.consistency = consistency(file, &name)
+        if !logged.is_empty() {
+            sources = format!("{operations} and the options in the test's log");
+        }
+        criteria.consistency = consistency(&logged, &name)
             .map_err(|why| format!("{}: {why} (hint: --consistency-model)", file.display()))?;
         for model in &criteria.consistency {
             options += &format!(" --consistency-model {model}");
@@ -142,17 +146,19 @@ pub fn criteria(
         judge,
         Judge::Model(ModelKind::Register | ModelKind::CasRegister)
     );
-    if is_register && starts_at_zero(history) {
+    if is_register && args.initial.is_none() && starts_at_zero(history) {
         criteria.initial = Some(Value::Int(0));
         options += " --initial 0";
+        sources += "; 0 is taken for the start, because it was seen before any write of it";
     }
-    let explanation = format!("judged by {options}, as {operations} and the name {test:?} tell");
-    Ok((criteria, explanation))
+    Ok((
+        criteria,
+        format!("judged by {options}, chosen from {sources}"),
+    ))
 }
 
 /// Returns the consistency models that the test's log or name promises, or else the default.
-fn consistency(file: &Path, name: &Name) -> Result<Vec<Consistency>, String> {
-    let logged = jepsen::logged_consistency(file);
+fn consistency(logged: &[String], name: &Name) -> Result<Vec<Consistency>, String> {
     let known = |name: &String| match bounds(name) {
         Some((weaker, stronger)) if weaker == stronger => Ok(weaker),
         _ => Err(format!("the test expects {name}, which is no model here")),
@@ -199,7 +205,8 @@ fn starts_at_zero(history: &History) -> bool {
 }
 
 /// Returns a description of the operations, and the models and checks that fit them.
-fn fitting(history: &History, test: &Name) -> (String, Vec<Judge>) {
+/// `has_consistency` says that the test or the user names a consistency model.
+fn fitting(history: &History, test: &Name, has_consistency: bool) -> (String, Vec<Judge>) {
     use Judge::{Check, Model};
     let events = &history.events;
     let clients = || (0..events.len()).filter(|at| events.process(*at) != Process::Nemesis);
@@ -224,10 +231,11 @@ fn fitting(history: &History, test: &Name) -> (String, Vec<Judge>) {
     let is_eventual = ["g-counter", "pn-counter", "crdt"]
         .iter()
         .any(|it| test.has(it));
+    let is_multi = update == Some("write") || test.has("multi-register") || test.has("multi-key");
     let judges = match update {
         Some("append") => vec![Check(Analysis::ListAppend)],
         // Such tests write the same few values again and again.
-        Some(step) if step == "write" || test.has("multi-register") || test.has("multi-key") => {
+        Some(_) if is_multi && !has_consistency => {
             vec![Model(ModelKind::MultiRegister)]
         }
         Some(_) => vec![Check(Analysis::RwRegister)],
