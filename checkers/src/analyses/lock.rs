@@ -82,6 +82,8 @@ struct Hold<'a> {
     until: Point,
     /// Whether it ends without a release, so that only an expired lease can have freed the lock.
     expires: bool,
+    /// When its first failed release began.
+    failed: Option<Point>,
 }
 
 fn is_accepted(op: &Op, f: &str) -> bool {
@@ -92,22 +94,29 @@ fn may_release(release: &Op) -> bool {
     release.may_have_happened() && !release.is_refused()
 }
 
-/// Returns whether an error begins by saying that the caller does not hold the lock, as `:not-held`
-/// and "lock is not owned" do. "not leader" and "host not found" say nothing about the lock.
+/// Returns whether an error says that the caller does not hold the lock, as `:not-held` and "lease
+/// expired" do. "not leader" and "host not found" say nothing about the lock.
 fn had_lost(error: &str) -> bool {
     let error = error.to_lowercase();
     let words = error.split(|letter: char| !letter.is_alphanumeric());
-    let mut words = words.filter(|word| !["", "the", "lock", "is"].contains(word));
-    let of_lock = ["held", "holder", "owned", "owner", "locked", "found"];
-    words.next() == Some("not") && words.next().is_some_and(|word| of_lock.contains(&word))
+    let words = words.filter(|word| !["", "the", "lock", "is", "has"].contains(word));
+    let words: Vec<&str> = words.collect();
+    let of_lock = ["held", "holder", "holding", "owned", "owner", "locked"];
+    let says_so = |pair: &[&str; 2]| match pair {
+        ["not", word] => of_lock.contains(word),
+        ["lease" | "session", "expired"] => true,
+        _ => false,
+    };
+    matches!(words[..], ["expired", ..] | ["not", "found", ..])
+        || words.array_windows().any(says_so)
 }
 
 /// Returns all holds, sorted by start.
 fn holds<'a>(ops: &[&'a Op], ends: &Ends, tally: &mut Tally) -> Vec<Hold<'a>> {
     // Each owner's releases, with the last moment at which one of them so far may have taken effect.
     let mut releases: FxHashMap<Owner, Vec<(&Op, Option<u64>)>> = FxHashMap::default();
-    // Each owner's last release that freed nothing.
-    let mut failed: FxHashMap<Owner, &Op> = FxHashMap::default();
+    // Each owner's releases that freed nothing.
+    let mut failed: FxHashMap<Owner, Vec<&Op>> = FxHashMap::default();
     let mut holds = Vec::new();
     for &op in ops {
         let takes = is_accepted(op, "acquire");
@@ -116,7 +125,8 @@ fn holds<'a>(ops: &[&'a Op], ends: &Ends, tally: &mut Tally) -> Vec<Hold<'a>> {
         }
         let has_failed = !op.may_have_happened() && !op.error.as_deref().is_some_and(had_lost);
         match (Owner::of("lock", op), op.ended) {
-            (owner, _) if has_failed => failed.extend(owner.map(|owner| (owner, op))),
+            (Ok(owner), _) if has_failed => failed.entry(owner).or_default().push(op),
+            (Err(_), _) if has_failed => {}
             (Err(_), _) => tally.add("strange", 1),
             (Ok(owner), Some(from)) if takes => holds.push(Hold {
                 owner,
@@ -124,6 +134,7 @@ fn holds<'a>(ops: &[&'a Op], ends: &Ends, tally: &mut Tally) -> Vec<Hold<'a>> {
                 from,
                 until: from,
                 expires: false,
+                failed: None,
             }),
             (Ok(owner), _) => {
                 let releases = releases.entry(owner).or_default();
@@ -140,11 +151,14 @@ fn holds<'a>(ops: &[&'a Op], ends: &Ends, tally: &mut Tally) -> Vec<Hold<'a>> {
         if latest >= Some(hold.acquire.began()) {
             continue;
         }
-        let keeps = |op: &&Op| hold.acquire.precedes(op) && !ends.crashed.contains(&op.process);
+        let failed = failed.get(&hold.owner).map_or(&[][..], Vec::as_slice);
+        let failed = &failed[failed.partition_point(|op| !hold.acquire.precedes(op))..];
+        hold.failed = failed.first().map(|op| op.invoked);
+        let keeps = |op: &&Op| !ends.crashed.contains(&op.process);
         let (index, time_ns) = (NEVER, ends.time_ns);
         (hold.until, hold.expires) = match releases.get(next) {
             Some((release, _)) => (release.invoked, !may_release(release)),
-            None if failed.get(&hold.owner).is_some_and(keeps) => (Point { index, time_ns }, false),
+            None if failed.last().is_some_and(keeps) => (Point { index, time_ns }, false),
             None => (ends.last[&hold.acquire.process], true),
         };
     }
@@ -161,9 +175,9 @@ fn judge_holds(key: &Value, holds: &[Hold<'_>], tally: &mut Tally) {
             // An empty hold conflicts only if its whole acquire lies within the other hold.
             && (hold.from.index < hold.until.index || other.acquire.precedes(hold.acquire))
         {
-            let assumed = match other.until.index {
-                NEVER => " (its release failed, and the lock is assumed to have no lease)",
-                _ => "",
+            let assumed = match other.failed.filter(|failed| *failed < hold.from) {
+                Some(_) => " (its release failed, and the lock is assumed to have no lease)",
+                None => "",
             };
             let text = || {
                 format!(
