@@ -75,7 +75,8 @@ impl<M: Model> Explainer<'_, '_, M> {
             let needed = 1 + usize::from(is_overwritten);
             let lacks = |read: &&usize| seen(**read).is_some_and(|seen| self.lacks(&seen, op));
             let is_confirmed = reads.iter().rev().take(needed).filter(lacks).count() == needed;
-            is_confirmed && reads.last() >= Some(&culprit)
+            let mut since = reads.iter().filter(|read| !is_before(**read, culprit));
+            is_confirmed && reads.last() >= Some(&culprit) && since.all(|read| lacks(&read))
         };
         let missed = bounded
             .take(READABLE_MAX)

@@ -51,7 +51,7 @@ impl<M: Model> Explainer<'_, '_, M> {
         let (Subject::Part(part), model, last) = (subject, self.core.model, self.last()?) else {
             return None;
         };
-        let mut terms = part.members.iter().map(|member| model.term(&member.op));
+        let terms = part.members.iter().map(|member| model.term(&member.op));
         if terms.clone().all(|term| matches!(term, Some((0, _)))) {
             let (call, read, change) = self.bounded().find_map(|call| {
                 let read = self.observation(call)?;
@@ -66,10 +66,18 @@ impl<M: Model> Explainer<'_, '_, M> {
             return Some((Pattern::OutOfNowhere, why));
         }
         let (_, why) = self.explain_low_read(subject)?;
-        let last_read = terms.rposition(|term| matches!(term, Some((_, Some(_)))))?;
-        let source = part.members[last_read].source;
-        self.shortfall(part, source)?;
-        let why = match source == self.core.calls[last].source {
+        // The reads that follow must be too low as well. The first and the last few stand for all.
+        let (source, intervals) = (self.core.calls[last].source, part.intervals());
+        let begins = intervals[part.members.iter().position(|it| it.source == source)?].begins;
+        let later = terms.zip(&intervals).zip(&part.members);
+        let later = later
+            .filter(|((term, it), _)| matches!(term, Some((_, Some(_)))) && it.ends > Some(begins));
+        let later: Vec<u32> = later.map(|(_, member)| member.source).collect();
+        let (first, end) = (later.iter(), later.iter().rev());
+        for read in first.take(READABLE_MAX).chain(end.take(READABLE_MAX)) {
+            self.shortfall(part, *read)?;
+        }
+        let why = match later.last() == Some(&source) {
             true => why + ", and it is the last read",
             false => why + ", and the last read is too low as well",
         };
@@ -116,8 +124,15 @@ impl<M: Model> Explainer<'_, '_, M> {
         let reads = reads
             .take(READABLE_MAX)
             .filter_map(|call| member(self.core.calls[call].source));
+        // A read that is too high is the anomaly itself.
+        let is_possible = |read: &usize| {
+            let begun = (intervals.iter().zip(&terms))
+                .filter(|(it, _)| Some(it.begins) < intervals[*read].ends);
+            terms[*read].1 <= Some(begun.map(|(_, term)| term.0).sum())
+        };
         let starts = reads
             .filter(is_before)
+            .filter(is_possible)
             .filter_map(|it| Some((intervals[it].ends, terms[it].0 + terms[it].1?)));
         let floors = starts.chain([(None, 0)]).map(|(ends, found)| {
             let between = (0..terms.len()).filter(|&it| ends < Some(intervals[it].begins));
@@ -127,6 +142,7 @@ impl<M: Model> Explainer<'_, '_, M> {
                     .map(|it| terms[it].0)
                     .sum::<i128>()
         });
-        Some(floors.max()? - terms[read].1?).filter(|lacks| *lacks > 0)
+        let found = terms[read].1.filter(|found| *found >= 0)?;
+        Some(floors.max()? - found).filter(|lacks| *lacks > 0)
     }
 }

@@ -100,8 +100,11 @@ impl Model for Counter {
     }
 
     /// Returns thresholds at and just above each observed count. Other reads may fall below them.
-    fn things(&self, ops: &[&CounterOp], _among: &[&CounterOp]) -> Vec<Value> {
+    fn things(&self, ops: &[&CounterOp], among: &[&CounterOp]) -> Vec<Value> {
+        // A count that the additions cannot reach is wrong by itself, not the reads below it.
+        let most = self.initial + among.iter().map(|op| amount(op).max(0)).sum::<i128>();
         let found = ops.iter().filter_map(|op| count(op));
+        let found = found.filter(|found| i128::from(*found) <= most);
         let limits = found.flat_map(|found| [found.checked_add(1), Some(found)]);
         limits.flatten().map(Value::Int).collect()
     }
