@@ -78,7 +78,7 @@ fn a_check_goes_on_without_threads() {
 }
 
 /// Goal: cross-checks, the explanation and the weaker guarantees fit into the memory that is left.
-/// Method: a stale read of a large set, of which every search keeps a copy for each add.
+/// Method: a stale read of a large set. Each search stores one copy of the set per add.
 #[test]
 fn optional_work_fits_into_the_address_space() {
     let folder = store();

@@ -24,8 +24,8 @@ const JEPSENS: [(&str, Analysis); 5] = [
 
 const LONG_FORK: &str = "long-fork";
 
-const BLANK_KEYS: &str = "a get found \"\", which nobody wrote, and none found nil: keys are taken to \
-                          start as \"\", as in Porcupine's histories (--initial nil says otherwise)";
+const BLANK_KEYS: &str = "a get returned \"\", which was never written, and none returned nil: keys \
+                          start as \"\", as in Porcupine's histories (--initial nil overrides this)";
 
 const PAIRS: &str =
     "the lists of two are taken for plain values (--keys tuple takes keys from them)";
