@@ -75,6 +75,8 @@ def serve(message):
     elif kind == "generate":
         reply(message, id=2**100 + served * 1000 + int(me[1:]))
     elif kind == "txn":
+        if quirk == "forgets":
+            registers.clear()
         reply(message, txn=[step(*one) for one in request["txn"]])
     elif kind == "read":
         reply(message, messages=sorted(known) or None)

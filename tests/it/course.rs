@@ -84,8 +84,8 @@ fn mistakes_are_named() {
         ),
         (
             "quirks.py",
-            "-w txn-rw-register --node-count 2 --time-limit 1 --rate 300 --key-count 1 \
-             --consistency-models cursor-stability silent",
+            "-w txn-rw-register --node-count 1 --time-limit 1 --rate 300 --key-count 1 --seed 1 \
+             --consistency-models cursor-stability forgets",
             3,
             &["cursor-stability can only be shown by way of snapshot-isolation"],
         ),

@@ -46,10 +46,12 @@ fn a_custom_server_runs_transactions() {
         .says(&["VALID", "held against strict-serializable"]);
     let options = ["isolation=snapshot", "work-ms=5"];
     let snapshot = options.map(|option| ["--system-option", option]).concat();
+    // A run ends at its first violation, and that of a stricter model need not be a write skew.
+    let model = ["--consistency-model", "serializable"];
     // Ten interpreters may take long to start.
     let long_timeout = ["--client-option", "open_timeout_ms=60000"];
     for (name, more) in [("http.toml", &[][..]), ("program.toml", &long_timeout)] {
-        let more = [&snapshot[..], more].concat();
+        let more = [&snapshot[..], &model, more].concat();
         transactions(text(&definition(name)), "list-append", &more)
             .expect(1)
             .says(&["G2-item", "contradicts: strong-snapshot-isolation"]);
