@@ -7,30 +7,9 @@ use std::ops::Range;
 use histories::{Operations, Outcome, Packed, Value};
 use rustc_hash::FxHashMap;
 
-use crate::normalise::{Stamped, order_moments};
+use crate::normalise::widen;
 use crate::registers::{Access, OPEN, RegisterCall, RegisterHistory};
 use crate::{NilReads, Register};
-
-/// The register settings needed to interpret the columns.
-#[derive(Debug, Clone)]
-pub(crate) struct PlainRegister {
-    /// The initial value.
-    pub initial: Value,
-    /// How to interpret a read of nil.
-    pub nil_reads: NilReads,
-    /// Whether the register supports compare-and-set.
-    pub with_cas: bool,
-}
-
-impl PlainRegister {
-    /// Returns the equivalent model.
-    pub(crate) fn model(&self) -> Register {
-        match self.with_cas {
-            true => Register::with_cas(self.initial.clone(), self.nil_reads),
-            false => Register::new(self.initial.clone(), self.nil_reads),
-        }
-    }
-}
 
 /// The operations on one register.
 #[derive(Debug)]
@@ -49,7 +28,7 @@ pub(crate) struct RegisterPart {
 /// it begins. The caller then falls back to the model, which reports any error.
 pub(crate) fn register_parts(
     operations: &Operations<'_>,
-    register: &PlainRegister,
+    register: &Register,
 ) -> Option<Vec<RegisterPart>> {
     let mut reader = Reader {
         operations,
@@ -108,24 +87,12 @@ impl Growing {
         }
     }
 
-    /// Moves invocations before the returns of other processes at the same time, as
-    /// [`order_moments`] describes. Returns whether that changed the order of the calls.
+    /// [Widens](widen) the ties. Returns whether that changed the order of the calls.
     fn widen_ties(&mut self, operations: &Operations<'_>) -> bool {
         let (sources, history) = (&mut self.part.sources, &mut self.part.history);
         let mut moved = false;
         for tie in self.ties.drain(..) {
-            let tied = &mut history.moments[tie];
-            let stamped = (0..).zip(&*tied).map(|(index, &moment)| Stamped {
-                index,
-                time_ns: 0,
-                moment,
-                process: operations
-                    .packed(sources[(moment >> 1) as usize] as usize)
-                    .process,
-            });
-            let widened = order_moments(stamped.collect());
-            moved |= widened != tied;
-            tied.copy_from_slice(&widened);
+            moved |= widen(&mut history.moments[tie], operations, |call| sources[call]);
         }
         if !moved {
             return false;

@@ -1,7 +1,7 @@
 //! Resource limits and cancellation for checks.
 
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU64, AtomicUsize, Ordering};
 use std::time::{Duration, Instant};
 
 /// Work that a verdict does not need gets this fraction of the limits.
@@ -33,6 +33,31 @@ impl Limits {
             memory_bytes: self.memory_bytes / u64::from(OPTIONAL_PARTS),
             ..*self
         }
+    }
+
+    /// Maps the parts on the allowed number of threads. The largest begin first, so that none is
+    /// left to run alone at the end.
+    pub(crate) fn in_parallel<P: Sync, R: Send>(
+        &self,
+        parts: &[P],
+        size: fn(&P) -> usize,
+        work: impl Fn(&P) -> R + Sync,
+    ) -> Vec<R> {
+        let mut order: Vec<usize> = (0..parts.len()).collect();
+        order.sort_by_key(|&part| std::cmp::Reverse(size(&parts[part])));
+        let taken = AtomicUsize::new(0);
+        let worker = || -> Vec<(usize, R)> {
+            let own = std::iter::from_fn(|| order.get(taken.fetch_add(1, Ordering::Relaxed)));
+            own.map(|&part| (part, work(&parts[part]))).collect()
+        };
+        let pool = rayon::ThreadPoolBuilder::new().num_threads(self.threads);
+        // Use the current thread if there is only one part or the pool cannot be created.
+        let mut results = match (parts.len() > 1).then(|| pool.build()) {
+            Some(Ok(pool)) => pool.broadcast(|_| worker()).into_iter().flatten().collect(),
+            Some(Err(_)) | None => worker(),
+        };
+        results.sort_unstable_by_key(|(part, _)| *part);
+        results.into_iter().map(|(_, result)| result).collect()
     }
 }
 

@@ -2,8 +2,6 @@
 //! combines the results and explains a violation.
 
 use std::str::FromStr;
-use std::sync::Mutex;
-use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Instant;
 
 use histories::Operations;
@@ -75,7 +73,7 @@ pub fn linearizability(
     if let Some(register) = options.plain_register()
         && let Some(parts) = columns::register_parts(operations, &register)
     {
-        let model = Erased::new(register.model());
+        let model = Erased::new(register);
         let subjects = parts.into_iter().map(Subject::Register).collect();
         return Ok(judge(&model, operations, subjects, limits, cancel));
     }
@@ -109,9 +107,7 @@ fn judge<M: Model>(
 ) -> Judgement {
     let begin = Instant::now();
     let budget = Budget::new(limits, cancel);
-    let mut decided = decide_all(model, operations, &parts, limits, &budget);
-    decided.sort_unstable_by_key(|decided| decided.part);
-    let misfit = misfit(&parts, &decided);
+    let decided = decide_all(model, operations, &parts, limits, &budget);
     let mut judgement = Judgement {
         check: Check::valid(NAME),
         operations: operations.len() as u64,
@@ -119,11 +115,11 @@ fn judge<M: Model>(
         counterexample: None,
     };
     let mut violated = decided.iter().filter_map(|decided| match &decided.finding {
-        Finding::Violated(violation) => Some((&parts[decided.part], violation)),
+        Finding::Violated(violation) => Some((decided.part, violation)),
         _ => None,
     });
     let disputed = decided.iter().find_map(|decided| match decided.finding {
-        Finding::Disagreement(who) => Some((name_of(parts[decided.part].key()), who)),
+        Finding::Disagreement(who) => Some((name_of(decided.part.key()), who)),
         _ => None,
     });
     if let Some((key, who)) = disputed {
@@ -142,109 +138,68 @@ fn judge<M: Model>(
         // The other violated keys get no counterexample.
         let others = violated.map(|(part, _)| name_of(part.key()) + "not linearizable either");
         judgement.check.details.extend(others);
-    } else if let Some(check) = undecided(model.name(), operations, &parts, &decided) {
+    } else if let Some(check) = undecided(model.name(), operations, &decided) {
         judgement.check = check;
     }
-    judgement.check.details.extend(misfit);
+    judgement.check.details.extend(misfit(&decided));
     judgement
 }
 
 /// The result for one part.
-struct Decided {
-    part: usize,
+struct Decided<'p, Op> {
+    part: &'p Subject<Op>,
     finding: Finding,
     /// The result of trying the order of the system's log.
     witness: Witness,
 }
 
 /// Decides the parts in parallel, largest first. Stops at the first violation unless `limits.all`
-/// is set.
-fn decide_all<M: Model>(
+/// is set. The results are in the order of the parts.
+fn decide_all<'p, M: Model>(
     model: &M,
     operations: &Operations<'_>,
-    parts: &[Subject<M::Op>],
+    parts: &'p [Subject<M::Op>],
     limits: &Limits,
     budget: &Budget,
-) -> Vec<Decided> {
-    let mut order: Vec<usize> = (0..parts.len()).collect();
-    order.sort_by_key(|&part| std::cmp::Reverse(parts[part].operations()));
+) -> Vec<Decided<'p, M::Op>> {
     let alone = parts.len() == 1 && limits.threads != 1;
     let log = Log::of(operations);
-    let taken = AtomicUsize::new(0);
-    let decided = Mutex::new(Vec::with_capacity(parts.len()));
-    let work = || {
-        while let Some(&part) = order.get(taken.fetch_add(1, Ordering::Relaxed)) {
-            let (finding, witness) = match budget.check() {
-                Ok(()) => decide(model, operations, &log, &parts[part], budget, alone),
-                Err(limit) => (Finding::Undecided { limit, event: 0 }, Witness::Absent),
-            };
-            if let Finding::Violated(_) = finding {
-                budget.cancel.note_violation();
-                if !limits.all {
-                    budget.stop();
-                }
-            }
-            if let Ok(mut decided) = decided.lock() {
-                decided.push(Decided {
-                    part,
-                    finding,
-                    witness,
-                });
-            }
-        }
-    };
-    // Use the current thread if there is only one part or the pool cannot be created.
-    let pool = (parts.len() > 1).then(|| {
-        rayon::ThreadPoolBuilder::new()
-            .num_threads(limits.threads)
-            .build()
-    });
-    match pool {
-        Some(Ok(pool)) => {
-            pool.broadcast(|_| work());
-        }
-        Some(Err(_)) | None => work(),
-    }
-    decided.into_inner().unwrap_or_default()
-}
-
-/// Decides a part. Tries the order of the system's log first, if recorded, and then the engines.
-fn decide<M: Model>(
-    model: &M,
-    operations: &Operations<'_>,
-    log: &Log,
-    part: &Subject<M::Op>,
-    budget: &Budget,
-    alone: bool,
-) -> (Finding, Witness) {
     let has_positions = operations.events().log_positions().next().is_some();
-    let witness = match has_positions {
-        true => witness::of(
-            model,
-            operations,
-            log,
-            &part.part(model, operations),
-            budget,
-        ),
-        false => Witness::Absent,
+    let decide = |subject: &Subject<M::Op>| {
+        if let Err(limit) = budget.check() {
+            return (Finding::Undecided { limit, event: 0 }, Witness::Absent);
+        }
+        // The order of the system's log spares the engines their search.
+        let part = has_positions.then(|| subject.part(model, operations));
+        let witness = part.map(|part| witness::of(model, operations, &log, &part, budget));
+        let finding = match witness {
+            Some(Witness::Explains) => Finding::Linearizable,
+            _ => dispatch::decide(model, operations, subject, budget, alone),
+        };
+        if let Finding::Violated(_) = finding {
+            budget.cancel.note_violation();
+            if !limits.all {
+                budget.stop();
+            }
+        }
+        (finding, witness.unwrap_or(Witness::Absent))
     };
-    let finding = match witness {
-        Witness::Explains => Finding::Linearizable,
-        _ => dispatch::decide(model, operations, part, budget, alone),
+    let found = limits.in_parallel(parts, Subject::operations, decide);
+    let decided = |(part, (finding, witness))| Decided {
+        part,
+        finding,
+        witness,
     };
-    (finding, witness)
+    parts.iter().zip(found).map(decided).collect()
 }
 
 /// Returns a note about parts where the log order did not fit but no violation was found.
-fn misfit<Op: Clone + Eq + std::hash::Hash>(
-    parts: &[Subject<Op>],
-    decided: &[Decided],
-) -> Option<String> {
+fn misfit<Op: Clone + Eq + std::hash::Hash>(decided: &[Decided<'_, Op>]) -> Option<String> {
     let mut misfits = decided.iter().filter(|decided| {
         let is_violated = matches!(decided.finding, Finding::Violated(_));
         decided.witness == Witness::DoesNotFit && !is_violated
     });
-    let first = name_of(parts[misfits.next()?.part].key());
+    let first = name_of(misfits.next()?.part.key());
     let keys = match misfits.count() {
         0 => String::new(),
         more => format!(", nor for {}", amount(more as u64, "other key")),
@@ -254,37 +209,23 @@ fn misfit<Op: Clone + Eq + std::hash::Hash>(
     ))
 }
 
-/// Returns an `Unknown` check if any part is undecided or its result is missing.
+/// Returns an `Unknown` check if any part is undecided.
 fn undecided<Op: Clone + Eq + std::hash::Hash>(
     model: &str,
     operations: &Operations<'_>,
-    parts: &[Subject<Op>],
-    decided: &[Decided],
+    decided: &[Decided<'_, Op>],
 ) -> Option<Check> {
-    let stuck: Vec<(usize, Exhausted, usize)> = decided
-        .iter()
-        .filter_map(|decided| match decided.finding {
-            Finding::Undecided { limit, event } => Some((decided.part, limit, event)),
-            _ => None,
-        })
-        .collect();
-    let lost = parts.len() - decided.len();
-    if stuck.is_empty() && lost == 0 {
-        return None;
-    }
-    let details = stuck
-        .iter()
-        .take(UNDECIDED_SHOWN_MAX)
-        .map(|&(part, _, event)| progress(operations, &parts[part], event))
-        .collect();
-    let unknown = stuck.len() + lost;
-    let of = match parts.len() {
+    let stuck = decided.iter().filter_map(|decided| match decided.finding {
+        Finding::Undecided { limit, event } => Some((decided.part, limit, event)),
+        _ => None,
+    });
+    let (_, limit, _) = stuck.clone().next()?;
+    let shown = stuck.clone().take(UNDECIDED_SHOWN_MAX);
+    let details = shown.map(|(part, _, event)| progress(operations, part, event));
+    let of = match decided.len() {
         1 => String::new(),
-        keys => format!(" with {unknown} of {keys} keys undecided"),
+        keys => format!(" with {} of {keys} keys undecided", stuck.count()),
     };
-    let limit = stuck
-        .first()
-        .map_or(Exhausted::Cancelled, |(_, limit, _)| *limit);
     // An unfinished search may need many times more time or memory, so suggest easier input too.
     let easier = ModelKind::from_str(model).ok().map(ModelKind::is_easy_with);
     let easier = easier.unwrap_or("fewer clients at once and fewer unknown outcomes");
@@ -302,11 +243,8 @@ fn undecided<Op: Clone + Eq + std::hash::Hash>(
             "check the recorded history again".to_owned(),
         ),
     };
-    Some(
-        Check::unknown(NAME, reason)
-            .with_hint(hint)
-            .with_details(details),
-    )
+    let check = Check::unknown(NAME, reason).with_hint(hint);
+    Some(check.with_details(details.collect()))
 }
 
 /// Describes how far the search of one part got.

@@ -44,7 +44,6 @@ pub use stack::{Pile, Stack, StackOp};
 pub use versioned_register::{Versioned, VersionedOp, VersionedRegister};
 
 use crate::NilReads;
-use crate::columns::PlainRegister;
 use crate::erased::Erased;
 
 /// Declares the models. A row has the variant, the name on the command line, the constructor, and
@@ -186,13 +185,13 @@ impl ModelOptions {
     }
 
     /// Returns the model as a plain register, if it is one.
-    pub(crate) fn plain_register(&self) -> Option<PlainRegister> {
+    pub(crate) fn plain_register(&self) -> Option<Register> {
         let with_cas = match self.kind {
             ModelKind::Register => false,
             ModelKind::CasRegister => true,
             _ => return None,
         };
-        Some(PlainRegister {
+        Some(Register {
             initial: or_nil(self.initial.as_ref()),
             nil_reads: self.nil_reads,
             with_cas,

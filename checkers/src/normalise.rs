@@ -8,10 +8,12 @@ use std::hash::Hash;
 use std::sync::Arc;
 
 use histories::{Operation, Operations, Outcome, Value};
-use rustc_hash::{FxHashMap, FxHashSet};
+use indexmap::{IndexMap, IndexSet};
+use petgraph::unionfind::UnionFind;
+use rustc_hash::{FxBuildHasher, FxHashMap, FxHashSet};
 
 use crate::oracle::Interval;
-use crate::registers::{OPEN, RegisterCall, RegisterHistory};
+use crate::registers::{self, OPEN, RegisterCall, RegisterHistory};
 use crate::search::{Call, Moment, Problem};
 use crate::{Model, ModelError, RegisterView};
 
@@ -50,49 +52,21 @@ pub(crate) fn parts<M: Model>(
     operations: &Operations<'_>,
 ) -> Result<Vec<Part<M::Op>>, ModelError> {
     let mut keys = Keys::default();
-    let mut parsed: Vec<(u32, Member<M::Op>)> = Vec::new();
-    let mut is_whole = false;
+    let mut members = Vec::new();
     for source in 0..operations.len() {
         if operations.outcome(source).0 == Outcome::Fail {
             continue;
         }
         let operation = operations.get(source);
-        check_interval(model, &operation)?;
+        check_interval(model.name(), &operation)?;
         if let Some(op) = model.parse(&operation)? {
-            let part = model.part(&operation, &op).map(|part| keys.number(part));
-            // One operation that touches everything ties all parts together.
-            is_whole |= part.is_none();
-            let part = part.unwrap_or_default();
-            for other in model.joins(&operation, &op) {
-                keys.join(part, other);
-            }
-            let member = Member {
-                source: source as u32,
-                op,
-                open: operation.outcome != Outcome::Ok,
-            };
-            parsed.push((part, member));
+            let key = keys.add(model.part(&operation, &op), model.joins(&operation, &op));
+            let (source, open) = (source as u32, operation.outcome != Outcome::Ok);
+            members.push((key, Member { source, op, open }));
         }
     }
-    let (names, places) = match is_whole {
-        true => (vec![None], vec![0; keys.keys.len().max(1)]),
-        false => keys.joined(),
-    };
-    let mut parts: Vec<Part<M::Op>> = names
-        .into_iter()
-        .map(|key| Part {
-            key,
-            members: Vec::new(),
-            moments: Vec::new(),
-        })
-        .collect();
-    for (part, member) in parsed {
-        parts[places[part as usize]].members.push(member);
-    }
-    for part in &mut parts {
-        part.put_in_order(operations);
-    }
-    Ok(parts)
+    let part = |(key, members)| Part::in_order(key, members, operations);
+    Ok(keys.divide(members).into_iter().map(part).collect())
 }
 
 /// Returns whether an operation that the model assigns to `part` is checked under `key`
@@ -105,68 +79,62 @@ pub(crate) fn is_within(part: Option<&Value>, key: Option<&Value>) -> bool {
     }
 }
 
-/// A union-find structure over part keys, which are numbered in order of appearance.
+/// The keys that operations touch, numbered in order of appearance.
 #[derive(Debug, Default)]
 pub(crate) struct Keys {
-    keys: Vec<Value>,
-    numbers: FxHashMap<Value, u32>,
-    /// The parent of each part: a joined part with a smaller number, or the part itself.
-    parents: Vec<u32>,
+    keys: IndexSet<Value, FxBuildHasher>,
+    joined: UnionFind<u32>,
+    /// Whether an operation touches everything, which ties all parts together.
+    is_whole: bool,
 }
 
 impl Keys {
-    pub(crate) fn number(&mut self, key: Value) -> u32 {
-        *self.numbers.entry(key).or_insert_with_key(|key| {
-            let number = self.keys.len() as u32;
-            self.keys.push(key.clone());
-            self.parents.push(number);
-            number
-        })
-    }
-
-    pub(crate) fn join(&mut self, part: u32, other: Value) {
-        let other = self.number(other);
-        let (a, b) = (self.first(part), self.first(other));
-        self.parents[a.max(b) as usize] = a.min(b);
-    }
-
-    /// Returns the root of the part's group, which is its lowest-numbered part.
-    fn first(&mut self, mut part: u32) -> u32 {
-        while self.parents[part as usize] != part {
-            let parent = self.parents[part as usize];
-            self.parents[part as usize] = self.parents[parent as usize];
-            part = parent;
+    /// Takes an operation's [`Model::part`] and [`Model::joins`]. Returns the number of the former.
+    pub(crate) fn add(&mut self, part: Option<Value>, joins: Vec<Value>) -> u32 {
+        self.is_whole |= part.is_none();
+        let number = self.number(part.unwrap_or_default());
+        for other in joins {
+            let other = self.number(other);
+            self.joined.union(number, other);
         }
-        part
+        number
     }
 
-    /// Returns the key of each group of joined parts, and the group index of each part.
-    pub(crate) fn joined(mut self) -> (Vec<Option<Value>>, Vec<usize>) {
-        let mut groups: Vec<Vec<Value>> = Vec::new();
+    /// Groups items by the numbers that [`Keys::add`] gave them. Returns each [`Part::key`] with its
+    /// items, in order of appearance.
+    pub(crate) fn divide<T>(self, items: Vec<(u32, T)>) -> Vec<(Option<Value>, Vec<T>)> {
+        if self.is_whole {
+            return vec![(None, items.into_iter().map(|(_, item)| item).collect())];
+        }
+        let mut parts: IndexMap<u32, (Vec<Value>, Vec<T>), FxBuildHasher> = IndexMap::default();
         let mut places = Vec::with_capacity(self.keys.len());
-        for (number, key) in (0..).zip(std::mem::take(&mut self.keys)) {
-            let first = self.first(number);
-            if first == number {
-                places.push(groups.len());
-                groups.push(vec![key]);
-            } else {
-                let place = places[first as usize];
-                places.push(place);
-                groups[place].push(key);
-            }
+        for (key, root) in self.keys.into_iter().zip(self.joined.into_labeling()) {
+            let part = parts.entry(root);
+            places.push(part.index());
+            part.or_default().0.push(key);
         }
-        let name = |mut group: Vec<Value>| match group.len() {
-            1 => group.pop(),
-            _ => Some(Value::List(group)),
+        for (number, item) in items {
+            parts[places[number as usize]].1.push(item);
+        }
+        let named = |(mut keys, items): (Vec<Value>, _)| match keys.len() {
+            1 => (keys.pop(), items),
+            _ => (Some(Value::List(keys)), items),
         };
-        (groups.into_iter().map(name).collect(), places)
+        parts.into_values().map(named).collect()
+    }
+
+    fn number(&mut self, key: Value) -> u32 {
+        match self.keys.insert_full(key) {
+            (_, true) => self.joined.new_set(),
+            (number, false) => number as u32,
+        }
     }
 }
 
-fn check_interval<M: Model>(model: &M, operation: &Operation) -> Result<(), ModelError> {
+fn check_interval(model: &'static str, operation: &Operation) -> Result<(), ModelError> {
     match operation.ended {
         Some(ended) if ended.index < operation.invoked.index => Err(ModelError::new(
-            model.name(),
+            model,
             operation,
             format!("its end (event {}) before its beginning", ended.index),
             "every operation to begin before it ends",
@@ -244,37 +212,30 @@ impl<Op: Clone + Eq + Hash> Part<Op> {
         self.filter_map_ops(|member, op| (!is_out(member)).then(|| op.clone()))
     }
 
+    /// Keeps the members that have a `meaning`, and numbers them in order of invocation.
     fn filter_map_ops(&self, meaning: impl Fn(usize, &Op) -> Option<Op>) -> Self {
         let mut numbers = vec![None; self.members.len()];
-        let mut members = Vec::new();
-        for (place, member) in self.members.iter().enumerate() {
-            if let Some(op) = meaning(place, &member.op) {
+        let (mut members, mut moments) = (Vec::new(), Vec::new());
+        for moment in &self.moments {
+            let (place, returns) = ((moment >> 1) as usize, moment & 1);
+            let member = &self.members[place];
+            if returns == 0
+                && let Some(op) = meaning(place, &member.op)
+            {
                 numbers[place] = Some(members.len() as u32);
-                members.push(Member {
-                    op,
-                    ..member.clone()
-                });
+                members.push(Member { op, ..*member });
             }
+            moments.extend(numbers[place].map(|number| number << 1 | returns));
         }
-        let renumbered = |moment: &u32| {
-            let number = numbers[(moment >> 1) as usize]?;
-            Some(number << 1 | (moment & 1))
-        };
         Part {
             key: self.key.clone(),
             members,
-            moments: self.moments.iter().filter_map(renumbered).collect(),
+            moments,
         }
     }
 
     /// Builds a part from intervals that are sorted by invocation.
     pub(crate) fn of_intervals(key: Option<Value>, intervals: &[Interval<Op>]) -> Self {
-        let mut stamped = Vec::with_capacity(2 * intervals.len());
-        for (member, interval) in (0_u32..).zip(intervals) {
-            stamped.push((interval.begins, member << 1));
-            stamped.extend(interval.ends.map(|ends| (ends, member << 1 | 1)));
-        }
-        stamped.sort_unstable();
         let members = (0..).zip(intervals).map(|(source, interval)| Member {
             source,
             op: interval.op.clone(),
@@ -283,7 +244,7 @@ impl<Op: Clone + Eq + Hash> Part<Op> {
         Part {
             key,
             members: members.collect(),
-            moments: stamped.into_iter().map(|(_, moment)| moment).collect(),
+            moments: registers::moments(intervals),
         }
     }
 
@@ -310,15 +271,12 @@ impl<Op: Clone + Eq + Hash> Part<Op> {
 
     /// Converts the part to a register history. `view` must be built from this part's intervals.
     pub(crate) fn registers(&self, view: &RegisterView) -> RegisterHistory {
-        let mut calls: Vec<RegisterCall> = view
-            .accesses
-            .iter()
-            .map(|access| RegisterCall {
-                access: *access,
-                begins: 0,
-                returns: OPEN,
-            })
-            .collect();
+        let call = |&access| RegisterCall {
+            access,
+            begins: 0,
+            returns: OPEN,
+        };
+        let mut calls: Vec<RegisterCall> = view.accesses.iter().map(call).collect();
         for (position, moment) in (0..).zip(&self.moments) {
             let call = &mut calls[(moment >> 1) as usize];
             match moment & 1 {
@@ -334,93 +292,70 @@ impl<Op: Clone + Eq + Hash> Part<Op> {
         }
     }
 
-    /// Fills `moments` and sorts `members` by invocation.
-    fn put_in_order(&mut self, operations: &Operations<'_>) {
+    /// Builds a part whose moments are in order of event index, with [widened](widen) ties.
+    fn in_order(key: Option<Value>, members: Vec<Member<Op>>, operations: &Operations<'_>) -> Self {
         // The invocations are sorted already. Apart from the returns, they are one run to the sort.
-        let mut stamped = Vec::with_capacity(2 * self.members.len());
-        let mut returns = Vec::with_capacity(self.members.len());
-        for (number, member) in (0..).zip(&self.members) {
-            let (process, invoked, ended) = operations.span(member.source as usize);
-            stamped.push(Stamped {
-                index: invoked.index,
-                time_ns: invoked.time_ns,
-                moment: number << 1,
-                process,
-            });
-            if !member.open {
-                // An `Ok` operation with no recorded completion returns at the end of the history.
-                let (index, time_ns) =
-                    ended.map_or((u64::MAX, u64::MAX), |end| (end.index, end.time_ns));
-                returns.push(Stamped {
-                    index,
-                    time_ns,
-                    moment: number << 1 | 1,
-                    process,
-                });
-            }
+        let mut stamped = Vec::with_capacity(2 * members.len());
+        let mut returns = Vec::with_capacity(members.len());
+        for (number, member) in (0_u32..).zip(&members) {
+            let (_, invoked, ended) = operations.span(member.source as usize);
+            stamped.push((invoked.point(), number << 1));
+            let ended = ended.filter(|_| !member.open);
+            returns.extend(ended.map(|ended| (ended.point(), number << 1 | 1)));
         }
         stamped.extend(returns);
-        self.moments = order_moments(stamped);
-        self.number_by_invocation();
-    }
-
-    /// Renumbers the members in invocation order.
-    fn number_by_invocation(&mut self) {
-        let mut numbers = vec![0_u32; self.members.len()];
-        let begins = self.moments.iter().filter(|moment| *moment & 1 == 0);
-        for (number, moment) in (0..).zip(begins) {
-            numbers[(moment >> 1) as usize] = number;
+        stamped.sort_by_key(|(at, moment)| (at.index, moment & 1));
+        let mut moments: Vec<u32> = stamped.iter().map(|(_, moment)| *moment).collect();
+        let mut from = 0;
+        for tied in stamped.chunk_by(|(one, _), (other, _)| one.time_ns == other.time_ns) {
+            let source = |member: usize| members[member].source;
+            if tied.len() > 1 {
+                widen(&mut moments[from..from + tied.len()], operations, source);
+            }
+            from += tied.len();
         }
-        if numbers.is_sorted() {
-            return;
+        let is_numbered = moments.iter().filter(|it| *it & 1 == 0).is_sorted();
+        let part = Part {
+            key,
+            members,
+            moments,
+        };
+        match is_numbered {
+            true => part,
+            false => part.without(|_| false),
         }
-        for moment in &mut self.moments {
-            *moment = numbers[(*moment >> 1) as usize] << 1 | (*moment & 1);
-        }
-        let mut numbered: Vec<(u32, Member<Op>)> = numbers
-            .into_iter()
-            .zip(std::mem::take(&mut self.members))
-            .collect();
-        numbered.sort_unstable_by_key(|(number, _)| *number);
-        self.members = numbered.into_iter().map(|(_, member)| member).collect();
     }
 }
 
-/// A moment with its sort keys.
-pub(crate) struct Stamped {
-    pub index: u64,
-    pub time_ns: u64,
-    pub moment: u32,
-    pub process: u64,
-}
-
-/// Sorts moments by event index, treating intervals as closed.
+/// Reorders moments with the same timestamp, and returns whether any moved. `source` gives a
+/// member's index in `operations`.
 ///
 /// Events of different processes with the same timestamp have no known order, so invocations go
-/// before returns. This can only widen intervals.
-pub(crate) fn order_moments(mut stamped: Vec<Stamped>) -> Vec<u32> {
-    stamped.sort_by_key(|stamped| (stamped.index, stamped.moment & 1));
-    for tied in stamped.chunk_by_mut(|a, b| a.time_ns == b.time_ns) {
-        if tied.len() > 1 {
-            put_invocations_first(tied);
-        }
-    }
-    stamped.into_iter().map(|stamped| stamped.moment).collect()
-}
-
-/// Moves every invocation before the returns of other processes, but not before the last return of
+/// before returns. This can only widen intervals. But an invocation stays after the last return of
 /// its own process: a client knows the order of its own operations.
-fn put_invocations_first(tied: &mut [Stamped]) {
-    let mut last_return: FxHashMap<u64, u64> = FxHashMap::default();
-    for (place, stamped) in (1..).zip(tied.iter_mut()) {
-        // Reuse `index` as the sort key within the tied group.
-        if stamped.moment & 1 == 1 {
-            last_return.insert(stamped.process, place);
-            stamped.index = place;
-        } else {
-            stamped.index = last_return.get(&stamped.process).copied().unwrap_or(0);
-        }
+pub(crate) fn widen(
+    tied: &mut [u32],
+    operations: &Operations<'_>,
+    source: impl Fn(usize) -> u32,
+) -> bool {
+    if tied.is_sorted_by_key(|moment| moment & 1) {
+        return false;
     }
-    // For equal keys, the return precedes the invocations that wait for it. The sort is stable.
-    tied.sort_by_key(|stamped| (stamped.index, stamped.moment & 1 == 0));
+    let mut last_return: FxHashMap<u64, usize> = FxHashMap::default();
+    let mut ranked = Vec::with_capacity(tied.len());
+    for (place, &moment) in (1..).zip(&*tied) {
+        let (process, ..) = operations.span(source((moment >> 1) as usize) as usize);
+        let begins = moment & 1 == 0;
+        if !begins {
+            last_return.insert(process, place);
+        }
+        // A return precedes the invocations that wait for it.
+        ranked.push((last_return.get(&process).copied(), begins, moment));
+    }
+    let has_moved = !ranked.is_sorted();
+    ranked.sort();
+    for (moment, (.., widened)) in tied.iter_mut().zip(ranked) {
+        *moment = widened;
+    }
+    has_moved
 }

@@ -216,7 +216,7 @@ impl RegisterHistory {
 }
 
 /// Returns the moments of the intervals in time order.
-fn moments<Op>(intervals: &[Interval<Op>]) -> Vec<u32> {
+pub(crate) fn moments<Op>(intervals: &[Interval<Op>]) -> Vec<u32> {
     let mut stamped = Vec::with_capacity(2 * intervals.len());
     for (number, interval) in (0_u32..).zip(intervals) {
         stamped.push((interval.begins, number << 1));

@@ -1,7 +1,6 @@
 //! Runs the engines to find the orders of a certificate.
 
 use histories::Operations;
-use rayon::prelude::*;
 
 use super::format::PartOrder;
 use crate::limits::{Budget, Exhausted};
@@ -57,15 +56,9 @@ pub fn certify_of<M: Model>(
     let parts = normalise::parts(model, operations)?;
     let budget = Budget::new(limits, cancel);
     let log = Log::of(operations);
-    let certify = |part| certify_part(model, operations, &log, part, &budget);
-    // Fall back to the current thread if no threads can be spawned.
-    let pool = rayon::ThreadPoolBuilder::new()
-        .num_threads(limits.threads)
-        .build();
-    match pool {
-        Ok(pool) if parts.len() > 1 => pool.install(|| parts.par_iter().map(certify).collect()),
-        _ => parts.iter().map(certify).collect(),
-    }
+    let certify = |part: &Part<M::Op>| certify_part(model, operations, &log, part, &budget);
+    let orders = limits.in_parallel(&parts, |part| part.members.len(), certify);
+    orders.into_iter().collect()
 }
 
 fn certify_part<M: Model>(
@@ -76,12 +69,7 @@ fn certify_part<M: Model>(
     budget: &Budget,
 ) -> Result<PartOrder, CertifyError> {
     let name = || name_of(part.key.as_ref());
-    let source = |call: usize| part.members[call].source;
-    let order = match witness::order(model, operations, log, part, budget) {
-        Ok(order) => Ok(Some(order.into_iter().map(source).collect())),
-        Err(_) => order_of_part(model, part, budget),
-    };
-    match order {
+    match order_of_part(model, operations, log, part, budget) {
         Ok(Some(order)) => {
             let index = |&source: &u32| operations.packed(source as usize).invoked.index;
             Ok(PartOrder {
@@ -105,13 +93,19 @@ fn certify_part<M: Model>(
 /// Returns a linearization of the part as indexes into the caller's list, or `None` if none exists.
 /// It contains all completed operations, and those with unknown outcomes that it needs.
 ///
-/// Tries the register engines first. The order is verified later, so a bug in an engine can at
-/// worst cause a certificate to be refused.
+/// Tries the system's log and the register engines first. The order is verified later, so a bug in
+/// an engine can at worst cause a certificate to be refused.
 fn order_of_part<M: Model>(
     model: &M,
+    operations: &Operations<'_>,
+    log: &Log,
     part: &Part<M::Op>,
     budget: &Budget,
 ) -> Result<Option<Vec<u32>>, Exhausted> {
+    let source = |member: usize| part.members[member].source;
+    if let Ok(order) = witness::order(model, operations, log, part, budget) {
+        return Ok(Some(order.into_iter().map(source).collect()));
+    }
     budget.check()?;
     let initial = model.initial(part.key.as_ref());
     let history = part.intervals();
@@ -123,15 +117,13 @@ fn order_of_part<M: Model>(
         }
     });
     if let Some(order) = order {
-        let source = |call: u32| part.members[call as usize].source;
-        return Ok(Some(order.into_iter().map(source).collect()));
+        return Ok(Some(order.iter().map(|&it| source(it as usize)).collect()));
     }
     // Use the order from the model's monitor if replaying it succeeds.
     let is_late = || budget.check().is_err();
     if let Some(Monitored::Ordered(order)) = model.monitor_until(&initial, &history, &is_late)
         && monitors::replay(model, &initial, &history, &order) == Replayed::Explains
     {
-        let source = |call: usize| part.members[call].source;
         return Ok(Some(order.into_iter().map(source).collect()));
     }
     let problem = part.problem(model, true);

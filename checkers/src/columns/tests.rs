@@ -3,16 +3,16 @@
 use histories::{History, Operation, Outcome, Point, Value};
 use seeds::Stream;
 
-use super::{PlainRegister, register_parts};
+use super::register_parts;
 use crate::testing::{chance, operations};
-use crate::{Model, NilReads, normalise};
+use crate::{Model, NilReads, Register, normalise};
 
 /// Asserts that both readers produce identical parts.
-fn same(operations: &[Operation], register: &PlainRegister) {
+fn same(operations: &[Operation], register: &Register) {
     let history = History::from_operations(operations);
     let operations = history.operations();
     let by_columns = register_parts(&operations, register);
-    let model = register.model();
+    let model = register.clone();
     let Ok(parts) = normalise::parts(&model, &operations) else {
         assert!(by_columns.is_none(), "{operations:#?}");
         return;
@@ -29,12 +29,12 @@ fn same(operations: &[Operation], register: &PlainRegister) {
     }
 }
 
-fn register(chance: &mut Stream) -> PlainRegister {
+fn register(chance: &mut Stream) -> Register {
     let nil_reads = match chance.chance(1, 2) {
         true => NilReads::Any,
         false => NilReads::Observe,
     };
-    PlainRegister {
+    Register {
         initial: some_value(chance),
         nil_reads,
         with_cas: !chance.chance(1, 8),
@@ -131,7 +131,7 @@ fn random_histories_read_the_same_both_ways() {
 /// Goal: irregular operations fall back to the model.
 #[test]
 fn odd_operations_are_left_to_the_model() {
-    let plain = PlainRegister {
+    let plain = Register {
         initial: Value::Nil,
         nil_reads: NilReads::Observe,
         with_cas: true,

@@ -141,31 +141,22 @@ fn divide<M: Model>(
     entries: Vec<Entry<M::Op>>,
 ) -> Result<Vec<Group<M::Op>>, LawViolation> {
     let mut keys = Keys::default();
-    let mut places = Vec::new();
-    for entry in &entries {
-        let Some([first, others @ ..]) = entry.touches.as_deref() else {
-            return Ok(vec![Group { key: None, entries }]);
-        };
-        let place = keys.number(first.clone());
-        for other in others {
-            keys.join(place, other.clone());
-        }
-        places.push(place);
-    }
-    let (names, numbers) = keys.joined();
-    let group = |key| Group {
-        key,
-        entries: Vec::new(),
-    };
-    let mut groups: Vec<Group<M::Op>> = names.into_iter().map(group).collect();
-    for (entry, place) in entries.into_iter().zip(places) {
-        let entries = &mut groups[numbers[place as usize]].entries;
-        if let Some(first) = entries.first().filter(|first| first.realm != entry.realm) {
+    let numbered = entries.into_iter().map(|entry| {
+        let touches = entry.touches.clone().unwrap_or_default();
+        (keys.add(touches.first().cloned(), touches), entry)
+    });
+    let numbered = numbered.collect();
+    let mut groups = Vec::new();
+    for (key, entries) in keys.divide(numbered) {
+        let first = &entries[0];
+        if let Some(other) = entries.iter().find(|other| other.realm != first.realm)
+            && key.is_some()
+        {
             let what = "two operations that are judged together are of different realms";
-            let shown = vec![model.describe(&first.op), model.describe(&entry.op)];
+            let shown = vec![model.describe(&first.op), model.describe(&other.op)];
             return Err(LawViolation::new(model, Law::Parts, what, None, shown));
         }
-        entries.push(entry);
+        groups.push(Group { key, entries });
     }
     let mut realms = Vec::new();
     for realm in distinct(groups.iter().flat_map(|group| &group.entries[0].realm)) {

@@ -465,10 +465,7 @@ fn a_violation_ends_the_other_searches() {
     let parts: Vec<_> = parts.into_iter().map(Subject::Part).collect();
     let decided = decide_all(&model, &operations, &parts, &limits, &budget);
     let of = |key: &str| {
-        let part = parts
-            .iter()
-            .position(|part| part.key() == Some(&value(key)));
-        let decided = decided.iter().find(|decided| Some(decided.part) == part);
+        let decided = decided.iter().find(|it| it.part.key() == Some(&value(key)));
         &decided.unwrap().finding
     };
     assert!(matches!(of("bad"), Finding::Violated(_)));

@@ -9,9 +9,9 @@ use crate::{Access, Model, ModelError, NilReads, RegisterView};
 /// The models `register` and `cas-register`: each key holds one value.
 #[derive(Debug, Clone)]
 pub struct Register {
-    initial: Value,
-    nil_reads: NilReads,
-    with_cas: bool,
+    pub(crate) initial: Value,
+    pub(crate) nil_reads: NilReads,
+    pub(crate) with_cas: bool,
 }
 
 /// An operation on a register.
