@@ -1,9 +1,9 @@
 //! The verifier: small, and independent of everything that finds orders.
 
-use std::collections::hash_map::Entry;
-
 use histories::{Operation, Operations, Outcome, Point, Value};
-use rustc_hash::FxHashMap;
+use indexmap::{IndexMap, IndexSet};
+use petgraph::unionfind::UnionFind;
+use rustc_hash::{FxBuildHasher, FxHashMap};
 
 use super::format::PartOrder;
 use crate::{JudgeError, Model, ModelError};
@@ -104,48 +104,20 @@ pub enum Refused {
     },
 }
 
-/// One operation of the history.
-#[derive(Debug)]
-struct Known<Op> {
-    index: u64,
-    meaning: Meaning<Op>,
-    is_placed: bool,
-}
-
-#[derive(Debug)]
-enum Meaning<Op> {
-    Failed,
-    Nothing,
-    Constrains(Placed<Op>),
-}
-
-/// An operation that must or may appear in an order.
-#[derive(Debug)]
-struct Placed<Op> {
-    op: Op,
-    part: u32,
-    completed: bool,
-    /// It can take effect only after this moment of its part.
-    begins: u64,
-    /// It must take effect before this moment of its part.
-    ends: u64,
-}
-
-/// An invocation or a completion.
-#[derive(Debug)]
-struct Event {
-    part: u32,
-    index: u64,
-    ends: bool,
-    entry: u32,
-    time_ns: u64,
+/// When an operation ran, and by whom.
+#[derive(Debug, Clone, Copy)]
+struct Span {
     process: u64,
+    invoked: Point,
+    /// `None` if its outcome is unknown, so that it may be left out of the order.
+    ended: Option<Point>,
 }
 
 #[derive(Debug)]
-struct Part {
+struct Part<Op> {
     key: Option<Value>,
-    completed: u64,
+    /// The operations that constrain the model, sorted by invocation index.
+    calls: Vec<(Span, Op)>,
     is_ordered: bool,
 }
 
@@ -153,11 +125,11 @@ struct Part {
 #[derive(Debug)]
 pub struct Verifier<'m, M: Model> {
     model: &'m M,
-    /// The operations, sorted by invocation index.
-    entries: Vec<Known<M::Op>>,
-    parts: Vec<Part>,
+    parts: Vec<Part<M::Op>>,
     /// Maps a part's name in the certificate to its number.
-    names: FxHashMap<Option<String>, u32>,
+    names: FxHashMap<Option<String>, usize>,
+    /// The invocation index and the outcome of each operation that is in no part.
+    ignored: Vec<(u64, Outcome)>,
     line: u64,
     placed: u64,
 }
@@ -169,27 +141,32 @@ impl<'m, M: Model> Verifier<'m, M> {
     ///
     /// Fails if the model cannot interpret an operation.
     pub fn new(model: &'m M, operations: &Operations<'_>) -> Result<Self, ModelError> {
-        let mut verifier = Verifier {
+        let (mut keys, mut calls, mut ignored) = (Keys::default(), Vec::new(), Vec::new());
+        for operation in operations {
+            let Some(op) = parse(model, &operation)? else {
+                ignored.push((operation.invoked.index, operation.outcome));
+                continue;
+            };
+            let key = keys.add(model.part(&operation, &op), model.joins(&operation, &op));
+            let span = Span {
+                process: operation.process,
+                invoked: operation.invoked,
+                ended: operation.ended.filter(|_| operation.outcome == Outcome::Ok),
+            };
+            calls.push((key, span, op));
+        }
+        calls.sort_by_key(|(_, span, _)| span.invoked.index);
+        let parts = keys.parts(calls);
+        // If two parts ever had the same name, one would be reported as missing.
+        let names = parts.iter().map(|part| name(part.key.as_ref()));
+        Ok(Verifier {
             model,
-            entries: Vec::with_capacity(operations.len()),
-            parts: Vec::new(),
-            names: FxHashMap::default(),
+            names: names.zip(0..).collect(),
+            parts,
+            ignored,
             line: 1,
             placed: 0,
-        };
-        let mut keys = Keys::default();
-        let mut events = Vec::with_capacity(2 * operations.len());
-        for operation in operations {
-            let meaning = meaning(model, &operation, &mut keys)?;
-            verifier.add(&operation, meaning, &mut events);
-        }
-        verifier.divide(keys, &mut events);
-        events.sort_by_key(|event| (event.part, event.index, event.ends, event.entry));
-        for events in events.chunk_by(|a, b| a.part == b.part) {
-            verifier.stamp(events);
-        }
-        verifier.entries.sort_by_key(|entry| entry.index);
-        Ok(verifier)
+        })
     }
 
     /// Checks the next order.
@@ -227,231 +204,149 @@ impl<'m, M: Model> Verifier<'m, M> {
         let Some(&number) = self.names.get(&order.part) else {
             return Err(Refused::NoSuchPart(shown(&order.part)));
         };
-        let part = &mut self.parts[number as usize];
-        if std::mem::replace(&mut part.is_ordered, true) {
+        if std::mem::replace(&mut self.parts[number].is_ordered, true) {
             return Err(Refused::PartTwice(shown(&order.part)));
         }
+        let part = &self.parts[number];
+        let spans: Vec<Span> = part.calls.iter().map(|(span, _)| *span).collect();
+        let times = logical_times(&spans);
+        let mut is_placed = vec![false; spans.len()];
         let mut state = self.model.initial(part.key.as_ref());
-        let mut completed = 0;
         // The latest invocation among the operations placed so far.
         let mut last_begun = (0, 0);
         for &index in &order.order {
-            let placed = place(&mut self.entries, number, index)?;
-            if placed.ends < last_begun.0 {
+            let call = part.find(index).ok_or_else(|| self.why_not_here(index))?;
+            if std::mem::replace(&mut is_placed[call], true) {
+                return Err(Refused::Twice(index));
+            }
+            let ((begins, ends), (_, op)) = (times[call], &part.calls[call]);
+            if ends < last_begun.0 {
                 let before = last_begun.1;
                 return Err(Refused::TooLate { index, before });
             }
-            last_begun = last_begun.max((placed.begins, index));
-            let next = self.model.step(&state, &placed.op);
+            last_begun = last_begun.max((begins, index));
+            let next = self.model.step(&state, op);
             state = next.ok_or_else(|| Refused::Impossible {
                 index,
-                what: self.model.describe(&placed.op),
+                what: self.model.describe(op),
                 state: self.model.describe_state(&state),
             })?;
-            completed += u64::from(placed.completed);
         }
         self.placed += order.order.len() as u64;
-        if completed == part.completed {
-            return Ok(());
-        }
-        let missing = self.entries.iter().find(|entry| entry.is_missing(number));
-        Err(Refused::Missing(missing.map_or(0, |entry| entry.index)))
-    }
-
-    /// Adds an operation. `meaning` holds its parsed form and its key number.
-    fn add(
-        &mut self,
-        operation: &Operation,
-        meaning: Option<(M::Op, u32)>,
-        events: &mut Vec<Event>,
-    ) {
-        let entry = self.entries.len() as u32;
-        let meaning = match meaning {
-            _ if operation.outcome == Outcome::Fail => Meaning::Failed,
-            None => Meaning::Nothing,
-            Some((op, part)) => {
-                let completed = operation.outcome == Outcome::Ok;
-                let event = |point: Point, ends| Event {
-                    part,
-                    index: point.index,
-                    ends,
-                    entry,
-                    time_ns: point.time_ns,
-                    process: operation.process,
-                };
-                events.push(event(operation.invoked, false));
-                if completed {
-                    // An acknowledged operation without a completion time ends after all others.
-                    let never = Point {
-                        index: u64::MAX,
-                        time_ns: u64::MAX,
-                    };
-                    events.push(event(operation.ended.unwrap_or(never), true));
-                }
-                Meaning::Constrains(Placed {
-                    op,
-                    part,
-                    completed,
-                    begins: 0,
-                    ends: u64::MAX,
-                })
-            }
-        };
-        self.entries.push(Known {
-            index: operation.invoked.index,
-            meaning,
-            is_placed: false,
-        });
-    }
-
-    /// Groups the keys into parts and replaces key numbers with part numbers.
-    fn divide(&mut self, keys: Keys, events: &mut [Event]) {
-        let (names, parts) = keys.parts();
-        for (number, key) in (0..).zip(names) {
-            // If two parts ever had the same name, the second would be reported as missing.
-            self.names.entry(name(key.as_ref())).or_insert(number);
-            self.parts.push(Part {
-                key,
-                completed: 0,
-                is_ordered: false,
-            });
-        }
-        for event in events {
-            event.part = parts[event.part as usize];
-        }
-        for entry in &mut self.entries {
-            if let Meaning::Constrains(placed) = &mut entry.meaning {
-                placed.part = parts[placed.part as usize];
-                self.parts[placed.part as usize].completed += u64::from(placed.completed);
-            }
+        let mut calls = spans.iter().zip(is_placed);
+        match calls.find(|(span, is_placed)| span.ended.is_some() && !is_placed) {
+            Some((missing, _)) => Err(Refused::Missing(missing.invoked.index)),
+            None => Ok(()),
         }
     }
 
-    /// Assigns logical times to the operations of one part. Completions are odd and invocations are
-    /// even, so a completion never ties with an invocation.
-    ///
-    /// Events are ordered by index, but the true order of events from different processes with the
-    /// same timestamp is unknown. So an invocation moves before all events with its timestamp. It
-    /// never moves before its own process's last completion, because a client knows the order of
-    /// its own operations.
-    fn stamp(&mut self, events: &[Event]) {
-        let mut last_return: FxHashMap<u64, u64> = FxHashMap::default();
-        let mut position = 0;
-        for tied in events.chunk_by(|a, b| a.time_ns == b.time_ns) {
-            let first = 2 * position;
-            last_return.clear();
-            for event in tied {
-                if let Meaning::Constrains(placed) = &mut self.entries[event.entry as usize].meaning
-                {
-                    if event.ends {
-                        placed.ends = 2 * position + 1;
-                        last_return.insert(event.process, placed.ends);
-                    } else {
-                        let own = last_return.get(&event.process);
-                        placed.begins = own.map_or(first, |end| end + 1);
-                    }
-                }
-                position += 1;
+    /// Says why the part that is being ordered has no operation with this index.
+    fn why_not_here(&self, index: u64) -> Refused {
+        match self.ignored.iter().find(|(ignored, _)| *ignored == index) {
+            Some((_, Outcome::Fail)) => Refused::Failed(index),
+            Some(_) => Refused::SaysNothing(index),
+            None if self.parts.iter().any(|it| it.find(index).is_some()) => {
+                Refused::OtherPart(index)
             }
+            None => Refused::NoSuchOperation(index),
         }
     }
 }
 
-impl<Op> Known<Op> {
-    /// Returns whether this is a completed operation of `part` that has not been placed.
-    fn is_missing(&self, part: u32) -> bool {
-        match &self.meaning {
-            Meaning::Constrains(placed) => {
-                placed.part == part && placed.completed && !self.is_placed
-            }
-            Meaning::Failed | Meaning::Nothing => false,
-        }
+impl<Op> Part<Op> {
+    fn find(&self, index: u64) -> Option<usize> {
+        let invoked = |(span, _): &(Span, Op)| span.invoked.index;
+        self.calls.binary_search_by_key(&index, invoked).ok()
     }
 }
 
-/// Marks the operation with this index as placed. It must belong to `part` and be unplaced.
-fn place<Op>(entries: &mut [Known<Op>], part: u32, index: u64) -> Result<&Placed<Op>, Refused> {
-    let found = entries
-        .binary_search_by_key(&index, |entry| entry.index)
-        .map_err(|_| Refused::NoSuchOperation(index))?;
-    let entry = &mut entries[found];
-    match &entry.meaning {
-        Meaning::Failed => Err(Refused::Failed(index)),
-        Meaning::Nothing => Err(Refused::SaysNothing(index)),
-        Meaning::Constrains(placed) if placed.part != part => Err(Refused::OtherPart(index)),
-        Meaning::Constrains(_) if entry.is_placed => Err(Refused::Twice(index)),
-        Meaning::Constrains(placed) => {
-            entry.is_placed = true;
-            Ok(placed)
+/// Returns the logical times between which each operation of a part takes effect. Completions are
+/// odd and invocations are even, so a completion never ties with an invocation.
+///
+/// Events are ordered by index, but the true order of events from different processes with the
+/// same timestamp is unknown. So an invocation moves before all events with its timestamp. It
+/// never moves before its own process's last completion, because a client knows the order of
+/// its own operations.
+fn logical_times(spans: &[Span]) -> Vec<(u64, u64)> {
+    let mut events = Vec::with_capacity(2 * spans.len());
+    for (call, span) in spans.iter().enumerate() {
+        events.push((span.invoked, false, call));
+        events.extend(span.ended.map(|ended| (ended, true, call)));
+    }
+    events.sort_by_key(|(at, ends, _)| (at.index, *ends));
+    let mut times = vec![(0, u64::MAX); spans.len()];
+    let mut last_return: FxHashMap<u64, u64> = FxHashMap::default();
+    let mut position = 0;
+    for tied in events.chunk_by(|(one, ..), (other, ..)| one.time_ns == other.time_ns) {
+        let first = 2 * position;
+        last_return.clear();
+        for &(_, ends, call) in tied {
+            let process = spans[call].process;
+            if ends {
+                times[call].1 = 2 * position + 1;
+                last_return.insert(process, times[call].1);
+            } else {
+                times[call].0 = last_return.get(&process).map_or(first, |end| end + 1);
+            }
+            position += 1;
         }
     }
+    times
 }
 
 /// The keys of the history in order of appearance, and the links between them.
 #[derive(Debug, Default)]
 struct Keys {
-    keys: Vec<Value>,
-    numbers: FxHashMap<Value, u32>,
-    /// Pairs of keys that a single operation touches.
-    ties: Vec<(u32, u32)>,
+    keys: IndexSet<Value, FxBuildHasher>,
+    links: UnionFind<usize>,
     /// Whether an operation touches all keys, which makes the history a single part.
     is_whole: bool,
 }
 
 impl Keys {
-    fn number(&mut self, key: Value) -> u32 {
-        match self.numbers.entry(key) {
-            Entry::Occupied(known) => *known.get(),
-            Entry::Vacant(new) => {
-                self.keys.push(new.key().clone());
-                *new.insert(self.keys.len() as u32 - 1)
-            }
+    /// Links the keys that one operation touches, and returns the number of the first.
+    fn add(&mut self, key: Option<Value>, others: Vec<Value>) -> usize {
+        self.is_whole |= key.is_none();
+        let number = self.number(key.unwrap_or_default());
+        for other in others {
+            let other = self.number(other);
+            self.links.union(number, other);
+        }
+        number
+    }
+
+    fn number(&mut self, key: Value) -> usize {
+        match self.keys.insert_full(key) {
+            (_, true) => self.links.new_set(),
+            (number, false) => number,
         }
     }
 
-    /// Returns the key of each part, in order of appearance, and the part of each key number. A
-    /// part with several linked keys has a list as its key.
-    fn parts(self) -> (Vec<Option<Value>>, Vec<u32>) {
-        if self.is_whole {
-            // Number 0 stands for the key of an operation that touches everything.
-            return (vec![None], vec![0; self.keys.len().max(1)]);
+    /// Divides the calls by their key numbers. A part with several linked keys has a list as its key.
+    fn parts<Op>(self, calls: Vec<(usize, Span, Op)>) -> Vec<Part<Op>> {
+        let root = |key| (!self.is_whole).then(|| self.links.find(key));
+        let mut parts: IndexMap<_, (Vec<Value>, Vec<_>), FxBuildHasher> = IndexMap::default();
+        for (number, key) in self.keys.into_iter().enumerate() {
+            parts.entry(root(number)).or_default().0.push(key);
         }
-        let mut tied: Vec<Vec<u32>> = vec![Vec::new(); self.keys.len()];
-        for (a, b) in self.ties {
-            tied[a as usize].push(b);
-            tied[b as usize].push(a);
+        for (key, span, op) in calls {
+            parts[&root(key)].1.push((span, op));
         }
-        let mut parts = vec![u32::MAX; self.keys.len()];
-        let mut groups: Vec<Vec<Value>> = Vec::new();
-        for first in 0..self.keys.len() as u32 {
-            let mut reached = vec![first];
-            while let Some(number) = reached.pop() {
-                if parts[number as usize] == u32::MAX {
-                    parts[number as usize] = groups.len() as u32;
-                    reached.extend(&tied[number as usize]);
-                }
-            }
-            if parts[first as usize] == groups.len() as u32 {
-                groups.push(Vec::new());
-            }
-        }
-        for (key, part) in self.keys.into_iter().zip(&parts) {
-            groups[*part as usize].push(key);
-        }
-        let name = |mut group: Vec<Value>| match group.len() {
-            1 => group.pop(),
-            _ => Some(Value::List(group)),
+        let part = |(mut keys, calls): (Vec<Value>, _)| Part {
+            key: match keys.len() {
+                _ if self.is_whole => None,
+                1 => keys.pop(),
+                _ => Some(Value::List(keys)),
+            },
+            calls,
+            is_ordered: false,
         };
-        (groups.into_iter().map(name).collect(), parts)
+        parts.into_values().map(part).collect()
     }
 }
 
-/// Parses an operation and returns it with its key number, or `None` if it constrains nothing.
-fn meaning<M: Model>(
-    model: &M,
-    operation: &Operation,
-    keys: &mut Keys,
-) -> Result<Option<(M::Op, u32)>, ModelError> {
+/// Parses an operation. Returns `None` if it failed or constrains nothing.
+fn parse<M: Model>(model: &M, operation: &Operation) -> Result<Option<M::Op>, ModelError> {
     if operation.outcome == Outcome::Fail {
         return Ok(None);
     }
@@ -465,21 +360,7 @@ fn meaning<M: Model>(
             "every operation to begin before it ends",
         ));
     }
-    let Some(op) = model.parse(operation)? else {
-        return Ok(None);
-    };
-    let number = match model.part(operation, &op) {
-        Some(key) => keys.number(key),
-        None => {
-            keys.is_whole = true;
-            0
-        }
-    };
-    for other in model.joins(operation, &op) {
-        let other = keys.number(other);
-        keys.ties.push((number, other));
-    }
-    Ok(Some((op, number)))
+    model.parse(operation)
 }
 
 /// Returns a part's name in a certificate.
