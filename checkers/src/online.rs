@@ -5,6 +5,7 @@
 //! changed are rechecked. Checks are spaced so that their total cost is a small multiple of one
 //! check of the whole history.
 
+mod findings;
 mod limits;
 mod part;
 #[cfg(test)]
@@ -17,34 +18,12 @@ use crate::erased::Erased;
 use crate::models::{InitialError, ModelOptions};
 use crate::{Model, ModelError};
 
+pub use findings::{OnlineUndecided, OnlineViolation};
 pub use limits::{OnlineLimit, OnlineLimits};
-use part::{Judged, Parts};
-
-/// The maximum number of undecided parts to list. Further ones are only counted.
-const UNDECIDED_NAMED_MAX: usize = 10;
+use part::Parts;
 
 /// The minimum number of completions between automatic checks.
 const OPERATIONS_PER_CHECK_MIN: usize = 256;
-
-/// An operation whose completion makes the history non-linearizable.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub struct OnlineViolation {
-    /// The operation's part (key), or `None` if the history is checked as a whole.
-    pub part: Option<Value>,
-    /// The operation. Its completion (`ended`) ends the shortest non-linearizable prefix.
-    pub operation: Operation,
-}
-
-/// A part of the history that was given up.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub struct OnlineUndecided {
-    /// The part's key, or `None` for the whole history.
-    pub part: Option<Value>,
-    /// The reason for giving up.
-    pub limit: OnlineLimit,
-    /// The events before this one are decided.
-    pub at: Point,
-}
 
 /// A check that consumes events while the history is being recorded.
 ///
@@ -79,20 +58,10 @@ pub struct Online {
     /// checks stop at `settled`, the last event with an earlier timestamp.
     last: Option<Point>,
     settled: Option<Point>,
-    findings: Findings,
+    /// The number of completed operations.
+    operations: u64,
     /// Set when the model rejects an operation, which stops all checking.
     is_stopped: bool,
-}
-
-/// The results so far.
-#[derive(Debug, Default)]
-struct Findings {
-    checked_through: Option<Point>,
-    violation: Option<OnlineViolation>,
-    violations: u64,
-    undecided: Vec<OnlineUndecided>,
-    undecided_parts: u64,
-    operations: u64,
 }
 
 impl std::fmt::Debug for Online {
@@ -123,7 +92,7 @@ impl Online {
             under_way: FxHashMap::default(),
             last: None,
             settled: None,
-            findings: Findings::default(),
+            operations: 0,
             is_stopped: false,
         }
     }
@@ -160,25 +129,8 @@ impl Online {
 
     /// Checks the events received so far. [`Online::push`] does this only periodically.
     pub fn catch_up(&mut self) {
-        let Some(through) = self.settled.filter(|_| !self.is_stopped) else {
-            return;
-        };
-        let at = self.findings.checked_through.unwrap_or_default();
-        let under_way = self.under_way.values();
-        for (part, judged) in self.parts.judge(&self.model, under_way, through) {
-            match judged {
-                Judged::Violated(operation) => {
-                    self.findings.violations += 1;
-                    let violation = OnlineViolation {
-                        part,
-                        operation: *operation,
-                    };
-                    self.findings.violation.get_or_insert(violation);
-                }
-                Judged::GivenUp(limit) => self.findings.give_up(part, limit, at),
-            }
-        }
-        self.findings.checked_through = self.settled;
+        self.check_through(self.settled);
+        self.parts.evict();
     }
 
     /// Runs the final check. Operations that are still pending stay open forever.
@@ -188,44 +140,51 @@ impl Online {
     /// This method no longer fails.
     pub fn finish(&mut self) -> Result<(), ModelError> {
         self.settled = self.last;
-        self.catch_up();
+        self.check_through(self.last);
         Ok(())
     }
 
     /// Returns the event up to which all parts are decided, except those that were given up or
     /// have a violation.
     pub fn checked_through(&self) -> Option<Point> {
-        self.findings.checked_through
+        self.parts.findings.checked_through
     }
 
     /// Returns the first violation found.
     pub fn violation(&self) -> Option<&OnlineViolation> {
-        self.findings.violation.as_ref()
+        self.parts.findings.violation.as_ref()
     }
 
     /// Returns the number of parts with a violation.
     pub fn violations(&self) -> u64 {
-        self.findings.violations
+        self.parts.findings.violations
     }
 
     /// Returns the first few parts that were given up.
     pub fn undecided(&self) -> &[OnlineUndecided] {
-        &self.findings.undecided
+        &self.parts.findings.undecided
     }
 
     /// Returns the number of parts that were given up.
     pub fn undecided_parts(&self) -> u64 {
-        self.findings.undecided_parts
+        self.parts.findings.undecided_parts
     }
 
     /// Returns the number of completed operations.
     pub fn operations(&self) -> u64 {
-        self.findings.operations
+        self.operations
     }
 
     /// Estimates the memory in use, in bytes.
     pub fn bytes(&self) -> usize {
         self.parts.bytes() + self.under_way.capacity() * size_of::<(u64, Operation)>()
+    }
+
+    fn check_through(&mut self, through: Option<Point>) {
+        if let Some(through) = through.filter(|_| !self.is_stopped) {
+            let under_way = self.under_way.values();
+            self.parts.judge(&self.model, under_way, through);
+        }
     }
 
     fn begin(&mut self, process: u64, event: &Event) -> Result<(), ModelError> {
@@ -252,7 +211,7 @@ impl Online {
         let Some(mut operation) = self.under_way.remove(&process) else {
             return Ok(());
         };
-        self.findings.operations += 1;
+        self.operations += 1;
         if event.kind == EventType::Fail {
             // An earlier check may have relied on this operation taking effect.
             return self.parts.touch(&self.model, &operation);
@@ -263,15 +222,6 @@ impl Online {
             operation.output = event.value.clone();
         }
         self.parts.add(&self.model, operation)
-    }
-}
-
-impl Findings {
-    fn give_up(&mut self, part: Option<Value>, limit: OnlineLimit, at: Point) {
-        self.undecided_parts += 1;
-        if self.undecided.len() < UNDECIDED_NAMED_MAX {
-            self.undecided.push(OnlineUndecided { part, limit, at });
-        }
     }
 }
 

@@ -5,21 +5,13 @@ use std::hash::BuildHasher;
 use histories::{History, Operation, Outcome, Point, Value};
 use rustc_hash::{FxBuildHasher, FxHashMap};
 
+use super::findings::{Findings, OnlineViolation};
 use super::limits::{OnlineLimit, OnlineLimits};
 use crate::dispatch::{self, Finding};
 use crate::erased::Erased;
 use crate::limits::{Budget, Exhausted};
 use crate::subject::Subject;
 use crate::{Model, ModelError, normalise};
-
-/// The reason why a part is no longer checked.
-#[derive(Debug)]
-pub(super) enum Judged {
-    /// The part stops being linearizable when this operation completes.
-    Violated(Box<Operation>),
-    /// The check gave up on the part.
-    GivenUp(OnlineLimit),
-}
 
 /// The retained parts by key. The key `None` stands for the whole history.
 #[derive(Debug, Default)]
@@ -29,8 +21,7 @@ pub(super) struct Parts {
     /// The key hash and `is_finished` flag of each evicted part. A new key with a colliding hash
     /// also counts as evicted, which leaves its part to the offline check.
     evicted: FxHashMap<u64, bool>,
-    /// Results collected since the last check.
-    found: Vec<(Option<Value>, Judged)>,
+    pub findings: Findings,
     /// Whether an operation touched every part, so that all are judged as one.
     is_whole: bool,
     /// The number of completions since the last check. `to_judge` is the size of the changed parts.
@@ -105,14 +96,14 @@ impl Parts {
         model: &Erased,
         under_way: impl Iterator<Item = &'o Operation>,
         through: Point,
-    ) -> Vec<(Option<Value>, Judged)> {
+    ) {
         let mut open: FxHashMap<Option<Value>, Vec<Operation>> = FxHashMap::default();
         for operation in under_way {
             if let Ok(Some(key)) = self.key(model, operation) {
                 open.entry(key).or_default().push(operation.clone());
             }
         }
-        let mut found = std::mem::take(&mut self.found);
+        let mut violations = Vec::new();
         let changed = self.parts.iter_mut().filter(|(_, part)| part.is_changed);
         for (key, part) in changed {
             let open = open.remove(key).unwrap_or_default();
@@ -120,20 +111,23 @@ impl Parts {
             let is_later = |operation: &Operation| operation.ended > Some(through);
             part.is_changed = part.operations.last().is_some_and(is_later);
             let operations: Vec<&Operation> = part.operations.iter().chain(&open).collect();
-            if let Some(judged) = judge(model, &operations, through, &self.limits) {
-                self.bytes -= part.end();
-                found.push((key.clone(), judged));
+            match judge(model, &operations, through, &self.limits) {
+                Ok(None) => continue,
+                Ok(Some(operation)) => violations.push(OnlineViolation {
+                    part: key.clone(),
+                    operation: operation.clone(),
+                }),
+                Err(limit) => self.findings.give_up(key.clone(), limit),
             }
+            self.bytes -= part.end();
         }
-        // Only the first violation is reported, so put the earliest first.
-        found.sort_by_key(|(_, judged)| match judged {
-            Judged::Violated(operation) => operation.ended.map(|ended| ended.index),
-            Judged::GivenUp(_) => None,
-        });
+        self.findings.violations += violations.len() as u64;
+        if self.findings.violation.is_none() {
+            self.findings.violation = violations.into_iter().min_by_key(|it| it.operation.ended);
+        }
+        self.findings.checked_through = Some(through);
         (self.ended, self.to_judge) = (0, 0);
         self.checks += 1;
-        self.evict();
-        found
     }
 
     /// Returns the key of the operation's part, or `None` if the operation constrains nothing.
@@ -167,8 +161,7 @@ impl Parts {
         whole.operations.sort_by_key(|operation| operation.ended);
         if whole.is_finished {
             self.bytes -= whole.end();
-            self.found
-                .push((None, Judged::GivenUp(OnlineLimit::TiedParts)));
+            self.findings.give_up(None, OnlineLimit::TiedParts);
         }
         self.parts.insert(None, whole);
     }
@@ -179,8 +172,7 @@ impl Parts {
         let part = self.parts.entry(key).or_insert_with_key(|key| {
             let was_finished = self.evicted.remove(&FxBuildHasher.hash_one(key));
             if was_finished == Some(false) {
-                let given_up = Judged::GivenUp(OnlineLimit::Forgotten);
-                self.found.push((key.clone(), given_up));
+                self.findings.give_up(key.clone(), OnlineLimit::Forgotten);
             }
             Part {
                 is_finished: was_finished.is_some(),
@@ -197,7 +189,7 @@ impl Parts {
 
     /// Evicts the least recently used parts if the part or memory limit is exceeded. If memory use
     /// is still too high, gives up on the largest parts.
-    fn evict(&mut self) {
+    pub fn evict(&mut self) {
         if self.parts.len() <= self.limits.resting_parts_max
             && self.bytes as u64 <= self.limits.memory_bytes
         {
@@ -223,8 +215,7 @@ impl Parts {
                 return;
             };
             self.bytes -= part.end();
-            self.found
-                .push((key.clone(), Judged::GivenUp(OnlineLimit::Memory)));
+            self.findings.give_up(key.clone(), OnlineLimit::Memory);
         }
     }
 }
@@ -238,38 +229,27 @@ impl Part {
     }
 }
 
-/// Checks the operations of one part. Returns `None` if they are linearizable.
-fn judge(
+/// Checks the operations of one part. Returns the one whose completion makes them non-linearizable.
+fn judge<'o>(
     model: &Erased,
-    operations: &[&Operation],
+    operations: &[&'o Operation],
     through: Point,
     limits: &OnlineLimits,
-) -> Option<Judged> {
+) -> Result<Option<&'o Operation>, OnlineLimit> {
     let steps = limits
         .nodes_per_return_max
         .saturating_mul(operations.len() as u64);
     let budget = Budget::of_memory(limits.memory_bytes).with_nodes(steps);
-    let decide = |through| decide(model, &until(operations, through), &budget);
-    match decide(through) {
-        Finding::Linearizable => None,
-        Finding::Disagreement(_) => Some(Judged::GivenUp(OnlineLimit::Defect)),
-        Finding::Undecided { limit, .. } => Some(Judged::GivenUp(match limit {
-            Exhausted::Memory => OnlineLimit::Memory,
-            Exhausted::Time | Exhausted::Nodes | Exhausted::Cancelled => OnlineLimit::Work,
-        })),
-        Finding::Violated(_) => {
-            // Later events cannot undo a violation, so bisect for the first violating completion.
-            let mut ended = operations.to_vec();
-            ended.retain(|operation| is_closed(operation, through));
-            ended.sort_by_key(|operation| operation.ended);
-            let has_order = |operation: &&Operation| {
-                let ended = operation.ended.unwrap_or(through);
-                !matches!(decide(ended), Finding::Violated(_))
-            };
-            let first = ended.partition_point(has_order).min(ended.len() - 1);
-            Some(Judged::Violated(Box::new(ended[first].clone())))
-        }
+    let is_violated = |through| is_violated(model, &until(operations, through), &budget);
+    if !is_violated(through)? {
+        return Ok(None);
     }
+    // Later events cannot undo a violation, so bisect for the first violating completion.
+    let mut ended = operations.to_vec();
+    ended.retain(|operation| is_closed(operation, through));
+    ended.sort_by_key(|operation| operation.ended);
+    let first = ended.partition_point(|it| is_violated(it.ended.unwrap_or(through)) != Ok(true));
+    Ok(Some(ended[first.min(ended.len() - 1)]))
 }
 
 /// Returns whether the operation has certainly taken effect by `through`.
@@ -294,23 +274,29 @@ fn until(operations: &[&Operation], through: Point) -> Vec<Operation> {
     operations.filter(has_begun).map(known).collect()
 }
 
-/// Splits the operations into parts and returns the worst finding.
-fn decide(model: &Erased, operations: &[Operation], budget: &Budget) -> Finding {
+/// Splits the operations into parts, as the check of a whole history does, and decides each.
+fn is_violated(
+    model: &Erased,
+    operations: &[Operation],
+    budget: &Budget,
+) -> Result<bool, OnlineLimit> {
     let history = History::from_operations(operations);
     let operations = history.operations();
-    let Ok(parts) = normalise::parts(model, &operations) else {
-        // Each operation was accepted when it arrived.
-        return Finding::Disagreement("two readings of the history");
-    };
-    let mut undecided = Finding::Linearizable;
+    // Each operation was accepted when it arrived.
+    let parts = normalise::parts(model, &operations).map_err(|_| OnlineLimit::Defect)?;
+    let mut result = Ok(false);
     for part in parts {
-        match dispatch::decide(model, &operations, &Subject::Part(part), budget, false) {
-            Finding::Linearizable => {}
-            Finding::Violated(violation) => return Finding::Violated(violation),
-            other => undecided = other,
-        }
+        result = match dispatch::decide(model, &operations, &Subject::Part(part), budget, false) {
+            Finding::Linearizable => continue,
+            Finding::Violated(_) => return Ok(true),
+            Finding::Disagreement(_) => Err(OnlineLimit::Defect),
+            Finding::Undecided { limit, .. } => Err(match limit {
+                Exhausted::Memory => OnlineLimit::Memory,
+                Exhausted::Time | Exhausted::Nodes | Exhausted::Cancelled => OnlineLimit::Work,
+            }),
+        };
     }
-    undecided
+    result
 }
 
 /// Estimates a value's heap size in bytes.
