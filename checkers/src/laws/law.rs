@@ -31,6 +31,7 @@ pub enum Law {
     /// [`Model::leaves`] returns the only possible state after the operation.
     Leaves,
     /// [`Model::observed`] and [`Model::written`]: the observed value is the last one written.
+    /// [`Model::term`]: the observed sum is that of the earlier terms.
     Observed,
     /// [`Model::lacks`]: an observation that lacks an update is illegal after that update, until it
     /// is overwritten.

@@ -19,8 +19,8 @@ const WALKS_PER_STATE: usize = 8;
 const WALKS_MIN: usize = 32;
 /// The number of steps in a random walk.
 const STEPS_MAX: usize = 6;
-/// The number of steps in a walk that tests a projection.
-const ASPECT_STEPS: usize = 24;
+/// The number of steps in a walk from the initial state.
+const LONG_STEPS: usize = 24;
 /// The exclusive limit on the length of `rest` when testing `states_after`.
 const REST_MAX: usize = 7;
 
@@ -107,6 +107,7 @@ impl<'a, M: Model> Trial<'a, M> {
         self.each_step(Law::Moves, states, |state, op, next| {
             moves(model, state, op, next)
         })?;
+        self.terms(states)?;
         self.aspect(states)
     }
 
@@ -193,31 +194,42 @@ impl<'a, M: Model> Trial<'a, M> {
         let start = self.any(states);
         // The checker also includes its own start state.
         named.push(start.clone());
-        let (mut state, mut done) = (start.clone(), Vec::new());
-        for _ in 0..STEPS_MAX {
-            let op = *self.any(&updates);
-            let Some(next) = model.step(&state, op) else {
-                continue;
-            };
-            state = next;
-            done.push(op);
+        let (walk, reached) = self.walk(start, &updates, STEPS_MAX);
+        for (steps, state) in reached.iter().enumerate().skip(1) {
             self.report.count(Law::StatesAfter, 1);
-            let order = self.legal_order(&state, rest.clone());
+            let order = self.legal_order(state, rest.clone());
             let step = |state, op: &&M::Op| model.step(&state, op);
             let represents =
                 |named: &M::State| order.iter().try_fold(named.clone(), step).is_some();
             if !named.iter().any(represents) {
-                let left = model.describe_state(&state);
+                let left = model.describe_state(state);
                 let order: Vec<String> = order.iter().map(|op| model.describe(op)).collect();
                 let what = format!(
                     "operations leave a state that no returned state represents: {left}; then \
                      could follow: {}",
                     order.join(", ")
                 );
-                return self.broken(Law::StatesAfter, what, Some(start), &done);
+                return self.broken(Law::StatesAfter, what, Some(start), &walk[..steps]);
             }
         }
         Ok(())
+    }
+
+    /// Tries random `ops` in a row. Returns those that were legal, and all states from `start` on.
+    fn walk(
+        &mut self,
+        start: &M::State,
+        ops: &[&'a M::Op],
+        tries: usize,
+    ) -> (Vec<&'a M::Op>, Vec<M::State>) {
+        let (mut walk, mut reached) = (Vec::new(), vec![start.clone()]);
+        for &op in (0..tries).filter_map(|_| self.chance.pick(ops)) {
+            if let Some(next) = self.model.step(&reached[walk.len()], op) {
+                walk.push(op);
+                reached.push(next);
+            }
+        }
+        (walk, reached)
     }
 
     /// Returns a random sequence of `ops` that is legal from `state` and cannot be extended.
@@ -304,23 +316,37 @@ impl<'a, M: Model> Trial<'a, M> {
         if excluded.is_empty() {
             return Ok(());
         }
+        let keeping: Vec<&M::Op> = self.ops.iter().copied().filter(|op| !undoes(op)).collect();
         for start in states.iter().cycle().take(states.len().max(WALKS_MIN)) {
-            let Some(mut state) = model.step(start, first) else {
+            let Some(after) = model.step(start, first) else {
                 continue;
             };
-            let mut done = vec![first];
-            for _ in 0..STEPS_MAX {
+            let (walk, reached) = self.walk(&after, &keeping, STEPS_MAX);
+            for (steps, state) in reached.iter().enumerate() {
                 self.report.count(law, excluded.len());
-                if let Some(op) = excluded.iter().find(|op| model.step(&state, op).is_some()) {
-                    done.push(op);
+                if let Some(&op) = excluded.iter().find(|op| model.step(state, op).is_some()) {
+                    let done = [&[first], &walk[..steps], &[op]].concat();
                     let what = format!("the last operation is said to {claim}, and it is possible");
                     return self.broken(law, what, Some(start), &done);
                 }
-                let op = *self.any(self.ops);
-                if let Some(next) = model.step(&state, op).filter(|_| !undoes(op)) {
-                    state = next;
-                    done.push(op);
+            }
+        }
+        Ok(())
+    }
+
+    /// Checks that each sum that is found is what was added since the initial state.
+    fn terms(&mut self, states: &[M::State]) -> Checked {
+        let (model, initial) = (self.model, &states[0]);
+        for _ in states {
+            let (walk, _) = self.walk(initial, self.ops, LONG_STEPS);
+            let mut sum = 0;
+            for (step, (adds, found)) in walk.iter().map_while(|op| model.term(op)).enumerate() {
+                self.report.count(Law::Observed, 1);
+                if let Some(found) = found.filter(|found| *found != sum) {
+                    let what = format!("the last operation is said to find {found}, not {sum}");
+                    return self.broken(Law::Observed, what, Some(initial), &walk[..=step]);
                 }
+                sum += adds;
             }
         }
         Ok(())
@@ -331,23 +357,16 @@ impl<'a, M: Model> Trial<'a, M> {
         let (model, initial) = (self.model, &states[0]);
         let things = model.things(self.ops, self.ops);
         for thing in things.iter().cycle().take(states.len() * WALKS_PER_STATE) {
-            let (mut whole, mut alone, mut done) = (initial.clone(), initial.clone(), Vec::new());
-            for _ in 0..ASPECT_STEPS {
-                let op = *self.any(self.ops);
-                let Some(next) = model.step(&whole, op) else {
-                    continue;
-                };
-                whole = next;
-                done.push(op);
-                let Some(aspect) = model.aspect(op, thing) else {
-                    continue;
-                };
+            let (walk, _) = self.walk(initial, self.ops, LONG_STEPS);
+            let aspect = |step: usize| Some((step, model.aspect(walk[step], thing)?));
+            let mut alone = initial.clone();
+            for (step, aspect) in (0..walk.len()).filter_map(aspect) {
                 self.report.count(Law::Aspect, 1);
                 let Some(next) = model.step(&alone, &aspect) else {
                     let aspect = model.describe(&aspect);
                     let what =
                         format!("it happened, and what it does to {thing} alone cannot: {aspect}");
-                    return self.broken(Law::Aspect, what, Some(initial), &done);
+                    return self.broken(Law::Aspect, what, Some(initial), &walk[..=step]);
                 };
                 alone = next;
             }

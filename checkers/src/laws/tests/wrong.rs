@@ -19,6 +19,7 @@ use crate::{
 use RegisterOp::{Cas, Mismatch, Read, Write};
 
 mod askew;
+mod miscounted;
 mod misplaced;
 
 /// The defect of a [`Wrong`].
