@@ -34,7 +34,7 @@ use histories::{Operations, Value};
 use thiserror::Error;
 
 use crate::Check;
-use crate::model::brief;
+use crate::model::show;
 pub use bank::starting_balances;
 pub use context::AnalysisContext;
 use op::Op;
@@ -151,10 +151,7 @@ impl Analysis {
         if let Some(initial) = context.initial
             && let Some(hint) = self.hint_against(initial)
         {
-            let reason = format!(
-                "this check cannot start from {}",
-                brief(&initial.to_string())
-            );
+            let reason = format!("this check cannot start from {}", show(initial));
             return Check::unknown(self.as_str(), reason).with_hint(hint);
         }
         let all = || operations.iter().map(Op).collect::<Vec<Op>>();

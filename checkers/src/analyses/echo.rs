@@ -20,8 +20,5 @@ pub(super) fn check(ops: &[Op]) -> Check {
         }
     }
     tally.require("acknowledged", "nothing was answered");
-    if tally.count("strange") > 0 {
-        tally.unknown("there are operations other than echo");
-    }
-    tally.finish()
+    tally.finish_about("echoes")
 }

@@ -16,7 +16,7 @@ use histories::Value;
 use indexmap::IndexMap;
 use rustc_hash::{FxBuildHasher, FxHashSet};
 
-use super::op::{Op, by_key, doubt_refusals};
+use super::op::{Op, by_key, doubt_refusals, judge_origin};
 use super::tally::Tally;
 use crate::Check;
 use crate::words::amount;
@@ -78,7 +78,7 @@ pub(super) fn check(ops: &mut [Op], is_log: bool) -> Check {
             }
         }
         for (value, element) in elements {
-            element.judge_origin(key, value, &reads, is_log, &mut tally);
+            element.judge_adds(key, value, &reads, is_log, &mut tally);
             if !removed.contains(value) {
                 element.judge_survival(key, value, &reads, &mut tally);
             }
@@ -111,7 +111,7 @@ struct Element<'a> {
 
 impl Element<'_> {
     /// Counts the element, and checks that it was added before it was read, and often enough.
-    fn judge_origin(
+    fn judge_adds(
         &self,
         key: &Value,
         value: &Value,
@@ -133,17 +133,12 @@ impl Element<'_> {
             "recovered",
             usize::from(!is_acknowledged && begun.is_some()),
         );
-        let mut unexpected = |why: &str, shown_by: &[&Op]| {
-            let text = || format!("{first} found {value}, {why}");
-            tally.violation("unexpected", key, text, shown_by);
-        };
-        match (begun, self.adds.first()) {
-            (None, None) => unexpected("which no client added", &[first]),
-            (None, Some(add)) => unexpected("but every add of it failed", &[first, add]),
-            (Some(add), _) if first.precedes(add) => {
-                unexpected(&format!("which was added later, by {add}"), &[first, add]);
-            }
-            (Some(_), _) => {}
+        if let (None, Some(failed)) = (begun, self.adds.first()) {
+            let text = || format!("{first} found {value}, but every add of it failed");
+            tally.violation("unexpected", key, text, &[first, failed]);
+        } else {
+            let seen = (first, format_args!("found {value}"));
+            judge_origin(key, seen, (begun.copied(), "added"), tally);
         }
         // A log may have an element as often as it was added.
         let allowed = if is_log { possible.count().max(1) } else { 1 };

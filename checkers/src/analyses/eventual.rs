@@ -8,7 +8,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use histories::Value;
 use rustc_hash::{FxHashMap, FxHashSet};
 
-use super::op::{Op, by_key};
+use super::op::{Op, by_key, judge_origin};
 use super::tally::Tally;
 use crate::Check;
 
@@ -80,10 +80,8 @@ impl<'a> Set<'a> {
                 if add.is_some() {
                     set.known.entry(element).or_insert(read);
                 }
-                if add.is_none_or(|add| read.precedes(add)) {
-                    let text = || format!("{read} found {element}, which no client had added");
-                    tally.violation("unexpected", key, text, &[read]);
-                }
+                let found = (read, format_args!("found {element}"));
+                judge_origin(key, found, (add.copied(), "added"), tally);
             }
         }
         tally.add("known", set.known.len());

@@ -1,17 +1,17 @@
-//! Checks logs with offsets: each offset has one message, each message has one offset, and polls
-//! skip no messages.
+//! Checks logs with offsets: each offset has one message, each message has one offset for each
+//! send of it, and polls skip no messages.
 //!
 //! - `send` has the log as its key, takes the message and returns `[offset message]`.
 //! - `poll` takes a map from log to first offset and returns a map from log to a list of
 //!   `[offset message]`.
 //! - `commit` takes a map from log to offset, and `list` returns such a map.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use histories::Value;
 use rustc_hash::{FxHashMap, FxHashSet};
 
-use super::op::Op;
+use super::op::{Op, judge_origin};
 use super::tally::Tally;
 use crate::Check;
 use crate::words::amount;
@@ -40,8 +40,8 @@ type Entry<'a> = (i64, &'a Value);
 /// The observations of one log.
 #[derive(Default)]
 struct Log<'a> {
-    /// The first send of each message that did not fail.
-    sends: FxHashMap<&'a Value, &'a Op>,
+    /// The sends of each message that did not fail.
+    sends: FxHashMap<&'a Value, Vec<&'a Op>>,
     /// The message at each offset, with the operation that observed it.
     at: BTreeMap<i64, (&'a Value, &'a Op)>,
     acknowledged: Vec<(&'a Op, Entry<'a>)>,
@@ -90,7 +90,7 @@ fn add_to_logs<'a>(
             tally.add("sends", 1);
             let log = logs.entry(op.key.as_ref()?).or_default();
             if op.may_have_happened() {
-                log.sends.entry(&op.input).or_insert(op);
+                log.sends.entry(&op.input).or_default().push(op);
             }
             if op.is_ok() {
                 log.acknowledged.push((op, entry(&op.output)?));
@@ -151,24 +151,25 @@ fn map(value: &Value) -> Option<&[(Value, Value)]> {
 }
 
 impl Log<'_> {
-    /// Checks that offsets and messages map one to one, and that every message was sent.
+    /// Checks that each offset has one message, and that each message was sent often enough.
     fn judge_offsets(&mut self, key: &Value, tally: &mut Tally) {
         let polls = self.polls.iter();
         let polled = polls.flat_map(|(poll, _, entries)| entries.iter().map(|it| (*poll, *it)));
-        let mut places = FxHashMap::default();
+        let mut places: FxHashMap<&Value, BTreeSet<i64>> = FxHashMap::default();
         for (by, (offset, message)) in self.acknowledged.iter().copied().chain(polled) {
-            if !self.sends.contains_key(message) {
-                let text = || format!("{by} found {message}, which no client sent");
-                tally.violation("unexpected", key, text, &[by]);
-            }
+            let sends = self.sends.get(message).map_or(&[][..], Vec::as_slice);
+            let seen = (by, format_args!("found {message}"));
+            judge_origin(key, seen, (sends.first().copied(), "sent"), tally);
             let (known, first) = *self.at.entry(offset).or_insert((message, by));
             if known != message {
                 let text =
                     || format!("at offset {offset} {first} has {known} and {by} has {message}");
                 tally.violation("inconsistent offsets", key, text, &[first, by]);
             }
-            let place = *places.entry(message).or_insert(offset);
-            if place != offset {
+            let places = places.entry(message).or_default();
+            if places.len() < sends.len().max(1) {
+                places.insert(offset);
+            } else if let Some(place) = places.first().filter(|_| !places.contains(&offset)) {
                 let text = || format!("{message} is at offset {place} and at {offset}");
                 tally.violation("duplicated", key, text, &[by]);
             }
@@ -246,7 +247,8 @@ impl Log<'_> {
             }
             tally.add("last polls", 1);
             // A send with an unknown outcome may have begun only after this poll.
-            let is_later = |message| self.sends.get(message).is_some_and(|it| poll.precedes(it));
+            let last_send = |message| self.sends.get(message)?.last();
+            let is_later = |message| last_send(message).is_some_and(|send| poll.precedes(send));
             let mut known = self.at.range(from..);
             if let Some((offset, &(message, by))) = known.find(|(_, it)| !is_later(it.0)) {
                 let text = || {
@@ -431,6 +433,27 @@ mod tests {
                     .contains(expected_reason),
                 "{row}: {check:?}"
             );
+        }
+    }
+
+    #[test]
+    fn a_message_cannot_be_polled_before_it_is_sent() {
+        let row = "0-1 poll 0: 7@0; 2-3 send 7@0; 4-5 poll 1:";
+        let reason = check(&operations(row), None).reason.unwrap_or_default();
+        assert!(reason.contains("which was sent later"), "{reason}");
+    }
+
+    #[test]
+    fn a_message_may_have_one_offset_for_each_send() {
+        for (polls, verdict) in [
+            ("4-5 poll 0: 7@0 7@1; 6-7 poll 2:", Verdict::Valid),
+            ("4-5 poll 0: 7@0 7@1 7@2; 6-7 poll 3:", Verdict::Invalid),
+            ("4-5 poll 0: 7@0; 6-7 poll 1:", Verdict::Invalid),
+            ("4-5 poll 2:; 6-7 send? 7; 8-9 poll 2: 7@2", Verdict::Valid),
+        ] {
+            let row = format!("0-1 send 7@0; 2-3 send 7@1; {polls}");
+            let check = check(&operations(&row), None);
+            assert_eq!(check.verdict, verdict, "{row}: {check:?}");
         }
     }
 

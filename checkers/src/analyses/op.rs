@@ -7,6 +7,7 @@ use std::ops::Deref;
 
 use histories::{Operation, Outcome, Value};
 
+use super::tally::Tally;
 use crate::model::is_done;
 
 /// An operation. It is displayed by its [name](name_of).
@@ -87,6 +88,26 @@ pub(super) fn doubt_refusals(ops: &mut [Op], updates: &[&str]) -> usize {
         count += 1;
     }
     count
+}
+
+/// Reports what `reader` `saw` as unexpected unless it can have been `written` by then, and returns
+/// whether it can. `write` is the first attempt that did not fail.
+pub(super) fn judge_origin(
+    key: &Value,
+    (reader, saw): (&Op, fmt::Arguments<'_>),
+    (write, written): (Option<&Op>, &str),
+    tally: &mut Tally,
+) -> bool {
+    if write.is_some_and(|write| !reader.precedes(write)) {
+        return true;
+    }
+    let text = || match write {
+        None => format!("{reader} {saw}, which no client {written}"),
+        Some(write) => format!("{reader} {saw}, which was {written} later, by {write}"),
+    };
+    let shown_by = [&[reader], write.as_slice()].concat();
+    tally.violation("unexpected", key, text, &shown_by);
+    false
 }
 
 /// Groups operations by key, in invocation order. Operations without a key go under nil.

@@ -14,7 +14,7 @@ use histories::Value;
 use indexmap::IndexMap;
 use rustc_hash::FxBuildHasher;
 
-use super::op::{Highest, Op, by_key, doubt_refusals};
+use super::op::{Highest, Op, by_key, doubt_refusals, judge_origin};
 use super::tally::Tally;
 use crate::Check;
 use crate::words::amount;
@@ -108,23 +108,12 @@ impl<'a> Queue<'a> {
             let Some(&first) = item.deliveries.iter().min_by_key(|one| one.done()) else {
                 continue;
             };
-            match item.enqueues.first() {
-                None => {
-                    let text = || format!("{first} got {value}, which no client enqueued");
-                    tally.violation("unexpected", key, text, &[first]);
-                }
-                Some(&enqueue) if first.precedes(enqueue) => {
-                    let text =
-                        || format!("{first} got {value}, which was enqueued later, by {enqueue}");
-                    tally.violation("unexpected", key, text, &[first, enqueue]);
-                }
-                Some(_) if times > most => {
-                    let text = || {
-                        format!("{value} was delivered {times} times, and enqueued at most {most}")
-                    };
-                    tally.violation("duplicated", key, text, &item.deliveries);
-                }
-                Some(_) => {}
+            let seen = (first, format_args!("got {value}"));
+            let enqueue = (item.enqueues.first().copied(), "enqueued");
+            if judge_origin(key, seen, enqueue, tally) && times > most {
+                let text =
+                    || format!("{value} was delivered {times} times, and enqueued at most {most}");
+                tally.violation("duplicated", key, text, &item.deliveries);
             }
         }
     }

@@ -78,17 +78,28 @@ impl Tally {
         shown_by: &[&impl Borrow<Operation>],
     ) {
         self.add(kind, 1);
-        if self.count(kind) > KEPT_MAX {
-            return;
+        if self.count(kind) <= KEPT_MAX {
+            self.keep(kind, is_violation, key, text(), shown_by);
         }
+    }
+
+    /// The bulk of [`Tally::anomaly`], which would otherwise be compiled once for each caller.
+    fn keep(
+        &mut self,
+        kind: &'static str,
+        is_violation: bool,
+        key: &Value,
+        text: String,
+        shown_by: &[&impl Borrow<Operation>],
+    ) {
         let shown_by = shown_by.iter().map(|one| Witness::from((*one).borrow()));
         self.anomalies.push(Anomaly {
             kind,
             is_violation,
             key: Some(key.clone()).filter(|key| !key.is_nil()),
             text: match key {
-                Value::Nil => text(),
-                key => format!("key {key}: {}", text()),
+                Value::Nil => text,
+                key => format!("key {key}: {text}"),
             },
             operations: shown_by.collect(),
         });

@@ -43,8 +43,5 @@ pub(super) fn check(ops: &[Op]) -> Check {
     if let without @ 1.. = tally.count("without an id") {
         tally.unknown(format!("without an id: {}", amount(without, "answer")));
     }
-    if let strange @ 1.. = tally.count("strange") {
-        tally.unknown(format!("not generate: {}", amount(strange, "operation")));
-    }
-    tally.finish()
+    tally.finish_about("ids")
 }

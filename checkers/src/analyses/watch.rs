@@ -19,7 +19,7 @@ use std::collections::BTreeMap;
 use histories::Value;
 use rustc_hash::{FxHashMap, FxHashSet};
 
-use super::op::{Highest, Op, by_key};
+use super::op::{Highest, Op, by_key, judge_origin};
 use super::tally::Tally;
 use crate::Check;
 use crate::words::amount;
@@ -148,19 +148,8 @@ impl<'a> Stream<'a> {
             let newest = self.judge_order(key, watch, asked, tally);
             seen.extend(newest.max(resumed).map(|newest| (op.process, newest)));
             for (revision, value) in &watch.events {
-                match self.puts.get(value) {
-                    None => {
-                        let text =
-                            || format!("{op} shows {value} at {revision}, which no client put");
-                        tally.violation("unexpected", key, text, &[op]);
-                    }
-                    Some(&put) if op.precedes(put) => {
-                        let text =
-                            || format!("{op} shows {value} at {revision}, put later, by {put}");
-                        tally.violation("unexpected", key, text, &[op, put]);
-                    }
-                    Some(_) => {}
-                }
+                let seen = (op, format_args!("shows {value} at {revision}"));
+                judge_origin(key, seen, (self.puts.get(value).copied(), "put"), tally);
             }
         }
     }
