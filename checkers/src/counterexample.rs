@@ -1,7 +1,7 @@
 //! The operations that contradict each other, as data for reports.
 
 use histories::{Operation, Outcome, Value};
-use serde::ser::{SerializeMap, SerializeSeq, SerializeStruct};
+use serde::ser::{SerializeMap, SerializeStruct};
 use serde::{Serialize, Serializer};
 
 use crate::{Guarantees, Pattern};
@@ -125,27 +125,12 @@ pub(crate) struct Json<'a>(pub &'a Value);
 impl Serialize for Json<'_> {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         match self.0 {
-            Value::Nil => serializer.serialize_unit(),
-            Value::Bool(truth) => serializer.serialize_bool(*truth),
-            Value::Int(number) => serializer.serialize_i64(*number),
-            Value::Text(text) => serializer.serialize_str(text),
-            Value::List(values) => {
-                let mut list = serializer.serialize_seq(Some(values.len()))?;
-                for value in values {
-                    list.serialize_element(&Json(value))?;
-                }
-                list.end()
-            }
-            Value::Map(entries) => {
-                let mut map = serializer.serialize_map(Some(entries.len()))?;
-                for (key, value) in entries {
-                    match key.as_text() {
-                        Some(text) => map.serialize_entry(text, &Json(value))?,
-                        None => map.serialize_entry(&key.to_string(), &Json(value))?,
-                    }
-                }
-                map.end()
-            }
+            Value::List(values) => serializer.collect_seq(values.iter().map(Json)),
+            Value::Map(entries) => serializer.collect_map(entries.iter().map(|(key, value)| {
+                let name = key.as_text().map_or_else(|| key.to_string(), str::to_owned);
+                (name, Json(value))
+            })),
+            scalar => scalar.serialize(serializer),
         }
     }
 }

@@ -4,7 +4,7 @@ use histories::{FaultSpan, Operation, Operations, Outcome, Value};
 use rustc_hash::FxHashSet;
 
 use super::keys::{Key, Read};
-use crate::model::brief;
+use crate::model::show;
 use crate::words::listed;
 use crate::{Anomaly, Witness};
 
@@ -23,7 +23,7 @@ pub(super) fn difference(key: &Key, operations: &Operations<'_>, faults: &[Fault
             (format!("{what} on {on}, not on {not_on}"), lacking)
         }
         (known, found) => {
-            let (is, was) = (short(found), short(known));
+            let (is, was) = (show(found), show(known));
             (
                 format!("is {is} on {on}, but {was} on {not_on}"),
                 Some(known),
@@ -44,10 +44,6 @@ pub(super) fn difference(key: &Key, operations: &Operations<'_>, faults: &[Fault
         text,
         operations: change.iter().map(Witness::from).chain(reads).collect(),
     }
-}
-
-fn short(value: &Value) -> String {
-    brief(&value.to_string())
 }
 
 /// Groups the reads by value, largest group first.
@@ -102,7 +98,7 @@ fn change_of(key: &Key, value: &Value, operations: &Operations<'_>) -> Option<Op
 fn since(change: &Operation, faults: &[FaultSpan]) -> String {
     let seconds = |time_ns: u64| time_ns as f64 / 1e9;
     let (invoked, ended) = (change.invoked, change.ended.unwrap_or(change.invoked));
-    let (f, value) = (&change.f, short(written(change).unwrap_or(&Value::Nil)));
+    let (f, value) = (&change.f, show(written(change).unwrap_or(&Value::Nil)));
     let text = format!(
         ", since the {f} of {value} at {:.2} s",
         seconds(invoked.time_ns)
