@@ -100,8 +100,8 @@ impl Keys {
         number
     }
 
-    /// Groups items by the numbers that [`Keys::add`] gave them. Returns each [`Part::key`] with its
-    /// items, in order of appearance.
+    /// Groups items by the numbers that [`Keys::add`] gave them. Returns each [`Part::key`] with
+    /// its items, in order of appearance.
     pub(crate) fn divide<T>(self, items: Vec<(u32, T)>) -> Vec<(Option<Value>, Vec<T>)> {
         if self.is_whole {
             return vec![(None, items.into_iter().map(|(_, item)| item).collect())];

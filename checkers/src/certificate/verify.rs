@@ -322,7 +322,7 @@ impl Keys {
         }
     }
 
-    /// Divides the calls by their key numbers. A part with several linked keys has a list as its key.
+    /// Divides the calls by key number. A part with several linked keys has a list as its key.
     fn parts<Op>(self, calls: Vec<(usize, Span, Op)>) -> Vec<Part<Op>> {
         let root = |key| (!self.is_whole).then(|| self.links.find(key));
         let mut parts: IndexMap<_, (Vec<Value>, Vec<_>), FxBuildHasher> = IndexMap::default();
