@@ -74,6 +74,8 @@ pub struct Events {
     pub(crate) has_sets: bool,
     /// Whether every value is a pair, and the file lacks the invocations that would tell why.
     pub(crate) may_hide_keys: bool,
+    /// Whether the reader made up the invocations, because the file has none.
+    pub(crate) lacks_invocations: bool,
     /// Explicit invocation and completion pairs. If `None`, events are paired by process.
     pub(crate) pairs: Option<Vec<[u32; 2]>>,
 }

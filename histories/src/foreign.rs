@@ -38,6 +38,8 @@ pub(crate) fn repair_and_validate(
             Contradiction::IndexGoesBack { .. } => Some(sort_by_index(events)),
             Contradiction::StillOpen { .. } if !present.processes => assign_processes(events),
             Contradiction::StillOpen { .. } => lift_drains(events),
+            // New invocations would hide the order of the indexes.
+            Contradiction::NotInvoked { .. } if !is_by_index(events) => Some(sort_by_index(events)),
             Contradiction::NotInvoked { .. } => add_invocations(events),
             Contradiction::OtherName { .. } => split_drains(events),
             _ => None,
@@ -142,6 +144,10 @@ fn sort_by_index(events: &mut Events) -> String {
     "the events are in another order than their indexes, which count".to_owned()
 }
 
+fn is_by_index(events: &Events) -> bool {
+    (1..events.len()).all(|at| events.index(at - 1) < events.index(at))
+}
+
 /// Returns true if the events have real times rather than copies of their indexes.
 fn is_timed(events: &Events) -> bool {
     (0..events.len()).any(|at| events.times[at] != events.index(at))
@@ -209,6 +215,7 @@ fn add_invocations(events: &mut Events) -> Option<String> {
         let value = events.value_of(events.values[at]);
         matches!(value.as_list(), Some([key, _]) if key.as_list().is_none())
     });
+    let has_tokens = has_tokens(events);
     let mut whole = Events::new();
     for (position, event) in events.iter().enumerate() {
         let line = events.line(position).unwrap_or(0);
@@ -232,7 +239,7 @@ fn add_invocations(events: &mut Events) -> Option<String> {
         if is_client(position) {
             let invocation = Event {
                 kind: EventType::Invoke,
-                value: argument(&event),
+                value: argument(&event, has_tokens),
                 node: None,
                 error: None,
                 path: Vec::new(),
@@ -245,14 +252,37 @@ fn add_invocations(events: &mut Events) -> Option<String> {
     let lacks_argument =
         |at: usize| whole.values[at].is_nil() && whole.process(at) != Process::Nemesis;
     whole.may_hide_keys = are_pairs && (0..whole.len()).any(lacks_argument);
+    whole.lacks_invocations = true;
     *events = whole;
     let note = "no operation has an invocation: each completion is read as an operation of its own, \
                 one after the other";
     Some(note.to_owned())
 }
 
+/// Returns true if a number in the completion of an acquire cannot be its owner, because there are
+/// releases and none of them has a number.
+fn has_tokens(events: &Events) -> bool {
+    let release = events.symbol("release");
+    let releases = (0..events.len()).filter(|at| Some(events.fs[*at]) == release);
+    let mut values = releases.map(|at| events.value_of(events.values[at]));
+    let is_numbered = |value: Value| {
+        value.as_int().is_some() || matches!(value.as_list(), Some([_, Value::Int(_)]))
+    };
+    release.is_some() && !values.any(is_numbered)
+}
+
 /// Returns the argument that led to a completion. The value of a query is its result.
-fn argument(completion: &Event) -> Value {
+fn argument(completion: &Event, has_tokens: bool) -> Value {
+    match (&*completion.f, &completion.value) {
+        ("acquire" | "release", Value::Bool(_)) => return Value::Nil,
+        ("acquire", Value::Int(_)) if has_tokens => return Value::Nil,
+        ("acquire", Value::List(pair)) if has_tokens => {
+            if let [key, Value::Int(_)] = &pair[..] {
+                return Value::List(vec![key.clone(), Value::Nil]);
+            }
+        }
+        _ => {}
+    }
     let is_query = QUERIES.contains(&&*completion.f) && !has_steps(&completion.value);
     match completion.value.as_list() {
         _ if !is_query => completion.value.clone(),

@@ -37,6 +37,12 @@ impl History {
         self.events.may_hide_keys
     }
 
+    /// Returns false if the file has only completions. The reader then makes up the invocations,
+    /// and takes an update's value for its argument.
+    pub fn has_invocations(&self) -> bool {
+        !self.events.lacks_invocations
+    }
+
     /// Checks that the history is consistent: indexes and times never go back, every completion has
     /// an invocation with the same name and key, and no process has two operations open.
     ///

@@ -28,6 +28,24 @@ impl History {
         }
     }
 
+    /// Returns whether [`History::unify_numbers`] changes the digits of a client's value, as it
+    /// does for `"007"` and `1.50` but not for `"7"`.
+    pub fn has_unusual_numbers(&self) -> bool {
+        let events = &self.events;
+        let is_unusual = |text: &str| {
+            number(text).is_some_and(|plain| plain.to_string().trim_matches('"') != text)
+        };
+        let mut clients = (0..events.len()).filter(|at| events.process(*at) != Process::Nemesis);
+        self.has_numeric_text()
+            && clients.any(|at| {
+                let mut found = false;
+                each_scalar(&events.value_of(events.values[at]), &mut |value| {
+                    found |= value.as_text().is_some_and(is_unusual);
+                });
+                found
+            })
+    }
+
     /// Finds an integer written as a string or decimal. Returns it with its canonical form.
     pub fn odd_number(&self) -> Option<(Value, Value)> {
         let events = self.has_numeric_text().then_some(&self.events)?;

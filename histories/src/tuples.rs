@@ -1,6 +1,6 @@
 //! Independent keys as Jepsen writes them: the value of an operation is a tuple `[key value]`.
 
-use crate::drains::DRAIN;
+use crate::drains::{DEQUEUE, DRAIN};
 use crate::events::NEMESIS;
 use crate::{EventType, Events, History, Packed, Process, Value};
 
@@ -114,9 +114,10 @@ impl History {
 
     /// Splits each operation's `[key value]` tuple into a key and a value.
     ///
-    /// An operation without an argument takes the key of its result, if it has one. Other
-    /// completions may have an acknowledgement or a reason instead of the tuple, and some clients
-    /// return all results without the key. Those values are kept unchanged.
+    /// An operation without an argument takes the key of its result, or the history's only key if
+    /// such results omit it. Other completions may have an acknowledgement or a reason instead of
+    /// the tuple, and some clients return all results without the key. Those values are kept
+    /// unchanged.
     ///
     /// # Errors
     ///
@@ -124,20 +125,27 @@ impl History {
     pub fn split_tuples(&mut self) -> Result<(), NotTuples> {
         let answers = answers(&self.events);
         let answers_are_bare = self.answers_are_bare(&answers);
+        let omitted = omitted_key(&self.events, &answers);
         let mut split: Vec<(Packed, Packed)> = Vec::with_capacity(self.events.len());
         for (position, answer) in (0..).zip(answers) {
             let (key, value) = (self.events.key(position), self.events.values[position]);
             let nemesis = self.events.slots[position] == NEMESIS;
             let is_bare = match answer {
-                Answer::None | Answer::Unasked(_) => false,
+                Answer::None => false,
+                Answer::Unasked(_) => omitted.is_some(),
                 Answer::Word => true,
                 Answer::Keyed | Answer::List | Answer::Other => answers_are_bare,
             };
             if nemesis || value.is_nil() || is_bare {
-                split.push((key, value));
+                let invokes = !nemesis && self.events.kinds[position] == EventType::Invoke;
+                let omitted = omitted.filter(|_| invokes && key.is_nil());
+                split.push((omitted.unwrap_or(key), value));
                 continue;
             }
-            match tuple(&self.events, value) {
+            // Such a result is a list of two tuples.
+            let is_unasked = matches!(answer, Answer::Unasked(_));
+            let pair = tuple(&self.events, value);
+            match pair.filter(|[first, _]| !is_unasked || first.as_list().is_none()) {
                 Some([first, second]) if key.is_nil() => {
                     let second = self.events.pack(&second);
                     let key = self.events.pack(&first);
@@ -183,6 +191,27 @@ impl History {
             false => has(Answer::List) || has(Answer::Other),
         }
     }
+}
+
+/// Returns the only key of all arguments, if the operations without an argument have results and
+/// omit it there too.
+fn omitted_key(events: &Events, answers: &[Answer]) -> Option<Packed> {
+    let invocations = (0..events.len())
+        .filter(|at| events.kinds[*at] == EventType::Invoke && events.slots[*at] != NEMESIS);
+    let mut keys = invocations.filter_map(|at| events.list(events.values[at])?.get(0));
+    let key = keys.next()?;
+    let has_elements = ["add", "append", "broadcast", DRAIN].map(|f| events.symbol(f).is_some());
+    let is_element = |it: Packed| !it.is_nil() && events.list(it).is_none();
+    let results = (0..events.len()).filter(|at| matches!(answers[*at], Answer::Unasked(_)));
+    let mut results = results.map(|at| (at, events.list(events.values[at])));
+    let are_bare = results.clone().all(|(at, list)| {
+        let is_whole = events.symbol_name(events.fs[at]) != DEQUEUE && has_elements.contains(&true);
+        list.is_none_or(|list| is_whole && list.iter().all(is_element))
+    });
+    // Two elements may begin with the key by chance, but so does the tuple of a counter.
+    let is_proved =
+        results.any(|(_, it)| it.is_none_or(|it| it.len() != 2 || it.get(0) != Some(key)));
+    (are_bare && is_proved && keys.all(|other| other == key)).then_some(key)
 }
 
 /// Returns true if `value` is the list of a transaction's steps.

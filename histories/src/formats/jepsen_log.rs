@@ -38,7 +38,10 @@ pub(super) fn read(source: impl Read) -> Result<History, ReadError> {
         // Unrelated lines may quote a server's output in any encoding.
         let text = String::from_utf8_lossy(bytes);
         let line = &*plain(&text);
-        let Some(start) = operation_start(line, has_processes) else {
+        let may_be_quoted = |kind: &str, f: &str| {
+            !has_processes || kind == ":invoke" || builder.events().symbol(f).is_some()
+        };
+        let Some(start) = operation_start(line, may_be_quoted) else {
             return Ok(());
         };
         if is_comment(line) {
@@ -93,7 +96,7 @@ pub(crate) fn is_log(bytes: &[u8], lines_max: usize) -> bool {
         .filter_map(|line| std::str::from_utf8(line).ok())
         .any(|line| {
             let line = &*plain(line);
-            let start = operation_start(line, false).filter(|_| !is_comment(line));
+            let start = operation_start(line, |_, _| true).filter(|_| !is_comment(line));
             let mut words = tokens(&line[start.unwrap_or(line.len())..]).map(|(_, word)| word);
             match (words.next(), words.next()) {
                 (Some(first), Some(second)) if is_process(first) => {
@@ -115,9 +118,9 @@ fn is_comment(line: &str) -> bool {
     rest.len() < line.len() && is_marked
 }
 
-/// Returns the offset of the first field, if the line looks like an operation. `has_processes` says
-/// that an earlier operation named its process.
-fn operation_start(line: &str, has_processes: bool) -> Option<usize> {
+/// Returns the offset of the first field, if the line looks like an operation. `may_be_quoted` says
+/// whether a type and a name begin an operation although no process precedes them.
+fn operation_start(line: &str, may_be_quoted: impl Fn(&str, &str) -> bool) -> Option<usize> {
     let words: Vec<(usize, &str)> = tokens(line).take(PREFIX_WORDS_MAX).collect();
     let word = |number: usize| words.get(number).map_or("", |(_, word)| *word);
     let tab_follows = |number: usize| {
@@ -129,8 +132,11 @@ fn operation_start(line: &str, has_processes: bool) -> Option<usize> {
     let logger = (0..words.len()).find(|it| LOGGERS.contains(&word(*it).trim_end_matches(':')));
     let first = logger.map_or(0, |it| it + 1 + usize::from(word(it + 1) == "-"));
     // Without a process, as people quote operations. A line of a test's results may look the same.
-    let is_quoted = is_type(word(first)) && word(first + 1).starts_with(':');
-    if is_quoted && !word(first + 2).is_empty() && (!has_processes || tab_follows(first)) {
+    if let Some(f) = word(first + 1).strip_prefix(':')
+        && is_type(word(first))
+        && !word(first + 2).is_empty()
+        && (may_be_quoted(word(first), f) || tab_follows(first))
+    {
         return Some(words[first].0);
     }
     // Elsewhere in a line, `3 :ok 3` is part of a map of results, and `3 :ok replies` is prose.
