@@ -3,6 +3,7 @@
 pub mod args;
 pub mod exit;
 
+mod arguments;
 mod bisect;
 mod bounds;
 mod campaign;

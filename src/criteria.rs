@@ -62,17 +62,20 @@ impl Criteria {
                 .is_none_or(|it| it.kind != ModelKind::MultiRegister)
     }
 
+    /// Returns whether this model is used.
+    pub(crate) fn has_model(&self, kind: ModelKind) -> bool {
+        self.model.as_ref().is_some_and(|model| model.kind == kind)
+    }
+
     /// Returns whether the bank model or the bank check is used.
     pub fn is_of_bank(&self) -> bool {
-        let model = self.model.as_ref().map(|model| model.kind);
-        model == Some(ModelKind::Bank) || self.analyses.contains(&Analysis::Bank)
+        self.has_model(ModelKind::Bank) || self.analyses.contains(&Analysis::Bank)
     }
 
     /// Returns whether the model or a check sums values.
     pub fn needs_numbers(&self) -> bool {
-        let model = self.model.as_ref().map(|model| model.kind);
         let sums = [Analysis::Counter, Analysis::FinalCounter];
-        let is_counter = model == Some(ModelKind::Counter);
+        let is_counter = self.has_model(ModelKind::Counter);
         self.is_of_bank() || is_counter || self.analyses.iter().any(|one| sums.contains(one))
     }
 

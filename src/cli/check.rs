@@ -4,6 +4,7 @@ mod balances;
 mod choice;
 mod dialects;
 mod inference;
+mod misreadings;
 
 use std::mem::ManuallyDrop;
 use std::path::Path;
@@ -17,7 +18,7 @@ use super::args::{CheckArgs, KeysArg, LimitArgs};
 use super::bounds::Bounds;
 use super::exit::Exit;
 use super::input::{Form, Source, history_file};
-use super::{fail, print, print_verdict};
+use super::{arguments, fail, print, print_verdict};
 use crate::certificates::{self, WriteError};
 use crate::criteria::Criteria;
 use crate::judge::{Judged, judge, parts};
@@ -65,6 +66,9 @@ pub fn check(args: &CheckArgs) -> Exit {
     bounds.end();
     match judged {
         Ok(mut judged) => {
+            if let Err(why) = misreadings::review(args, &history, &criteria, &mut judged.report) {
+                return fail(Exit::Usage, format!("{}: {why}", args.file.display()));
+            }
             if !args.numbers_by_value {
                 note_number_format(&history, &criteria, &mut judged.report);
             }
@@ -118,11 +122,18 @@ fn check_in_parts(
     let form = Form {
         format: Format::Jsonl,
         tuples: Tuples::No,
+        is_respelled: false,
     };
     let (criteria, _) = choice::resolve(args, &mut parts.outline().clone(), form)?;
     let decided = parts::Decided::default();
     let limits = bounds.left(limits);
-    let (part, judged) = parts::judge_parts(parts, &decided, &criteria, &limits, &bounds.cancel)?;
+    let (part, mut judged) =
+        parts::judge_parts(parts, &decided, &criteria, &limits, &bounds.cancel)?;
+    if is_foreign {
+        arguments::require(&part, &criteria)
+            .and_then(|()| misreadings::review(args, &part, &criteria, &mut judged.report))
+            .map_err(|why| format!("{}: {why}", args.file.display()))?;
+    }
     Ok(Some((part, criteria, judged)))
 }
 
@@ -221,6 +232,7 @@ fn note_number_format(history: &History, criteria: &Criteria, report: &mut Repor
         Verdict::Valid => None,
         // To a bank, the accounts 1 and "1" are the same.
         Verdict::Invalid if criteria.is_of_bank() => None,
+        Verdict::Invalid if choice::joins_texts(history, criteria) => None,
         Verdict::Invalid => history.other_form().map(|(found, written)| {
             format!(
                 "{found} was found and never written, but {written} was: --numbers-by-value takes them \

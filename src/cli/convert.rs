@@ -9,9 +9,11 @@ use std::time::Duration;
 use histories::{Format, History};
 
 use super::args::ConvertArgs;
+use super::arguments::require_invocations;
 use super::exit::Exit;
 use super::fail;
 use super::input::{Source, format_named};
+use crate::criteria::Criteria;
 use crate::interrupt::{ENDED_BY_SIGNAL, Interrupt};
 use crate::reports::progress::say;
 
@@ -49,6 +51,9 @@ fn try_convert(args: &ConvertArgs) -> Result<(), String> {
         numbers_by_value: false,
     };
     let (history, _) = source.read()?;
+    // OUT would have invocations, and no longer show that their arguments are made up.
+    require_invocations(&history, &Criteria::default())
+        .map_err(|why| format!("{}: {why}", args.input.display()))?;
     write(&history, format, output, args.force)?;
     let left_out = histories::left_out(&history, format);
     if !left_out.is_empty() {

@@ -31,6 +31,8 @@ pub struct Form {
     pub format: Format,
     /// `Surely` if the keys were taken from tuples, and `Perhaps` if that was left in doubt.
     pub tuples: Tuples,
+    /// Whether `--numbers-by-value` changed the digits of a value, as from `"007"` to 7.
+    pub is_respelled: bool,
 }
 
 impl Source<'_> {
@@ -62,11 +64,17 @@ impl Source<'_> {
             Some(FailedCasArg::NoEffect) => history.failed_cas = FailedCas::NoEffect,
             None => {}
         }
+        let is_respelled = self.numbers_by_value && history.has_unusual_numbers();
         if self.numbers_by_value {
             history.unify_numbers();
         }
         let tuples = self.place_keys(&mut history)?;
-        Ok((history, Form { format, tuples }))
+        let form = Form {
+            format,
+            tuples,
+            is_respelled,
+        };
+        Ok((history, form))
     }
 
     /// Extracts the keys from the values if they are tuples.

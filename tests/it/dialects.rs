@@ -221,6 +221,231 @@ fn a_guess_changes_no_verdict() {
     ]);
 }
 
+#[test]
+fn arguments_only_in_the_completion() {
+    let late = "only in the completion";
+    let added = "add nil -> 5; read nil -> 5";
+    let open = "0 :invoke add nil; 0 :info add 5; read nil -> 5";
+    let timed_out = "add nil; 0 :invoke add nil; 0 :info add \"timeout\"; read nil -> 2";
+    let written = "0 :invoke write nil; 0 :info write 5; read nil -> 5";
+    let steps = "txn nil -> [[:append 1 2]]; 1 :invoke txn nil; txn nil -> [[:r 1 ";
+    let owners = "acquire nil -> :a; 1 :invoke release nil; 1 :ok release :a; 2 :invoke acquire nil; \
+                  2 :ok acquire :b; 2 :invoke release nil; 2 :ok release :b; acquire nil -> :a";
+    let counts = "increment nil -> 1; increment nil -> 2; read nil -> 2";
+    check(&[
+        (added, "--check counter", 2, late),
+        (added, "--check final-counter", 2, late),
+        ("add nil -> 5; read nil -> 1", "--check counter", 2, late),
+        (open, "--model counter", 2, late),
+        (open, "--check counter", 2, late),
+        (timed_out, "--model counter", 0, "VALID"),
+        (
+            "increment nil -> 5; read nil -> 5",
+            "--check counter",
+            2,
+            late,
+        ),
+        (counts, "--check counter", 0, "VALID"),
+        ("add nil -> :a; read nil -> [:a]", "--check set", 2, late),
+        ("append nil -> 1; read nil -> [1]", "--check log", 2, late),
+        (
+            "enqueue nil -> :a; dequeue nil -> :a",
+            "--check queue",
+            2,
+            late,
+        ),
+        ("echo nil -> :a", "--check echo", 2, late),
+        (written, "--model register", 2, late),
+        (
+            "write nil -> 3; read nil -> [3 nil]",
+            "--model versioned-register",
+            0,
+            "VALID",
+        ),
+        (
+            &format!("{steps}[2 1]]]"),
+            "--check list-append",
+            2,
+            "no steps",
+        ),
+        (
+            &format!("{steps}[2]]]"),
+            "--check list-append",
+            3,
+            "UNKNOWN",
+        ),
+        (owners, "--check lock", 2, late),
+    ]);
+}
+
+#[test]
+fn locks_without_invocations() {
+    let held = |[first, second]: [&str; 2], release: &str| {
+        format!("0 :ok acquire {first}; 0 :ok release {release}; 1 :ok acquire {second}")
+    };
+    let refused = "0 :ok acquire 1; 1 :ok acquire false; 0 :ok release true";
+    let owners = "acquire 2; release 2; acquire 1; release 1";
+    let fenced = "--model fenced-lock";
+    check(&[
+        (&held(["1", "2"], "nil"), fenced, 0, "VALID"),
+        (&held(["2", "1"], "nil"), fenced, 1, "INVALID"),
+        (&held(["2", "1"], "nil"), "--check lock", 1, "not larger"),
+        (&held(["1", "2"], "nil"), "--model mutex", 2, "fenced-lock"),
+        (&held(["[7 1]", "[7 2]"], "[7 nil]"), fenced, 0, "VALID"),
+        (&held(["1", "2"], "1"), fenced, 0, "VALID"),
+        (&held(["1", "2"], "0"), fenced, 2, "whose lock"),
+        (&held(["1", "2"], ":a"), fenced, 2, "whose lock"),
+        (&held([":a", ":b"], "nil"), "--model mutex", 2, "whose lock"),
+        (&held(["2", "1"], "2"), "--model mutex", 0, "VALID"),
+        (&held(["2", "1"], "2"), "--check lock", 2, "or its token"),
+        (refused, fenced, 0, "VALID"),
+        (owners, "--check lock", 2, "or its token"),
+    ]);
+}
+
+#[test]
+fn results_without_invocations() {
+    let unknown = "does not tell the argument";
+    let sums = "0 :ok add-and-get 1; 0 :ok add-and-get 2";
+    let counts = "0 :ok increment 1; 0 :ok increment 2; 0 :ok read 2";
+    let open = "0 :ok write 1; 0 :info write :timed-out; 1 :ok read 2";
+    let flags = "0 :ok write true; 0 :ok write false; 0 :ok read true";
+    let cleared = "0 :ok write 1; 0 :ok write nil; 0 :ok read nil";
+    let sorted = "0 :ok read 1, :index 1; 1 :ok write 1, :index 0";
+    let register = "--model register";
+    check(&[
+        (sums, "--model counter", 2, unknown),
+        (sums, "--check counter", 2, unknown),
+        (counts, "--model counter", 2, unknown),
+        (
+            "0 :ok add 2; 0 :ok increment nil; 0 :ok read 3",
+            "--model counter",
+            0,
+            "VALID",
+        ),
+        (
+            "0 :ok add 1; 0 :ok contains true",
+            "--model set",
+            2,
+            unknown,
+        ),
+        ("0 :ok add true; 0 :ok read [1]", "--check set", 2, unknown),
+        ("0 :ok echo :a", "--check echo", 2, unknown),
+        (
+            "0 :ok write 1; 0 :ok read [1 :a]",
+            "--model versioned-register",
+            2,
+            unknown,
+        ),
+        ("0 :ok write nil; 0 :ok read 17", register, 2, unknown),
+        ("0 :ok write \"OK\"; 0 :ok read 17", register, 2, unknown),
+        (open, register, 2, unknown),
+        (flags, register, 1, "are taken to run"),
+        (cleared, register, 0, "VALID"),
+        (sorted, register, 0, "VALID"),
+    ]);
+    let folder = store();
+    let (file, out) = (folder.path().join("in"), folder.path().join("out.edn"));
+    fs::write(&file, edn(sums)).unwrap();
+    whitewater(&["convert", text(&file), text(&out)])
+        .expect(2)
+        .says(&[unknown]);
+}
+
+#[test]
+fn appended_texts_are_no_numbers() {
+    let by_value = "--model kv --numbers-by-value";
+    let twice = |piece: &str, found: &str| {
+        format!("append \"{piece}\"; append \"{piece}\"; get nil -> \"{found}\"")
+    };
+    check(&[
+        (&twice("007", "007007"), by_value, 2, "leave out"),
+        (&twice("007", "77"), by_value, 2, "leave out"),
+        (&twice("1 ", "1 1 "), by_value, 2, "leave out"),
+        (&twice("007", "007007"), "--model kv", 0, "VALID"),
+        (&twice("7", "77"), by_value, 0, "VALID"),
+        (&twice("7", "7"), by_value, 1, "INVALID"),
+        ("put 17.0; get nil -> 17", by_value, 0, "VALID"),
+    ]);
+}
+
+#[test]
+fn reads_that_omit_the_key() {
+    let set = |read: &str| format!("add [7 1]; add [7 2]; read {read}");
+    let (asked, unasked) = (set("[7 nil] -> [1 2]"), set("nil -> [1 2]"));
+    let either = "--keys tuple if those are tuples";
+    let log = "append [7 1]; append [8 2]; read nil -> [7 [1]]; read nil -> [8 [2]]";
+    let queue = "enqueue [7 1]; dequeue nil -> 1";
+    let register = "write [7 1]; read nil -> 1";
+    check(&[
+        (
+            &asked,
+            "--check set",
+            1,
+            "omit the key, say --keys tuple)\n",
+        ),
+        (&asked, "--check set --keys tuple", 0, "VALID"),
+        (&unasked, "--check set", 2, either),
+        (&unasked, "--model set", 2, either),
+        (&unasked, "--check set --keys tuple", 0, "VALID"),
+        (&unasked, "--model set --keys tuple", 0, "VALID"),
+        (&unasked, "--check set --keys field", 1, "lost (2)"),
+        (
+            &set("nil -> [1]"),
+            "--check set --keys tuple",
+            1,
+            "lost (1)",
+        ),
+        (&set("nil -> [[7 1]]"), "--check set", 1, "lost (1)"),
+        (
+            "add [7 1]; add [8 2]; read nil -> [1]",
+            "--check set --keys tuple",
+            2,
+            "a tuple",
+        ),
+        (
+            "add [7 2]; read nil -> [7 2]",
+            "--check counter --keys tuple",
+            0,
+            "VALID",
+        ),
+        (log, "--check log", 2, either),
+        (log, "--check log --keys tuple", 0, "VALID"),
+        (queue, "--check queue", 2, either),
+        (queue, "--model fifo-queue --keys tuple", 0, "VALID"),
+        (register, "--model register", 2, either),
+        (register, "--model register --keys tuple", 0, "VALID"),
+        (register, "--model register --initial 1", 1, "INVALID"),
+    ]);
+}
+
+#[test]
+fn queries_whose_key_nothing_shows() {
+    let taken = "enqueue [1 5]; 1 :invoke dequeue nil; dequeue [1 nil]";
+    let drained = "enqueue [1 5]; enqueue [1 6]; drain nil -> [[1 5] [1 6]]";
+    check(&[
+        (taken, "--check queue", 2, "has no key"),
+        (
+            "write [1 5]; read nil",
+            "--model register --keys tuple",
+            2,
+            "has no key",
+        ),
+        (drained, "--check queue --keys tuple", 2, "expected a tuple"),
+    ]);
+}
+
+#[test]
+fn blanks_and_capitals() {
+    let deleted = "get nil -> \"\"; put \"a\"; delete nil; get nil -> \"\"";
+    let routed = "write 1, :Key 1; read nil, :Key 2";
+    check(&[
+        (deleted, "--model kv", 2, "record nil for a missing key"),
+        (deleted, "--model kv --initial \"\"", 1, "INVALID"),
+        (routed, "--model register", 2, "rename it to key"),
+    ]);
+}
+
 /// Only the last reads of a stored test are final, and only for the check of final reads.
 #[test]
 fn final_reads_of_a_stored_counter() {

@@ -188,3 +188,16 @@ fn folders_of_jepsens_store() {
             .says(&[words, "hint: "]);
     }
 }
+
+/// Skipping such a line would hide the read.
+#[test]
+fn a_line_of_a_log_that_lost_its_process_is_refused() {
+    let folder = store();
+    let file = folder.path().join("history");
+    for read in [":invoke :read nil\n", "0 :invoke :read nil\n"] {
+        let log = format!("0 :invoke :write 1\n0 :ok :write 1\n{read}:ok :read 2\n");
+        check(&file, &log, &["--model", "register"])
+            .expect(2)
+            .says(&["expected :process"]);
+    }
+}

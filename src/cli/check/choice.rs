@@ -8,6 +8,7 @@ use workloads::Workload;
 
 use super::{balances, dialects, inference};
 use crate::cli::args::{CheckArgs, KeysArg, NilReadsArg};
+use crate::cli::arguments;
 use crate::cli::input::{Form, history_file, suggest};
 use crate::criteria::Criteria;
 use crate::judge::named_models::bounds;
@@ -29,6 +30,8 @@ const BLANK_KEYS: &str = "a get returned \"\", which was never written, and none
 
 const PAIRS: &str =
     "the lists of two are taken for plain values (--keys tuple takes keys from them)";
+
+const SEQUENTIAL: &str = "without invocations, the operations are taken to run one after the other";
 
 /// Applies the options to the criteria, and adapts the history to them. Returns the criteria, and
 /// notes on all that was assumed.
@@ -56,8 +59,16 @@ pub fn resolve(
             false => initial,
         });
     }
+    if form.is_respelled && joins_texts(history, &criteria) {
+        return Err(format!(
+            "{file}: appends join texts, so \"007\" and 7.0 cannot count as 7 (hint: leave out \
+             --numbers-by-value; to the model kv, 17 and \"17\" are equal anyway)"
+        ));
+    }
+    let is_sequential = !history.has_invocations();
     let mut notes = Vec::new();
     if history.header.run.is_none() {
+        arguments::require(history, &criteria).map_err(|why| format!("{file}: {why}"))?;
         let origin = dialects::Origin {
             is_stored: args.file.is_dir(),
             had_tuples: form.tuples == Tuples::Surely,
@@ -99,7 +110,13 @@ pub fn resolve(
     // These were printed when they were found.
     notes.splice(..0, explanation);
     notes.extend((form.tuples == Tuples::Perhaps).then(|| PAIRS.to_owned()));
+    notes.extend(is_sequential.then(|| SEQUENTIAL.to_owned()));
     Ok((criteria, notes))
+}
+
+/// Returns true if the history's values are pieces of text, even those that look like numbers.
+pub fn joins_texts(history: &History, criteria: &Criteria) -> bool {
+    criteria.has_model(ModelKind::Kv) && history.events.symbol("append").is_some()
 }
 
 /// Returns the requested criteria, or else infers them from the header or the Jepsen store. Those

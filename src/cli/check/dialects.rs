@@ -6,11 +6,12 @@ use std::mem::take;
 use checkers::{Analysis, ModelKind};
 use histories::{History, Operation, Outcome, Process, Value};
 
+use crate::cli::arguments::located;
 use crate::criteria::Criteria;
 use crate::units::amount;
 
 /// What clients answer to a dequeue from an empty queue.
-const EMPTY: [&str; 2] = ["empty", "exhausted"];
+pub const EMPTY: [&str; 2] = ["empty", "exhausted"];
 
 /// Rewrites some operations, and returns their number.
 type Change = fn(&mut [Operation]) -> usize;
@@ -49,6 +50,9 @@ pub fn adapt(
 ) -> Result<Vec<String>, String> {
     require_values(history)?;
     require_lists(history, criteria)?;
+    if origin.had_tuples {
+        require_keys(history)?;
+    }
     let changes = changes(history, criteria, origin);
     let has = |check: Analysis| criteria.analyses.contains(&check);
     if changes.is_empty() && !has(Analysis::EventualSet) {
@@ -140,8 +144,16 @@ fn changes(history: &History, criteria: &Criteria, origin: Origin) -> Vec<(Chang
     rows.map(|(_, change, note)| (change, note)).collect()
 }
 
-/// Refuses a history whose values are in a field of another name. It would always be valid.
+/// Refuses a history whose keys or values are in a field of another name.
 fn require_values(history: &History) -> Result<(), String> {
+    for known in ["key", "value"] {
+        let mut names = history.passed_over.iter();
+        if let Some(name) = names.find(|name| name.eq_ignore_ascii_case(known)) {
+            return Err(format!(
+                "the field {name} is not known (hint: rename it to {known})"
+            ));
+        }
+    }
     let events = &history.events;
     let writes = ["write", "put"].iter().any(|f| events.symbol(f).is_some());
     let operations = || (0..events.len()).filter(|at| events.process(*at) != Process::Nemesis);
@@ -155,6 +167,28 @@ fn require_values(history: &History) -> Result<(), String> {
         ));
     }
     Ok(())
+}
+
+/// Refuses a query that shows its key neither in its argument nor in its result. It would observe
+/// nothing, and take nothing.
+fn require_keys(history: &History) -> Result<(), String> {
+    let operations = history.operations();
+    let lacks_key = |number: &usize| {
+        let one = operations.packed(*number);
+        one.key.is_nil()
+            && match operations.symbol_name(one.f) {
+                "read" | "get" => one.outcome == Outcome::Ok,
+                "dequeue" | "drain" | "pop" | "remove-min" => one.outcome != Outcome::Fail,
+                _ => false,
+            }
+    };
+    match (0..operations.len()).find(lacks_key) {
+        None => Ok(()),
+        Some(number) => Err(format!(
+            "{} has no key, although the other values are tuples (hint: invoke it with [key nil])",
+            located(&operations.get(number))
+        )),
+    }
 }
 
 /// Refuses sets where the order of a read is judged. They are read as sorted lists.
@@ -174,15 +208,6 @@ fn require_lists(history: &History, criteria: &Criteria) -> Result<(), String> {
 /// Refuses a history in which every element that `query` found would seem to come from nowhere.
 fn require_updates(operations: &[Operation], names: &[&str], query: &str) -> Result<(), String> {
     let is_update = |one: &&Operation| names.contains(&&*one.f);
-    let is_late = |one: &&Operation| one.input.is_nil() && one.output.as_int().is_some();
-    if let Some(one) = operations.iter().filter(is_update).find(is_late) {
-        return Err(format!(
-            "line {}: {} names its element only in the completion (hint: name it in the invocation, \
-             because an unknown outcome has no result)",
-            one.line.unwrap_or(0),
-            one.f
-        ));
-    }
     let is_query = |one: &&Operation| [query, "drain"].contains(&&*one.f);
     let has_found = |one: &Operation| match &one.output {
         Value::List(elements) => !elements.is_empty(),
