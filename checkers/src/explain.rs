@@ -24,6 +24,7 @@ mod sums;
 mod weaken;
 
 use histories::{Operations, Outcome};
+use rustc_hash::FxHashSet;
 
 pub use lanes::lanes;
 pub use pattern::Pattern;
@@ -34,19 +35,15 @@ use crate::dispatch::{self, Violation};
 use crate::limits::{Budget, Limits};
 use crate::linearizability::words::{disagreement, name_of, violated};
 use crate::oracle;
-use crate::registers::{self, Excerpt};
+use crate::registers;
 use crate::search::{self, Decision, Problem};
-use crate::subject::Subject;
+use crate::subject::{InRegisters, Subject};
 use crate::{Cancel, Check, CoreOperation, Counterexample, Model};
 
 /// How long the search for a core may take. It ends much sooner once any core is known.
 const TIME_MS_MAX: u64 = 3_000;
-/// The maximum number of configurations that the oracle may visit.
+/// The maximum number of configurations that a second opinion on the core may visit.
 const ORACLE_NODES_MAX: u64 = 50_000;
-/// The search budget for confirming and further shrinking a core from a faster engine.
-const CONFIRM_NODES_MAX: u64 = 1_000_000;
-
-type Core<'m, M> = Shrunk<Problem<'m, M>>;
 
 /// Returns the check result of a violated part, and a few operations that contradict each other.
 ///
@@ -63,7 +60,8 @@ pub(crate) fn explain<M: Model>(
     let (shrunk, event) = find_core(model, operations, subject, violation, &budget);
     let (core, key) = (&shrunk.core, subject.key());
     let has_order = ask_oracle(core);
-    if has_order.unwrap_or(shrunk.contradicted) {
+    let by_search = || search::decide(core, &budget.with_nodes(ORACLE_NODES_MAX).for_cross_check());
+    if has_order.unwrap_or_else(|| by_search().0 == Decision::Linearizable) {
         let reason = format!(
             "{}the search and the exhaustive search disagree about {} operations",
             name_of(key),
@@ -115,7 +113,7 @@ fn find_core<'m, M: Model>(
     subject: &Subject<M::Op>,
     violation: &Violation,
     budget: &Budget,
-) -> (Core<'m, M>, Option<usize>) {
+) -> (Shrunk<'m, M>, Option<usize>) {
     let budget = &budget.within_ms(TIME_MS_MAX);
     let mut event = violation.event;
     let mut smallest = Smallest::new(budget, 0);
@@ -138,7 +136,6 @@ fn find_core<'m, M: Model>(
     let whole = || Shrunk {
         core: subject.part(model, operations).problem(model, true),
         minimal: false,
-        contradicted: false,
     };
     (smallest.best.unwrap_or_else(whole), event)
 }
@@ -150,40 +147,44 @@ fn core_of<'m, M: Model>(
     subject: &Subject<M::Op>,
     violation: &Violation,
     budget: &Budget,
-) -> (Option<Core<'m, M>>, Option<usize>) {
+) -> (Option<Shrunk<'m, M>>, Option<usize>) {
     let (mut event, hint) = (violation.event, violation.hint.as_deref());
-    // The register engines check candidates much faster than the general search.
-    if let Some(seen) = violation
-        .in_registers
-        .then(|| subject.registers(model))
-        .flatten()
+    let mut smallest = Smallest::new(budget, violation.nodes);
+    // These candidates take one pass over a register, and need few of its operations parsed.
+    if violation.in_registers
+        && let Some(InRegisters { history, .. }) = subject.registers(model)
     {
-        let whole = Excerpt::whole(seen.history.into_owned(), subject.names_states(model));
-        event = event.or_else(|| registers::shortest_bad_prefix(&whole.history, budget));
-        let mut smallest = Smallest::new(budget, violation.nodes);
-        let prefix = event.map(|event| whole.weakened(event + 1, |_| true));
-        smallest.shrink(|budget| propose::stale_read(prefix.as_ref().unwrap_or(&whole), budget));
-        if event.is_none() && hint.is_none() {
-            smallest.shrink(|budget| propose::window(&whole, budget));
-            smallest.shrink(|left| {
-                let part = subject.part(model, operations);
-                let likely = dispatch::likely_event(model, &part, &left.with_nodes(budget.nodes))?;
-                propose::suffix(&whole, likely + 1, left)
-            });
-        }
-        propose::in_general(&mut smallest, &whole, event, hint);
-        let core = smallest
-            .best
-            .map(|it| subject.excerpt(model, operations, &it.core));
-        return (core.and_then(|core| confirm(core, budget)), event);
+        event = event.or_else(|| registers::shortest_bad_prefix(&history, budget));
+        smallest.shrink(|budget| {
+            propose::stale_read(model, operations, subject, &history, event)?.if_violated(budget)
+        });
+        smallest.shrink(|budget| {
+            let blamed: FxHashSet<u32> = hint?.iter().copied().collect();
+            let hinted = subject.weakened(model, operations, |call| blamed.contains(&call));
+            let is_small = hinted.calls.len() <= oracle::OPERATIONS_MAX;
+            is_small.then(|| hinted.if_violated(budget))?
+        });
+    }
+    if smallest.is_done() {
+        return (smallest.best, event);
     }
     let part = subject.part(model, operations);
-    let mut smallest = Smallest::new(budget, violation.nodes);
-    smallest.attempt(|budget| confirm(violation.excised?.of(&part.problem(model, true))?, budget));
+    smallest.shrink(|budget| {
+        violation
+            .excised?
+            .of(&part.problem(model, true))?
+            .if_violated(budget)
+    });
     if smallest.is_done() {
         return (smallest.best, event);
     }
     let whole = part.problem(model, false);
+    if violation.in_registers && event.is_none() && hint.is_none() {
+        smallest.shrink(|left| {
+            let likely = dispatch::likely_event(model, &part, &left.with_nodes(budget.nodes))?;
+            propose::suffix(&whole, likely + 1, left)
+        });
+    }
     smallest.keep(propose::pinned(&whole, event, hint, budget));
     let mut near = event;
     if event.is_none()
@@ -196,24 +197,6 @@ fn core_of<'m, M: Model>(
     }
     propose::in_general(&mut smallest, &whole, near, hint);
     (smallest.best, event)
-}
-
-/// Confirms a core from another engine with the general search, and shrinks it further.
-fn confirm<'m, M: Model>(problem: Problem<'m, M>, budget: &Budget) -> Option<Core<'m, M>> {
-    match search::decide(&problem, &budget.with_nodes(CONFIRM_NODES_MAX)) {
-        (Decision::NotLinearizable { event }, nodes) => {
-            let mut smallest = Smallest::new(budget, nodes);
-            propose::in_general(&mut smallest, &problem, Some(event), None);
-            smallest.best
-        }
-        // The search did not confirm the violation, so the oracle decides if it can. If it cannot
-        // and the search found a linearization, two engines disagree.
-        (decision, _) => Some(Shrunk {
-            core: problem,
-            minimal: false,
-            contradicted: decision == Decision::Linearizable,
-        }),
-    }
 }
 
 /// Returns whether the oracle finds a linearization from any start state of the problem.

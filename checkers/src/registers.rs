@@ -10,14 +10,11 @@ pub(crate) mod overwrite;
 mod reveal;
 mod stale;
 mod unwritten;
-mod weaken;
 pub(crate) mod zones;
 
-pub(crate) use decide::{Opinion, decide, decide_excerpt, order, shortest_bad_prefix};
-
+pub(crate) use decide::{Opinion, decide, decide_and_locate, order, shortest_bad_prefix};
 pub(crate) use reveal::{Step, view as revealed};
 pub(crate) use stale::stale;
-pub(crate) use weaken::Excerpt;
 
 use crate::oracle::Interval;
 

@@ -6,7 +6,8 @@ use histories::{Operations, Value};
 
 use crate::columns::RegisterPart;
 use crate::normalise::{Member, Part};
-use crate::registers::{Excerpt, OPEN, RegisterHistory};
+use crate::oracle::Interval;
+use crate::registers::{OPEN, RegisterHistory, overwrite};
 use crate::search::Problem;
 use crate::{Model, RegisterView};
 
@@ -90,7 +91,7 @@ impl<Op: Clone + Eq + std::hash::Hash> Subject<Op> {
         match self {
             Subject::Part(part) => Cow::Borrowed(part),
             Subject::Register(part) => {
-                let member = |member: u32| self.member(member, model, operations);
+                let member = |member: u32| parsed(model, operations, part, member);
                 Cow::Owned(Part {
                     key: part.key.clone(),
                     members: (0..part.sources.len() as u32).filter_map(member).collect(),
@@ -116,71 +117,53 @@ impl<Op: Clone + Eq + std::hash::Hash> Subject<Op> {
         }
     }
 
-    /// Returns whether the model can list the states that the part's updates may produce.
-    pub(crate) fn names_states<M: Model<Op = Op>>(&self, model: &M) -> bool {
-        match self {
-            Subject::Part(part) => {
-                let ops: Vec<&Op> = part.members.iter().map(|member| &member.op).collect();
-                model.states_after(&ops, &[]).is_some()
-            }
-            Subject::Register(_) => true,
-        }
-    }
-
-    /// Converts an excerpt of [`Subject::registers`] to a problem for the general search.
-    ///
-    /// If the excerpt drops a prefix, its start values are mapped to model states. The model must
-    /// be able to list them ([`Subject::names_states`]).
-    pub(crate) fn excerpt<'m, M: Model<Op = Op>>(
+    /// Returns the problem in which only the `bounded` members return ([`Problem::weakened`]).
+    pub(crate) fn weakened<'m, M: Model<Op = Op>>(
         &self,
         model: &'m M,
         operations: &Operations<'_>,
-        excerpt: &Excerpt,
+        bounded: impl Fn(u32) -> bool,
     ) -> Problem<'m, M> {
-        let calls = excerpt.sources.iter().zip(&excerpt.history.calls);
-        let part = Part {
-            key: self.key().cloned(),
-            members: calls
-                .filter_map(|(&member, call)| {
-                    Some(Member {
-                        open: call.returns == OPEN,
-                        ..self.member(member, model, operations)?
-                    })
-                })
-                .collect(),
-            moments: excerpt.history.moments.clone(),
+        let Subject::Register(register) = self else {
+            let whole = self.part(model, operations).problem(model, false);
+            return whole.weakened(whole.moments.len(), bounded);
         };
-        let problem = part.problem(model, false);
-        let rest: Vec<&Op> = part.members.iter().map(|member| &member.op).collect();
-        let mut starts = Vec::new();
-        for source in &excerpt.start_sources {
-            match source {
-                None => starts.push(problem.initial.clone()),
-                Some(member) => {
-                    let update = self.member(*member, model, operations);
-                    let left = update.and_then(|update| model.states_after(&[&update.op], &rest));
-                    starts.extend(left.unwrap_or_default());
-                }
+        // A register can have millions of calls, so the unobserved ones go before any is parsed.
+        let mut history = register.history.clone();
+        for (number, call) in (0..).zip(&mut history.calls) {
+            if !bounded(number) {
+                call.returns = OPEN;
             }
         }
-        problem.starting_from(starts)
+        let mut dropped = overwrite::unobserved(&history).into_iter().peekable();
+        let (mut sources, mut intervals) = (Vec::new(), Vec::new());
+        for (number, call) in (0..).zip(&history.calls) {
+            if dropped.next_if_eq(&number).is_none()
+                && let Some(Member { source, op, .. }) = parsed(model, operations, register, number)
+            {
+                let begins = call.begins.into();
+                let ends = (call.returns != OPEN).then_some(call.returns.into());
+                sources.push(source);
+                intervals.push(Interval { op, begins, ends });
+            }
+        }
+        let mut part = Part::of_intervals(register.key.clone(), &intervals);
+        for (member, source) in part.members.iter_mut().zip(sources) {
+            member.source = source;
+        }
+        part.problem(model, true)
     }
+}
 
-    /// Returns one parsed operation. The model accepts every operation read from the columns.
-    fn member<M: Model<Op = Op>>(
-        &self,
-        member: u32,
-        model: &M,
-        operations: &Operations<'_>,
-    ) -> Option<Member<Op>> {
-        match self {
-            Subject::Part(part) => part.members.get(member as usize).cloned(),
-            Subject::Register(part) => {
-                let source = *part.sources.get(member as usize)?;
-                let op = model.parse(&operations.get(source as usize)).ok()??;
-                let open = part.history.calls[member as usize].returns == OPEN;
-                Some(Member { source, op, open })
-            }
-        }
-    }
+/// Parses one call. The model accepts every operation that was read from the columns.
+fn parsed<M: Model>(
+    model: &M,
+    operations: &Operations<'_>,
+    part: &RegisterPart,
+    call: u32,
+) -> Option<Member<M::Op>> {
+    let source = part.sources[call as usize];
+    let op = model.parse(&operations.get(source as usize)).ok()??;
+    let open = part.history.calls[call as usize].returns == OPEN;
+    Some(Member { source, op, open })
 }

@@ -5,7 +5,6 @@ use histories::{Operations, Value};
 use super::pattern::Pattern::{self, AppliedTwice, LostWrite, StaleRead};
 use super::reasons::{Explainer, NamedAnomaly, name_of_call};
 use super::shrink::{CHECK_NODES_MIN, READABLE_MAX};
-use super::weaken::{Weaken, decide_without_search};
 use crate::Model;
 use crate::limits::Budget;
 use crate::normalise::Part;
@@ -87,7 +86,7 @@ impl<M: Model> Explainer<'_, '_, M> {
             let changed = changed(window, change, subject.key());
             match may_search {
                 true => changed.decide(budget) == Decision::Linearizable,
-                false => decide_without_search(&changed, budget) == Some(Decision::Linearizable),
+                false => changed.decide_without_search(budget) == Some(Decision::Linearizable),
             }
         };
         let attempt = |changes: &[Change], window: &Option<Problem<'_, M>>, may_search| {

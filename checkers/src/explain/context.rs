@@ -10,7 +10,7 @@ use histories::{Operation, Value};
 use rustc_hash::FxBuildHasher;
 
 use super::shrink::{READABLE_MAX, Size, remove_chunks};
-use super::weaken::{Only, Weaken};
+use super::weaken::Only;
 use crate::limits::Budget;
 use crate::normalise::Part;
 use crate::oracle::Interval;

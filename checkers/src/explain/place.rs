@@ -1,7 +1,7 @@
 //! Locates a violation when the engine that found it gives no position.
 
 use super::shrink::least;
-use super::weaken::{Only, Weaken, decide_without_search};
+use super::weaken::Only;
 use crate::Model;
 use crate::limits::Budget;
 use crate::registers::{self, RegisterHistory};
@@ -38,7 +38,7 @@ pub(super) fn first_bad_return<M: Model>(
         };
         let decision = budget.check().ok().and_then(|()| {
             let prefix = problem.weakened(last as usize + 1, |_| true);
-            decide_without_search(&prefix, &budget.within_ms(PREFIX_TIME_MS))
+            prefix.decide_without_search(&budget.within_ms(PREFIX_TIME_MS))
         });
         is_first &= decision.is_some();
         matches!(decision, Some(Decision::NotLinearizable { .. }))

@@ -1,14 +1,16 @@
 //! Proposes candidates for a core: weakened pieces of a history that are still not linearizable.
 
+use histories::Operations;
 use rustc_hash::FxHashSet;
 
 use super::shrink::{CHECK_NODES_MIN, Shrunk, Size, Smallest, least, shrink};
-use super::weaken::{Only, Weaken};
+use super::weaken::Only;
 use crate::Model;
 use crate::limits::Budget;
 use crate::oracle;
-use crate::registers::{self, Excerpt};
+use crate::registers::{self, RegisterHistory};
 use crate::search::Problem;
+use crate::subject::Subject;
 
 /// With more returns than this, dropping the prefix is cheaper than weakening it.
 const WHOLE_RETURNS_MAX: usize = 128;
@@ -16,8 +18,6 @@ const WHOLE_RETURNS_MAX: usize = 128;
 const SUFFIX_RETURNS_MAX: usize = 4_096;
 /// The number of trailing returns that are first tried alone.
 const RECENT_RETURNS_FIRST: usize = 4;
-/// The sizes of the windows that are checked in isolation, in the order tried.
-const WINDOW_MOMENTS: [usize; 2] = [16, 64];
 /// How many of the operations that an engine blames are tried against a pin.
 const SUSPECTS_MAX: usize = 8;
 /// How many earlier operations are tried as the pin.
@@ -32,20 +32,20 @@ const PINNED_LARGE_TIME_MS: u64 = 100;
 /// One is the calls in `hint` if they contradict each other, and otherwise the prefix that ends at
 /// `event`. When values repeat, much of its core serves only to rule out older values. So the other
 /// is a suffix of that prefix.
-pub(super) fn in_general<P: Weaken>(
-    smallest: &mut Smallest<P>,
-    whole: &P,
+pub(super) fn in_general<'m, M: Model>(
+    smallest: &mut Smallest<'m, M>,
+    whole: &Problem<'m, M>,
     event: Option<usize>,
     hint: Option<&[u32]>,
 ) {
     if smallest.is_done() {
         return;
     }
-    let mut end = event.map_or(whole.moments(), |event| event + 1);
+    let mut end = event.map_or(whole.moments.len(), |event| event + 1);
     let mut budget = smallest.check_budget();
     let hinted = hint.and_then(|calls| {
         let blamed: FxHashSet<u32> = calls.iter().copied().collect();
-        let hinted = whole.weakened(whole.moments(), |call| blamed.contains(&call));
+        let hinted = whole.weakened(whole.moments.len(), |call| blamed.contains(&call));
         let hinted = hinted.if_violated(&budget)?;
         // The hint needs nothing after its last return. Local violations are simple, so their
         // budget ignores the cost of finding the hint.
@@ -55,7 +55,7 @@ pub(super) fn in_general<P: Weaken>(
         Some(hinted)
     });
     let is_long = match &hinted {
-        Some(hinted) => hinted.calls() > oracle::OPERATIONS_MAX,
+        Some(hinted) => hinted.calls.len() > oracle::OPERATIONS_MAX,
         None => (whole.returns(Only::All).get(WHOLE_RETURNS_MAX))
             .is_some_and(|&position| (position as usize) < end),
     };
@@ -65,9 +65,8 @@ pub(super) fn in_general<P: Weaken>(
         .filter(|it| is_long && Size::of(*it).listed == 2)
     {
         smallest.keep(Some(Shrunk {
-            core: pair.weakened(pair.moments(), |_| true),
+            core: pair.weakened(pair.moments.len(), |_| true),
             minimal: false,
-            contradicted: false,
         }));
     }
     let local = |left: &Budget| suffix(whole, end, &left.with_nodes(budget.nodes));
@@ -82,14 +81,14 @@ pub(super) fn in_general<P: Weaken>(
 
 /// Returns the prefix before `end`, with as few trailing returns as keep it non-linearizable. Most
 /// violations are local.
-fn recent<P: Weaken>(whole: &P, end: usize, budget: &Budget) -> P {
+fn recent<'m, M: Model>(whole: &Problem<'m, M>, end: usize, budget: &Budget) -> Problem<'m, M> {
     let prefix = whole.weakened(end, |_| true);
     let returns = prefix.returns(Only::All);
     let found = std::iter::successors(Some(RECENT_RETURNS_FIRST), |count| Some(count * 4))
         .take_while(|count| count * 2 <= returns.len() && budget.check().is_ok())
         .find_map(|count| {
             let is_recent = |call| prefix.return_of(call) >= returns[returns.len() - count];
-            let recent = prefix.weakened(prefix.moments(), is_recent);
+            let recent = prefix.weakened(prefix.moments.len(), is_recent);
             recent.if_violated(budget)
         });
     found.unwrap_or(prefix)
@@ -97,7 +96,11 @@ fn recent<P: Weaken>(whole: &P, end: usize, budget: &Budget) -> P {
 
 /// Finds the shortest suffix of the moments before `end` that is not linearizable by itself. It
 /// consists of the last few returns and the calls still pending at the cut.
-pub(super) fn suffix<P: Weaken>(whole: &P, end: usize, budget: &Budget) -> Option<P> {
+pub(super) fn suffix<'m, M: Model>(
+    whole: &Problem<'m, M>,
+    end: usize,
+    budget: &Budget,
+) -> Option<Problem<'m, M>> {
     let prefix = whole.weakened(end, |_| true);
     let returns = prefix.returns(Only::All);
     least(returns.len().min(SUFFIX_RETURNS_MAX), |count| {
@@ -106,8 +109,10 @@ pub(super) fn suffix<P: Weaken>(whole: &P, end: usize, budget: &Budget) -> Optio
         let before = returns[..returns.len() - count].last();
         let rest = prefix.without_before(before.map_or(0, |&before| before as usize + 1))?;
         // A stale observation shows against blind updates alone, which is much cheaper to decide.
-        let is_last = |call| rest.return_of(call) as usize + 1 == rest.moments();
-        let plain = rest.weakened(rest.moments(), |call| is_last(call) || rest.is_blind(call));
+        let is_last = |call| rest.return_of(call) as usize + 1 == rest.moments.len();
+        let plain = rest.weakened(rest.moments.len(), |call| {
+            is_last(call) || rest.is_blind(call)
+        });
         let plain = plain.if_violated(budget);
         plain.or_else(|| rest.if_violated(budget))
     })
@@ -120,7 +125,7 @@ pub(super) fn pinned<'m, M: Model>(
     event: Option<usize>,
     hint: Option<&[u32]>,
     budget: &Budget,
-) -> Option<Shrunk<Problem<'m, M>>> {
+) -> Option<Shrunk<'m, M>> {
     let (hint, budget) = (hint.unwrap_or_default(), budget.with_nodes(CHECK_NODES_MIN));
     let blamed = || {
         let end = event? + 1;
@@ -168,33 +173,23 @@ fn pair<'m, M: Model>(
 
 /// Finds an observation of a value that was certainly overwritten, along with the call that proves
 /// it. This is the simplest kind of counterexample.
-pub(super) fn stale_read(whole: &Excerpt, budget: &Budget) -> Option<Excerpt> {
-    if !whole.may_begin_anywhere {
-        return None;
-    }
-    let found = registers::stale(&whole.history)?;
-    let sources = [found.overwriter, found.observer].map(|call| whole.sources[call as usize]);
-    let cut = whole.history.calls[found.overwriter as usize].begins;
-    let after = whole.without_before(cut as usize);
-    let observer = after.sources.iter().position(|it| *it == sources[1])?;
-    let end = after.history.calls[observer].returns as usize + 1;
-    let both = after.weakened(end, |call| sources.contains(&after.sources[call as usize]));
-    both.if_violated(budget)
-}
-
-/// Finds a window that is not linearizable from any earlier state, trying short windows first
-/// (`checker.md` section 5, local refutation).
-pub(super) fn window(whole: &Excerpt, budget: &Budget) -> Option<Excerpt> {
-    if !whole.may_begin_anywhere {
-        return None;
-    }
-    let budget = budget.with_nodes(CHECK_NODES_MIN);
-    WINDOW_MOMENTS.into_iter().find_map(|moments| {
-        whole
-            .windows(moments)
-            .take_while(|_| budget.check().is_ok())
-            // A larger window is too hard to read and too large for the oracle to confirm.
-            .filter(|window| window.history.calls.len() <= oracle::OPERATIONS_MAX)
-            .find_map(|window| window.if_violated(&budget))
-    })
+pub(super) fn stale_read<'m, M: Model>(
+    model: &'m M,
+    operations: &Operations<'_>,
+    subject: &Subject<M::Op>,
+    history: &RegisterHistory,
+    event: Option<usize>,
+) -> Option<Problem<'m, M>> {
+    let found = registers::stale(history, event.map_or(usize::MAX, |event| event + 1))?;
+    let [overwriter, observer] = [found.overwriter, found.observer];
+    let call = |number: u32| history.calls[number as usize];
+    // The calls that have returned when the overwriter begins are dropped next, not made open.
+    let values = [overwriter, observer].map(|it| call(it).access.finds());
+    let is_over = |it: u32| {
+        let left = call(it).access.leaves();
+        call(it).returns < call(overwriter).begins && left.is_some() && values.contains(&left)
+    };
+    let is_bounded = |it| it == overwriter || it == observer || is_over(it);
+    let both = subject.weakened(model, operations, is_bounded);
+    both.without_before(both.begin_of(both.call_of(subject.source(overwriter))?))
 }

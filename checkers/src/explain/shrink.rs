@@ -6,8 +6,10 @@
 //! dropped too (R4). The rest is delta debugging (Zeller and Hildebrandt, "Simplifying and
 //! isolating failure-inducing input", 2002).
 
-use super::weaken::{Only, Weaken};
+use super::weaken::Only;
+use crate::Model;
 use crate::limits::{Budget, Exhausted};
+use crate::search::Problem;
 
 /// A core of at most this many calls can be read at a glance.
 pub(super) const READABLE_MAX: usize = 6;
@@ -18,13 +20,11 @@ const CHECK_COST_FACTOR: u64 = 10;
 pub(super) const CHECK_NODES_MIN: u64 = 20_000;
 
 /// The result of shrinking.
-pub(super) struct Shrunk<P> {
+pub(super) struct Shrunk<'m, M: Model> {
     /// The remaining non-linearizable history.
-    pub core: P,
+    pub core: Problem<'m, M>,
     /// Whether weakening any one more operation was tried, and found to make it linearizable.
     pub minimal: bool,
-    /// Whether the general search linearized a core that a faster engine rejected.
-    pub contradicted: bool,
 }
 
 /// How hard a core is to read. Smaller is better.
@@ -39,10 +39,10 @@ pub(super) struct Size {
 }
 
 impl Size {
-    pub(super) fn of(core: &impl Weaken) -> Self {
-        let calls = core.calls();
+    pub(super) fn of<M: Model>(core: &Problem<'_, M>) -> Self {
+        let calls = core.calls.len();
         let has_context = calls > READABLE_MAX;
-        let returns = core.moments() - calls;
+        let returns = core.moments.len() - calls;
         Size {
             has_context,
             listed: if has_context { returns } else { calls },
@@ -52,15 +52,15 @@ impl Size {
 }
 
 /// The best core so far. Attempts are made in turn until one gives a core that can be listed whole.
-pub(super) struct Smallest<P> {
-    pub best: Option<Shrunk<P>>,
+pub(super) struct Smallest<'m, M: Model> {
+    pub best: Option<Shrunk<'m, M>>,
     /// What is left for further attempts.
     pub budget: Budget,
     check_nodes: u64,
     is_settled: bool,
 }
 
-impl<P: Weaken> Smallest<P> {
+impl<'m, M: Model> Smallest<'m, M> {
     /// Starts without a core. It took `nodes` to find the violation.
     pub(super) fn new(budget: &Budget, nodes: u64) -> Self {
         Smallest {
@@ -88,17 +88,20 @@ impl<P: Weaken> Smallest<P> {
     }
 
     /// Keeps `core` if it is the smallest so far, but goes on looking for a plainer one.
-    pub(super) fn keep(&mut self, core: Option<Shrunk<P>>) {
+    pub(super) fn keep(&mut self, core: Option<Shrunk<'m, M>>) {
         let Some(core) = core else { return };
         self.budget = self.budget.within_ms(BETTER_TIME_MS);
-        let is_better = |best: &Shrunk<P>| Size::of(&core.core) < Size::of(&best.core);
+        let is_better = |best: &Shrunk<'m, M>| Size::of(&core.core) < Size::of(&best.core);
         if self.best.as_ref().is_none_or(is_better) {
             self.best = Some(core);
         }
     }
 
     /// Makes an attempt that does its own shrinking. Returns whether it gave a core.
-    pub(super) fn attempt(&mut self, attempt: impl FnOnce(&Budget) -> Option<Shrunk<P>>) -> bool {
+    pub(super) fn attempt(
+        &mut self,
+        attempt: impl FnOnce(&Budget) -> Option<Shrunk<'m, M>>,
+    ) -> bool {
         let Some(core) = (!self.is_done()).then(|| attempt(&self.budget)).flatten() else {
             return false;
         };
@@ -110,27 +113,26 @@ impl<P: Weaken> Smallest<P> {
     }
 
     /// Shrinks the non-linearizable candidate that `propose` finds. Returns whether it found one.
-    pub(super) fn shrink(&mut self, propose: impl FnOnce(&Budget) -> Option<P>) -> bool {
+    pub(super) fn shrink(
+        &mut self,
+        propose: impl FnOnce(&Budget) -> Option<Problem<'m, M>>,
+    ) -> bool {
         let budget = self.check_budget();
         self.attempt(|_| Some(shrink(propose(&budget)?, &budget)))
     }
 }
 
 /// Weakens as many calls as possible, oldest first.
-pub(super) fn shrink<P: Weaken>(mut core: P, budget: &Budget) -> Shrunk<P> {
-    let without = |core: &P, returns: &[u32]| {
+pub(super) fn shrink<'m, M: Model>(mut core: Problem<'m, M>, budget: &Budget) -> Shrunk<'m, M> {
+    let without = |core: &Problem<'m, M>, returns: &[u32]| {
         let stays = |call| returns.binary_search(&core.return_of(call)).is_err();
-        core.weakened(core.moments(), stays)
+        core.weakened(core.moments.len(), stays)
             .cut_at_violation(budget)
     };
     // Observers go first: weakening removes them, while updates only lose their return.
     remove_chunks(&mut core, |it| it.returns(Only::Observers), without, budget);
     let minimal = remove_chunks(&mut core, |it| it.returns(Only::All), without, budget);
-    Shrunk {
-        core,
-        minimal,
-        contradicted: false,
-    }
+    Shrunk { core, minimal }
 }
 
 /// Removes pieces of a non-linearizable history, in chunks of decreasing size. `without` returns

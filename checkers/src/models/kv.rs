@@ -6,6 +6,7 @@ use histories::{Operation, Value};
 use rustc_hash::FxHashSet;
 
 use super::initial::{InitialError, parse_initial};
+use super::reads_from;
 use crate::model::{Interval, Recorded, brief, key_of};
 use crate::registers::{self, Step};
 use crate::{Access, Model, ModelError, NilReads, RegisterView, Touches};
@@ -163,6 +164,11 @@ impl Model for Kv {
     /// before they are read.
     fn states_after(&self, updates: &[&KvOp], rest: &[&KvOp]) -> Option<Vec<Held>> {
         let written = updates.iter().filter_map(|op| writes(op));
+        if !updates.iter().chain(rest).any(|op| appends(op).is_some()) {
+            // A delete tells a missing key from any string.
+            let named = rest.iter().map(|op| names(op).map(Arc::from)).chain([None]);
+            return Some(reads_from::representatives(written, named));
+        }
         if !updates.iter().any(|op| appends(op).is_some()) {
             return Some(written.collect());
         }

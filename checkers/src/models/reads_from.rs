@@ -1,8 +1,8 @@
-//! Finds the open updates that nothing reads from.
+//! Hints for models in which operations depend on an update only through the value that it left.
 
 use std::hash::Hash;
 
-use rustc_hash::FxHashMap;
+use rustc_hash::{FxHashMap, FxHashSet};
 
 /// Implements `Model::unobserved` for a model in which an operation can depend on an update only by
 /// finding a value that the update left.
@@ -35,4 +35,14 @@ where
         }
     }
     unobserved
+}
+
+/// Returns the `written` values that the rest of the history names, and one for all the others.
+pub(super) fn representatives<V: Eq + Hash>(
+    written: impl Iterator<Item = V>,
+    named: impl Iterator<Item = V>,
+) -> Vec<V> {
+    let (named, mut has_other): (FxHashSet<V>, _) = (named.collect(), false);
+    let is_needed = |value: &V| named.contains(value) || !std::mem::replace(&mut has_other, true);
+    written.filter(is_needed).collect()
 }

@@ -119,8 +119,13 @@ impl Model for Register {
         }
     }
 
-    fn states_after(&self, updates: &[&RegisterOp], _rest: &[&RegisterOp]) -> Option<Vec<Value>> {
-        Some(updates.iter().filter_map(|op| self.written(op)).collect())
+    fn states_after(&self, updates: &[&RegisterOp], rest: &[&RegisterOp]) -> Option<Vec<Value>> {
+        let named = rest.iter().filter_map(|op| match op {
+            RegisterOp::Mismatch(value) => Some(value),
+            _ => needs(op),
+        });
+        let states = reads_from::representatives(updates.iter().filter_map(|op| leaves(op)), named);
+        Some(states.into_iter().cloned().collect())
     }
 
     fn register_view(

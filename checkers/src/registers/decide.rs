@@ -8,7 +8,7 @@ use std::{panic, thread};
 use super::overwrite;
 use super::unwritten::unwritten;
 use super::zones::{self, Zones};
-use super::{Access, Excerpt, OPEN, RegisterCall, RegisterHistory};
+use super::{Access, OPEN, RegisterCall, RegisterHistory};
 use crate::limits::{Budget, Exhausted};
 use crate::search::{Decision, LookAhead};
 
@@ -21,7 +21,7 @@ const SET_NODES_MIN: u64 = 100_000;
 const SET_NODES_HARD: u64 = 10_000;
 /// A history is hard if it has fewer values than this per open compare-and-set.
 const VALUES_PER_OPEN_CAS: usize = 4;
-/// Excerpts up to this length get the exact position of a violation. Longer ones get only a
+/// Histories up to this length get the exact position of a violation. Longer ones get only a
 /// verdict, which is faster.
 const EXACT_MOMENTS_MAX: usize = 4_096;
 
@@ -103,9 +103,8 @@ fn has_open_cas(history: &RegisterHistory) -> bool {
     open.saturating_mul(VALUES_PER_OPEN_CAS) > history.values as usize
 }
 
-/// Decides an excerpt. A violation's event ends a non-linearizable prefix.
-pub(crate) fn decide_excerpt(excerpt: &Excerpt, budget: &Budget) -> Decision {
-    let history = &excerpt.history;
+/// Decides a candidate for a counterexample. A violation's event ends a non-linearizable prefix.
+pub(crate) fn decide_and_locate(history: &RegisterHistory, budget: &Budget) -> Decision {
     let last = history.moments.len().saturating_sub(1);
     let exactly = |budget: &Budget| overwrite::decide(history, LookAhead::Off, budget).0;
     match (zones::decide(history), last < EXACT_MOMENTS_MAX) {

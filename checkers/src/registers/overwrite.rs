@@ -37,6 +37,7 @@ mod window;
 
 use engine::Mode;
 use run::Run;
+pub(crate) use unobserved::unobserved;
 
 use super::{OPEN, RegisterHistory};
 use crate::limits::Budget;

@@ -17,13 +17,18 @@ pub(crate) struct Stale {
 }
 
 /// Finds the first observation of a value that was certainly overwritten. Prefers one whose
-/// overwriter is a plain write, because a write does not depend on the earlier state.
-pub(crate) fn stale(history: &RegisterHistory) -> Option<Stale> {
+/// overwriter is a plain write, because a write does not depend on the earlier state. Only the
+/// moments before `end` count.
+pub(crate) fn stale(history: &RegisterHistory, end: usize) -> Option<Stale> {
     let by_write = |access| matches!(access, Access::Write(_));
-    stale_after(history, by_write).or_else(|| stale_after(history, |_| true))
+    stale_after(history, end, by_write).or_else(|| stale_after(history, end, |_| true))
 }
 
-fn stale_after(history: &RegisterHistory, may_overwrite: fn(Access<u32>) -> bool) -> Option<Stale> {
+fn stale_after(
+    history: &RegisterHistory,
+    end: usize,
+    may_overwrite: fn(Access<u32>) -> bool,
+) -> Option<Stale> {
     let call = |number: u32| history.calls[number as usize];
     let shown = |number: u32| call(number).access.shows();
     // For each value, the last return among its writers invoked so far.
@@ -32,7 +37,7 @@ fn stale_after(history: &RegisterHistory, may_overwrite: fn(Access<u32>) -> bool
     let mut latest: [Option<u32>; 2] = [None; 2];
     // For each pending observer, the best overwriter that had returned at its invocation.
     let mut overwriters: FxHashMap<u32, u32> = FxHashMap::default();
-    for &moment in &history.moments {
+    for &moment in history.moments.iter().take(end) {
         let number = moment >> 1;
         let (access, returns) = (call(number).access.plain(), call(number).returns);
         if moment & 1 == 0 {
@@ -106,7 +111,7 @@ mod tests {
             let overwrites = |&call: &usize| (0..8).any(|other| is_stale(&history, call, other));
             let is_write = |call: usize| matches!(history.calls[call].access, Access::Write(_));
             let mut overwriters = (0..8).filter(overwrites);
-            let Some(stale) = stale(&history) else {
+            let Some(stale) = stale(&history, usize::MAX) else {
                 assert_eq!(overwriters.next(), None, "{intervals:#?}");
                 continue;
             };

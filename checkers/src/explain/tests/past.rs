@@ -7,16 +7,11 @@ use rayon::prelude::*;
 use seeds::Stream;
 
 use super::has_order;
-use crate::limits::Budget;
 use crate::models::{Counter, Set};
 use crate::oracle::{self, Interval};
-use crate::registers::{Excerpt, RegisterHistory, decide_excerpt};
-use crate::search::{Decision, Problem};
+use crate::search::Problem;
 use crate::testing::{chance, problem, random_intervals};
-use crate::{
-    Access, Cancel, CounterOp, Element, Kv, KvOp, Limits, Model, ModelError, NilReads, Register,
-    RegisterOp, SetOp,
-};
+use crate::{CounterOp, Element, Kv, KvOp, Model, ModelError, NilReads, SetOp};
 
 /// Selects the states to omit, given the remaining operations.
 type Forgets<M> = fn(&<M as Model>::State, &[&<M as Model>::Op]) -> bool;
@@ -182,73 +177,6 @@ fn states_after_suffices_for_additions() {
         operation,
         &[is_found, |state, rest| !is_found(state, rest)],
     );
-}
-
-/// Goal: a violation in a window of a register history is a violation of the whole. Method: random
-/// histories of few values; windows of every size; decided by the oracle.
-#[test]
-#[ignore = "slow"]
-fn windows_of_registers() {
-    let found: u64 = (0..3_000_u64)
-        .into_par_iter()
-        .map(|seed| {
-            let mut chance = chance(seed);
-            let accesses = random_intervals(&mut chance, 9, 3, |chance| {
-                let (a, b) = (chance.below(4) as i64, chance.below(4) as i64);
-                match chance.below(6) {
-                    0..2 => Access::Write(a),
-                    2..4 => Access::Read(a),
-                    4 => Access::Cas(a, b),
-                    _ => Access::Not(a),
-                }
-            });
-            let (history, _) = RegisterHistory::from_intervals(&numbers(&accesses), 4);
-            let whole = Excerpt::whole(history, true);
-            let budget = Budget::new(&Limits::default(), &Cancel::new());
-            let mut bad = 0;
-            for moments in 1..whole.history.moments.len() {
-                for window in whole.windows(moments) {
-                    assert!(window.history.moments.len() <= moments + whole.history.calls.len());
-                    let decision = decide_excerpt(&window, &budget);
-                    bad += u64::from(decision != Decision::Linearizable);
-                }
-            }
-            let model = Register::with_cas(Value::Int(0), NilReads::Observe);
-            let plain = plain(&accesses);
-            let good = oracle::is_linearizable(&model, &Value::Int(0), &plain, u64::MAX).unwrap();
-            assert!(bad == 0 || !good, "{accesses:#?}");
-            u64::from(bad > 0)
-        })
-        .sum();
-    assert!(found > 500, "{found}");
-}
-
-fn numbers(accesses: &[Interval<Access<i64>>]) -> Vec<Interval<Access<u32>>> {
-    let number = |value: i64| value as u32;
-    with_ops(accesses, |access| match access {
-        Access::Read(a) => Access::Read(number(a)),
-        Access::Write(a) => Access::Write(number(a)),
-        Access::Cas(a, b) => Access::Cas(number(a), number(b)),
-        Access::Not(a) => Access::Not(number(a)),
-    })
-}
-
-fn plain(accesses: &[Interval<Access<i64>>]) -> Vec<Interval<RegisterOp>> {
-    with_ops(accesses, |access| match access {
-        Access::Read(a) => RegisterOp::Read(a.into()),
-        Access::Write(a) => RegisterOp::Write(a.into()),
-        Access::Cas(a, b) => RegisterOp::Cas(a.into(), b.into()),
-        Access::Not(a) => RegisterOp::Mismatch(a.into()),
-    })
-}
-
-fn with_ops<A: Copy, B>(intervals: &[Interval<A>], op: impl Fn(A) -> B) -> Vec<Interval<B>> {
-    let with_op = |interval: &Interval<A>| Interval {
-        op: op(interval.op),
-        begins: interval.begins,
-        ends: interval.ends,
-    };
-    intervals.iter().map(with_op).collect()
 }
 
 #[test]

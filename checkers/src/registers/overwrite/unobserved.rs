@@ -6,7 +6,7 @@ use crate::registers::{Access, OPEN, RegisterHistory};
 
 /// Returns the open calls that can be dropped: observers, and updates whose value no call observes
 /// (`checker.md` section 2, R4).
-pub(super) fn unobserved(history: &RegisterHistory) -> Vec<u32> {
+pub(crate) fn unobserved(history: &RegisterHistory) -> Vec<u32> {
     let calls = (0..).zip(&history.calls);
     let open = calls.filter(|(_, call)| call.returns == OPEN);
     let mut open: Vec<u32> = open.map(|(number, _)| number).collect();
