@@ -10,20 +10,18 @@
 //! The result is untrusted, and callers must replay it ([`crate::monitors::replay`]). A failed
 //! repair proves nothing.
 
-mod walk;
+use std::collections::{BTreeSet, VecDeque};
+use std::sync::Arc;
 
-use std::collections::BTreeSet;
-
-use histories::{Operation, Value};
+use histories::Value;
 
 use crate::limits::Budget;
 use crate::monitors::{self, Replayed};
 use crate::normalise::Part;
 use crate::oracle::Interval;
 use crate::registers::{self, RegisterHistory};
-use crate::{Access, Model, ModelError, Touches, search};
-
-use walk::Walk;
+use crate::search::{self, Facts};
+use crate::{Access, Model, Touches};
 
 /// The windows to try, in order. Each has the number of operations before the illegal step, the
 /// minimum number from that step on, and the number of unused open operations that may be inserted.
@@ -74,7 +72,10 @@ pub(crate) fn repair_order<M: Model>(
     }
     let is_spare = |&call: &usize| is_spare[call] && !model.is_observer(&history[call].op);
     let mut repairer = Repairer {
-        walk: Walk::new(model, initial, history, BACK_MAX),
+        model,
+        history,
+        repaired: Vec::with_capacity(history.len()),
+        states: VecDeque::from([initial.clone()]),
         registers,
         order: &order,
         first_ends,
@@ -83,7 +84,7 @@ pub(crate) fn repair_order<M: Model>(
     };
     let mut next = 0;
     while let Some(&call) = order.get(next) {
-        if repairer.walk.take(call).is_some() {
+        if repairer.take(call).is_some() {
             next += 1;
         } else {
             budget.check().ok()?;
@@ -92,14 +93,18 @@ pub(crate) fn repair_order<M: Model>(
                 .find_map(|&window| repairer.rearrange(next, window))?;
         }
     }
-    let repaired = repairer.walk.order;
+    let repaired = repairer.repaired;
     Some(repaired.into_iter().map(|call| call as u32).collect())
 }
 
 /// Calls are numbered in invocation order.
 struct Repairer<'a, M: Model> {
+    model: &'a M,
+    history: &'a [Interval<M::Op>],
     /// The repaired part of the order.
-    walk: Walk<'a, M>,
+    repaired: Vec<usize>,
+    /// The states before its last `BACK_MAX` steps, followed by the current state.
+    states: VecDeque<M::State>,
     registers: &'a RegisterHistory,
     order: &'a [usize],
     /// For each index in `order`, the earliest return among the operations from that index on.
@@ -110,12 +115,25 @@ struct Repairer<'a, M: Model> {
 }
 
 impl<M: Model> Repairer<'_, M> {
+    /// Appends the call. Returns `None` instead if it is illegal.
+    fn take(&mut self, call: usize) -> Option<()> {
+        let op = &self.history[call].op;
+        let next = self.model.step(self.states.back()?, op)?;
+        if self.states.len() > BACK_MAX {
+            self.states.pop_front();
+        }
+        self.states.push_back(next);
+        self.repaired.push(call);
+        Some(())
+    }
+
     /// Reorders the operations around index `at`. Returns the index where the old order resumes.
     fn rearrange(&mut self, at: usize, window: (usize, usize, usize)) -> Option<usize> {
         let (before, after, spare_max) = window;
-        let history = self.walk.history;
-        let back = before.min(self.walk.undoable());
-        let (start, again) = self.walk.back(back);
+        let history = self.history;
+        let back = before.min(self.states.len() - 1);
+        let (kept_states, kept_calls) = (self.states.len() - back, self.repaired.len() - back);
+        let (start, again) = (&self.states[kept_states - 1], &self.repaired[kept_calls..]);
         let (end, last) = self.end(at + after)?;
         let is_eligible = |&&call: &&usize| history[call].begins < self.first_ends[end];
         let spare = self.spare.iter().rev().filter(is_eligible).take(spare_max);
@@ -124,10 +142,12 @@ impl<M: Model> Repairer<'_, M> {
         calls.sort_unstable_by_key(|&call| (Some(call) == last, call));
 
         let found = self.search(&calls, last.is_some(), start)?;
-        self.walk.replace(back, &found)?;
+        self.states.truncate(kept_states);
+        self.repaired.truncate(kept_calls);
         self.spare.extend(calls);
-        for call in &found {
-            self.spare.remove(call);
+        for call in found {
+            self.take(call)?;
+            self.spare.remove(&call);
         }
         Some(end)
     }
@@ -135,7 +155,7 @@ impl<M: Model> Repairer<'_, M> {
     /// Returns the end of the window and the operation that must stay last in it: the first at or
     /// after `from` that determines the state. The window may instead reach the end of the order.
     fn end(&self, from: usize) -> Option<(usize, Option<usize>)> {
-        let Walk { model, history, .. } = self.walk;
+        let Repairer { model, history, .. } = self;
         let leaves_one = |&call: &usize| model.leaves(&history[call].op, &[]).is_some();
         let rest = self.order.get(from..).unwrap_or_default();
         match rest.iter().take(LEAVES_WITHIN).position(leaves_one) {
@@ -146,69 +166,34 @@ impl<M: Model> Repairer<'_, M> {
 
     /// Linearizes `calls` from `start`. If `keeps_last` is set, the last of them stays last.
     fn search(&self, calls: &[usize], keeps_last: bool, start: &M::State) -> Option<Vec<usize>> {
-        let annotated = |&call: &usize| {
-            let Interval { op, begins, ends } = self.walk.history[call].clone();
-            let op = (op, self.registers.calls[call].access);
-            Interval { op, begins, ends }
-        };
-        let mut intervals: Vec<_> = calls.iter().map(annotated).collect();
+        let mut intervals: Vec<_> = calls.iter().map(|&it| self.history[it].clone()).collect();
         if let Some(last) = intervals.last_mut().filter(|_| keeps_last) {
             // It is invoked after all others have returned.
             (last.begins, last.ends) = (u64::MAX - 1, Some(u64::MAX));
         }
-        let model = Annotated(self.walk.model);
-        let problem = Part::of_intervals(None, &intervals).problem(&model, false);
-        let problem = problem.starting_from(vec![start.clone()]);
-        let order = search::order(&problem, &self.budget).ok()??;
-        let source = |call: u32| calls[problem.calls[call as usize].source as usize];
-        Some(order.into_iter().map(source).collect())
+        let mut problem = Part::of_intervals(None, &intervals).problem(self.model, false);
+        let source = |call: &search::Call| calls[call.source as usize];
+        let mut touches = vec![Touches::default(); problem.classes.len()];
+        for call in &problem.calls {
+            touches[call.class as usize] = touches_of(self.registers.calls[source(call)].access);
+        }
+        problem.timeline.facts = Some(Arc::new(Facts::of(touches)));
+        problem.starts = vec![start.clone()];
+        let order = search::order(&problem, &self.budget).ok()??.into_iter();
+        Some(
+            order
+                .map(|it| source(&problem.calls[it as usize]))
+                .collect(),
+        )
     }
 }
 
-/// A model whose operations are annotated with their register accesses.
-struct Annotated<'a, M>(&'a M);
-
-impl<M: Model> Model for Annotated<'_, M> {
-    type State = M::State;
-    type Op = (M::Op, Access<u32>);
-
-    fn name(&self) -> &'static str {
-        self.0.name()
-    }
-
-    fn parse(&self, _operation: &Operation) -> Result<Option<Self::Op>, ModelError> {
-        Ok(None)
-    }
-
-    fn part(&self, _operation: &Operation, _op: &Self::Op) -> Option<Value> {
-        None
-    }
-
-    fn initial(&self, part: Option<&Value>) -> M::State {
-        self.0.initial(part)
-    }
-
-    fn step(&self, state: &M::State, (op, _): &Self::Op) -> Option<M::State> {
-        self.0.step(state, op)
-    }
-
-    fn is_observer(&self, (op, _): &Self::Op) -> bool {
-        self.0.is_observer(op)
-    }
-
-    fn touches(&self, (_, access): &Self::Op) -> Option<Touches> {
-        let at_place = |value: Option<u32>| {
-            let value = value.map(|value| (Value::Nil, Value::Int(value.into())));
-            value.into_iter().collect()
-        };
-        Some(Touches {
-            finds: at_place(access.finds()),
-            leaves: at_place(access.leaves()),
-        })
-    }
-
-    fn state_bytes(&self, state: &M::State) -> usize {
-        self.0.state_bytes(state)
+/// Describes an access as the reads and writes of a single location.
+fn touches_of(access: Access<u32>) -> Touches {
+    let held = |value: u32| (Value::Nil, Value::Int(value.into()));
+    Touches {
+        finds: Vec::from_iter(access.finds().map(held)),
+        leaves: Vec::from_iter(access.leaves().map(held)),
     }
 }
 

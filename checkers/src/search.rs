@@ -22,6 +22,7 @@ mod used;
 mod window;
 
 pub(crate) use depth::{decide, decide_in_order, order, search};
+pub(crate) use facts::Facts;
 pub(crate) use mask::Mask;
 #[cfg(test)]
 pub(crate) use problem::drop_surplus;

@@ -6,7 +6,7 @@
 use histories::Value;
 use rustc_hash::FxHashMap;
 
-use crate::Model;
+use crate::Touches;
 
 /// The ID of a `(location, value)` pair.
 pub(super) type Fact = u32;
@@ -23,8 +23,8 @@ pub(crate) struct Facts {
 }
 
 impl Facts {
-    /// Collects the facts. Returns `None` unless the model has a `touches` hint for every class.
-    pub(crate) fn of<M: Model>(model: &M, classes: &[M::Op]) -> Option<Self> {
+    /// Collects the facts from the reads and writes of each class.
+    pub(crate) fn of(classes: Vec<Touches>) -> Self {
         let mut places: FxHashMap<Value, u32> = FxHashMap::default();
         let mut numbers: FxHashMap<(u32, Value), Fact> = FxHashMap::default();
         let mut facts = Facts {
@@ -32,8 +32,7 @@ impl Facts {
             leaves: Vec::with_capacity(classes.len()),
             places: Vec::new(),
         };
-        for op in classes {
-            let touches = model.touches(op)?;
+        for touches in classes {
             let mut number = |(place, value): (Value, Value)| {
                 let next = places.len() as u32;
                 let place = *places.entry(place).or_insert(next);
@@ -47,7 +46,7 @@ impl Facts {
             facts.finds.push(finds);
             facts.leaves.push(leaves);
         }
-        Some(facts)
+        facts
     }
 
     /// Returns the number of locations.

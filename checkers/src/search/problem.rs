@@ -97,7 +97,8 @@ impl<'m, M: Model> Problem<'m, M> {
         drop_unobserved: bool,
     ) -> Self {
         let observers = classes.iter().map(|op| model.is_observer(op)).collect();
-        let facts = Facts::of(model, &classes).map(Arc::new);
+        let touches: Option<_> = classes.iter().map(|op| model.touches(op)).collect();
+        let facts = touches.map(Facts::of).map(Arc::new);
         let starts = vec![initial.clone()];
         let whole = Problem {
             model,
