@@ -11,7 +11,7 @@ use crate::monitors::{self, Replayed};
 use crate::moves;
 use crate::normalise::Part;
 use crate::oracle::Interval;
-use crate::registers::{self, Opinion, overwrite, zones};
+use crate::registers::{self, Opinion, overwrite};
 use crate::repair;
 use crate::replaced;
 use crate::search::{self, Decision, LookAhead, Moment, Problem};
@@ -247,10 +247,7 @@ fn by_registers<M: Model>(
         allows_more,
     } = registers;
     let (opinion, nodes) = registers::decide(&history, budget, in_parallel);
-    let violated = |mut hint: Option<Vec<u32>>| {
-        if let (true, Some(calls)) = (looks_ahead, &mut hint) {
-            zones::add_witnesses(&history, calls);
-        }
+    let violated = |hint| {
         Finding::Violated(Violation {
             hint,
             in_registers: !looks_ahead,

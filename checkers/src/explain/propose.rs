@@ -16,8 +16,6 @@ use crate::subject::Subject;
 const WHOLE_RETURNS_MAX: usize = 128;
 /// The maximum number of returns kept when the prefix is dropped.
 const SUFFIX_RETURNS_MAX: usize = 4_096;
-/// The number of trailing returns that are first tried alone.
-const RECENT_RETURNS_FIRST: usize = 4;
 /// How many of the operations that an engine blames are tried against a pin.
 const SUSPECTS_MAX: usize = 8;
 /// How many earlier operations are tried as the pin.
@@ -73,25 +71,10 @@ pub(super) fn in_general<'m, M: Model>(
     if is_long && smallest.shrink(local) && smallest.is_short() {
         return;
     }
-    smallest.shrink(|budget| hinted.or_else(|| Some(recent(whole, end, budget))));
+    smallest.shrink(|_| hinted.or_else(|| Some(whole.weakened(end, |_| true))));
     if !is_long {
         smallest.shrink(local);
     }
-}
-
-/// Returns the prefix before `end`, with as few trailing returns as keep it non-linearizable. Most
-/// violations are local.
-fn recent<'m, M: Model>(whole: &Problem<'m, M>, end: usize, budget: &Budget) -> Problem<'m, M> {
-    let prefix = whole.weakened(end, |_| true);
-    let returns = prefix.returns(Only::All);
-    let found = std::iter::successors(Some(RECENT_RETURNS_FIRST), |count| Some(count * 4))
-        .take_while(|count| count * 2 <= returns.len() && budget.check().is_ok())
-        .find_map(|count| {
-            let is_recent = |call| prefix.return_of(call) >= returns[returns.len() - count];
-            let recent = prefix.weakened(prefix.moments.len(), is_recent);
-            recent.if_violated(budget)
-        });
-    found.unwrap_or(prefix)
 }
 
 /// Finds the shortest suffix of the moments before `end` that is not linearizable by itself. It

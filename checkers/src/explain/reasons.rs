@@ -107,11 +107,7 @@ fn contradictions<M: Model>(
         knows_all_writers,
         has_times,
     };
-    let explain_call = |&call: &usize| {
-        explainer
-            .explain_observation(call)
-            .or_else(|| explainer.explain_missing_update(call))
-    };
+    let explain_call = |&call: &usize| explainer.explain_observation(call);
     let explain_short = || {
         explainer
             .explain_pairs()
@@ -260,37 +256,6 @@ impl<M: Model> Explainer<'_, '_, M> {
             None => format!("{subject} returned a value that was never written"),
         };
         Some((Pattern::OutOfNowhere, unwritten))
-    }
-
-    /// Explains an observation that misses an update, although the update completed before the
-    /// observation began and cannot have been overwritten since.
-    fn explain_missing_update(&self, call: usize) -> Option<NamedAnomaly> {
-        let reader = self.operation(call);
-        let observation = self.op(call);
-        let kept = |update: &Operation| {
-            self.writers
-                .iter()
-                .filter(|w| w.may_take_effect())
-                .all(|writer| {
-                    let over = bounded_end(&writer.operation);
-                    over.is_some_and(|end| end < update.invoked.index)
-                        || !begins_before_end(&writer.operation, reader)
-                })
-        };
-        let missing = (0..self.core.calls.len())
-            .filter(|&other| self.core.model.lacks(observation, self.op(other)))
-            .filter(|&other| !self.core.calls[other].open && !self.core.calls[call].open)
-            .filter(|&other| {
-                let end = bounded_end(self.operation(other));
-                end.is_some_and(|end| end < reader.invoked.index) && kept(self.operation(other))
-            })
-            .max_by_key(|&other| self.operation(other).invoked.index)?;
-        let lacks = format!(
-            "{} does not show {}",
-            self.named(call),
-            self.named_before(missing, call)?
-        );
-        Some((Pattern::StaleRead, lacks))
     }
 
     /// Explains a value that was taken more often than it had been inserted.
@@ -476,8 +441,8 @@ impl<M: Model> Explainer<'_, '_, M> {
 
 /// Returns the part's updates that write a known value, and whether all its updates do.
 ///
-/// There may be a million updates. Unless an observation in the core lacks an update, this keeps
-/// only those that are in the core or write a value that the core observes.
+/// There may be a million updates. This keeps only those that are in the core or write a value that
+/// the core observes.
 fn writers<M: Model>(
     core: &Problem<'_, M>,
     operations: &Operations<'_>,
@@ -485,12 +450,12 @@ fn writers<M: Model>(
 ) -> (Vec<Writer>, bool) {
     let model = core.model;
     // Go through the calls, because `core.classes` covers the whole history.
-    let ops = core.calls.iter();
-    let ops: Vec<&M::Op> = ops.map(|call| &core.classes[call.class as usize]).collect();
-    let observed = ops.iter().filter_map(|op| model.observed(op));
+    let class = |call: &Call| &core.classes[call.class as usize];
+    let observed = core
+        .calls
+        .iter()
+        .filter_map(|call| model.observed(class(call)));
     let observed: FxHashSet<Value> = observed.collect();
-    let lacks = |a: &&M::Op| ops.iter().any(|b| model.lacks(a, b));
-    let all = ops.iter().any(lacks);
     let mut knows_all = true;
     let of = |source: u32| {
         let mut operation = operations.get(source as usize);
@@ -507,9 +472,8 @@ fn writers<M: Model>(
         let value = model.written(&op);
         knows_all &= value.is_some();
         let value = value?;
-        let wanted = all || observed.contains(&value);
         let in_core = || core.calls.iter().any(|call| call.source == source);
-        if !wanted && !in_core() {
+        if !observed.contains(&value) && !in_core() {
             return None;
         }
         Some(Writer {

@@ -102,22 +102,6 @@ pub(crate) fn order(history: &RegisterHistory) -> Option<Vec<u32>> {
     Some(order)
 }
 
-/// Adds a witness for each compare-and-set in `calls`. The witness is a completed call, not itself
-/// a compare-and-set, that observed the new value or a later value in its chain.
-pub(crate) fn add_witnesses(history: &RegisterHistory, calls: &mut Vec<u32>) {
-    let Some(clusters) = Clusters::of(history) else {
-        return;
-    };
-    let is_cas = |access| matches!(access, Access::Cas(..));
-    for call in calls.clone() {
-        if is_cas(history.calls[call as usize].access) {
-            calls.extend(conflict::witness(&clusters, call, |access| !is_cas(access)));
-        }
-    }
-    calls.sort_unstable();
-    calls.dedup();
-}
-
 /// Checks the five conditions. Returns the conflicting calls if one of them fails.
 fn check(clusters: &mut Clusters<'_>) -> Result<(), Vec<u32>> {
     let history = clusters.history;

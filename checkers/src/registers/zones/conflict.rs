@@ -5,7 +5,7 @@
 //! that observed its value or a later value in its chain.
 
 use super::clusters::Clusters;
-use crate::registers::{Access, OPEN};
+use crate::registers::OPEN;
 
 /// The maximum number of compare-and-sets reported for a chain that has no first write.
 const CHAIN_SHOWN_MAX: usize = 4;
@@ -16,7 +16,7 @@ pub(super) fn calls_at(clusters: &Clusters<'_>, places: &[u32]) -> Vec<u32> {
     for call in places.iter().filter_map(|&place| clusters.call_at(place)) {
         calls.push(call);
         if clusters.history.calls[call as usize].returns == OPEN {
-            calls.extend(witness(clusters, call, |_| true));
+            calls.extend(witness(clusters, call));
         }
     }
     calls
@@ -32,17 +32,13 @@ pub(super) fn chain_to(clusters: &Clusters<'_>, last: u32) -> Vec<u32> {
     calls
 }
 
-/// Returns a witness for `call` whose access is `wanted`.
-pub(super) fn witness(
-    clusters: &Clusters<'_>,
-    call: u32,
-    wanted: impl Fn(Access<u32>) -> bool,
-) -> Option<u32> {
+/// Returns a witness for `call`.
+fn witness(clusters: &Clusters<'_>, call: u32) -> Option<u32> {
     let history = clusters.history;
     let target = history.calls[call as usize].access.shows()?;
     let mut visited = vec![false; history.values as usize];
     let calls = (0_u32..).zip(&history.calls);
-    for (number, call) in calls.filter(|(_, call)| call.returns != OPEN && wanted(call.access)) {
+    for (number, call) in calls.filter(|(_, call)| call.returns != OPEN) {
         let mut value = call.access.shows();
         while let Some(here) = value.filter(|value| !visited[*value as usize]) {
             if here == target {

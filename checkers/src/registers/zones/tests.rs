@@ -326,16 +326,6 @@ fn the_start_may_be_any_one_value() {
 }
 
 #[test]
-fn a_witness_observed_a_later_value_of_the_chain() {
-    use Access::{Cas, Read, Write};
-    let ops = [Cas(0, 1), Read(0), Cas(1, 2), Read(2), Write(3), Read(3)];
-    let shape: Vec<_> = (0..6).map(|at| (2 * at, Some(2 * at + 1))).collect();
-    let mut calls = vec![4, 0];
-    add_witnesses(&history(&with_shape(&ops, &shape)).0, &mut calls);
-    assert_eq!(calls, [0, 3, 4]);
-}
-
-#[test]
 fn a_violation_names_the_conflicting_calls() {
     use Access::{Cas, Read, Write};
     let long = |from: u64, to: u64| (from, Some(to));
