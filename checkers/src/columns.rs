@@ -239,7 +239,6 @@ impl Reader<'_> {
                     calls: Vec::with_capacity(room),
                     moments: Vec::with_capacity(2 * room),
                     values: 0,
-                    starts: vec![0],
                 },
             };
             self.parts.push(Growing {

@@ -288,7 +288,6 @@ impl<Op: Clone + Eq + Hash> Part<Op> {
             calls,
             moments: self.moments.clone(),
             values: view.values,
-            starts: vec![0],
         }
     }
 

@@ -147,7 +147,7 @@ pub(crate) struct RegisterCall {
     pub returns: u32,
 }
 
-/// A history of one register.
+/// A history of one register, which starts with the value 0.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct RegisterHistory {
     /// The calls in invocation order.
@@ -157,8 +157,6 @@ pub(crate) struct RegisterHistory {
     pub moments: Vec<u32>,
     /// All values are below this number.
     pub values: u32,
-    /// The possible start values: `[0]`, or several if a prefix was dropped.
-    pub starts: Vec<u32>,
 }
 
 impl RegisterHistory {
@@ -206,7 +204,6 @@ impl RegisterHistory {
             calls,
             moments,
             values,
-            starts: vec![0],
         };
         (history, sources)
     }

@@ -2,13 +2,11 @@
 
 use super::RegisterHistory;
 
-/// Returns the first call to complete with a value that is not a start value and has no writer
+/// Returns the first call to complete with a value that is not the initial one and has no writer
 /// invoked by then.
 pub(crate) fn unwritten(history: &RegisterHistory) -> Option<u32> {
     let mut known = vec![false; history.values as usize];
-    for &start in &history.starts {
-        known[start as usize] = true;
-    }
+    *known.first_mut()? = true;
     history.moments.iter().find_map(|&moment| {
         let number = moment >> 1;
         let access = history.calls[number as usize].access.plain();

@@ -54,7 +54,7 @@ pub(crate) enum Zones {
 /// Decides the history in linear time.
 ///
 /// Returns `None` if zones do not apply: a value may be written twice (the initial value counts as
-/// written), a `Not` call completed, or there are several start values.
+/// written), or a `Not` call completed.
 pub(crate) fn decide(history: &RegisterHistory) -> Option<Zones> {
     Some(match check(&mut Clusters::of(history)?) {
         Ok(()) => Zones::Linearizable,

@@ -53,7 +53,7 @@ impl<'a> Facts<'a> {
         has_seen: impl Fn(u32) -> bool,
     ) -> Self {
         let start = history.calls.len() as u32;
-        let initial = history.starts.first().copied().unwrap_or(0);
+        let initial = 0;
         let mut writers = vec![[None; 2]; history.values.max(1) as usize];
         writers[initial as usize][0] = Some(start);
         let mut processes = FxHashMap::default();

@@ -71,14 +71,14 @@ impl<M: Mask> Engine<M> {
         }
     }
 
-    /// Returns the configuration that starts with `value`.
-    pub(super) fn start(&mut self, value: u32) -> Config<M> {
+    /// Returns the first configuration.
+    pub(super) fn start(&mut self) -> Config<M> {
         let mut config = Config {
             placed: M::empty(self.window.width),
             cover: 0,
-            state: value,
+            state: 0,
             used: NONE_USED,
-            mark: self.trail.as_mut().map_or(0, |trail| trail.start(value)),
+            mark: self.trail.as_mut().map_or(0, Trail::start),
         };
         self.canonicalise(&mut config);
         config

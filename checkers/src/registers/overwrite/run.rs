@@ -80,13 +80,7 @@ impl<'h, M: Mask> Run<'h, M> {
         }
         let mut engine = Engine::new(window, mode, budget);
         engine.caller_bytes = size_of_val(&slots[..]);
-        let mut current: Vec<Config<M>> = Vec::new();
-        for &start in &history.starts {
-            let config = engine.start(start);
-            if !current.iter().any(|other| other.state == config.state) {
-                current.push(config);
-            }
-        }
+        let current = vec![engine.start()];
         Run {
             history,
             engine,

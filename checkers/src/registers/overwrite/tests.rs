@@ -5,7 +5,9 @@ use rayon::prelude::*;
 use seeds::Stream as Chance;
 
 use super::*;
+use crate::Model;
 use crate::limits::{Cancel, Limits};
+use crate::numbered::Numbered;
 use crate::oracle::{self, Interval};
 use crate::registers::Access;
 use crate::testing::{chance, random_intervals, shapes};
@@ -30,8 +32,8 @@ fn register_op(access: Access<u32>) -> RegisterOp {
     }
 }
 
-/// Returns whether the oracle linearizes the history from any of `starts`.
-fn truth(intervals: &[Interval<Access<u32>>], starts: &[u32]) -> bool {
+/// Returns whether the oracle linearizes the history.
+fn truth(intervals: &[Interval<Access<u32>>]) -> bool {
     let model = Register::with_cas(Value::Int(0), NilReads::Observe);
     let ops: Vec<_> = intervals
         .iter()
@@ -41,9 +43,7 @@ fn truth(intervals: &[Interval<Access<u32>>], starts: &[u32]) -> bool {
             ends: interval.ends,
         })
         .collect();
-    starts.iter().any(|&start| {
-        oracle::is_linearizable(&model, &Value::Int(i64::from(start)), &ops, u64::MAX).unwrap()
-    })
+    oracle::is_linearizable(&model, &Value::Int(0), &ops, u64::MAX).unwrap()
 }
 
 /// Returns the prefix before the moment `end`. Calls that are pending there become open.
@@ -63,12 +63,6 @@ fn prefix(intervals: &[Interval<Access<u32>>], history: &RegisterHistory, end: u
         .collect()
 }
 
-fn history_of(intervals: &[Interval<Access<u32>>], starts: &[u32]) -> RegisterHistory {
-    let (mut history, _) = RegisterHistory::from_intervals(intervals, VALUES_MAX);
-    history.starts = starts.to_vec();
-    history
-}
-
 const VALUES_MAX: u32 = 8;
 
 /// Returns `true` for linearizable, and panics if undecided.
@@ -84,7 +78,7 @@ fn verdict(decision: Decision) -> bool {
 /// every completed call.
 fn assert_explains(history: &RegisterHistory, order: &[u32]) {
     let mut seen = vec![false; history.calls.len()];
-    let mut states = history.starts.clone();
+    let mut state = 0;
     // The latest invocation so far. No call that returned before it may follow.
     let mut begun = 0;
     for &number in order {
@@ -95,47 +89,34 @@ fn assert_explains(history: &RegisterHistory, order: &[u32]) {
             "{number} comes too late in {order:?} of {history:?}"
         );
         begun = begun.max(call.begins);
-        states.retain_mut(|state| match call.access {
-            Access::Read(value) => *state == value,
-            Access::Not(value) => *state != value,
-            Access::Write(value) => {
-                *state = value;
-                true
-            }
-            Access::Cas(old, new) => std::mem::replace(state, new) == old,
-        });
+        state = Numbered.step(&state, &call.access).expect("a legal step");
     }
-    assert!(!states.is_empty(), "{order:?} is not legal in {history:?}");
     let all = history.calls.iter().zip(seen);
     assert!(all.clone().all(|(call, seen)| seen || call.returns == OPEN));
 }
 
 /// Asserts that every mode agrees with the oracle, and that the event is exact without look-ahead.
-fn agrees(intervals: &[Interval<Access<u32>>], starts: &[u32]) -> bool {
-    let expected = truth(intervals, starts);
-    let history = history_of(intervals, starts);
+fn agrees(intervals: &[Interval<Access<u32>>]) -> bool {
+    let expected = truth(intervals);
+    let (history, _) = RegisterHistory::from_intervals(intervals, VALUES_MAX);
     let budget = budget();
     let ahead = decide(&history, LookAhead::On, &budget).0;
-    assert_eq!(
-        verdict(ahead),
-        expected,
-        "look-ahead {starts:?} {intervals:#?}"
-    );
+    assert_eq!(verdict(ahead), expected, "look-ahead {intervals:#?}");
     let plain = decide(&history, LookAhead::Off, &budget).0;
-    assert_eq!(verdict(plain), expected, "{starts:?} {intervals:#?}");
+    assert_eq!(verdict(plain), expected, "{intervals:#?}");
     let wide = widening(&history, &budget).advance(u64::MAX);
-    assert_eq!(verdict(wide), expected, "beam {starts:?} {intervals:#?}");
+    assert_eq!(verdict(wide), expected, "beam {intervals:#?}");
     match order(&history, &budget) {
         Some(order) => assert_explains(&history, &order),
         None => assert!(!expected, "no order of {intervals:#?}"),
     }
     if let Decision::NotLinearizable { event } = plain {
         assert!(
-            truth(&prefix(intervals, &history, event), starts),
+            truth(&prefix(intervals, &history, event)),
             "{event} {intervals:#?}"
         );
         assert!(
-            !truth(&prefix(intervals, &history, event + 1), starts),
+            !truth(&prefix(intervals, &history, event + 1)),
             "{event} {intervals:#?}"
         );
         let Decision::NotLinearizable { event: early } = ahead else {
@@ -193,7 +174,7 @@ fn enumerate(count: usize, ops: &[Access<u32>]) -> (u64, u64) {
                         .zip(shape)
                         .map(|(&op, &(begins, ends))| Interval { op, begins, ends })
                         .collect();
-                    match agrees(&intervals, &[0]) {
+                    match agrees(&intervals) {
                         true => good += 1,
                         false => bad += 1,
                     }
@@ -260,7 +241,7 @@ const fn mix(
 }
 
 /// Generates a small random history and its start values.
-fn small(chance: &mut Chance) -> (Accesses, Vec<u32>) {
+fn small(chance: &mut Chance) -> Accesses {
     let mix = &MIXES[chance.below(MIXES.len() as u64) as usize];
     let count = 2 + chance.below(mix.calls_max - 1) as usize;
     let width = 1 + chance.below(mix.width_max) as usize;
@@ -279,11 +260,7 @@ fn small(chance: &mut Chance) -> (Accesses, Vec<u32>) {
             interval.ends = None;
         }
     }
-    let starts = match chance.chance(1, 5) {
-        true => vec![0, 1 + chance.below(u64::from(VALUES_MAX) - 1) as u32],
-        false => vec![0],
-    };
-    (intervals, starts)
+    intervals
 }
 
 /// Generates a larger history from a simulated register.
@@ -302,10 +279,7 @@ fn simulated(chance: &mut Chance) -> RegisterHistory {
 fn small_random_histories_match_the_oracle() {
     let good = (0..6_000_u64)
         .into_par_iter()
-        .filter(|&seed| {
-            let (intervals, starts) = small(&mut chance(seed));
-            agrees(&intervals, &starts)
-        })
+        .filter(|&seed| agrees(&small(&mut chance(seed))))
         .count();
     assert!((1_000..5_000).contains(&good), "{good}");
 }

@@ -3,7 +3,7 @@
 use super::config::Config;
 use crate::registers::{Access, OPEN, RegisterHistory};
 
-/// The parent of a root.
+/// The parent of the root.
 const NONE: u32 = u32::MAX;
 /// The minimum number of decisions before compaction.
 const KEPT_MIN: usize = 1 << 16;
@@ -21,15 +21,15 @@ pub(super) struct Trail {
 struct Decided {
     /// The decision before this one.
     before: u32,
-    /// `call << 1 | hidden`, or the start value for a root.
+    /// `call << 1 | hidden`, or 0 for the root.
     call: u32,
     moment: u32,
 }
 
 impl Trail {
-    /// Starts a branch at a start value, and returns its mark.
-    pub(super) fn start(&mut self, value: u32) -> u32 {
-        self.push(NONE, value, 0)
+    /// Adds the root, and returns its mark.
+    pub(super) fn start(&mut self) -> u32 {
+        self.push(NONE, 0, 0)
     }
 
     /// Extends the branch that ends at the mark `before`, and returns the new mark.
@@ -84,8 +84,8 @@ impl Trail {
     /// observer is placed as soon as it is legal. Returns `None` if one never is.
     pub(super) fn order(&self, mark: u32, history: &RegisterHistory) -> Option<Vec<u32>> {
         let access = |call: u32| history.calls[call as usize].access.plain();
-        let (mut state, updates) = self.updates(mark, history)?;
-        let mut updates = updates.into_iter().peekable();
+        let mut updates = self.updates(mark, history).into_iter().peekable();
+        let mut state = 0;
         let mut order = Vec::with_capacity(history.calls.len());
         // The pending observers that are not yet satisfied.
         let mut waiting: Vec<u32> = Vec::new();
@@ -107,17 +107,16 @@ impl Trail {
         waiting.is_empty().then_some(order)
     }
 
-    /// Returns the start value of a branch and its updates in order, each with the moment at which
-    /// it takes effect. A hidden write takes effect just before the write that covers it.
-    fn updates(&self, mark: u32, history: &RegisterHistory) -> Option<(u32, Vec<(u32, u32)>)> {
-        let mut branch: Vec<_> = self
+    /// Returns the updates of a branch in order, each with the moment at which it takes effect. A
+    /// hidden write takes effect just before the write that covers it.
+    fn updates(&self, mark: u32, history: &RegisterHistory) -> Vec<(u32, u32)> {
+        let branch: Vec<_> = self
             .branch(mark)
             .map(|at| self.decisions[at as usize])
             .collect();
-        let start = branch.pop()?.call;
         // The updates before the last write, and those from it on.
         let (mut covered, mut rest, mut cover) = (Vec::new(), Vec::new(), 0);
-        for decided in branch.into_iter().rev() {
+        for decided in branch.into_iter().rev().skip(1) {
             let call = decided.call >> 1;
             if decided.call & 1 == 1 {
                 covered.push((cover, call));
@@ -130,7 +129,7 @@ impl Trail {
             rest.push((decided.moment, call));
         }
         covered.append(&mut rest);
-        Some((start, covered))
+        covered
     }
 }
 
@@ -142,7 +141,7 @@ mod tests {
     #[test]
     fn branches_in_use_are_kept() {
         let mut trail = Trail::default();
-        let start = trail.start(7);
+        let start = trail.start();
         let (mut kept, mut lost) = (start, start);
         for call in 0..100 {
             lost = trail.add(lost, 1000 + call, false, call);

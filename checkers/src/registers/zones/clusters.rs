@@ -41,9 +41,6 @@ pub(super) struct Clusters<'h> {
 impl<'h> Clusters<'h> {
     /// Returns `None` if zones do not apply.
     pub(super) fn of(history: &'h RegisterHistory) -> Option<Self> {
-        let &[start] = history.starts.as_slice() else {
-            return None;
-        };
         let nothing = Cluster {
             write_begins: NEVER,
             write_returns: NEVER,
@@ -52,7 +49,7 @@ impl<'h> Clusters<'h> {
         };
         let mut clusters = vec![nothing; history.values as usize];
         let (mut swaps, mut previous) = (Vec::new(), Vec::new());
-        let initial = clusters.get_mut(start as usize)?;
+        let initial = clusters.first_mut()?;
         (initial.write_begins, initial.write_returns) = (0, 0);
         for call in &history.calls {
             let (begins, returns) = (call.begins + 1, call.returns.saturating_add(1));

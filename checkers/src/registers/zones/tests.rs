@@ -76,7 +76,7 @@ fn assert_is_order(history: &RegisterHistory, order: &[u32]) {
             "{order:?} {history:?}"
         );
     }
-    let (mut state, mut latest_begin) = (history.starts[0], 0);
+    let (mut state, mut latest_begin) = (0, 0);
     for &number in order {
         let call = &history.calls[number as usize];
         assert!(call.returns >= latest_begin, "{order:?} {history:?}");
@@ -303,26 +303,6 @@ fn zones_decline_repeated_values_and_mismatches() {
     let wrong = [(Write(1), 0, Some(1)), (Cas(0, 0), 2, Some(3))];
     let calls = vec![0, 1];
     assert_eq!(check(&wrong), Some(Zones::Violated { calls }));
-}
-
-#[test]
-fn the_start_may_be_any_one_value() {
-    let intervals = vec![Interval {
-        op: Access::Read(2),
-        begins: 0,
-        ends: Some(1),
-    }];
-    let (mut history, _) = history(&intervals);
-    for (starts, expected) in [
-        (vec![2], Some(Zones::Linearizable)),
-        (vec![1], Some(Zones::Violated { calls: vec![0] })),
-        (vec![1, 2], None),
-        (vec![], None),
-        (vec![3], None),
-    ] {
-        history.starts = starts;
-        assert_eq!(decide(&history), expected);
-    }
 }
 
 #[test]

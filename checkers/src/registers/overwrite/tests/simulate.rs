@@ -72,7 +72,6 @@ pub(crate) fn simulate(load: &Load, chance: &mut Stream) -> RegisterHistory {
             0 => simulation.fresh,
             values => values + 1,
         },
-        starts: vec![0],
     }
 }
 

@@ -108,7 +108,7 @@ fn no_calls_one_call_and_open_ones_only() {
         begins,
         ends: None,
     };
-    assert!(agrees(&[], &[0]));
+    assert!(agrees(&[]));
     let calls = [
         Access::Read(1),
         Access::Write(1),
@@ -122,11 +122,11 @@ fn no_calls_one_call_and_open_ones_only() {
             begins,
             ends: Some(begins + 10),
         };
-        agrees(&[closed], &[0]);
-        assert!(agrees(&[open(op, begins)], &[0]));
+        agrees(&[closed]);
+        assert!(agrees(&[open(op, begins)]));
         all_open.push(open(op, begins));
     }
-    assert!(agrees(&all_open, &[0]));
+    assert!(agrees(&all_open));
 }
 
 /// Runs the beam in short turns. Also returns whether it went back to a checkpoint.
