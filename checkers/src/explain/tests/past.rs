@@ -2,16 +2,18 @@
 
 use std::sync::Arc;
 
-use histories::{Operation, Value};
+use histories::{History, Operation, Value};
 use rayon::prelude::*;
 use seeds::Stream;
 
 use super::has_order;
+use crate::columns::register_parts;
 use crate::models::{Counter, Set};
 use crate::oracle::{self, Interval};
 use crate::search::Problem;
-use crate::testing::{chance, problem, random_intervals};
-use crate::{CounterOp, Element, Kv, KvOp, Model, ModelError, NilReads, SetOp};
+use crate::subject::Subject;
+use crate::testing::{chance, operations, problem, random_intervals};
+use crate::{CounterOp, Element, Kv, KvOp, Model, ModelError, NilReads, Register, SetOp};
 
 /// Selects the states to omit, given the remaining operations.
 type Forgets<M> = fn(&<M as Model>::State, &[&<M as Model>::Op]) -> bool;
@@ -177,6 +179,57 @@ fn states_after_suffices_for_additions() {
         operation,
         &[is_found, |state, rest| !is_found(state, rest)],
     );
+}
+
+/// Goal: a register that is weakened before it is parsed loses only calls that do not matter.
+/// Method: compare with the oracle on random histories of few values.
+#[test]
+fn a_register_is_weakened_without_parsing_all_of_it() {
+    let register = Register {
+        initial: Value::Int(0),
+        nil_reads: NilReads::Observe,
+        with_cas: true,
+    };
+    let (model, mut violated, mut shortened) = (register.clone(), 0, 0);
+    for seed in 0..2_000 {
+        let mut chance = chance(seed);
+        let calls = random_intervals(&mut chance, 9, 3, |chance| {
+            let (a, b) = (chance.below(4), chance.below(4));
+            match chance.below(6) {
+                0..2 => format!("w {a}"),
+                2..4 => format!("r {a}"),
+                4 => format!("c {a}:{b}"),
+                _ => format!("m {a}:{b}"),
+            }
+        });
+        let rows = calls.iter().enumerate().map(|(process, call)| {
+            let ends = call.ends.map_or("?".to_owned(), |ends| ends.to_string());
+            format!("{process} {} {} {ends};", call.op, call.begins)
+        });
+        let history = History::from_operations(&operations(&rows.collect::<String>()));
+        let operations = history.operations();
+        let subject = Subject::Register(register_parts(&operations, &register).unwrap().remove(0));
+        let bounded: Vec<bool> = calls.iter().map(|_| chance.chance(1, 3)).collect();
+        let whole = subject.part(&model, &operations).problem(&model, false);
+        let all = kept(&whole, |call| Some(bounded[call]));
+        let weakened = subject.weakened(&model, &operations, |call| bounded[call as usize]);
+        let expected = from_any(&model, &whole.starts, &all);
+        assert_eq!(
+            has_order(&weakened),
+            Some(expected),
+            "{bounded:?} {calls:#?}"
+        );
+        for call in &weakened.calls {
+            let same = whole.calls[whole.call_of(call.source).unwrap() as usize];
+            assert_eq!(
+                weakened.classes[call.class as usize],
+                whole.classes[same.class as usize]
+            );
+        }
+        violated += u32::from(!expected);
+        shortened += u32::from(weakened.calls.len() < all.len());
+    }
+    assert!(violated > 200 && shortened > 200, "{violated} {shortened}");
 }
 
 #[test]
