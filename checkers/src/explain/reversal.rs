@@ -24,8 +24,9 @@ impl<M: Model> Explainer<'_, '_, M> {
         let is_short = self.bounded().count() <= READABLE_MAX;
         // Otherwise an order of the core may pass through states that never existed.
         let is_exact = self.starts_from_initial() && !self.sets_bound(last);
+        let may_swap = is_exact && self.core.calls.len() <= CALLS_MAX;
         let is_stale = |&(first, second): &(usize, usize)| {
-            self.observation(second).is_some_and(|op| match is_exact {
+            self.observation(second).is_some_and(|op| match may_swap {
                 true => self.fits_reversed(first, second),
                 false => {
                     is_short && second == last && self.was_possible(&op, second, first, operations)

@@ -151,3 +151,18 @@ fn updates_that_matter_only_by_their_end_are_not_listed() {
     let last = found.explanation.last().unwrap();
     assert!(last.contains("(1 of unknown outcome)"), "{last}");
 }
+
+/// The open add explains one of two appearances only because the set starts empty. The removes in
+/// between make the core too large to try it with two calls swapped.
+#[test]
+fn a_large_core_from_the_initial_state_names_the_newer_operation() {
+    let mut all = vec!["9 add 1 -> ?", "0 read nil -> [1]", "0 remove 1 -> nil"];
+    all.extend(["0 add 1 -> nil", "0 remove 1 -> nil"].repeat(20));
+    all.push("0 read nil -> [1]");
+    let row = in_turn(all.into_iter().map(str::to_owned));
+    let found = judged(ModelKind::Set, &row).counterexample.unwrap();
+    assert!(!found.any_start, "{found:#?}");
+    assert_eq!(found.pattern(), Some(Pattern::StaleRead), "{found:#?}");
+    let why = &found.explanation[0];
+    assert!(why.contains("older than the removal of 1"), "{why}");
+}
