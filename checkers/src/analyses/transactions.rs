@@ -9,7 +9,7 @@
 //! 1. [`parse`] reads the transactions into columns.
 //! 2. [`lists`] and [`registers`] find the writer of each value read, report forbidden reads, and
 //!    supply the edges of the [`graph`].
-//! 3. A model holds if its view of the graph is acyclic. The strongly connected [`components`] show
+//! 3. A model holds if its view of the graph is acyclic. The strongly connected components show
 //!    this in linear time. If the order of writes is unknown, [`commit_order`] searches for one.
 //!    The weak models that no view captures are decided by [`guarantees`].
 //! 4. [`cycles`] explains a violated model with a short cycle.
@@ -18,11 +18,9 @@
 //! limit never causes a wrong verdict: it leaves the model undecided.
 
 mod commit_order;
-mod components;
 mod cycles;
 mod decide;
 mod graph;
-mod groups;
 mod guarantees;
 mod initial;
 mod lists;

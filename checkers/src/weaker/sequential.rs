@@ -26,9 +26,10 @@ pub(super) fn check(facts: &Facts<'_>, budget: &Budget) -> Answer {
         Err(cause) => return Answer::Broken(cause),
     };
     match first_broken(constraints, None, budget) {
-        Some((_, cause)) => Answer::Broken(cause),
-        None if known.is_complete => Answer::Holds,
-        None => search(facts, budget),
+        Ok(Some((_, cause))) => Answer::Broken(cause),
+        Ok(None) if known.is_complete => Answer::Holds,
+        Ok(None) => search(facts, budget),
+        Err(_) => Answer::out_of_time(),
     }
 }
 

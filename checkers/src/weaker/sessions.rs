@@ -72,9 +72,10 @@ pub(super) fn check(facts: &Facts<'_>, guarantee: Guarantee, budget: &Budget) ->
         }
     }
     let broken = first_broken(constraints, Some(&facts.calls), budget);
-    let causes = unwritten.into_iter().chain(broken);
+    let causes = unwritten.into_iter().chain(broken.unwrap_or(None));
     let reads = match (causes.min_by_key(|(since, _)| *since), ambiguous) {
         (Some((_, cause)), _) => return Answer::Broken(cause),
+        (None, _) if broken.is_err() => return Answer::out_of_time(),
         (None, 0) => return Answer::Holds,
         (None, 1) => "1 read returned a value that was".to_owned(),
         (None, reads) => format!("{reads} reads returned values that were"),

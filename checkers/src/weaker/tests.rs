@@ -465,9 +465,9 @@ fn long_chains_need_no_deep_stack() {
             goes_back: to < from,
         };
         let mut edges: Vec<Constraint> = (0..1_000_000).map(|from| edge(from, from + 1)).collect();
-        assert_eq!(first_broken(edges.clone(), None, &budget()), None);
+        assert_eq!(first_broken(edges.clone(), None, &budget()), Ok(None));
         edges.push(edge(1_000_000, 0));
-        let last = first_broken(edges, None, &budget());
+        let last = first_broken(edges, None, &budget()).unwrap();
         assert_eq!(last, Some((1_000_000, Cause::Pair(1_000_000, 0))));
     });
     done.unwrap().join().unwrap();

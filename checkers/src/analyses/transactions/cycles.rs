@@ -195,9 +195,10 @@ impl<'g> Search<'g> {
     fn path(&mut self, from: u32, to: u32) -> Option<Vec<u32>> {
         self.number += 1;
         let mut left = VecDeque::from([from]);
+        let mut successors = Vec::new();
         while let Some(node) = left.pop_front() {
-            let mut cursor = 0;
-            while let Some(next) = self.view.next(node, &mut cursor) {
+            self.view.successors(node, &mut successors);
+            for next in successors.drain(..) {
                 let at = next as usize;
                 if self.component[at] != self.component[from as usize]
                     || self.seen[at].0 == self.number

@@ -1,7 +1,6 @@
 //! Decides which consistency models hold.
 
 use super::commit_order::{self, Ordered};
-use super::components::cyclic_components;
 use super::cycles::{self, Broken};
 use super::graph::{Derived, Graph, View};
 use super::guarantees::{self, Evidence};
@@ -236,7 +235,7 @@ impl<'d, 'a> Decisions<'d, 'a> {
         derived: Derived,
         budget: &Budget,
     ) -> Result<bool, Exhausted> {
-        let components = cyclic_components(&View::new(self.graph, &derived, demand), budget)?;
+        let components = View::new(self.graph, &derived, demand).cyclic_components(budget)?;
         let is_broken = !components.is_empty();
         if is_broken {
             self.broken.push(Broken {

@@ -2,9 +2,11 @@
 
 use rustc_hash::FxHashMap;
 
-use super::groups::Groups;
 use super::models::{Demand, Level, Order};
 use super::parse::{NEVER, Txns};
+use crate::components::each_component;
+use crate::groups::Groups;
+use crate::limits::{Budget, Exhausted};
 
 /// Why one transaction precedes another.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, PartialOrd, Ord)]
@@ -223,10 +225,10 @@ impl<'g> View<'g> {
         }
     }
 
-    /// Returns whether the view includes `edge` when leaving a start node, a commit node, or both.
-    fn counts(&self, edge: Edge, begins: bool, commits: bool) -> bool {
+    /// Returns whether the view includes this kind of edge from a start node, a commit node, or both.
+    fn counts(&self, kind: Kind, begins: bool, commits: bool) -> bool {
         let Demand { level, order, .. } = self.demand;
-        match edge.kind() {
+        match kind {
             Kind::Ww => commits,
             Kind::Wr => commits && level >= Level::Committed,
             Kind::Rw => begins && level >= Level::Snapshot,
@@ -247,7 +249,7 @@ impl<'g> View<'g> {
         let view = *self;
         edges
             .copied()
-            .filter(move |edge| view.counts(*edge, true, true))
+            .filter(move |edge| view.counts(edge.kind(), true, true))
     }
 
     /// Returns the node that an edge leads to.
@@ -258,18 +260,14 @@ impl<'g> View<'g> {
         }
     }
 
-    /// Returns the next successor of `node` and advances `cursor`, which starts at 0.
+    /// Appends the successors of `node` to a list.
     #[inline]
-    pub fn next(&self, node: u32, cursor: &mut u32) -> Option<u32> {
+    pub fn successors(&self, node: u32, all: &mut Vec<u32>) {
         let graph = self.graph;
         let txn = match self.node(node) {
             Node::Time(txn) => {
-                *cursor += 1;
-                return match *cursor {
-                    1 => Some(txn),
-                    2 if txn + 1 < graph.txns => Some(node + 1),
-                    _ => None,
-                };
+                all.push(txn);
+                return all.extend((txn + 1 < graph.txns).then_some(node + 1));
             }
             Node::Begin(from) | Node::Hub(from) | Node::Commit(from) => from,
         };
@@ -277,25 +275,48 @@ impl<'g> View<'g> {
             true => (node == txn, node != txn),
             false => (true, true),
         };
-        let (edges, derived) = (graph.edges.get(txn), self.derived(txn));
-        let total = (edges.len() + derived.len()) as u32;
-        while *cursor < total {
-            let at = *cursor as usize;
-            *cursor += 1;
-            let edge = *edges.get(at).unwrap_or_else(|| &derived[at - edges.len()]);
-            if self.counts(edge, begins, commits) {
-                return Some(self.target(edge));
+        let counts = KINDS.map(|kind| self.counts(kind, begins, commits));
+        for edges in [graph.edges.get(txn), self.derived(txn)] {
+            let edges = edges.iter().filter(|edge| counts[edge.kind() as usize]);
+            edges.for_each(|edge| all.push(self.target(*edge)));
+        }
+        match graph.later.get(txn as usize) {
+            Some(_) if !commits => all.push(self.commit(txn)),
+            Some(&later) if self.demand.order == Order::Realtime && later < graph.txns => {
+                all.push(self.times() + later);
             }
+            _ => {}
         }
-        if *cursor > total || txn >= graph.txns {
-            return None;
-        }
-        *cursor += 1;
-        if !commits {
-            return Some(self.commit(txn));
-        }
-        let later = graph.later[txn as usize];
-        let is_followed = self.demand.order == Order::Realtime && later < graph.txns;
-        is_followed.then(|| self.times() + later)
+    }
+
+    /// Returns the components with more than one node. Each contains a cycle.
+    pub fn cyclic_components(&self, budget: &Budget) -> Result<Vec<Vec<u32>>, Exhausted> {
+        let mut cyclic = Vec::new();
+        self.each_component(budget, |nodes| {
+            cyclic.extend((nodes.len() > 1).then(|| nodes.to_vec()));
+        })?;
+        Ok(cyclic)
+    }
+
+    /// Returns a position for each node that never decreases along an edge. The nodes of a
+    /// component share one. The last position is the number of nodes minus one.
+    pub fn positions(&self, budget: &Budget) -> Result<Vec<u32>, Exhausted> {
+        let mut positions = vec![0; self.len() as usize];
+        let mut position = self.len();
+        self.each_component(budget, |nodes| {
+            position -= 1;
+            for node in nodes {
+                positions[*node as usize] = position;
+            }
+        })?;
+        Ok(positions)
+    }
+
+    fn each_component(&self, budget: &Budget, each: impl FnMut(&[u32])) -> Result<(), Exhausted> {
+        // Most edges lead to later transactions. Starting from the last keeps each search short,
+        // and its memory accesses close together.
+        let roots = (0..self.txns()).rev().chain(self.txns()..self.len());
+        let successors = |node, all: &mut Vec<u32>| self.successors(node, all);
+        each_component(self.len(), roots, successors, budget, each)
     }
 }

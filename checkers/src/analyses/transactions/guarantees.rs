@@ -8,15 +8,14 @@
 
 use rustc_hash::FxHashMap;
 
-use super::components::cyclic_components;
 use super::cycles::{Link, Search};
 use super::graph::{Derived, Edge, Graph, Kind, View};
-use super::groups::Groups;
 use super::models::{Demand, Guarantee, Level, Order};
 use super::objects::Objects;
 use super::parse::{NEVER, Txn, Txns};
 use super::reads_from::ReadsFrom;
 use super::versions::{ObservedRead, Written};
+use crate::groups::Groups;
 use crate::limits::{Account, Budget, Exhausted};
 
 /// Maximum number of violations explained.
@@ -80,7 +79,7 @@ pub(super) fn find(
     }
     let order = order(guarantee, objects);
     let cyclic = |pairs: Pairs| {
-        let components = cyclic_components(&View::new(graph, &derived(&pairs), order), budget)?;
+        let components = View::new(graph, &derived(&pairs), order).cyclic_components(budget)?;
         Ok((!components.is_empty()).then_some(Evidence::Cyclic(pairs, order, components)))
     };
     // Usually one order satisfies all processes.

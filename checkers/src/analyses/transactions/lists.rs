@@ -8,12 +8,12 @@ use std::cmp::max_by_key;
 use histories::List;
 
 use super::graph::{Edge, Kind};
-use super::groups::Groups;
 use super::initial::Initial;
 use super::parse::{NEVER, Txns};
 use super::report::Report;
 use super::versions::{Accesses, ObservedRead, Open, Readers, Versions, Written};
 use super::writes::Writes;
+use crate::groups::Groups;
 use judge::{Judge, MORE, UNKNOWN};
 use reads::{Own, each_found};
 

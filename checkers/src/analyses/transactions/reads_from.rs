@@ -10,14 +10,13 @@ use std::collections::hash_map::Entry;
 
 use rustc_hash::FxHashMap;
 
-use super::components::positions;
 use super::cycles::Link;
 use super::graph::{Derived, Graph, Kind, View};
-use super::groups::Groups;
 use super::models::{Demand, Level, Order};
 use super::objects::Objects;
 use super::parse::NEVER;
 use super::versions::{Accesses, ObservedRead, Written};
+use crate::groups::Groups;
 use crate::limits::{Budget, Exhausted};
 
 pub(super) struct ReadsFrom {
@@ -42,7 +41,7 @@ impl ReadsFrom {
             Derived::default(),
             Demand::new(Level::Committed, Order::Process),
         );
-        let positions = positions(&View::new(graph, &none, demand), budget)?;
+        let positions = View::new(graph, &none, demand).positions(budget)?;
         // Positions count down to 0, unless some are shared.
         let is_cyclic = !positions.contains(&0);
         let mut reads_from = ReadsFrom {

@@ -4,12 +4,12 @@
 use histories::Packed;
 
 use super::graph::{Edge, Kind};
-use super::groups::Groups;
 use super::initial::Initial;
 use super::parse::{NEVER, StepKind, Txns};
 use super::report::Report;
 use super::versions::{Accesses, ObservedRead, Open, Read, Versions, Written};
 use super::writes::{Writer, Writes};
+use crate::groups::Groups;
 
 /// Stands for the writer of the initial values.
 const START: u32 = NEVER;

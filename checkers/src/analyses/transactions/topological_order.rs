@@ -75,9 +75,10 @@ impl TopologicalOrder {
             visits: 0,
             moved: Vec::new(),
         };
+        let mut successors = Vec::new();
         for node in 0..view.len() {
-            let mut cursor = 0;
-            while let Some(next) = view.next(node, &mut cursor) {
+            view.successors(node, &mut successors);
+            for next in successors.drain(..) {
                 order.link(node, next);
             }
         }

@@ -2,7 +2,7 @@
 //! and the rest of the check sees them through this interface.
 
 use super::graph::Edge;
-use super::groups::Groups;
+use crate::groups::Groups;
 
 /// The facts that follow from the reads without a search.
 pub(super) trait Versions {

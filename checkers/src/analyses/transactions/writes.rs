@@ -2,11 +2,11 @@
 
 use histories::Packed;
 
-use super::groups::Groups;
 use super::initial::Initial;
 use super::models::Consistency;
 use super::parse::{StepKind, Txns};
 use super::report::Report;
+use crate::groups::Groups;
 use crate::words::amount;
 
 /// A write of a value to a key.

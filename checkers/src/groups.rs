@@ -2,7 +2,7 @@
 
 /// The items of all groups in one array, group after group.
 #[derive(Debug, Clone)]
-pub(super) struct Groups<T> {
+pub(crate) struct Groups<T> {
     starts: Vec<usize>,
     items: Vec<T>,
 }
