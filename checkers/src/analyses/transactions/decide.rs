@@ -3,7 +3,7 @@
 use super::commit_order::{self, Ordered};
 use super::cycles::{self, Broken};
 use super::graph::{Derived, Graph, View};
-use super::guarantees::{self, Evidence};
+use super::guarantees::{self, Evidence, Rows};
 use super::models::{Consistency, Demand, Level, Order, Standing};
 use super::objects::Objects;
 use super::parse::Txns;
@@ -23,6 +23,7 @@ pub(super) struct Decisions<'d, 'a> {
     versions: &'d dyn Versions,
     /// Computed when the first guarantee needs it.
     reads_from: Option<ReadsFrom>,
+    rows: Rows,
     objects: Objects,
     wanted: Vec<Demand>,
     budget: &'d Budget,
@@ -52,6 +53,7 @@ impl<'d, 'a> Decisions<'d, 'a> {
             graph,
             versions,
             reads_from: None,
+            rows: Rows::default(),
             objects,
             wanted: report.wanted().iter().map(|it| it.demand()).collect(),
             budget,
@@ -176,7 +178,8 @@ impl<'d, 'a> Decisions<'d, 'a> {
             None => ReadsFrom::new(self.versions.accesses(), graph, objects, budget)?,
         };
         let reads_from = self.reads_from.insert(reads_from);
-        let found = guarantees::find(txns, graph, reads_from, objects, guarantee, budget)?;
+        let rows = &mut self.rows;
+        let found = guarantees::find(txns, graph, reads_from, objects, guarantee, rows, budget)?;
         match found {
             None => self.holding.push(demand),
             Some(evidence) => {

@@ -6,6 +6,8 @@
 //! holds if some order satisfies all such pairs, that is, if they are acyclic. Each process may see
 //! the writes in its own order. Only read-atomic requires one order for all.
 
+use std::collections::hash_map::Entry;
+
 use rustc_hash::FxHashMap;
 
 use super::cycles::{Link, Search};
@@ -37,6 +39,10 @@ struct Row {
     rank: u32,
 }
 
+/// The rows that were built so far, under the first guarantee of those that share them.
+#[derive(Default)]
+pub(super) struct Rows(FxHashMap<Guarantee, Groups<Row>>);
+
 /// What a transaction must see.
 #[derive(Default)]
 struct Past {
@@ -66,10 +72,20 @@ pub(super) fn find(
     reads_from: &ReadsFrom,
     objects: Objects,
     guarantee: Guarantee,
+    Rows(built): &mut Rows,
     budget: &Budget,
 ) -> Result<Option<Evidence>, Exhausted> {
     let sessions = Sessions::new(txns, graph, reads_from, objects, guarantee);
-    let Judged { missed, pairs } = sessions.judge_all(budget)?;
+    let first = match guarantee {
+        Guarantee::Atomic => Guarantee::Atomic,
+        Guarantee::MonotonicReads | Guarantee::WritesFollowReads => Guarantee::MonotonicReads,
+        _ => Guarantee::OwnReads,
+    };
+    let rows = match built.entry(first) {
+        Entry::Occupied(rows) => rows.into_mut(),
+        Entry::Vacant(place) => place.insert(sessions.rows(budget)?),
+    };
+    let Judged { missed, pairs } = sessions.judge_all(rows, budget)?;
     if !missed.is_empty() {
         return Ok(Some(Evidence::Missed(missed)));
     }
@@ -288,11 +304,10 @@ impl<'s, 'a> Sessions<'s, 'a> {
     }
 
     /// Compares each read with the writes that it must see.
-    fn judge_all(&self, budget: &Budget) -> Result<Judged, Exhausted> {
+    fn judge_all(&self, rows: &Groups<Row>, budget: &Budget) -> Result<Judged, Exhausted> {
         use Guarantee::{Atomic, MonotonicWrites, WritesFollowReads};
         // Under these guarantees a transaction inherits nothing from its session.
         let is_local = matches!(self.guarantee, Atomic | MonotonicWrites | WritesFollowReads);
-        let rows = self.rows(budget)?;
         let mut account = Account::new(budget);
         let mut judged = Judged::default();
         let horizon = |txn: u32| self.reads_from.horizon(txn);
