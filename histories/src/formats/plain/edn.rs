@@ -156,7 +156,14 @@ fn list(
         if line.take(b']') {
             return Some(events.table.end_list(begin));
         }
-        let element = value(line, events, cache, depth + 1)?;
+        // Most elements are numbers, and the recursive call costs as much as reading one.
+        let element = match line.peek()?.is_ascii_digit() {
+            true => {
+                let number = Packed::from_int(line.natural()?.cast_signed())?;
+                ends_here(line).map(|()| number)?
+            }
+            false => value(line, events, cache, depth + 1)?,
+        };
         events.table.add(element);
     }
 }
