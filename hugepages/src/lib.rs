@@ -57,9 +57,16 @@ pub fn fit_address_space(_bytes: u64) {}
 /// Returns `block`, or exits if it is null and `last_words` was called.
 #[inline]
 fn exit_if_null(block: *mut u8) -> *mut u8 {
-    if block.is_null()
-        && let Some(choose) = LAST_WORDS.get()
-    {
+    if block.is_null() {
+        out_of_memory();
+    }
+    block
+}
+
+/// Exits as after a failed allocation, if `last_words` was called.
+#[cold]
+pub fn out_of_memory() {
+    if let Some(choose) = LAST_WORDS.get() {
         let (text, code) = choose();
         // This code must not allocate or wait for any of the program's locks.
         // SAFETY: `text` lives as long as the program, which exits here.
@@ -68,7 +75,6 @@ fn exit_if_null(block: *mut u8) -> *mut u8 {
             libc::_exit(i32::from(code));
         }
     }
-    block
 }
 
 // SAFETY: every call passes its arguments to the system allocator and returns the result unchanged.

@@ -3,6 +3,7 @@
 //! A violation that was found by then is reported without its explanation.
 
 use std::fs;
+use std::panic;
 use std::process;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::thread;
@@ -73,6 +74,7 @@ impl Bounds {
         let address_space_bytes = number_in("/proc/self/limits", "Max address space");
         if let Some(bytes) = address_space_bytes {
             hugepages::fit_address_space(bytes);
+            report_missing_signal_stacks();
         }
         let begin = Instant::now();
         let time = args.limits.check_time.map(Duration::from_millis);
@@ -128,6 +130,17 @@ impl Bounds {
     pub fn end(&self) {
         lock(&self.watch).is_over = true;
     }
+}
+
+/// A new thread maps its signal stack itself. If that fails, `std` panics where it can only abort.
+fn report_missing_signal_stacks() {
+    let default = panic::take_hook();
+    panic::set_hook(Box::new(move |panic| {
+        if (panic.location()).is_some_and(|at| at.file().ends_with("stack_overflow.rs")) {
+            hugepages::out_of_memory();
+        }
+        default(panic);
+    }));
 }
 
 fn lock(watch: &Mutex<Watch>) -> MutexGuard<'_, Watch> {

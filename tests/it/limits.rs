@@ -39,8 +39,8 @@ fn within(kib: u64, args: &[&str]) -> Output {
 
 /// Returns the address space that the program needs to start.
 fn own_kib() -> u64 {
-    let starts = |kib: &u64| within(*kib, &["--version"]).status.success();
-    (1..).map(|step| 4_000 * step).find(starts).unwrap()
+    let limits = Vec::from_iter((0..1_000_000).step_by(100));
+    limits[limits.partition_point(|kib| !within(*kib, &["--version"]).status.success())]
 }
 
 /// The limits also apply to reading, and a failed allocation does not end in a signal.
@@ -74,6 +74,31 @@ fn a_check_goes_on_without_threads() {
         check.env("RUST_MIN_STACK", (1_u64 << 60).to_string());
         let output = Running::start(check).finish();
         output.expect(0).says(&["50000 operations"]);
+    }
+}
+
+/// Goal: a thread that gets its stack but no signal stack does not abort the check. Method: try every
+/// third page around the limit at which the watchdog's stack of 2 MiB starts to fit.
+#[test]
+fn a_thread_that_barely_fits_is_no_panic() {
+    let folder = store();
+    let file = history(
+        folder.path(),
+        [("read", "nil".to_owned(), "nil".to_owned())].into_iter(),
+    );
+    let args = [
+        "check",
+        "--model",
+        "register",
+        "--check-time",
+        "1m",
+        text(&file),
+    ];
+    let own = own_kib();
+    for kib in (own + 1_500..own + 3_500).step_by(12) {
+        let output = within(kib, &args);
+        let code = if output.status.success() { 0 } else { 3 };
+        output.expect(code);
     }
 }
 
