@@ -110,16 +110,23 @@ fn every_clock_fault_takes_effect_and_records_evidence() {
     let drift = events_of(&run, 2);
     let restarted_us = numbers(&drift[2], "started_since", "after_us");
     assert!(is_near(&restarted_us, 3_600_000_000, 500_000), "{drift:?}");
-    // The drift is a fifth of the elapsed time (at least a second), and healing removes it.
+    // A fault is in force from its injection, which may be late, at least until its planned end.
+    let least_us = |events: &[Value], end_ms: i64| {
+        (end_ms - 2) * 1_000 - events[1]["time"].as_i64().unwrap() / 1_000
+    };
+    // The drift is a fifth of the elapsed time, and healing removes it.
     let lost_us = numbers(&drift[2], "processes", "before_us");
-    assert!(lost_us.iter().any(|us| *us < -190_000), "{drift:?}");
+    assert!(
+        lost_us.iter().any(|us| *us < -least_us(&drift, 1_800) / 5),
+        "{drift:?}"
+    );
     assert!(
         is_near(&numbers(&drift[2], "processes", "after_us"), 0, 500_000),
         "{drift:?}"
     );
     let frozen = events_of(&run, 4);
     assert!(
-        numbers(&frozen[2], "processes", "before_us")[0] < -490_000,
+        numbers(&frozen[2], "processes", "before_us")[0] < -least_us(&frozen, 3_500),
         "{frozen:?}"
     );
     let strobe = events_of(&run, 5);

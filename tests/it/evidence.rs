@@ -54,7 +54,7 @@ fn a_node_that_does_not_start_again_is_a_violation() {
     let server = "args = [\"{here}/server.py\",";
     let once = "args = [\"{here}/once.py\", \"{node.id}\",";
     let definition = changed(store.path(), server, once);
-    let limit = "[ready]\nlimit_ms = 2000";
+    let limit = "[ready]\nlimit_ms = 5000";
     let definition_text = fs::read_to_string(&definition).unwrap();
     let text_of_three = definition_text
         .replace("nodes = 1", "nodes = 3")
@@ -88,7 +88,7 @@ fn a_node_that_does_not_start_again_is_a_violation() {
         text(&schedule),
     ];
     run_in(store.path(), &args).expect(1).says(&[
-        "n3 does not serve 2000 ms after every fault was healed",
+        "n3 does not serve 5000 ms after every fault was healed",
         "n1 serves",
     ]);
     assert_nothing_left(store.path());

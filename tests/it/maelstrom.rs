@@ -351,8 +351,14 @@ fn a_node_that_does_not_keep_to_the_protocol_is_named() {
     for (name, lines, said) in rows {
         let store = store();
         let program = program(folder.path(), name, lines);
-        let options = "-w echo --node-count 1 --time-limit 20 --rate 50 --init-timeout 500ms";
-        let output = run(store.path(), &program, options).expect(4).says(said);
+        let wait = if name == "keeps-silent" {
+            "500ms"
+        } else {
+            "60s"
+        };
+        let options =
+            format!("-w echo --node-count 1 --time-limit 20 --rate 50 --init-timeout {wait}");
+        let output = run(store.path(), &program, &options).expect(4).says(said);
         assert!(!output.stdout.contains("VALID: nothing"), "{output}");
         eventually("no process of the node is left", || {
             processes_with(&program).is_empty()

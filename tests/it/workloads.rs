@@ -291,14 +291,18 @@ fn transactions_run_on_tables_of_any_shape() {
             .map(|option| format!("shape.{option}"))
             .collect();
         let shape = shape.iter().flat_map(|one| ["--client-option", one]);
-        let args = "--system postgresql --time 3s --seed 1 --faults none --txn-steps 3-5 \
-                    --txn-read-only 40 --txn-keys uniform --json --workload";
-        let args = args.split_whitespace().chain([workload]).chain(shape);
-        let args: Vec<&str> = args.collect();
-        let document = run_in(store.path(), &args).expect(0).json();
-        assert_eq!(check_named(&document, workload)["verdict"], "valid");
-        assert_eq!(check_named(&document, "replicas")["verdict"], "valid");
-        let counts = &check_named(&document, workload)["findings"]["counts"];
-        assert!(counts["acknowledged"].as_u64() > Some(100), "{document:#}");
+        // A slower machine needs longer to commit enough.
+        let is_enough = ["3s", "10s", "30s"].into_iter().any(|time| {
+            let args = "--system postgresql --seed 1 --faults none --txn-steps 3-5 \
+                        --txn-read-only 40 --txn-keys uniform --json --workload";
+            let args = args.split_whitespace().chain([workload, "--time", time]);
+            let args: Vec<&str> = args.chain(shape.clone()).collect();
+            let document = run_in(store.path(), &args).expect(0).json();
+            assert_eq!(check_named(&document, workload)["verdict"], "valid");
+            assert_eq!(check_named(&document, "replicas")["verdict"], "valid");
+            let counts = &check_named(&document, workload)["findings"]["counts"];
+            counts["acknowledged"].as_u64() > Some(100)
+        });
+        assert!(is_enough, "{workload}");
     }
 }

@@ -187,9 +187,13 @@ fn contradictions_between_replicas_and_between_positions_are_named() {
     for (bug, said) in rows {
         let store = text(store.path());
         let args = ["zoo", "--json", "--runs", RUNS_MAX, "--store", store];
-        let output = whitewater(&[&args[..], &[bug.name()]].concat()).expect(VALID);
-        let reason = output.json()[0]["reason"].clone();
-        assert!(reason.as_str().unwrap().contains(said), "{output}");
+        // A run stops at its first violation, which may be of another kind.
+        let is_named = ["1", "101", "201"].into_iter().any(|seed| {
+            let output = whitewater(&[&args[..], &["--seed", seed, bug.name()]].concat());
+            let found = output.expect(VALID).json();
+            found[0]["reason"].as_str().unwrap().contains(said)
+        });
+        assert!(is_named, "{bug}: {said}");
     }
 }
 
