@@ -4,7 +4,7 @@
 use std::collections::HashSet;
 
 use checkers::ModelKind;
-use histories::{EventType, History, Operation, Outcome, Value};
+use histories::{EventType, History, Operation, Outcome, Process, Value};
 
 use crate::criteria::Criteria;
 
@@ -51,7 +51,8 @@ pub fn named_late(history: &History, criteria: &Criteria, names: &[&str]) -> Opt
             // Anything else is the reason.
             Outcome::Info => !criteria.needs_numbers() || value.as_int().is_some(),
         };
-        let is_silent = is_acknowledgement(&value) || value.as_text() == Some("");
+        let is_default = criteria.needs_numbers() && value == Value::Int(1);
+        let is_silent = is_acknowledgement(&value) || value.as_text() == Some("") || is_default;
         (may_be_argument && !is_silent).then(|| operations.get(number))
     })?;
     let other = match criteria.needs_numbers() {
@@ -85,6 +86,7 @@ pub fn require_invocations(history: &History, criteria: &Criteria) -> Result<(),
         ("add-and-get" | "contains" | "echo", _) => true,
         // It may be the new count.
         ("increment" | "decrement", Value::Int(amount)) => *amount != 1,
+        ("add", Value::Nil) if criteria.needs_numbers() => false,
         ("write" | "put" | "cas", _) if criteria.has_model(ModelKind::VersionedRegister) => true,
         // A register may hold nil or true.
         ("write" | "put", Value::Nil) => one.outcome != Outcome::Ok || !has_values,
@@ -131,6 +133,31 @@ fn without_owner<'a>(operations: &'a [Operation], criteria: &Criteria) -> Option
     let is_other = |one: &&Operation| one.input.as_int().is_none_or(|it| !tokens.contains(&it));
     let has_tokens = criteria.has_model(ModelKind::FencedLock) && !tokens.is_empty();
     named("release").find(is_other).filter(|_| has_tokens)
+}
+
+/// Describes the first query that has no key in a history of tuples. It observes and takes nothing.
+pub fn without_key(history: &History) -> Option<String> {
+    let events = &history.events;
+    let is_keyless = |at: usize| {
+        events.kinds()[at] == EventType::Invoke
+            && events.key(at).is_nil()
+            && events.process(at) != Process::Nemesis
+    };
+    (0..events.len()).find(|at| is_keyless(*at))?;
+    let operations = history.operations();
+    let keyless = (0..operations.len()).find(|number| {
+        let one = operations.packed(*number);
+        one.key.is_nil()
+            && match operations.symbol_name(one.f) {
+                "read" | "get" => one.outcome == Outcome::Ok,
+                "dequeue" | "drain" | "pop" | "remove-min" => one.outcome != Outcome::Fail,
+                _ => false,
+            }
+    })?;
+    Some(format!(
+        "{} has no key, so it counts for none of the keys (hint: invoke it with [key nil])",
+        located(&operations.get(keyless))
+    ))
 }
 
 /// Returns true if a completion's value says no more than whether the operation was done.

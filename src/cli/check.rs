@@ -66,13 +66,11 @@ pub fn check(args: &CheckArgs) -> Exit {
     bounds.end();
     match judged {
         Ok(mut judged) => {
-            if let Err(why) = misreadings::review(args, &history, &criteria, &mut judged.report) {
-                return fail(Exit::Usage, format!("{}: {why}", args.file.display()));
-            }
+            let doubt = misreadings::doubt(args, &history, &criteria, judged.report.verdict);
             if !args.numbers_by_value {
                 note_number_format(&history, &criteria, &mut judged.report);
             }
-            qualify(&mut judged.report, notes);
+            qualify(&mut judged.report, doubt.into_iter().chain(notes).collect());
             let exit = show(args, &history, &criteria, &judged);
             match &args.certificate {
                 Some(file) => match model_of(&criteria) {
@@ -131,8 +129,9 @@ fn check_in_parts(
         parts::judge_parts(parts, &decided, &criteria, &limits, &bounds.cancel)?;
     if is_foreign {
         arguments::require(&part, &criteria)
-            .and_then(|()| misreadings::review(args, &part, &criteria, &mut judged.report))
             .map_err(|why| format!("{}: {why}", args.file.display()))?;
+        let doubt = misreadings::doubt(args, &part, &criteria, judged.report.verdict);
+        qualify(&mut judged.report, Vec::from_iter(doubt));
     }
     Ok(Some((part, criteria, judged)))
 }

@@ -242,7 +242,7 @@ fn arguments_only_in_the_completion() {
         (
             "increment nil -> 5; read nil -> 5",
             "--check counter",
-            2,
+            1,
             late,
         ),
         (counts, "--check counter", 0, "VALID"),
@@ -265,7 +265,7 @@ fn arguments_only_in_the_completion() {
         (
             &format!("{steps}[2 1]]]"),
             "--check list-append",
-            2,
+            1,
             "no steps",
         ),
         (
@@ -274,7 +274,8 @@ fn arguments_only_in_the_completion() {
             3,
             "UNKNOWN",
         ),
-        (owners, "--check lock", 2, late),
+        (owners, "--check lock", 1, late),
+        ("add nil -> 1; read nil -> 1", "--check counter", 0, "VALID"),
     ]);
 }
 
@@ -297,9 +298,9 @@ fn locks_without_invocations() {
         (&held(["1", "2"], ":a"), fenced, 2, "whose lock"),
         (&held([":a", ":b"], "nil"), "--model mutex", 2, "whose lock"),
         (&held(["2", "1"], "2"), "--model mutex", 0, "VALID"),
-        (&held(["2", "1"], "2"), "--check lock", 2, "or its token"),
+        (&held(["2", "1"], "2"), "--check lock", 1, "or its token"),
         (refused, fenced, 0, "VALID"),
-        (owners, "--check lock", 2, "or its token"),
+        (owners, "--check lock", 1, "or its token"),
     ]);
 }
 
@@ -378,15 +379,10 @@ fn reads_that_omit_the_key() {
     let queue = "enqueue [7 1]; dequeue nil -> 1";
     let register = "write [7 1]; read nil -> 1";
     check(&[
-        (
-            &asked,
-            "--check set",
-            1,
-            "omit the key, say --keys tuple)\n",
-        ),
+        (&asked, "--check set", 1, either),
         (&asked, "--check set --keys tuple", 0, "VALID"),
-        (&unasked, "--check set", 2, either),
-        (&unasked, "--model set", 2, either),
+        (&unasked, "--check set", 1, either),
+        (&unasked, "--model set", 1, either),
         (&unasked, "--check set --keys tuple", 0, "VALID"),
         (&unasked, "--model set --keys tuple", 0, "VALID"),
         (&unasked, "--check set --keys field", 1, "lost (2)"),
@@ -409,11 +405,11 @@ fn reads_that_omit_the_key() {
             0,
             "VALID",
         ),
-        (log, "--check log", 2, either),
+        (log, "--check log", 1, either),
         (log, "--check log --keys tuple", 0, "VALID"),
-        (queue, "--check queue", 2, either),
+        (queue, "--check queue", 1, either),
         (queue, "--model fifo-queue --keys tuple", 0, "VALID"),
-        (register, "--model register", 2, either),
+        (register, "--model register", 1, either),
         (register, "--model register --keys tuple", 0, "VALID"),
         (register, "--model register --initial 1", 1, "INVALID"),
     ]);
@@ -424,11 +420,11 @@ fn queries_whose_key_nothing_shows() {
     let taken = "enqueue [1 5]; 1 :invoke dequeue nil; dequeue [1 nil]";
     let drained = "enqueue [1 5]; enqueue [1 6]; drain nil -> [[1 5] [1 6]]";
     check(&[
-        (taken, "--check queue", 2, "has no key"),
+        (taken, "--check queue", 1, "has no key"),
         (
             "write [1 5]; read nil",
             "--model register --keys tuple",
-            2,
+            0,
             "has no key",
         ),
         (drained, "--check queue --keys tuple", 2, "expected a tuple"),
@@ -440,9 +436,10 @@ fn blanks_and_capitals() {
     let deleted = "get nil -> \"\"; put \"a\"; delete nil; get nil -> \"\"";
     let routed = "write 1, :Key 1; read nil, :Key 2";
     check(&[
-        (deleted, "--model kv", 2, "record nil for a missing key"),
+        (deleted, "--model kv", 1, "record nil for a missing key"),
         (deleted, "--model kv --initial \"\"", 1, "INVALID"),
         (routed, "--model register", 2, "rename it to key"),
+        ("write 1, :key 1, :Key 2", "--model register", 0, "VALID"),
     ]);
 }
 

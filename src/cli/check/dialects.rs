@@ -6,7 +6,6 @@ use std::mem::take;
 use checkers::{Analysis, ModelKind};
 use histories::{History, Operation, Outcome, Process, Value};
 
-use crate::cli::arguments::located;
 use crate::criteria::Criteria;
 use crate::units::amount;
 
@@ -50,9 +49,6 @@ pub fn adapt(
 ) -> Result<Vec<String>, String> {
     require_values(history)?;
     require_lists(history, criteria)?;
-    if origin.had_tuples {
-        require_keys(history)?;
-    }
     let changes = changes(history, criteria, origin);
     let has = |check: Analysis| criteria.analyses.contains(&check);
     if changes.is_empty() && !has(Analysis::EventualSet) {
@@ -146,17 +142,22 @@ fn changes(history: &History, criteria: &Criteria, origin: Origin) -> Vec<(Chang
 
 /// Refuses a history whose keys or values are in a field of another name.
 fn require_values(history: &History) -> Result<(), String> {
+    let events = &history.events;
+    let writes = ["write", "put"].iter().any(|f| events.symbol(f).is_some());
+    let operations = || (0..events.len()).filter(|at| events.process(*at) != Process::Nemesis);
+    let lacks = |field| match field {
+        "key" => operations().all(|at| events.key(at).is_nil()),
+        _ => operations().all(|at| events.values()[at].is_nil()),
+    };
     for known in ["key", "value"] {
         let mut names = history.passed_over.iter();
-        if let Some(name) = names.find(|name| name.eq_ignore_ascii_case(known)) {
+        let name = names.find(|name| name.eq_ignore_ascii_case(known));
+        if let Some(name) = name.filter(|_| lacks(known)) {
             return Err(format!(
                 "the field {name} is not known (hint: rename it to {known})"
             ));
         }
     }
-    let events = &history.events;
-    let writes = ["write", "put"].iter().any(|f| events.symbol(f).is_some());
-    let operations = || (0..events.len()).filter(|at| events.process(*at) != Process::Nemesis);
     if writes
         && !history.passed_over.is_empty()
         && operations().all(|at| events.values()[at].is_nil())
@@ -167,28 +168,6 @@ fn require_values(history: &History) -> Result<(), String> {
         ));
     }
     Ok(())
-}
-
-/// Refuses a query that shows its key neither in its argument nor in its result. It would observe
-/// nothing, and take nothing.
-fn require_keys(history: &History) -> Result<(), String> {
-    let operations = history.operations();
-    let lacks_key = |number: &usize| {
-        let one = operations.packed(*number);
-        one.key.is_nil()
-            && match operations.symbol_name(one.f) {
-                "read" | "get" => one.outcome == Outcome::Ok,
-                "dequeue" | "drain" | "pop" | "remove-min" => one.outcome != Outcome::Fail,
-                _ => false,
-            }
-    };
-    match (0..operations.len()).find(lacks_key) {
-        None => Ok(()),
-        Some(number) => Err(format!(
-            "{} has no key, although the other values are tuples (hint: invoke it with [key nil])",
-            located(&operations.get(number))
-        )),
-    }
 }
 
 /// Refuses sets where the order of a read is judged. They are read as sorted lists.

@@ -1,61 +1,35 @@
 //! Asks whether a violation in a foreign history may come from the way it was read.
 //!
 //! These habits of clients prove nothing about a history that is valid as it stands, so they are
-//! looked for only after an invalid verdict.
+//! looked for only after an invalid verdict. That verdict stands, because a real violation can have
+//! the same signs.
 
 use std::collections::{HashMap, HashSet};
 
-use checkers::{Analysis, ModelKind, Report, Verdict};
-use histories::{History, Operation, Outcome, Tuples, Value};
+use checkers::{Analysis, ModelKind, Verdict};
+use histories::{History, Operation, Outcome, Value};
 
 use super::dialects::EMPTY;
 use crate::cli::args::{CheckArgs, KeysArg};
 use crate::cli::arguments::{WRITES, is_acknowledgement, located, named_late};
 use crate::criteria::Criteria;
 
-const OTHER_READING: &str = " (the adds are taken for plain pairs; if they are [key element] and \
-                             the reads omit the key, say --keys tuple)";
-
-/// Reviews the verdict on a history.
-///
-/// # Errors
-///
-/// Fails if the history is invalid as it was read, but may be meant in another way.
-pub fn review(
+/// Returns a note if the history is invalid as it was read, but may be meant in another way.
+pub fn doubt(
     args: &CheckArgs,
     history: &History,
     criteria: &Criteria,
-    report: &mut Report,
-) -> Result<(), String> {
-    if report.verdict != Verdict::Invalid || history.header.run.is_some() {
-        return Ok(());
+    verdict: Verdict,
+) -> Option<String> {
+    if verdict != Verdict::Invalid || history.header.run.is_some() {
+        return None;
     }
     let doubt = named_late(history, criteria, &["increment", "decrement"])
         .or_else(|| unknown_steps(history))
         .or_else(|| owners_in_results(history, criteria))
-        .or_else(|| blank_or_missing(history, criteria).filter(|_| args.initial.is_none()));
-    if let Some(doubt) = doubt {
-        return Err(doubt);
-    }
-    let is_open = args.keys == KeysArg::Auto;
-    let Some((read, found)) = is_open.then(|| no_pair(history, criteria)).flatten() else {
-        return Ok(());
-    };
-    // A set whose client drops the key from a read's result counts as invalid, as for Jepsen.
-    if criteria.analyses.contains(&Analysis::Set) && history.tuples() == Tuples::Perhaps {
-        let checks = report.checks.iter_mut();
-        let checks = checks.filter(|check| check.verdict == Verdict::Invalid);
-        let reasons = checks.map(|check| &mut check.reason);
-        for reason in reasons.chain([&mut report.reason]).flatten() {
-            reason.push_str(OTHER_READING);
-        }
-        return Ok(());
-    }
-    Err(format!(
-        "{} found {found}, although only lists of two were written (hint: --keys tuple if those are \
-         tuples [key value], else --keys field)",
-        located(&read)
-    ))
+        .or_else(|| blank_or_missing(history, criteria).filter(|_| args.initial.is_none()))
+        .or_else(|| no_pair(history, criteria).filter(|_| args.keys == KeysArg::Auto))?;
+    Some(format!("the file may be misread: {doubt}"))
 }
 
 /// Unpacks the operations with these names that did not fail.
@@ -98,7 +72,7 @@ fn owners_in_results(history: &History, criteria: &Criteria) -> Option<String> {
             located(one)
         ));
     }
-    if granted.iter().any(|one| one.output != one.input) {
+    if criteria.has_model(ModelKind::Mutex) || granted.iter().any(|one| one.output != one.input) {
         return None;
     }
     let mut last = HashMap::new();
@@ -129,8 +103,8 @@ fn blank_or_missing(history: &History, criteria: &Criteria) -> Option<String> {
     ))
 }
 
-/// If only pairs were written, finds something else that was read, and the operation that read it.
-fn no_pair(history: &History, criteria: &Criteria) -> Option<(Operation, Value)> {
+/// If only pairs were written, finds something else that was read.
+fn no_pair(history: &History, criteria: &Criteria) -> Option<String> {
     // A pair of lists is a transaction.
     let is_pair =
         |value: &Value| matches!(value.as_list(), Some([key, _]) if key.as_list().is_none());
@@ -153,7 +127,11 @@ fn no_pair(history: &History, criteria: &Criteria) -> Option<(Operation, Value)>
             Some(elements) if is_collection || &*one.f == "drain" => elements,
             _ => std::slice::from_ref(&one.output),
         };
-        let found = found.iter().find(is_other)?.clone();
-        Some((one, found))
+        let found = found.iter().find(is_other)?;
+        Some(format!(
+            "{} found {found}, although only lists of two were written (hint: --keys tuple if those \
+             are tuples [key value], else --keys field)",
+            located(&one)
+        ))
     })
 }
