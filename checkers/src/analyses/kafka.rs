@@ -202,10 +202,11 @@ impl Log<'_> {
     /// Checks that the sends of each process get increasing offsets, and counts those never polled.
     fn judge_sends(&self, key: &Value, tally: &mut Tally) {
         let entries = self.polls.iter().flat_map(|(_, _, entries)| entries);
-        let polled: FxHashSet<&Value> = entries.map(|(_, message)| *message).collect();
+        let polled: FxHashSet<&Entry<'_>> = entries.collect();
         let mut last = FxHashMap::default();
         for &(send, (offset, message)) in &self.acknowledged {
-            tally.add("never polled", usize::from(!polled.contains(message)));
+            let is_polled = polled.contains(&(offset, message));
+            tally.add("never polled", usize::from(!is_polled));
             let before = last.insert(send.process, (send, offset));
             if let Some((first, at)) = before.filter(|(_, at)| *at >= offset) {
                 let text = || {
@@ -250,7 +251,8 @@ impl Log<'_> {
             let last_send = |message| self.sends.get(message)?.last();
             let is_later = |message| last_send(message).is_some_and(|send| poll.precedes(send));
             let mut known = self.at.range(from..);
-            if let Some((offset, &(message, by))) = known.find(|(_, it)| !is_later(it.0)) {
+            let lost = known.find(|(_, (message, by))| by.precedes(poll) || !is_later(*message));
+            if let Some((offset, &(message, by))) = lost {
                 let text = || {
                     format!(
                         "{message} at offset {offset}, known by {by}, is lost: {poll} polled from \
@@ -449,7 +451,15 @@ mod tests {
             ("4-5 poll 0: 7@0 7@1; 6-7 poll 2:", Verdict::Valid),
             ("4-5 poll 0: 7@0 7@1 7@2; 6-7 poll 3:", Verdict::Invalid),
             ("4-5 poll 0: 7@0; 6-7 poll 1:", Verdict::Invalid),
-            ("4-5 poll 2:; 6-7 send? 7; 8-9 poll 2: 7@2", Verdict::Valid),
+            ("4-5 poll 0: 7@0; 6-7 poll 2:", Verdict::Unknown),
+            (
+                "4-5 poll 0: 7@0 7@1; 6-7 poll 0:; 8-9 send? 7",
+                Verdict::Invalid,
+            ),
+            (
+                "4-5 poll 0: 7@0 7@1; 6-7 poll 2:; 8-9 send? 7; 10-11 poll 2: 7@2",
+                Verdict::Valid,
+            ),
         ] {
             let row = format!("0-1 send 7@0; 2-3 send 7@1; {polls}");
             let check = check(&operations(&row), None);
