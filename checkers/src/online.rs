@@ -129,8 +129,11 @@ impl Online {
 
     /// Checks the events received so far. [`Online::push`] does this only periodically.
     pub fn catch_up(&mut self) {
-        self.check_through(self.settled);
-        self.parts.evict();
+        // Only a check makes parts ready for eviction, which looks at all of them.
+        if self.settled.is_some() {
+            self.check_through(self.settled);
+            self.parts.evict();
+        }
     }
 
     /// Runs the final check. Operations that are still pending stay open forever.

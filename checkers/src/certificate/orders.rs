@@ -1,5 +1,7 @@
 //! Runs the engines to find the orders of a certificate.
 
+use std::sync::atomic::{AtomicBool, Ordering};
+
 use histories::Operations;
 
 use super::format::PartOrder;
@@ -56,9 +58,16 @@ pub fn certify_of<M: Model>(
     let parts = normalise::parts(model, operations)?;
     let budget = Budget::new(limits, cancel);
     let log = Log::of(operations);
-    let certify = |part: &Part<M::Op>| certify_part(model, operations, &log, part, &budget);
+    // After a failure, no further part is begun.
+    let has_failed = AtomicBool::new(false);
+    let certify = |part: &Part<M::Op>| {
+        (!has_failed.load(Ordering::Relaxed)).then(|| {
+            let order = certify_part(model, operations, &log, part, &budget);
+            order.inspect_err(|_| has_failed.store(true, Ordering::Relaxed))
+        })
+    };
     let orders = limits.in_parallel(&parts, |part| part.members.len(), certify);
-    orders.into_iter().collect()
+    orders.into_iter().flatten().collect()
 }
 
 fn certify_part<M: Model>(
