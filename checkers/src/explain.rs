@@ -37,7 +37,7 @@ use crate::linearizability::words::{disagreement, name_of, violated};
 use crate::oracle;
 use crate::registers;
 use crate::search::{self, Decision, Problem};
-use crate::subject::{InRegisters, Subject};
+use crate::subject::Subject;
 use crate::{Cancel, Check, CoreOperation, Counterexample, Model};
 
 /// How long the search for a core may take. It ends much sooner once any core is known.
@@ -152,15 +152,15 @@ fn core_of<'m, M: Model>(
     let mut smallest = Smallest::new(budget, violation.nodes);
     // These candidates take one pass over a register, and need few of its operations parsed.
     if violation.in_registers
-        && let Some(InRegisters { history, .. }) = subject.registers(model)
+        && let Some(view) = subject.registers(model)
     {
-        event = event.or_else(|| registers::shortest_bad_prefix(&history, budget));
+        event = event.or_else(|| registers::shortest_bad_prefix(&view.history, budget));
         smallest.shrink(|budget| {
-            propose::stale_read(model, operations, subject, &history, event)?.if_violated(budget)
+            propose::stale_read(model, operations, subject, &view, event)?.if_violated(budget)
         });
         smallest.shrink(|budget| {
             let blamed: FxHashSet<u32> = hint?.iter().copied().collect();
-            let hinted = subject.weakened(model, operations, |call| blamed.contains(&call));
+            let hinted = subject.weakened(model, operations, &view, |call| blamed.contains(&call));
             let is_small = hinted.calls.len() <= oracle::OPERATIONS_MAX;
             is_small.then(|| hinted.if_violated(budget))?
         });

@@ -118,28 +118,32 @@ impl<Op: Clone + Eq + std::hash::Hash> Subject<Op> {
     }
 
     /// Returns the problem in which only the `bounded` members return ([`Problem::weakened`]).
+    /// `registers` must be this part's, and must not look ahead.
     pub(crate) fn weakened<'m, M: Model<Op = Op>>(
         &self,
         model: &'m M,
         operations: &Operations<'_>,
+        registers: &InRegisters<'_>,
         bounded: impl Fn(u32) -> bool,
     ) -> Problem<'m, M> {
-        let Subject::Register(register) = self else {
-            let whole = self.part(model, operations).problem(model, false);
-            return whole.weakened(whole.moments.len(), bounded);
-        };
         // A register can have millions of calls, so the unobserved ones go before any is parsed.
-        let mut history = register.history.clone();
+        let mut history = RegisterHistory::clone(&registers.history);
         for (number, call) in (0..).zip(&mut history.calls) {
             if !bounded(number) {
                 call.returns = OPEN;
             }
         }
-        let mut dropped = overwrite::unobserved(&history).into_iter().peekable();
+        // A view that allows more hides some observations.
+        let dropped = (!registers.allows_more).then(|| overwrite::unobserved(&history));
+        let mut dropped = dropped.into_iter().flatten().peekable();
+        let member = |number: u32| match self {
+            Subject::Part(part) => Some(part.members[number as usize].clone()),
+            Subject::Register(part) => parsed(model, operations, part, number),
+        };
         let (mut sources, mut intervals) = (Vec::new(), Vec::new());
         for (number, call) in (0..).zip(&history.calls) {
             if dropped.next_if_eq(&number).is_none()
-                && let Some(Member { source, op, .. }) = parsed(model, operations, register, number)
+                && let Some(Member { source, op, .. }) = member(number)
             {
                 let begins = call.begins.into();
                 let ends = (call.returns != OPEN).then_some(call.returns.into());
@@ -147,7 +151,7 @@ impl<Op: Clone + Eq + std::hash::Hash> Subject<Op> {
                 intervals.push(Interval { op, begins, ends });
             }
         }
-        let mut part = Part::of_intervals(register.key.clone(), &intervals);
+        let mut part = Part::of_intervals(self.key().cloned(), &intervals);
         for (member, source) in part.members.iter_mut().zip(sources) {
             member.source = source;
         }

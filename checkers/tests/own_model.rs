@@ -2,7 +2,11 @@
 //! recorded history with it and run the laws on it.
 
 use checkers::laws::{self, Effort, Law};
-use checkers::{Cancel, Judgement, Limits, Model, ModelError, Verdict, linearizability_of, oracle};
+use checkers::oracle::Interval;
+use checkers::{
+    Access, Cancel, Judgement, Limits, Model, ModelError, RegisterView, Verdict,
+    linearizability_of, oracle,
+};
 use histories::{Operation, Outcome, Value};
 
 /// A register that only grows: a write of less than it holds changes nothing.
@@ -154,4 +158,58 @@ fn the_laws_find_a_wrong_hint() {
     let truth = oracle::is_linearizable(&CARELESS, &0, &intervals, 1_000);
     assert_eq!(truth, Some(true));
     assert_ne!(judge(&CARELESS, 5).check.verdict, Verdict::Valid);
+}
+
+/// A register whose only hint is its view.
+struct Viewed;
+
+impl Model for Viewed {
+    type State = i64;
+    type Op = Op;
+
+    fn name(&self) -> &'static str {
+        "viewed"
+    }
+
+    fn parse(&self, operation: &Operation) -> Result<Option<Op>, ModelError> {
+        RIGHT.parse(operation)
+    }
+
+    fn part(&self, _operation: &Operation, _op: &Op) -> Option<Value> {
+        None
+    }
+
+    fn initial(&self, _part: Option<&Value>) -> i64 {
+        0
+    }
+
+    fn step(&self, state: &i64, op: &Op) -> Option<i64> {
+        match op {
+            Op::Write(value) => Some(*value),
+            Op::Read(found) => (state == found).then_some(*state),
+        }
+    }
+
+    fn register_view(&self, initial: &i64, history: &[Interval<Op>]) -> Option<RegisterView> {
+        RegisterView::of(*initial, history.iter().map(|it| &it.op), |op| match op {
+            Op::Write(value) => Some(Access::Write(*value)),
+            Op::Read(found) => Some(Access::Read(*found)),
+        })
+    }
+}
+
+#[test]
+fn a_register_view_alone_gives_a_short_counterexample() {
+    let calls = (1..=200)
+        .map(|value| ("write", value))
+        .chain([("read", 199)]);
+    let events = calls.flat_map(|(f, value)| {
+        ["invoke", "ok"]
+            .map(|kind| format!("{{:process 0, :type :{kind}, :f :{f}, :value {value}}}\n"))
+    });
+    let history = histories::read("recorded", events.collect::<String>().as_bytes(), None).unwrap();
+    let (limits, cancel) = (Limits::default(), Cancel::new());
+    let judged = linearizability_of(&Viewed, &history.operations(), &limits, &cancel).unwrap();
+    let found = judged.counterexample.unwrap();
+    assert!(found.confirmed && found.core.len() <= 3, "{found:#?}");
 }

@@ -8,9 +8,9 @@ use super::weaken::Only;
 use crate::Model;
 use crate::limits::Budget;
 use crate::oracle;
-use crate::registers::{self, RegisterHistory};
+use crate::registers;
 use crate::search::Problem;
-use crate::subject::Subject;
+use crate::subject::{InRegisters, Subject};
 
 /// With more returns than this, dropping the prefix is cheaper than weakening it.
 const WHOLE_RETURNS_MAX: usize = 128;
@@ -160,9 +160,10 @@ pub(super) fn stale_read<'m, M: Model>(
     model: &'m M,
     operations: &Operations<'_>,
     subject: &Subject<M::Op>,
-    history: &RegisterHistory,
+    view: &InRegisters<'_>,
     event: Option<usize>,
 ) -> Option<Problem<'m, M>> {
+    let history = &*view.history;
     let found = registers::stale(history, event.map_or(usize::MAX, |event| event + 1))?;
     let [overwriter, observer] = [found.overwriter, found.observer];
     let call = |number: u32| history.calls[number as usize];
@@ -173,6 +174,6 @@ pub(super) fn stale_read<'m, M: Model>(
         call(it).returns < call(overwriter).begins && left.is_some() && values.contains(&left)
     };
     let is_bounded = |it| it == overwriter || it == observer || is_over(it);
-    let both = subject.weakened(model, operations, is_bounded);
+    let both = subject.weakened(model, operations, view, is_bounded);
     both.without_before(both.begin_of(both.call_of(subject.source(overwriter))?))
 }

@@ -212,7 +212,8 @@ fn a_register_is_weakened_without_parsing_all_of_it() {
         let bounded: Vec<bool> = calls.iter().map(|_| chance.chance(1, 3)).collect();
         let whole = subject.part(&model, &operations).problem(&model, false);
         let all = kept(&whole, |call| Some(bounded[call]));
-        let weakened = subject.weakened(&model, &operations, |call| bounded[call as usize]);
+        let view = subject.registers(&model).unwrap();
+        let weakened = subject.weakened(&model, &operations, &view, |call| bounded[call as usize]);
         let expected = from_any(&model, &whole.starts, &all);
         assert_eq!(
             has_order(&weakened),
