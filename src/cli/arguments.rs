@@ -20,6 +20,11 @@ pub const WRITES: [&str; 8] = [
     "write",
 ];
 
+/// The queries that change nothing.
+pub const READS: [&str; 2] = ["read", "get"];
+/// The queries that take what they return.
+pub const REMOVALS: [&str; 4] = ["dequeue", "drain", "pop", "remove-min"];
+
 /// Refuses a history that lacks an argument.
 ///
 /// # Errors
@@ -79,6 +84,7 @@ pub fn require_invocations(history: &History, criteria: &Criteria) -> Result<(),
     operations.retain(|one| one.outcome != Outcome::Fail);
     let is_write = |one: &Operation| matches!(&*one.f, "write" | "put");
     let has_values = (operations.iter()).any(|one| is_write(one) && !one.input.is_nil());
+    let has_amounts = (operations.iter()).any(|one| &*one.f == "add" && !one.input.is_nil());
     let has_flags = operations.iter().any(|one| {
         matches!(&*one.f, "read" | "get") && !one.output.is_nil() && is_acknowledgement(&one.output)
     });
@@ -86,7 +92,7 @@ pub fn require_invocations(history: &History, criteria: &Criteria) -> Result<(),
         ("add-and-get" | "contains" | "echo", _) => true,
         // It may be the new count.
         ("increment" | "decrement", Value::Int(amount)) => *amount != 1,
-        ("add", Value::Nil) if criteria.needs_numbers() => false,
+        ("add", Value::Nil) if criteria.needs_numbers() => has_amounts,
         ("write" | "put" | "cas", _) if criteria.has_model(ModelKind::VersionedRegister) => true,
         // A register may hold nil or true.
         ("write" | "put", Value::Nil) => one.outcome != Outcome::Ok || !has_values,
@@ -135,8 +141,9 @@ fn without_owner<'a>(operations: &'a [Operation], criteria: &Criteria) -> Option
     named("release").find(is_other).filter(|_| has_tokens)
 }
 
-/// Describes the first query that has no key in a history of tuples. It observes and takes nothing.
-pub fn without_key(history: &History) -> Option<String> {
+/// Describes the first of these queries that has no key in a history of tuples. It observes and takes
+/// nothing.
+pub fn without_key(history: &History, names: &[&str]) -> Option<String> {
     let events = &history.events;
     let is_keyless = |at: usize| {
         events.kinds()[at] == EventType::Invoke
@@ -147,12 +154,13 @@ pub fn without_key(history: &History) -> Option<String> {
     let operations = history.operations();
     let keyless = (0..operations.len()).find(|number| {
         let one = operations.packed(*number);
-        one.key.is_nil()
-            && match operations.symbol_name(one.f) {
-                "read" | "get" => one.outcome == Outcome::Ok,
-                "dequeue" | "drain" | "pop" | "remove-min" => one.outcome != Outcome::Fail,
-                _ => false,
-            }
+        let f = operations.symbol_name(one.f);
+        let matters = match one.outcome {
+            Outcome::Ok => true,
+            Outcome::Info => !READS.contains(&f),
+            Outcome::Fail => false,
+        };
+        one.key.is_nil() && names.contains(&f) && matters
     })?;
     Some(format!(
         "{} has no key, so it counts for none of the keys (hint: invoke it with [key nil])",

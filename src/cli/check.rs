@@ -14,7 +14,7 @@ use checkers::{Cancel, Check, Limits, ModelOptions, Report, Verdict};
 use histories::{Format, History, Parts, Tuples};
 use serde::Serialize;
 
-use super::args::{CheckArgs, KeysArg, LimitArgs};
+use super::args::{CheckArgs, KeysArg, LimitArgs, NilReadsArg};
 use super::bounds::Bounds;
 use super::exit::Exit;
 use super::input::{Form, Source, history_file};
@@ -42,9 +42,9 @@ pub fn check(args: &CheckArgs) -> Exit {
             Err(problem) => fail(Exit::Usage, problem),
         };
     }
-    let (history, criteria, notes) = match prepare(args) {
+    let (history, form, criteria, mut notes) = match prepare(args) {
         // The process exits next. Freeing millions of values would take a tenth of its time.
-        Ok((history, criteria, notes)) => (ManuallyDrop::new(history), criteria, notes),
+        Ok((history, form, criteria, notes)) => (ManuallyDrop::new(history), form, criteria, notes),
         Err(problem) => {
             bounds.end();
             return fail(Exit::Usage, problem);
@@ -66,6 +66,10 @@ pub fn check(args: &CheckArgs) -> Exit {
     bounds.end();
     match judged {
         Ok(mut judged) => {
+            if form.tuples == Tuples::Surely {
+                notes.extend(arguments::without_key(&history, &arguments::REMOVALS));
+                require_keyed_reads(args, &history, &mut judged.report);
+            }
             let doubt = misreadings::doubt(args, &history, &criteria, judged.report.verdict);
             if !args.numbers_by_value {
                 note_number_format(&history, &criteria, &mut judged.report);
@@ -211,6 +215,22 @@ fn write_report(
         messages: None,
     };
     std::fs::write(file, page.render())
+}
+
+/// Prevents `valid` if a read was not judged, because it returned nil and names no key.
+fn require_keyed_reads(args: &CheckArgs, history: &History, report: &mut Report) {
+    if !matches!(args.nil_reads, NilReadsArg::Any)
+        && let Some(why) = arguments::without_key(history, &arguments::READS)
+    {
+        let mut checks = std::mem::take(&mut report.checks);
+        checks.push(Check::unknown("keys", why));
+        *report = Report::new(
+            report.operations,
+            report.keys,
+            checks,
+            report.counterexample.take(),
+        );
+    }
 }
 
 /// Adds what the verdict rests on to its details, because standard error is in no report.
@@ -386,7 +406,7 @@ fn model_of(criteria: &Criteria) -> Result<&ModelOptions, String> {
 }
 
 /// Reads the history and determines its criteria, with notes on what was assumed.
-fn prepare(args: &CheckArgs) -> Result<(History, Criteria, Vec<String>), String> {
+fn prepare(args: &CheckArgs) -> Result<(History, Form, Criteria, Vec<String>), String> {
     let source = Source {
         file: &args.file,
         format: &args.format,
@@ -396,5 +416,5 @@ fn prepare(args: &CheckArgs) -> Result<(History, Criteria, Vec<String>), String>
     };
     let (mut history, form) = source.read()?;
     let (criteria, notes) = choice::resolve(args, &mut history, form)?;
-    Ok((history, criteria, notes))
+    Ok((history, form, criteria, notes))
 }

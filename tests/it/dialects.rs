@@ -318,6 +318,13 @@ fn results_without_invocations() {
         (sums, "--model counter", 2, unknown),
         (sums, "--check counter", 2, unknown),
         (counts, "--model counter", 2, unknown),
+        ("0 :ok add nil; 0 :ok read 1", "--model counter", 0, "VALID"),
+        (
+            "0 :ok add 2; 0 :info add nil",
+            "--check counter",
+            2,
+            unknown,
+        ),
         (
             "0 :ok add 2; 0 :ok increment nil; 0 :ok read 3",
             "--model counter",
@@ -424,7 +431,7 @@ fn queries_whose_key_nothing_shows() {
         (
             "write [1 5]; read nil",
             "--model register --keys tuple",
-            0,
+            3,
             "has no key",
         ),
         (drained, "--check queue --keys tuple", 2, "expected a tuple"),

@@ -66,7 +66,6 @@ pub fn resolve(
         ));
     }
     let is_sequential = !history.has_invocations();
-    let keyless = (form.tuples == Tuples::Surely).then(|| arguments::without_key(history));
     let mut notes = Vec::new();
     if history.header.run.is_none() {
         arguments::require(history, &criteria).map_err(|why| format!("{file}: {why}"))?;
@@ -111,7 +110,6 @@ pub fn resolve(
     // These were printed when they were found.
     notes.splice(..0, explanation);
     notes.extend((form.tuples == Tuples::Perhaps).then(|| PAIRS.to_owned()));
-    notes.extend(keyless.flatten());
     notes.extend(is_sequential.then(|| SEQUENTIAL.to_owned()));
     Ok((criteria, notes))
 }

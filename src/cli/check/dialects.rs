@@ -146,7 +146,7 @@ fn require_values(history: &History) -> Result<(), String> {
     let writes = ["write", "put"].iter().any(|f| events.symbol(f).is_some());
     let operations = || (0..events.len()).filter(|at| events.process(*at) != Process::Nemesis);
     let lacks = |field| match field {
-        "key" => operations().all(|at| events.key(at).is_nil()),
+        "key" => operations().any(|at| events.key(at).is_nil()),
         _ => operations().all(|at| events.values()[at].is_nil()),
     };
     for known in ["key", "value"] {

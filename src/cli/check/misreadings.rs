@@ -11,7 +11,7 @@ use histories::{History, Operation, Outcome, Value};
 
 use super::dialects::EMPTY;
 use crate::cli::args::{CheckArgs, KeysArg};
-use crate::cli::arguments::{WRITES, is_acknowledgement, located, named_late};
+use crate::cli::arguments::{READS, REMOVALS, WRITES, is_acknowledgement, located, named_late};
 use crate::criteria::Criteria;
 
 /// Returns a note if the history is invalid as it was read, but may be meant in another way.
@@ -121,7 +121,7 @@ fn no_pair(history: &History, criteria: &Criteria) -> Option<String> {
         let is_initial = **found == initial || initial.as_list().unwrap_or(&[]).contains(found);
         !matches!(found, Value::Nil | Value::Bool(_)) && !is_pair(found) && !is_empty && !is_initial
     };
-    let queries = ["read", "get", "dequeue", "drain", "pop", "remove-min"];
+    let queries = [&READS[..], &REMOVALS].concat();
     named(history, &queries).find_map(|one| {
         let found = match one.output.as_list() {
             Some(elements) if is_collection || &*one.f == "drain" => elements,
