@@ -86,7 +86,7 @@ pub fn require_invocations(history: &History, criteria: &Criteria) -> Result<(),
     let has_values = (operations.iter()).any(|one| is_write(one) && !one.input.is_nil());
     let has_amounts = (operations.iter()).any(|one| &*one.f == "add" && !one.input.is_nil());
     let has_flags = operations.iter().any(|one| {
-        matches!(&*one.f, "read" | "get") && !one.output.is_nil() && is_acknowledgement(&one.output)
+        READS.contains(&&*one.f) && !one.output.is_nil() && is_acknowledgement(&one.output)
     });
     let is_unknown = |one: &&Operation| match (&*one.f, &one.input) {
         ("add-and-get" | "contains" | "echo", _) => true,

@@ -4,6 +4,9 @@ use rustc_hash::FxHashMap;
 
 use crate::registers::{Access, OPEN, RegisterHistory};
 
+/// The number of the initial value.
+pub(super) const INITIAL: u32 = 0;
+
 /// One operation. Times are positions in the history, from 1; 0 is before everything.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Call {
@@ -36,8 +39,6 @@ pub(super) struct Facts<'a> {
     pub calls: Vec<Call>,
     /// The number of that last call.
     pub start: u32,
-    /// The initial value.
-    pub initial: u32,
     /// The number of processes.
     pub processes: usize,
     /// The first two writes of each value. They tell whether a read has one possible source.
@@ -53,9 +54,8 @@ impl<'a> Facts<'a> {
         has_seen: impl Fn(u32) -> bool,
     ) -> Self {
         let start = history.calls.len() as u32;
-        let initial = 0;
         let mut writers = vec![[None; 2]; history.values.max(1) as usize];
-        writers[initial as usize][0] = Some(start);
+        writers[INITIAL as usize][0] = Some(start);
         let mut processes = FxHashMap::default();
         let mut calls = Vec::with_capacity(history.calls.len() + 1);
         for (number, call) in (0..).zip(&history.calls) {
@@ -83,14 +83,13 @@ impl<'a> Facts<'a> {
             process: 0,
             begins: 0,
             ends: 0,
-            access: Access::Write(initial),
+            access: Access::Write(INITIAL),
             reads: None,
         });
         Facts {
             history,
             calls,
             start,
-            initial,
             processes: processes.len(),
             writers,
         }

@@ -1,7 +1,7 @@
 //! Checks each read of a register for regularity, in one pass over the history.
 
 use super::answer::{Answer, Cause};
-use super::facts::Facts;
+use super::facts::{Facts, INITIAL};
 use super::stale::{self, Stale};
 use crate::registers::Access;
 
@@ -9,9 +9,9 @@ use crate::registers::Access;
 pub(super) fn check(facts: &Facts<'_>) -> (Answer, Vec<Stale>) {
     // The latest completion of each value, among the writes that have begun.
     let mut last_ends = vec![None; facts.writers.len()];
-    last_ends[facts.initial as usize] = Some(0);
+    last_ends[INITIAL as usize] = Some(0);
     // The value with the latest of those completions, and the latest completion of any other value.
-    let (mut latest, mut other) = (facts.initial, None);
+    let (mut latest, mut other) = (INITIAL, None);
     // The latest invocation of a completed write. It overwrote all that had completed by then.
     let mut bound = 0;
     let mut bounds = vec![0; facts.calls.len()];

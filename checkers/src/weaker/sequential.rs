@@ -10,7 +10,7 @@
 //! order.
 
 use super::answer::{Answer, Cause};
-use super::facts::Facts;
+use super::facts::{Facts, INITIAL};
 use super::graph::{Constraint, first_broken};
 use super::search::Search;
 use crate::limits::Budget;
@@ -47,7 +47,7 @@ fn search(facts: &Facts<'_>, budget: &Budget) -> Answer {
         processes: &processes,
         access: |access: &Access<u32>| Some(*access),
     };
-    search.check(facts.initial, budget)
+    search.check(INITIAL, budget)
 }
 
 /// What is true of every order.

@@ -158,10 +158,7 @@ fn require_values(history: &History) -> Result<(), String> {
             ));
         }
     }
-    if writes
-        && !history.passed_over.is_empty()
-        && operations().all(|at| events.values()[at].is_nil())
-    {
+    if writes && !history.passed_over.is_empty() && lacks("value") {
         return Err(format!(
             "no operation has a value (hint: if it is in one of the fields {}, rename that to value)",
             history.passed_over.join(", ")
