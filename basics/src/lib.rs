@@ -1,0 +1,13 @@
+//! What all of Whitewater's crates share.
+//!
+//! - [`Error`] says what failed, why, and what to do. Its [`ErrorKind`] gives the exit code.
+//! - [`Named`] reads and writes an enum by name, and [`nearest`] suggests a name after a typo.
+//! - [`released!`] keeps a released type beside the successor that the engine uses.
+
+mod error;
+mod names;
+mod released;
+
+pub use error::{Context, Error, ErrorKind, Result};
+pub use names::{Named, nearest};
+pub use released::{Released, TooNew};
