@@ -225,8 +225,8 @@ impl<'de> Visitor<'de> for ValueVisitor {
 
     fn visit_map<A: MapAccess<'de>>(self, mut members: A) -> Result<Value, A::Error> {
         let mut entries = Vec::new();
-        while let Some((name, value)) = members.next_entry::<String, Value>()? {
-            entries.push((name.as_str().into(), value));
+        while let Some(entry) = members.next_entry()? {
+            entries.push(entry);
         }
         Ok(map_of(entries))
     }

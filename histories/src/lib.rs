@@ -25,6 +25,7 @@ mod recorder;
 mod scanner;
 mod spans;
 mod tuples;
+mod typed;
 mod validate;
 mod value;
 
@@ -45,5 +46,6 @@ pub use recorder::{
 };
 pub use spans::FaultSpan;
 pub use tuples::{NotTuples, Tuples};
+pub use typed::{from_value, to_value};
 pub use validate::{At, Contradiction, Inconsistency};
 pub use value::Value;
