@@ -5,18 +5,23 @@
 //! [`SUBCOMMAND`] as its first argument.
 
 use std::ffi::{OsStr, OsString};
+use std::fs::File;
 use std::io;
-use std::os::fd::RawFd;
+use std::os::fd::{AsRawFd, RawFd};
 use std::process::{Command, ExitCode};
 use std::sync::atomic::{AtomicBool, Ordering};
 
-use crate::{doctor, node, remote, sandbox};
+use crate::lifeline::{inherit, inherited};
+use crate::{doctor, node, remote, sandbox, trace};
 
 /// The first argument of every hidden subcommand.
 pub const SUBCOMMAND: &str = "__cluster";
 
 /// The program's own executable, even if its file has been replaced or deleted.
 pub(crate) const OWN_EXECUTABLE: &str = "/proc/self/exe";
+
+/// Carries the trace to a stage: the descriptors of its files, then `;` and its filter.
+const TRACE: &str = "WHITEWATER_STAGE_TRACE";
 
 /// Whether this program has called [`run`], and so handles the hidden stages.
 static IS_SERVING: AtomicBool = AtomicBool::new(false);
@@ -30,10 +35,13 @@ pub fn run(args: impl IntoIterator<Item = OsString>) -> Option<ExitCode> {
     IS_SERVING.store(true, Ordering::Release);
     let mut args = args.into_iter();
     let name = args.next().unwrap_or_default();
-    if args.next()? != SUBCOMMAND {
+    if args.next().is_none_or(|first| first != SUBCOMMAND) {
+        // Of the processes that inherit a trace, only a sandbox's controller is no stage.
+        adopt_trace("controller");
         return None;
     }
     let stage = args.next().unwrap_or_default();
+    adopt_trace(&stage.to_string_lossy());
     let rest: Vec<OsString> = args.collect();
     let outcome = match stage.to_str() {
         Some("sandbox") => sandbox::stages::unshared(&name, &rest),
@@ -46,6 +54,7 @@ pub fn run(args: impl IntoIterator<Item = OsString>) -> Option<ExitCode> {
         Some("trial") => doctor::trials::run(&rest),
         _ => Err(StageError::usage("a stage that exists")),
     };
+    tracing::debug!(?outcome, "the stage ends");
     Some(match outcome {
         Ok(code) => ExitCode::from(code),
         Err(error) => {
@@ -98,7 +107,37 @@ pub(crate) fn own_command(name: &OsStr) -> Command {
     use std::os::unix::process::CommandExt;
     let mut command = Command::new(OWN_EXECUTABLE);
     command.arg0(name);
+    pass_trace(&mut command);
     command
+}
+
+/// Lets the child trace as this thread does.
+fn pass_trace(command: &mut Command) {
+    let Some(filter) = trace::filter() else {
+        return;
+    };
+    let mut numbers = Vec::new();
+    for file in trace::sinks() {
+        numbers.push(file.as_raw_fd().to_string());
+        inherit(command, file);
+    }
+    command.env(TRACE, format!("{};{filter}", numbers.join(",")));
+}
+
+/// Takes up the trace that the parent passed, if any. No program that we start inherits it.
+fn adopt_trace(role: &str) {
+    let Ok(passed) = std::env::var(TRACE) else {
+        return;
+    };
+    // SAFETY: only `own_command` sets the variable, and its child calls `run` before any thread exists.
+    unsafe { std::env::remove_var(TRACE) };
+    if let Some((numbers, filter)) = passed.split_once(';')
+        && let Ok(filter) = filter.parse()
+    {
+        let file = |number: &str| inherited(parse_fd(Some(&number.into())).ok()?).ok();
+        let files = numbers.split(',').filter_map(file).map(File::from);
+        trace::start(role, filter, files.collect());
+    }
 }
 
 /// Returns this process's `argv[0]`.

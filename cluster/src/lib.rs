@@ -35,6 +35,7 @@ pub mod remote;
 pub mod sandbox;
 #[cfg_attr(not(target_os = "linux"), path = "switch/elsewhere.rs")]
 pub mod switch;
+pub mod trace;
 
 #[cfg(target_os = "linux")]
 mod clock;

@@ -45,7 +45,7 @@ impl Lifeline {
 
     /// Lets the child of this command inherit its end.
     pub(crate) fn attach(&self, command: &mut Command) {
-        inherit(command, &self.read_end);
+        inherit(command, self.child_fd());
     }
 }
 
@@ -59,12 +59,11 @@ pub fn end_with_parent(command: &mut Command) {
 
 /// Lets the child of this command inherit a descriptor, under its own number. It must be open when
 /// the child is started.
-pub(crate) fn inherit(command: &mut Command, fd: &OwnedFd) {
-    let fd = fd.as_raw_fd();
+pub(crate) fn inherit(command: &mut Command, fd: impl AsRawFd + Send + Sync + 'static) {
     let inherit = move || {
         // SAFETY: `fd` is open in the parent when it forks and so in the child. Only its flags are
         // changed and it is not kept.
-        let fd = unsafe { std::os::fd::BorrowedFd::borrow_raw(fd) };
+        let fd = unsafe { std::os::fd::BorrowedFd::borrow_raw(fd.as_raw_fd()) };
         fcntl(fd, FcntlArg::F_SETFD(FdFlag::empty())).map_err(io::Error::from)?;
         Ok(())
     };

@@ -236,7 +236,7 @@ fn try_disk() -> Result<(), ClusterError> {
         node.arg(FUSE_INSIDE)
             .arg(mount.as_raw_fd().to_string())
             .arg(place);
-        inherit(&mut node, mount);
+        inherit(&mut node, mount.as_raw_fd());
         let output = node.output().call("start a process on the disk")?;
         match output.status.success() {
             true => Ok(()),

@@ -81,7 +81,7 @@ pub(crate) fn command(
     }
     lifeline.attach(&mut command);
     if let Some(mount) = disk {
-        inherit(&mut command, mount);
+        inherit(&mut command, mount.as_raw_fd());
     }
     Ok(command)
 }

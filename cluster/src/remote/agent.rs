@@ -11,8 +11,9 @@ mod node;
 
 use std::ffi::OsString;
 use std::fs::{DirBuilder, File};
-use std::io::{self, BufRead, Read, Seek, SeekFrom, Write};
+use std::io::{self, BufRead, BufReader, Read, Seek, SeekFrom, Write};
 use std::net::{IpAddr, Ipv4Addr, TcpListener};
+use std::os::fd::OwnedFd;
 use std::os::linux::net::SocketAddrExt;
 use std::os::unix::fs::DirBuilderExt;
 use std::os::unix::net::{SocketAddr, UnixDatagram};
@@ -24,6 +25,7 @@ use std::thread;
 use std::time::Duration;
 
 use faults::{Clocks as _, Limits as _, Target as _, Unavailable};
+use nix::fcntl::{FcntlArg, OFlag, fcntl};
 use nix::unistd::{User as Account, geteuid, setsid};
 use serde::Serialize;
 use serde_json::Value as Json;
@@ -35,7 +37,7 @@ use crate::cluster::Cluster;
 use crate::error::CallContext;
 use crate::hidden::{StageError, stage_command};
 use crate::network::connections;
-use crate::{disk, doctor};
+use crate::{disk, doctor, trace};
 
 /// How much of a log is sent at once.
 pub(super) const PIECE_BYTES_MAX: u64 = 256 << 10;
@@ -194,6 +196,10 @@ impl Agent {
 
     fn work(&self, id: u64, ask: Ask) {
         match ask {
+            Ask::Trace { role, filter } => {
+                let started = send_trace(&role, &filter);
+                answer(id, started.map_err(|error| error.to_string()));
+            }
             Ask::Examine => answer(id, Ok(self.examine())),
             Ask::Sources { peers } => answer(id, sources(&peers)),
             Ask::Meet => {
@@ -387,6 +393,22 @@ fn serve_token(text: String) -> io::Result<u16> {
         .name("meeting".into())
         .spawn(send_token)?;
     Ok(port)
+}
+
+/// Traces into a pipe, which this agent's stages inherit, and sends its lines to the controller.
+fn send_trace(role: &str, filter: &str) -> io::Result<()> {
+    let filter = filter.parse().map_err(io::Error::other)?;
+    let (lines, sink) = io::pipe()?;
+    // If the connection hangs, lines are lost, but the agent can still clean up.
+    fcntl(&sink, FcntlArg::F_SETFL(OFlag::O_NONBLOCK))?;
+    let send = move || {
+        for line in BufReader::new(lines).split(b'\n').map_while(Result::ok) {
+            send_message(&AgentMessage::Trace(String::from_utf8_lossy(&line).into()));
+        }
+    };
+    thread::Builder::new().name("trace".into()).spawn(send)?;
+    trace::start(role, filter, vec![OwnedFd::from(sink).into()]);
+    Ok(())
 }
 
 /// Returns the source address used to reach each peer. Sends no packets.

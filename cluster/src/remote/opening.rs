@@ -9,7 +9,8 @@ use std::thread;
 use std::time::{Duration, Instant};
 
 use super::session::{LEAVE_LIMIT, OnExit, POLL, Place, Session, Shared, end};
-use super::wire::{AgentMessage, Hello};
+use super::wire::{AgentMessage, Ask, Hello};
+use crate::trace::{self, OrWarn};
 
 /// A connection being opened. Dropping it kills the program, which closes the remote input.
 pub(super) struct Opening {
@@ -88,7 +89,14 @@ impl Opening {
         let child = self.child.take().ok_or_else(gone)?;
         let stdin = self.stdin.take();
         let shared = Arc::clone(&self.shared);
-        Ok(Session::new(place, folder, hello, child, stdin, shared))
+        let session = Session::new(place, folder, hello, child, stdin, shared);
+        tracing::debug!(place = session.place.name, "an agent serves");
+        if let Some(filter) = trace::filter() {
+            let (role, filter) = (format!("agent({})", session.place.name), filter.to_string());
+            let asked = session.ask::<()>(Ask::Trace { role, filter }, Duration::ZERO);
+            asked.or_warn("trace an agent");
+        }
+        Ok(session)
     }
 }
 
@@ -114,6 +122,7 @@ fn read(
             Some(AgentMessage::Answer { id, result }) => shared.answered(id, result),
             Some(AgentMessage::Exit(exit)) => on_exit(exit),
             Some(AgentMessage::Disturbance(text)) => shared.note(Instant::now(), text),
+            Some(AgentMessage::Trace(line)) => trace::write_line((line + "\n").as_bytes()),
             Some(AgentMessage::Hello(_)) => {
                 let _ = early.take().map(|sender| sender.send(line));
             }

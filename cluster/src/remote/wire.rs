@@ -14,6 +14,8 @@ use crate::node::NodeExit;
 #[derive(Debug, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub(super) enum Ask {
+    /// Starts tracing with this filter, under this role. The lines come as [`AgentMessage::Trace`].
+    Trace { role: String, filter: String },
     /// Checks the host's capabilities. Returns [`Examined`].
     Examine,
     /// Reserves the host for this run and removes the leftovers of dead runs.
@@ -90,6 +92,8 @@ pub(super) enum AgentMessage {
     Exit(Exit),
     /// Something other than a fault disturbed the host.
     Disturbance(String),
+    /// A line of the trace, from the agent or one of its stages.
+    Trace(String),
 }
 
 /// The agent's view of its connection.
