@@ -32,6 +32,8 @@ mod disk_full;
 mod disks;
 mod draws;
 mod duplicate;
+#[doc(hidden)]
+pub mod evidence;
 mod fd_limit;
 mod injector;
 mod io_error;

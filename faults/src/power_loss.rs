@@ -1,11 +1,12 @@
 //! Power loss: a node is killed and loses everything that it had not made durable.
 
-use histories::Value;
+use histories::{Value, from_value};
 use serde::{Deserialize, Serialize};
 
 use crate::aim::Aim;
 use crate::disk_fault::{disks, range_problem};
 use crate::draws::Draws;
+use crate::evidence::Losses;
 use crate::kill::start;
 use crate::kind::{Effect, FaultKind, Prepared};
 use crate::standing::Standing;
@@ -100,10 +101,6 @@ impl FaultKind for PowerLoss {
     }
 }
 
-/// Returns whether data was lost. Otherwise the power failure was only a kill.
 fn lost_something(evidence: &Value) -> bool {
-    let lost = |name| evidence.get(name).and_then(Value::as_int).unwrap_or(0);
-    ["lost_bytes", "lost_names", "lost_truncations"]
-        .into_iter()
-        .any(|name| lost(name) > 0)
+    from_value::<Losses>(evidence).is_some_and(|losses| losses.is_any())
 }

@@ -1,0 +1,63 @@
+//! What a history records about a fault: its parameters, and the evidence that it took effect.
+//!
+//! A history stores both as a [`Value`]. The types here name the parts that are read again. They
+//! ignore other fields, and accept what earlier releases recorded.
+
+mod losses;
+
+use histories::{Value, from_value};
+use serde::Deserialize;
+
+pub use losses::{Losses, NameChange};
+
+use crate::{DiskOperation, Name, Shape};
+
+/// The recorded parameters of a fault, with the choices that were made when it began.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Deserialize)]
+#[serde(default)]
+#[non_exhaustive]
+pub struct Parameters {
+    /// The shape of a partition.
+    pub shape: Option<Shape>,
+    /// The links that a partition cut, each from one port to another.
+    pub cut: Vec<(Name, Name)>,
+    /// The flapping period of a partition, or 0 if its links stayed cut.
+    pub flap_period_ms: u64,
+    /// The operation at which a disk failed.
+    pub operation: Option<DiskOperation>,
+}
+
+impl Parameters {
+    /// Reads the `parameters` of a fault's event or span. Those of another tool give the default.
+    pub fn of(recorded: &Value) -> Self {
+        from_value(recorded).unwrap_or_default()
+    }
+}
+
+/// What a disk rule did to one node, reported when the rule is lifted.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Deserialize)]
+#[non_exhaustive]
+pub struct DiskHits {
+    /// The number of operations that it affected.
+    pub hits: u64,
+    /// What was lost, if it cut the power.
+    pub crash: Option<Losses>,
+}
+
+impl DiskHits {
+    /// Reads one node's part of the evidence of a healing. Returns `None` for other faults.
+    pub fn on(node: &str, evidence: &Value) -> Option<Self> {
+        from_value(evidence.get(node)?)
+    }
+}
+
+/// Returns the entries of a map whose keys are nodes or paths.
+pub(crate) fn entries(evidence: &Value) -> impl Iterator<Item = (&str, &Value)> {
+    let nodes = match evidence {
+        Value::Map(nodes) => &nodes[..],
+        _ => &[],
+    };
+    nodes
+        .iter()
+        .filter_map(|(node, found)| Some((node.as_text()?, found)))
+}
