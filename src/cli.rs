@@ -1,9 +1,9 @@
 //! The command line, with one command per file.
 
-pub mod args;
-pub mod exit;
+pub use crate::compat::cli::*;
 
-mod arguments;
+pub mod args;
+
 mod bisect;
 mod bounds;
 mod campaign;
@@ -15,8 +15,6 @@ mod doctor;
 #[cfg(target_os = "linux")]
 mod heal;
 mod init;
-mod input;
-mod jepsen;
 mod known;
 pub mod maelstrom;
 mod manual;
@@ -36,12 +34,12 @@ use std::process::ExitCode;
 
 use clap::{ArgMatches, CommandFactory, FromArgMatches};
 
-use crate::controller;
-use crate::reports::progress::{self, say};
-use crate::reports::terminal::{inert, one_message};
-use crate::reports::{colour, json};
+use crate::exit::Exit;
+use crate::report::progress::{self, say};
+use crate::report::{colour, json};
+use crate::run::controller;
+use crate::terminal::{inert, one_message};
 use args::{Cli, Command, ProgramArgs};
-use exit::Exit;
 
 /// The exit status to return from `main`.
 #[derive(Debug)]
@@ -102,7 +100,7 @@ pub fn run(args: impl IntoIterator<Item = OsString>) -> End {
     ENDING.set(Ending::Silent);
     let exit = match cli.command {
         _ if !cfg!(target_os = "linux") && starts_nodes(&cli.command) => {
-            not_run(crate::NEEDS_LINUX)
+            not_run(crate::run::NEEDS_LINUX)
         }
         Command::Run(args) => run::run(&args),
         Command::Check(args) => check::check(&args),
@@ -125,7 +123,7 @@ pub fn run(args: impl IntoIterator<Item = OsString>) -> End {
         #[cfg(target_os = "linux")]
         Command::Heal(args) => heal::heal(&args),
         #[cfg(not(target_os = "linux"))]
-        Command::Doctor(_) | Command::Heal(_) => not_run(crate::NEEDS_LINUX),
+        Command::Doctor(_) | Command::Heal(_) => not_run(crate::run::NEEDS_LINUX),
         Command::Completions(args) => manual::completions(&args),
         Command::Man(args) => manual::man(&args),
         Command::RaftKv(args) => return End::Stage(raft_kv::cli::run(args)),

@@ -10,25 +10,30 @@ use checkers::{
 };
 use histories::{Encoding, Event, FaultSpan, History, Operations, Position, RunInfo, Value};
 
-use crate::coverage::{KindCoverage, coverage};
-use crate::criteria::Criteria;
-use crate::plan::Plan;
+use crate::judge::coverage::{KindCoverage, coverage};
+pub use crate::notes::roles::LEADER;
+use crate::plan::criteria::Criteria;
 use crate::plan::of_maelstrom::SYSTEM;
-pub use crate::roles::LEADER;
+use crate::plan::{Plan, named_models};
 use crate::units::ms;
 
+pub(crate) mod certificates;
+pub(crate) mod coverage;
 mod deadlines;
+pub(crate) mod diagnosis;
 mod environment;
 mod exits;
 mod failover;
+pub(crate) mod live;
 mod logs;
 pub(crate) mod losses;
-pub(crate) mod named_models;
 mod nodes;
 pub mod of_maelstrom;
+pub(crate) mod outcome;
 pub(crate) mod parts;
 mod protocol;
 pub(crate) mod terms;
+pub(crate) mod violations;
 
 /// The nemesis event for an unexpected node exit: value `{node, text}`. `died_of` is the fault
 /// that ended the node after it was healed.

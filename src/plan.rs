@@ -20,10 +20,15 @@ pub use make::{make, reseed, set_schedule};
 pub use scenarios::ScenarioPlan;
 pub use versions::VersionPlan;
 
+pub(crate) mod criteria;
 mod elections;
 mod make;
+pub(crate) mod named_models;
 mod names;
 pub mod of_maelstrom;
+pub(crate) mod options;
+pub(crate) mod programs;
+pub(crate) mod relocate;
 pub(crate) mod scenarios;
 mod short;
 mod validate;

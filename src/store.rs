@@ -10,6 +10,8 @@
 //!   report.html     the same for people, with the pictures
 //! ```
 
+pub(crate) mod catalog;
+pub(crate) mod log_times;
 use std::fs;
 use std::io;
 use std::path::{Path, PathBuf};

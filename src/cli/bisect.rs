@@ -3,17 +3,17 @@
 use checkers::Verdict;
 
 use super::args::BisectArgs;
-use super::exit::Exit;
 use super::replay::{find_programs, stored_plan};
 use super::run::listen;
 use super::{fail, not_run, print, usage};
-use crate::bisect::{self, Commits, Found, Tried};
+use crate::exit::Exit;
 use crate::plan::Plan;
-use crate::relocate::Places;
-use crate::reports::json;
-use crate::reports::progress::{inform, say};
+use crate::plan::relocate::Places;
+use crate::report::json;
+use crate::report::progress::{inform, say};
+use crate::search::bisect::{self, Commits, Found, Tried};
+use crate::search::trials::Trials;
 use crate::store;
-use crate::trials::Trials;
 
 /// A version is skipped after this many undecided runs in a row.
 const UNDECIDED_MAX: u64 = 5;
@@ -58,7 +58,7 @@ pub fn bisect(args: &BisectArgs) -> Result<Exit, Exit> {
             .map(|it| it.display().to_string())
             .collect(),
     };
-    let jobs = crate::load::jobs(args.jobs.jobs, [&plan]).map_err(usage)?;
+    let jobs = crate::search::load::jobs(args.jobs.jobs, [&plan]).map_err(usage)?;
     let folder = store::create_unique(&args.store.store, "bisect").map_err(not_run)?;
     let trials = Trials {
         store: &folder,

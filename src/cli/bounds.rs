@@ -12,11 +12,11 @@ use std::time::{Duration, Instant};
 use checkers::{Cancel, Check, Limits, Report};
 
 use super::args::CheckArgs;
-use super::exit::Exit;
 use super::print;
+use crate::exit::Exit;
 use crate::judge::Judged;
-use crate::reports::json::{self, Document};
-use crate::reports::text;
+use crate::report::json::{self, Document};
+use crate::report::text;
 use crate::units::ms;
 
 /// The interval for polling the clock and memory use.

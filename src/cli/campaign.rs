@@ -3,15 +3,17 @@
 use std::collections::BTreeSet;
 
 use super::args::CampaignArgs;
-use super::exit::Exit;
 use super::run::{fresh_seed, listen};
 use super::{not_run, print, summary, usage};
-use crate::campaign::file::{self, Request};
-use crate::campaign::folders::{Folder, Retention};
-use crate::campaign::{Cell, Progress, RUNS_UNLIMITED, Rules, Runner, Shard, Summary, jobs};
+use crate::exit::Exit;
 use crate::plan;
-use crate::reports::campaign::{preview, save, withdraw};
-use crate::reports::progress::{Display, inform, say};
+use crate::report::progress::{Display, inform, say};
+use crate::search::campaign::file::{self, Request};
+use crate::search::campaign::folders::{Folder, Retention};
+use crate::search::campaign::report::{preview, save, withdraw};
+use crate::search::campaign::{
+    Cell, Progress, RUNS_UNLIMITED, Rules, Runner, Shard, Summary, jobs,
+};
 use crate::units::amount;
 
 /// Runs the campaign, reports each run and writes the summary. `typed` holds the options as words.
@@ -90,8 +92,8 @@ fn begin(args: &CampaignArgs, cells: &[Cell]) -> Result<Summary, Exit> {
         cells.iter().map(|it| it.summary.clone()).collect(),
     );
     summary.shard = shard(args).map_err(usage)?.filter(|it| it.count > 1);
-    summary.jobs =
-        crate::load::jobs(args.jobs.jobs, cells.iter().map(|it| &it.plan)).map_err(usage)?;
+    summary.jobs = crate::search::load::jobs(args.jobs.jobs, cells.iter().map(|it| &it.plan))
+        .map_err(usage)?;
     let shards = summary.shard.map_or(1, |it| it.count);
     jobs::validate_runs(args.runs, shards).map_err(usage)?;
     summary::judge(&mut summary, &args.results)?;
@@ -189,10 +191,10 @@ fn run(
 }
 
 /// Shows each run on a terminal as `run` does; elsewhere the line at each run's end is enough.
-fn show() -> impl FnMut(&plan::Plan, &crate::controller::notice::Notice) {
+fn show() -> impl FnMut(&plan::Plan, &crate::notice::Notice) {
     use std::io::IsTerminal;
 
-    use crate::controller::notice::Notice;
+    use crate::notice::Notice;
     let terminal = std::io::stderr().is_terminal();
     let mut display: Option<Display> = None;
     move |plan, notice| {

@@ -1,11 +1,5 @@
 //! `whitewater check`: judge a recorded history, with no cluster.
 
-mod balances;
-mod choice;
-mod dialects;
-mod inference;
-mod misreadings;
-
 use std::mem::ManuallyDrop;
 use std::path::Path;
 
@@ -16,18 +10,19 @@ use serde::Serialize;
 
 use super::args::{CheckArgs, KeysArg, LimitArgs, NilReadsArg};
 use super::bounds::Bounds;
-use super::exit::Exit;
-use super::input::{Form, Source, history_file};
-use super::{arguments, fail, print, print_verdict};
-use crate::certificates::{self, WriteError};
-use crate::criteria::Criteria;
+use super::{fail, print, print_verdict};
+use crate::exit::Exit;
+use crate::import::input::{Form, Source, history_file};
+use crate::import::{arguments, choice, dialects, misreadings};
+use crate::judge::certificates::{self, WriteError};
+use crate::judge::violations::Violations;
 use crate::judge::{Judged, judge, parts};
 use crate::plan::Plan;
-use crate::reports::json::{self, Document};
-use crate::reports::progress::say;
-use crate::reports::{html, text};
+use crate::plan::criteria::Criteria;
+use crate::report::json::{self, Document};
+use crate::report::progress::say;
+use crate::report::{html, text};
 use crate::units::amount;
-use crate::violations::Violations;
 
 /// The hint for internal checker errors.
 const DEFECT: &str = "(hint: this is a defect of the checker: please report it)";

@@ -9,13 +9,13 @@ use std::time::Duration;
 use histories::{Format, History};
 
 use super::args::ConvertArgs;
-use super::arguments::require_invocations;
-use super::exit::Exit;
 use super::fail;
-use super::input::{Source, format_named};
-use crate::criteria::Criteria;
+use crate::exit::Exit;
+use crate::import::arguments::require_invocations;
+use crate::import::input::{Source, format_named};
 use crate::interrupt::{ENDED_BY_SIGNAL, Interrupt};
-use crate::reports::progress::say;
+use crate::plan::criteria::Criteria;
+use crate::report::progress::say;
 
 /// The file extension of each format.
 const EXTENSIONS: [(&str, Format); 5] = [

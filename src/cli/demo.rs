@@ -6,8 +6,8 @@ use std::path::{Path, PathBuf};
 use clap::{Args, Parser};
 
 use super::args::{Cli, Command, StoreArgs};
-use super::exit::Exit;
 use super::{fail, maelstrom, print, run};
+use crate::exit::Exit;
 use crate::plan::PlanError;
 
 macro_rules! examples {

@@ -3,12 +3,13 @@
 use cluster::remote::HostFacts;
 use faults::Unavailable;
 
-use super::args::{DoctorArgs, PlanArgs};
-use super::exit::Exit;
+use super::args::DoctorArgs;
 use super::run::listen;
 use super::{fail, print};
+use crate::exit::Exit;
 use crate::plan;
-use crate::reports::json;
+use crate::plan::options::PlanArgs;
+use crate::report::json;
 
 /// Tests each capability and prints the results. A missing capability is not an error unless it was
 /// explicitly requested.
@@ -76,7 +77,7 @@ fn require(kinds: &str) -> Exit {
         Ok(interrupt) => interrupt,
         Err(exit) => return exit,
     };
-    let outcome = match crate::run(&plan, store.path(), &interrupt, &mut |_| {}) {
+    let outcome = match crate::run::run(&plan, store.path(), &interrupt, &mut |_| {}) {
         Ok(outcome) => outcome,
         Err(error) => return fail(Exit::NotRun, error),
     };

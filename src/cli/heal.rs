@@ -3,9 +3,9 @@
 use cluster::remote::{self, Healed, RemoteError};
 
 use super::args::{HealArgs, HealPlace};
-use super::exit::Exit;
 use super::{fail, print};
-use crate::reports::json;
+use crate::exit::Exit;
+use crate::report::json;
 
 /// Cleans up and prints the actions taken. Safe to repeat, or to run with nothing to clean up.
 pub fn heal(args: &HealArgs) -> Exit {

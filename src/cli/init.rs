@@ -7,9 +7,9 @@ use std::path::{Path, PathBuf};
 use systems::Definition;
 
 use super::args::{InitArgs, InitClient};
-use super::exit::Exit;
 use super::{fail, print};
-use crate::reports::progress::say;
+use crate::exit::Exit;
+use crate::report::progress::say;
 
 const HEAD: &str = include_str!("init/head.toml");
 const SINGLE_NODE: &str = "\

@@ -4,14 +4,15 @@ use std::path::PathBuf;
 
 use clap::Args;
 
-use super::args::{OutputArgs, StoreArgs, time_ms};
-use super::exit::Exit;
+use super::args::{OutputArgs, StoreArgs};
 use super::run::listen;
 use super::{fail, print, write_junit};
-use crate::known::{self, Behaviour, Listed, Row, Search, Table};
-use crate::reports::progress::{inform, say};
-use crate::reports::{json, junit};
+use crate::exit::Exit;
+use crate::report::progress::{inform, say};
+use crate::report::{json, junit};
+use crate::search::known::{self, Behaviour, Listed, Row, Search, Table};
 use crate::units::amount;
+use crate::units::time_ms;
 
 /// `known`.
 #[derive(Debug, Clone, Args)]
@@ -49,7 +50,7 @@ pub struct KnownArgs {
 
 /// Lists the known behaviours, or runs the selected ones and prints the results.
 pub fn known(args: &KnownArgs) -> Exit {
-    crate::reports::campaign::withdraw(args.junit.as_deref(), None);
+    crate::search::campaign::report::withdraw(args.junit.as_deref(), None);
     let table = match Table::builtin() {
         Ok(table) => table,
         Err(error) => return fail(Exit::NotRun, error),

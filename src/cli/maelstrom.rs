@@ -12,11 +12,11 @@ use maelstrom::{
 };
 use workloads::Workload;
 
-use super::exit::Exit;
 use super::run;
+use crate::exit::Exit;
 use crate::plan::of_maelstrom::{KINDS, LINK_KINDS, SYSTEM};
 use crate::plan::{self, Plan, PlanError};
-use crate::reports::progress::say;
+use crate::report::progress::say;
 pub use args::MaelstromArgs;
 use systems::parse::nearest;
 

@@ -5,8 +5,8 @@ use std::path::PathBuf;
 use clap::{Args, CommandFactory};
 
 use super::args::Cli;
-use super::exit::Exit;
 use super::{fail, print};
+use crate::exit::Exit;
 
 /// `completions`.
 #[derive(Debug, Clone, Args)]

@@ -3,10 +3,10 @@
 use std::path::{Path, PathBuf};
 
 use super::args::MergeArgs;
-use super::exit::Exit;
 use super::{not_run, summary, usage};
-use crate::merge::{self, Sources};
-use crate::reports::campaign::withdraw;
+use crate::exit::Exit;
+use crate::search::campaign::report::withdraw;
+use crate::search::merge::{self, Sources};
 use crate::store::{self, StoreError};
 
 pub fn merge(args: &MergeArgs) -> Result<Exit, Exit> {
@@ -55,7 +55,7 @@ pub fn merge(args: &MergeArgs) -> Result<Exit, Exit> {
 /// Creates the folder, or a numbered one beside it if the merge could overwrite something in it.
 fn create(out: &Path, writes_junit: bool) -> Result<PathBuf, StoreError> {
     let is_written = |name: &str| match name {
-        crate::campaign::SUMMARY_FILE | "summary.txt" => true,
+        crate::search::campaign::SUMMARY_FILE | "summary.txt" => true,
         "junit.xml" => writes_junit,
         _ => (name.strip_prefix(['F', 'U'])).is_some_and(|it| it.parse::<u64>().is_ok()),
     };

@@ -7,16 +7,17 @@ use checkers::Verdict;
 use clap::Args;
 
 use super::args::ReplayArgs;
-use super::exit::Exit;
 use super::{not_run, print, print_verdict, run, usage};
-use crate::campaign::RunSummary;
+use crate::exit::Exit;
 use crate::plan::Plan;
-use crate::rate::Rate;
-use crate::relocate::{self, Places};
-use crate::reports::progress::{inform, say};
-use crate::reports::{json, terminal::one_line};
+use crate::plan::relocate::{self, Places};
+use crate::report::json;
+use crate::report::progress::{inform, say};
+use crate::search::campaign::RunSummary;
+use crate::search::rate::Rate;
+use crate::search::trials::Trials;
 use crate::store::RunFolder;
-use crate::trials::Trials;
+use crate::terminal::one_line;
 
 // Apart from `ReplayArgs`, which programs may build field by field.
 #[derive(Debug, Args)]
@@ -63,7 +64,7 @@ pub fn replay(args: &ReplayArgs, programs: &ProgramArgs) -> Result<Exit, Exit> {
     let Some(times) = args.times else {
         return Ok(run::make_each([Ok(plan)], &args.store.store, &args.output));
     };
-    let jobs = crate::load::jobs(args.jobs.jobs, [&plan]).map_err(usage)?;
+    let jobs = crate::search::load::jobs(args.jobs.jobs, [&plan]).map_err(usage)?;
     let trials = Trials {
         store: &args.store.store,
         jobs,

@@ -1,13 +1,13 @@
 //! `whitewater run`: executes a run and prints its verdict.
 
 use super::args::{OutputArgs, RunArgs};
-use super::exit::Exit;
 use super::{fail, print, print_verdict};
-use crate::Outcome;
+use crate::exit::Exit;
 use crate::interrupt::Interrupt;
+use crate::judge::outcome::Outcome;
 use crate::plan::{self, Plan};
-use crate::reports::json::{self, Document};
-use crate::reports::progress::{Display, inform, say};
+use crate::report::json::{self, Document};
+use crate::report::progress::{Display, inform, say};
 use crate::store::StoreError;
 use crate::units::amount;
 
@@ -82,7 +82,7 @@ fn make(
 ) -> Result<Outcome, StoreError> {
     announce(plan);
     let mut display = Display::new(plan.duration_ms);
-    let outcome = crate::run(plan, store, interrupt, &mut |notice| display.show(notice));
+    let outcome = crate::run::run(plan, store, interrupt, &mut |notice| display.show(notice));
     display.finish();
     outcome
 }

@@ -5,11 +5,11 @@ use std::io::IsTerminal;
 use clap::Args;
 
 use super::args::RunsArgs;
-use super::exit::Exit;
 use super::{fail, print};
-use crate::catalog::{self, Entry, FIELDS};
-use crate::reports::terminal::{one_line, shortened, width};
+use crate::exit::Exit;
 use crate::store::RunFolder;
+use crate::store::catalog::{self, Entry, FIELDS};
+use crate::terminal::{one_line, shortened, width};
 
 /// A longer cell shifts its own row, not all.
 const COLUMN_MAX: usize = 30;

@@ -5,9 +5,9 @@ use std::net::{IpAddr, TcpListener};
 use clap::Args;
 
 use super::args::StoreArgs;
-use super::exit::Exit;
 use super::fail;
-use crate::reports::progress::say;
+use crate::exit::Exit;
+use crate::report::progress::say;
 
 /// `serve`.
 #[derive(Debug, Clone, Args)]
@@ -39,7 +39,7 @@ pub fn serve(args: &ServeArgs) -> Exit {
             store.display(),
             listener.local_addr()?
         ));
-        crate::serve::serve(store, listener)
+        crate::report::serve::serve(store, listener)
     });
     let (host, port) = (args.host, args.port);
     fail(

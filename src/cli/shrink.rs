@@ -6,18 +6,19 @@ use std::time::Instant;
 use checkers::Verdict;
 
 use super::args::ShrinkArgs;
-use super::exit::Exit;
 use super::replay::ProgramArgs;
 use super::run::listen;
 use super::{fail, not_run, print, usage};
+use crate::exit::Exit;
 use crate::judge::parts::Early;
 use crate::plan::Plan;
-use crate::reports::progress::inform;
-use crate::reports::{json, terminal::one_line};
-use crate::shrink::{self, Goal, Original};
-use crate::signature::Signature;
+use crate::report::json;
+use crate::report::progress::inform;
+use crate::search::shrink::{self, Goal, Original};
+use crate::search::signature::Signature;
+use crate::search::trials::Trials;
 use crate::store::{self, RunFolder};
-use crate::trials::Trials;
+use crate::terminal::one_line;
 use crate::units::{amount, ms};
 
 pub fn shrink(args: &ShrinkArgs, programs: &ProgramArgs) -> Result<Exit, Exit> {
@@ -28,7 +29,7 @@ pub fn shrink(args: &ShrinkArgs, programs: &ProgramArgs) -> Result<Exit, Exit> {
         .out
         .clone()
         .unwrap_or_else(|| args.run.join("shrunk.toml"));
-    let jobs = crate::load::jobs(args.jobs.jobs, [&original.plan]).map_err(usage)?;
+    let jobs = crate::search::load::jobs(args.jobs.jobs, [&original.plan]).map_err(usage)?;
     let trials = Trials {
         store: &args.store.store,
         jobs,

@@ -3,12 +3,13 @@
 use std::path::Path;
 
 use super::args::{OutputArgs, SummaryArgs};
-use super::exit::Exit;
 use super::{print, usage};
-use crate::campaign::Summary;
-use crate::merge::{self, objects};
-use crate::reports::progress::{annotate, say};
-use crate::reports::{campaign, json};
+use crate::exit::Exit;
+use crate::report::json;
+use crate::report::progress::{annotate, say};
+use crate::search::campaign::Summary;
+use crate::search::campaign::report;
+use crate::search::merge::{self, objects};
 
 /// Applies `--against` and `--undecided`, and checks `--upload` before any work is done.
 pub fn judge(summary: &mut Summary, args: &SummaryArgs) -> Result<(), Exit> {
@@ -37,9 +38,9 @@ pub fn publish(
     args: &SummaryArgs,
     output: &OutputArgs,
 ) -> Exit {
-    let mut complaints = campaign::write(summary, folder, junit);
+    let mut complaints = report::write(summary, folder, junit);
     if let Some(path) = &args.summary
-        && let Err(error) = std::fs::write(path, campaign::markdown(summary))
+        && let Err(error) = std::fs::write(path, report::markdown(summary))
     {
         complaints.push(format!("failed to write {}: {error}", path.display()));
     }
@@ -47,7 +48,7 @@ pub fn publish(
         true => json::to_text(summary) + "\n",
         false => format!(
             "{}evidence: {}\njunit:    {}\n",
-            campaign::render(summary),
+            report::render(summary),
             folder.display(),
             junit.display()
         ),
@@ -55,7 +56,7 @@ pub fn publish(
     // For shards, the merge annotates.
     if summary.shard.is_none() && std::env::var_os("GITHUB_ACTIONS").is_some_and(|it| it == "true")
     {
-        campaign::annotations(summary)
+        report::annotations(summary)
             .iter()
             .for_each(|it| annotate(it));
     }

@@ -7,11 +7,11 @@ use serde::Serialize;
 use systems::{BUILTIN, Definition};
 
 use super::args::SystemsArgs;
-use super::exit::Exit;
 use super::{fail, print};
+use crate::exit::Exit;
+use crate::plan::programs;
 use crate::plan::{PlanError, SystemPlan};
-use crate::programs;
-use crate::reports::json;
+use crate::report::json;
 
 /// One entry of the listing.
 #[derive(Debug, Serialize)]

@@ -5,17 +5,17 @@ use std::str::FromStr;
 use raft_kv::Bug;
 
 use super::args::ZooArgs;
-use super::exit::Exit;
 use super::run::listen;
 use super::{fail, print, write_junit};
-use crate::reports::progress::inform;
-use crate::reports::{json, junit};
+use crate::exit::Exit;
+use crate::report::progress::inform;
+use crate::report::{json, junit};
+use crate::search::zoo::{self, Method, Row, Zoo};
 use crate::units::amount;
-use crate::zoo::{self, Method, Row, Zoo};
 
 /// Searches for the bugs, reports each result and prints the table.
 pub fn zoo(args: &ZooArgs) -> Exit {
-    crate::reports::campaign::withdraw(args.junit.as_deref(), None);
+    crate::search::campaign::report::withdraw(args.junit.as_deref(), None);
     let named: Result<Vec<Bug>, _> = args.bugs.iter().map(|name| Bug::from_str(name)).collect();
     let bugs = match named {
         Ok(named) if named.is_empty() => Bug::ALL.to_vec(),

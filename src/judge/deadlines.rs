@@ -5,7 +5,7 @@ use histories::{Event, Operations, Outcome};
 
 use super::of_maelstrom::last;
 use super::{NODES, RECOVERY, REPLICAS};
-use crate::stall::Stall;
+use crate::notes::stall::Stall;
 
 /// Turns such violations into `unknown`, and keeps what they found in the details.
 pub(super) fn excuse(checks: &mut [Check], nemesis: &[Event]) {
@@ -58,7 +58,7 @@ mod tests {
     use histories::edn::parse_value;
 
     use super::*;
-    use crate::roles::tests::nemesis;
+    use crate::notes::roles::tests::nemesis;
 
     #[test]
     fn a_cluster_that_never_served_cannot_fail_to_recover() {

@@ -6,7 +6,7 @@ use histories::{Event, FaultSpan, RunInfo, Value};
 
 use super::FAILOVER;
 use super::of_maelstrom::last;
-use crate::roles::Roles;
+use crate::notes::roles::Roles;
 use crate::units::{amount, span};
 
 /// A shorter fault is not meant to force a failover. Some are drawn to end within an election.
@@ -94,7 +94,7 @@ mod tests {
     use histories::edn::parse_value;
 
     use super::*;
-    use crate::roles::tests::{events, nemesis};
+    use crate::notes::roles::tests::{events, nemesis};
 
     /// A fault's kind, targets and parameters, and its start and end in tenths of a second.
     type Row<'a> = (&'a str, &'a str, &'a str, u64, u64);

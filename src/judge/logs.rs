@@ -76,7 +76,7 @@ mod tests {
     use checkers::Verdict;
 
     use super::*;
-    use crate::roles::tests::nemesis;
+    use crate::notes::roles::tests::nemesis;
 
     fn check(count: i64, lines: Vec<Value>, verdict: Verdict, details: &[&str]) {
         let value = vec![

@@ -7,7 +7,7 @@ use faults::Kind;
 use histories::{Event, FaultSpan, Operations, Outcome, Value};
 
 use super::NODES;
-use crate::roles::Roles;
+use crate::notes::roles::Roles;
 use crate::units::amount;
 
 const NAME: &str = "nodes";
@@ -156,8 +156,8 @@ mod tests {
     use histories::History;
 
     use super::*;
-    use crate::roles::ROLE;
-    use crate::roles::tests::nemesis;
+    use crate::notes::roles::ROLE;
+    use crate::notes::roles::tests::nemesis;
 
     fn event(f: &str, value: Vec<(Value, Value)>) -> Event {
         nemesis(9, f, Value::Map(value))

@@ -5,7 +5,7 @@ use histories::{Event, Operations, Outcome, Value};
 use maelstrom::Availability;
 
 use super::CUT_SHORT;
-use super::named_models::bounds;
+use crate::plan::named_models::bounds;
 
 /// The nemesis event for the required availability: value `{wanted}`.
 pub const AVAILABILITY: &str = "availability";

@@ -13,8 +13,8 @@ use checkers::{Cancel, Check, Limits, Report, Verdict};
 use histories::{History, Parts};
 
 use super::{Judged, REPLICAS, judge, of_maelstrom};
-use crate::coverage::KindCoverage;
-use crate::criteria::Criteria;
+use crate::judge::coverage::KindCoverage;
+use crate::plan::criteria::Criteria;
 use crate::units::{amount, ms};
 pub use early::{Decided, Early};
 

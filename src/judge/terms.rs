@@ -6,7 +6,7 @@ use checkers::Check;
 use faults::Kind;
 use histories::{Event, FaultSpan};
 
-use crate::roles::{Role, Roles};
+use crate::notes::roles::{Role, Roles};
 use crate::units::{amount, seconds};
 
 const NAME: &str = "terms";
@@ -194,7 +194,7 @@ mod tests {
     use checkers::Verdict;
 
     use super::*;
-    use crate::roles::tests::events;
+    use crate::notes::roles::tests::events;
 
     fn check(rows: &str, are_kept: bool, expected: Option<&str>) {
         let found = terms(&events(rows, are_kept), &[], true).expect("terms are reported");

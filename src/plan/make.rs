@@ -14,7 +14,8 @@ use super::{
     DiskKind, FaultPlan, Plan, PlanError, SandboxMode, node_names, of_maelstrom, scenarios,
     versions,
 };
-use crate::cli::args::{Cli, Command, PlanArgs, RunArgs};
+use crate::cli::args::{Cli, Command, RunArgs};
+use crate::plan::options::PlanArgs;
 
 /// Builds a plan from the options, filling in defaults and generating the schedule.
 ///

@@ -9,7 +9,7 @@ use systems::Definition;
 use workloads::{TransactionOptions, Values, by_name};
 
 use super::{Plan, PlanError, of_maelstrom, scenarios, versions};
-use crate::criteria::Criteria;
+use crate::plan::criteria::Criteria;
 
 /// Rejects mix options that the workload does not support.
 fn validate_mix(plan: &Plan) -> Result<(), PlanError> {

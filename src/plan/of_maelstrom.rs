@@ -6,7 +6,7 @@ use maelstrom::{CHALLENGES, Challenge, MaelstromOptions, Partitions};
 use workloads::Workload;
 
 use super::{Plan, PlanError};
-use crate::judge::named_models;
+use crate::plan::named_models;
 
 /// The system's name in plans and histories.
 pub const SYSTEM: &str = "maelstrom";

@@ -6,7 +6,7 @@ use faults::{Draw, Kind, Profile, Scenario, Scene, Schedule, Staging, Timing};
 use serde::{Deserialize, Serialize};
 
 use super::{Plan, PlanError, SandboxMode};
-use crate::cli::args::PlanArgs;
+use crate::plan::options::PlanArgs;
 
 /// The longest election timeout or start-up time.
 pub(super) const TIME_MS_MAX: u64 = 600_000;

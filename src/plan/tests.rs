@@ -1,7 +1,7 @@
 //! Tests of building, parsing and validating plans.
 
 use super::*;
-use crate::cli::args::{PlanArgs, TransactionArgs};
+use crate::plan::options::{PlanArgs, TransactionArgs};
 
 #[test]
 fn a_plan_round_trips_through_toml() {

@@ -5,8 +5,9 @@ use std::time::Duration;
 
 use clap::{Args, ValueEnum, value_parser};
 
-use super::{OutputArgs, StoreArgs, time_ms};
-use crate::campaign::Shard;
+use super::{OutputArgs, StoreArgs};
+use crate::search::campaign::Shard;
+use crate::units::time_ms;
 
 /// How many runs go side by side.
 #[derive(Debug, Clone, Default, Args)]

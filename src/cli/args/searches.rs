@@ -1,47 +1,13 @@
-//! Options for finding bugs: scenarios, campaigns and the zoo.
+//! Options for finding bugs: campaigns and the zoo.
 
 use std::path::PathBuf;
 
 use clap::Args;
 use clap::builder::ArgPredicate::IsPresent;
 
-use super::{
-    JobsArgs, OutputArgs, PlanArgs, RetentionArgs, SpreadArgs, StoreArgs, SummaryArgs, time_ms,
-};
-
-/// Which scenarios are drawn.
-#[derive(Debug, Clone, Default, Args)]
-pub struct ScenarioArgs {
-    /// Fault scenarios, such as isolating and reconnecting the leader (docs/scenarios.md): all,
-    /// none, or names separated by commas [default: all in a campaign and with --profile explore,
-    /// otherwise none]
-    #[arg(long, value_name = "NAMES")]
-    pub scenarios: Option<String>,
-    /// The system's shortest election timeout, which times the faults [default: set by the system
-    /// definition, otherwise measured by a campaign]
-    #[arg(long, value_name = "TIME", value_parser = time_ms)]
-    pub election_timeout: Option<u64>,
-}
-
-/// The mix of operations of `register` and `kv`.
-#[derive(Debug, Clone, Default, Args)]
-pub struct MixArgs {
-    /// Percentage of register and kv operations that are reads [default: 45]
-    #[arg(long, value_name = "PERCENT")]
-    pub reads: Option<u64>,
-    /// Pad kv values to this many bytes [default: no padding]
-    #[arg(long, value_name = "N")]
-    pub value_bytes: Option<u64>,
-}
-
-impl PlanArgs {
-    /// Returns whether any option sets the timing of single faults.
-    pub(crate) fn has_rhythm(&self) -> bool {
-        self.fault_interval.is_some()
-            || self.fault_duration.is_some()
-            || self.fault_overlap.is_some()
-    }
-}
+use super::{JobsArgs, OutputArgs, RetentionArgs, SpreadArgs, StoreArgs, SummaryArgs};
+use crate::plan::options::PlanArgs;
+use crate::units::time_ms;
 
 /// `campaign`.
 #[derive(Debug, Clone, Args)]

@@ -4,7 +4,8 @@ use std::path::PathBuf;
 
 use clap::Args;
 
-use crate::cli::args::{LimitArgs, OutputArgs, StoreArgs, time_ms};
+use crate::cli::args::{LimitArgs, OutputArgs, StoreArgs};
+use crate::units::time_ms;
 
 /// `maelstrom`.
 #[derive(Debug, Clone, Args)]

@@ -12,8 +12,8 @@ use checkers::{Cancel, Limits, OnlineLimits, Verdict};
 use histories::{FaultSpan, History, PartId, Parts, Splitter};
 
 use super::{Counts, memory_bytes};
-use crate::criteria::Criteria;
 use crate::judge::{OF_WHOLE_RUN, judge, of_maelstrom};
+use crate::plan::criteria::Criteria;
 
 /// The work that the final check can continue. The default is none.
 #[derive(Debug, Default)]

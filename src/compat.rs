@@ -1,0 +1,16 @@
+//! Every released name that is not the front door. This module only converts and delegates.
+
+#![allow(missing_docs, reason = "the engine's items have them")]
+#![allow(deprecated, reason = "deprecated names stay too")]
+
+pub(crate) mod cli;
+pub(crate) mod judge;
+pub(crate) mod plan;
+pub mod reports;
+mod run;
+mod search;
+
+pub use judge::{Outcome, certificates, coverage, diagnosis, online, violations};
+pub use plan::{criteria, programs};
+pub use run::{controller, roles, run, versions};
+pub use search::{campaign, known, rate, signature, zoo};

@@ -1,0 +1,18 @@
+//! Released names of runs and their notes.
+
+pub mod controller {
+    pub use crate::run::controller::{CONDUCTOR, Conducted, conduct, conduct_inside, set_program};
+    pub mod notice {
+        pub use crate::notice::{Failure, Notice, OnlineProgress, Progress, UnavailableFault};
+    }
+}
+
+pub mod roles {
+    pub use crate::notes::roles::{LEADER, Leader, ROLE, Rivals, Role, Roles};
+}
+
+pub mod versions {
+    pub use crate::notes::versions::{VERSION, VersionSpan, told, told_at, versions};
+}
+
+pub use crate::run::run;

@@ -1,0 +1,230 @@
+//! Turns the options of `check` and what a history says of itself into criteria.
+
+use std::str::FromStr;
+
+use checkers::{Analysis, Consistency, ModelKind, ModelOptions, NilReads};
+use histories::{Format, History, Outcome, Tuples, Value};
+use workloads::Workload;
+
+use super::{balances, dialects, inference};
+use crate::cli::args::{CheckArgs, KeysArg, NilReadsArg};
+use crate::import::arguments;
+use crate::import::input::{Form, history_file, suggest};
+use crate::plan::criteria::Criteria;
+use crate::plan::named_models::bounds;
+use crate::report::progress::say;
+
+/// Jepsen's names for workloads and checkers that have another name here.
+const JEPSENS: [(&str, Analysis); 5] = [
+    ("set-full", Analysis::Set),
+    ("total-queue", Analysis::UnorderedQueue),
+    ("append", Analysis::ListAppend),
+    ("wr", Analysis::RwRegister),
+    (LONG_FORK, Analysis::RwRegister),
+];
+
+const LONG_FORK: &str = "long-fork";
+
+const BLANK_KEYS: &str = "a get returned \"\", which was never written, and none returned nil: keys \
+                          start as \"\", as in Porcupine's histories (--initial nil overrides this)";
+
+const PAIRS: &str =
+    "the lists of two are taken for plain values (--keys tuple takes keys from them)";
+
+const SEQUENTIAL: &str = "without invocations, the operations are taken to run one after the other";
+
+/// Applies the options to the criteria, and adapts the history to them. Returns the criteria, and
+/// notes on all that was assumed.
+pub fn resolve(
+    args: &CheckArgs,
+    history: &mut History,
+    form: Form,
+) -> Result<(Criteria, Vec<String>), String> {
+    let file = args.file.display();
+    let (mut criteria, explanation) = criteria(args, history)?;
+    let models = args.consistency_models.iter().map(|name| consistency(name));
+    let models: Vec<Consistency> = models.collect::<Result<_, _>>()?;
+    if !models.is_empty() {
+        criteria.consistency = models;
+    }
+    if !criteria.consistency.is_empty() && !criteria.has_transactions() {
+        return Err(
+            "--consistency-model does nothing without the check list-append or rw-register"
+                .to_owned(),
+        );
+    }
+    if let Some(initial) = args.initial.as_deref().map(initial_value).transpose()? {
+        criteria.initial = Some(match args.numbers_by_value {
+            true => initial.with_unified_numbers(),
+            false => initial,
+        });
+    }
+    if form.is_respelled && joins_texts(history, &criteria) {
+        return Err(format!(
+            "{file}: appends join texts, so \"007\" and 7.0 cannot count as 7 (hint: leave out \
+             --numbers-by-value; to the model kv, 17 and \"17\" are equal anyway)"
+        ));
+    }
+    let is_sequential = !history.has_invocations();
+    let mut notes = Vec::new();
+    if history.header.run.is_none() {
+        arguments::require(history, &criteria).map_err(|why| format!("{file}: {why}"))?;
+        let origin = dialects::Origin {
+            is_stored: args.file.is_dir(),
+            had_tuples: form.tuples == Tuples::Surely,
+            may_have_tuples: args.keys == KeysArg::Auto,
+        };
+        notes =
+            dialects::adapt(history, &criteria, origin).map_err(|why| format!("{file}: {why}"))?;
+        // Only Whitewater's own histories start with the bank workload's balances.
+        if args.initial.is_none() && criteria.is_of_bank() {
+            notes.extend(balances::infer(history, &mut criteria));
+        }
+    }
+    let kind = criteria.model.as_ref().map(|model| model.kind);
+    if kind == Some(ModelKind::FifoQueue) && history.expand_drains() {
+        notes.push("each drain is judged as the dequeues it stands for".to_owned());
+    }
+    if matches!(args.nil_reads, NilReadsArg::Any) && !criteria.analyses.is_empty() {
+        notes.push("--nil-reads applies only to a model, not to the checks".to_owned());
+    }
+    if let Some(model) = &mut criteria.model {
+        model.initial = criteria.initial.clone();
+        let may_be_porcupines = match form.format {
+            Format::Edn => args.format == "auto",
+            format => format == Format::PorcupineKv,
+        };
+        let is_open = model.kind == ModelKind::Kv && model.initial.is_none() && may_be_porcupines;
+        if is_open && has_blank_keys(history, form.format) {
+            model.initial = Some(Value::from(""));
+            notes.extend((form.format == Format::Edn).then(|| BLANK_KEYS.to_owned()));
+        }
+        model.nil_reads = match args.nil_reads {
+            NilReadsArg::Observe => NilReads::Observe,
+            NilReadsArg::Any => NilReads::Any,
+        };
+    }
+    for note in &notes {
+        say(format_args!("whitewater: {file}: {note}"));
+    }
+    // These were printed when they were found.
+    notes.splice(..0, explanation);
+    notes.extend((form.tuples == Tuples::Perhaps).then(|| PAIRS.to_owned()));
+    notes.extend(is_sequential.then(|| SEQUENTIAL.to_owned()));
+    Ok((criteria, notes))
+}
+
+/// Returns true if the history's values are pieces of text, even those that look like numbers.
+pub fn joins_texts(history: &History, criteria: &Criteria) -> bool {
+    criteria.has_model(ModelKind::Kv) && history.events.symbol("append").is_some()
+}
+
+/// Returns the requested criteria, or else infers them from the header or the Jepsen store. Those
+/// of a store come with an explanation.
+pub fn criteria(args: &CheckArgs, history: &History) -> Result<(Criteria, Option<String>), String> {
+    let mut names = args.workload.iter().chain(&args.checks);
+    // Snapshot isolation is the weakest model that forbids a long fork.
+    let fork = names.any(|name| name == LONG_FORK);
+    let consistency = Vec::from_iter(fork.then_some(Consistency::SnapshotIsolation));
+    if let Some(name) = &args.workload {
+        let criteria = Criteria {
+            consistency,
+            ..of_workload(name, history)?
+        };
+        return Ok((criteria, None));
+    }
+    let checks = args.checks.iter().map(|name| match jepsens(name) {
+        Some(check) => Ok(check),
+        None => Analysis::from_str(name)
+            .map_err(|error| suggest(&error, name, Analysis::ALL.map(Analysis::as_str))),
+    });
+    let model = args.model.as_deref().map(model).transpose()?;
+    let asked = Criteria {
+        model: model.map(ModelOptions::new),
+        analyses: checks.collect::<Result<_, _>>()?,
+        consistency,
+        ..Criteria::default()
+    };
+    match &history.header.run {
+        _ if asked != Criteria::default() => Ok((asked, None)),
+        Some(run) => Ok((
+            Criteria::of_run(&run.system, &run.workload, &run.model)?,
+            None,
+        )),
+        None if args.file.is_dir() => {
+            let file = history_file(&args.file)?;
+            let (criteria, explanation) = inference::criteria(&file, history, args)?;
+            say(format_args!(
+                "whitewater: {}: {explanation}",
+                file.display()
+            ));
+            Ok((criteria, Some(explanation)))
+        }
+        None => Err(format!(
+            "{} does not say which model to check (hint: --model with one of {}; or --workload, \
+             or --check)",
+            args.file.display(),
+            ModelKind::ALL.map(ModelKind::as_str).join(", ")
+        )),
+    }
+}
+
+fn of_workload(name: &str, history: &History) -> Result<Criteria, String> {
+    let own = workloads::by_name(name);
+    // Our `append` has one list and the operations `append` and `read`. Jepsen's has transactions.
+    let is_own = own.is_ok() && history.events.symbol("txn").is_none();
+    if let Some(check) = jepsens(name).filter(|_| !is_own) {
+        return Ok(Criteria {
+            analyses: vec![check],
+            ..Criteria::default()
+        });
+    }
+    let own = own.map_err(|error| suggest(&error, name, workloads::ALL.map(Workload::name)))?;
+    Criteria::of_workload(own.name(), own.model().unwrap_or_default())
+}
+
+fn jepsens(name: &str) -> Option<Analysis> {
+    let known = JEPSENS.into_iter().find(|(known, _)| *known == name);
+    known.map(|(_, check)| check)
+}
+
+fn model(name: &str) -> Result<ModelKind, String> {
+    ModelKind::from_str(name).map_err(|error| {
+        match Analysis::from_str(name).is_ok() || jepsens(name).is_some() {
+            true => format!("{error} (hint: --check {name})"),
+            false => suggest(&error, name, ModelKind::ALL.map(ModelKind::as_str)),
+        }
+    })
+}
+
+/// Parses a consistency model, also under the other names that Elle has for it.
+fn consistency(name: &str) -> Result<Consistency, String> {
+    Consistency::from_str(name).or_else(|error| match bounds(name) {
+        Some((weaker, stronger)) if weaker == stronger => Ok(weaker),
+        _ => Err(suggest(
+            &error,
+            name,
+            Consistency::ALL.map(Consistency::as_str),
+        )),
+    })
+}
+
+fn initial_value(text: &str) -> Result<Value, String> {
+    histories::edn::parse_value(text)
+        .map_err(|error| format!("--initial {text}: {error} (hint: e.g. 0, nil or {{:x 0, :y 0}})"))
+}
+
+/// Returns true if a missing key reads as the empty string, as in Porcupine's histories. Those are
+/// EDN, and which of the two formats is detected depends on the layout, so the reads decide.
+fn has_blank_keys(history: &History, format: Format) -> bool {
+    let (operations, events) = (history.operations(), &history.events);
+    let (get, blank) = (events.symbol("get"), events.find(&Value::from("")));
+    let all = || (0..operations.len()).map(|number| operations.packed(number));
+    let gets = || all().filter(|one| Some(one.f) == get && one.outcome == Outcome::Ok);
+    let found_nil = gets().any(|one| one.output.is_nil());
+    let found_blank = gets().any(|one| Some(one.output) == blank);
+    match format {
+        Format::PorcupineKv => found_blank || !found_nil,
+        _ => found_blank && !found_nil && !all().any(|one| Some(one.input) == blank),
+    }
+}

@@ -1,0 +1,239 @@
+//! Fault coverage: how often each fault kind took effect, and how many operations and leader
+//! changes coincided with it.
+
+use std::collections::BTreeMap;
+
+use histories::{FaultSpan, History};
+use serde::Serialize;
+
+use crate::notes::roles::Roles;
+
+/// A leader change is attributed to a fault that is active or was healed at most this long before.
+/// Elections take time and are observed with a delay.
+pub const AFTERMATH_MS: u64 = 1_000;
+
+/// The coverage of one fault kind.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize)]
+pub struct KindCoverage {
+    /// The kind.
+    pub kind: String,
+    /// How often it was injected.
+    pub injected: u64,
+    /// How often its evidence shows an effect.
+    pub effective: u64,
+    /// The number of operations that overlapped an effective fault.
+    pub overlapped: u64,
+    /// The number of leader changes during an effective fault or within a second after it.
+    pub leader_changes: u64,
+}
+
+impl KindCoverage {
+    /// Returns whether a fault of this kind took effect while an operation was in flight.
+    pub fn is_exercised(&self) -> bool {
+        self.effective > 0 && self.overlapped > 0
+    }
+}
+
+/// Returns the coverage of each injected fault kind, sorted by name.
+pub fn coverage(history: &History) -> Vec<KindCoverage> {
+    let faults = history.faults();
+    let mut kinds: BTreeMap<&str, Vec<&FaultSpan>> = BTreeMap::new();
+    for fault in faults.iter().filter(|fault| fault.inject.is_some()) {
+        kinds.entry(&fault.kind).or_default().push(fault);
+    }
+    let changes_ns = Roles::of(history).changes_ns();
+    let cover = |(kind, spans): (&str, Vec<&FaultSpan>)| {
+        let effective: Vec<&FaultSpan> = spans
+            .iter()
+            .copied()
+            .filter(|span| span.effective == Some(true))
+            .collect();
+        KindCoverage {
+            kind: kind.to_owned(),
+            injected: spans.len() as u64,
+            effective: effective.len() as u64,
+            overlapped: overlapped(&effective, history),
+            leader_changes: changes_ns
+                .iter()
+                .filter(|at_ns| effective.iter().any(|span| is_attributed_to(span, **at_ns)))
+                .count() as u64,
+        }
+    };
+    kinds.into_iter().map(cover).collect()
+}
+
+fn is_attributed_to(span: &FaultSpan, at_ns: u64) -> bool {
+    let aftermath_ns = AFTERMATH_MS * 1_000_000;
+    // A fault can act before its injection is recorded: peers notice a kill at once.
+    let begin = span.begin.or(span.inject);
+    begin.is_some_and(|begin| begin.time_ns <= at_ns)
+        && span
+            .heal
+            .is_none_or(|heal| at_ns <= heal.time_ns.saturating_add(aftermath_ns))
+}
+
+/// Counts the operations that overlap any of these faults.
+fn overlapped(spans: &[&FaultSpan], history: &History) -> u64 {
+    let in_force = merged(spans);
+    let operations = history.operations();
+    let touches = |number: &usize| {
+        let operation = operations.packed(*number);
+        let ends = operation.ended.map_or(u64::MAX, |ended| ended.index);
+        // The ranges are sorted and disjoint, so check only the first to end after the invocation.
+        let next = in_force.partition_point(|(_, heal)| *heal < operation.invoked.index);
+        in_force
+            .get(next)
+            .is_some_and(|(inject, _)| *inject <= ends)
+    };
+    (0..operations.len()).filter(touches).count() as u64
+}
+
+/// Merges the spans into sorted, disjoint index ranges.
+fn merged(spans: &[&FaultSpan]) -> Vec<(u64, u64)> {
+    let range = |span: &&FaultSpan| {
+        let inject = span.inject?.index;
+        Some((inject, span.heal.map_or(u64::MAX, |heal| heal.index)))
+    };
+    let mut ranges: Vec<(u64, u64)> = spans.iter().filter_map(range).collect();
+    ranges.sort_unstable();
+    let mut merged: Vec<(u64, u64)> = Vec::new();
+    for (inject, heal) in ranges {
+        match merged.last_mut() {
+            Some((_, end)) if inject <= *end => *end = heal.max(*end),
+            _ => merged.push((inject, heal)),
+        }
+    }
+    merged
+}
+
+#[cfg(test)]
+mod tests {
+    use histories::{Event, EventType, Fault, FaultPhase, Header, Process, Value};
+
+    use super::*;
+    use crate::notes::roles::LEADER;
+
+    /// Each row is one event: `CLIENT invoke`, `CLIENT ok`, `ID kind inject|heal effect` or
+    /// `leader N`.
+    fn check(rows: &str, expected: &str) {
+        let events: Vec<Event> = (0..).zip(rows.split("; ")).map(event).collect();
+        let history = History {
+            header: Header::default(),
+            events: events.into(),
+            ..History::default()
+        };
+        let found: Vec<String> = coverage(&history)
+            .iter()
+            .map(|kind| {
+                let KindCoverage {
+                    kind,
+                    injected,
+                    effective,
+                    overlapped,
+                    leader_changes,
+                } = kind;
+                format!("{kind} {injected} {effective} {overlapped} {leader_changes}")
+            })
+            .collect();
+        assert_eq!(found.join("; "), expected, "{rows}");
+    }
+
+    /// The event of a row; rows are 100 ms apart.
+    fn event((index, row): (u64, &str)) -> Event {
+        let words: Vec<&str> = row.split(' ').collect();
+        let time_ns = index * 100_000_000;
+        let plain = |process, kind, f: &str, value| Event {
+            index,
+            time_ns,
+            process,
+            kind,
+            f: f.into(),
+            key: None,
+            value,
+            node: None,
+            error: None,
+            path: Vec::new(),
+        };
+        match words[..] {
+            ["leader", node] => {
+                let value = vec![("leader".into(), node.into()), ("term".into(), 1.into())];
+                plain(Process::Nemesis, EventType::Info, LEADER, Value::Map(value))
+            }
+            [client, phase] => {
+                let process = Process::Client(client.parse().expect("a number"));
+                let kind = match phase {
+                    "invoke" => EventType::Invoke,
+                    _ => EventType::Ok,
+                };
+                plain(process, kind, "write", 1.into())
+            }
+            [id, kind, phase, effect] => {
+                let phase = match phase {
+                    "begin" => FaultPhase::Begin,
+                    "inject" => FaultPhase::Inject,
+                    _ => FaultPhase::Heal,
+                };
+                let fault = Fault {
+                    id: id.parse().expect("a number"),
+                    kind: kind.into(),
+                    phase,
+                    targets: vec!["n1".into()],
+                    parameters: Value::Nil,
+                    evidence: Value::Nil,
+                    effective: Some(effect == "yes"),
+                };
+                fault.to_event(index, time_ns)
+            }
+            _ => panic!("{row}"),
+        }
+    }
+
+    #[test]
+    fn only_effective_faults_count_operations_and_leader_changes() {
+        check("1 invoke; 1 ok", "");
+        check(
+            "1 invoke; 7 kill inject yes; 1 ok; 7 kill heal yes; 1 invoke; 1 ok",
+            "kill 1 1 1 0",
+        );
+        check(
+            "7 kill inject no; 1 invoke; 1 ok; 7 kill heal no; leader n2",
+            "kill 1 0 0 0",
+        );
+        // Overlapping faults count an operation once. An unhealed fault lasts to the end.
+        check(
+            "1 kill inject yes; 2 kill inject yes; 1 invoke; 1 kill heal yes; 1 ok; 2 invoke",
+            "kill 2 2 2 0",
+        );
+        check(
+            "1 kill inject yes; 1 kill heal yes; 3 invoke; 3 ok",
+            "kill 1 1 0 0",
+        );
+    }
+
+    #[test]
+    fn a_leader_change_during_injection_is_attributed_to_the_fault() {
+        check(
+            "leader n1; 1 kill begin no; leader n2; 1 kill inject yes; 1 invoke; 1 kill heal yes",
+            "kill 1 1 1 1",
+        );
+    }
+
+    #[test]
+    fn a_leader_change_is_attributed_up_to_a_second_after_healing() {
+        // The first leader is no change; the second comes 200 ms after the heal, the third 1.2 s.
+        let rest = "1 kill inject yes; 1 kill heal yes";
+        check(
+            &format!("leader n1; {rest}; 1 invoke; leader n2"),
+            "kill 1 1 0 1",
+        );
+        let long = "1 invoke; 1 ok; ".repeat(6);
+        check(
+            &format!("leader n1; {rest}; {long}leader n3"),
+            "kill 1 1 0 0",
+        );
+        check(
+            &format!("leader n1; {long}leader n3; {rest}"),
+            "kill 1 1 0 0",
+        );
+    }
+}

@@ -1,0 +1,286 @@
+//! The facts around a violation: its operations, the roles of their nodes, and the faults.
+
+use checkers::{Anomaly, Check, Counterexample, Pattern, Report, Verdict};
+use histories::{FaultSpan, History, Operation, Outcome};
+
+use crate::judge::terms;
+use crate::notes::roles::{Role, Roles};
+use crate::report::context::describe_operation;
+use crate::terminal::shortened;
+use crate::units::{seconds, span};
+
+/// Roles are polled, so a change is recorded up to this long after it happened.
+const ROLE_LAG_NS: u64 = 250_000_000;
+/// The anomaly of an answer from an older log position.
+const WENT_BACK: &str = "went back";
+const OPERATION_COLUMNS_MAX: usize = 48;
+
+/// A violation and its surroundings.
+pub(crate) struct Scene<'a> {
+    pub history: &'a History,
+    pub report: &'a Report,
+    pub roles: Roles,
+    /// The faults that were injected and not shown to be without effect.
+    pub faults: Vec<FaultSpan>,
+    pub pattern: Option<Pattern>,
+    /// The operations that contradict each other. Some violations have none.
+    pub operations: Vec<Operation>,
+    /// The acknowledged operation that cannot be placed.
+    pub culprit: Option<Operation>,
+    /// The acknowledged operation that the culprit should have seen.
+    pub missed: Option<Operation>,
+    /// The anomaly that the operations are from, unless they are from the counterexample.
+    anomaly: Option<&'a Anomaly>,
+}
+
+impl<'a> Scene<'a> {
+    /// Returns the scene of the counterexample, or else of the first anomaly.
+    pub fn new(history: &'a History, report: &'a Report) -> Self {
+        let anomaly = anomalies(report)
+            .next()
+            .filter(|_| report.counterexample.is_none());
+        Scene::of(history, report, anomaly)
+    }
+
+    /// Returns the scenes of answers from an older log position. Unlike a counterexample, each shows
+    /// which answer was the wrong one.
+    pub fn of_positions(history: &'a History, report: &'a Report) -> impl Iterator<Item = Self> {
+        anomalies(report)
+            .filter(|it| it.kind == WENT_BACK)
+            .map(|it| Scene::of(history, report, Some(it)))
+    }
+
+    fn of(history: &'a History, report: &'a Report, anomaly: Option<&'a Anomaly>) -> Self {
+        let counterexample = report.counterexample.as_ref().filter(|_| anomaly.is_none());
+        let operations = match counterexample {
+            Some(found) => found.core.iter().map(|it| it.operation.clone()).collect(),
+            None => anomaly.map_or_else(Vec::new, |it| witnesses(history, it)),
+        };
+        let culprit = counterexample.map_or(operations.len().saturating_sub(1), |it| it.culprit);
+        let culprit = operations
+            .get(culprit)
+            .filter(|it| it.outcome == Outcome::Ok)
+            .cloned();
+        let pattern = counterexample.and_then(Counterexample::pattern);
+        let missed = culprit.as_ref().and_then(|culprit| {
+            let rival = operations
+                .iter()
+                .rfind(|it| it.f == culprit.f && it.outcome == Outcome::Ok && *it != culprit);
+            rival
+                .filter(|_| pattern == Some(Pattern::LostUpdate))
+                .or_else(|| predecessor(&operations, culprit))
+        });
+        let mut faults = history.faults();
+        faults.retain(|fault| fault.inject.is_some() && fault.effective != Some(false));
+        Scene {
+            history,
+            report,
+            roles: Roles::of(history),
+            faults,
+            pattern,
+            missed: missed.cloned(),
+            culprit,
+            operations,
+            anomaly,
+        }
+    }
+
+    /// Returns the check of this name if it found a violation.
+    pub fn violated(&self, name: &str) -> Option<&Check> {
+        self.report
+            .checks
+            .iter()
+            .find(|check| check.name == name && check.verdict == Verdict::Invalid)
+    }
+
+    /// Returns the missed operation and the culprit of a history that is not linearizable.
+    pub fn pair(&self) -> Option<(&Operation, &Operation)> {
+        self.outdated().filter(|_| self.anomaly.is_none())
+    }
+
+    /// Like `pair`, but also for an answer from an older log position, whatever its value.
+    pub fn outdated(&self) -> Option<(&Operation, &Operation)> {
+        let pair = self.missed.as_ref().zip(self.culprit.as_ref());
+        pair.filter(|_| self.anomaly.is_none_or(|it| it.kind == WENT_BACK))
+    }
+
+    /// Returns when the violation showed, or the end of the history.
+    pub fn time_ns(&self) -> u64 {
+        let of_terms = || {
+            terms::shared(&self.roles.said)
+                .into_iter()
+                .chain(terms::forgotten(&self.roles.said))
+                .map(|it| it.at_ns)
+                .min()
+        };
+        let shown = self
+            .culprit
+            .as_ref()
+            .map(end_ns)
+            .or_else(|| self.violated("terms").and_then(|_| of_terms()));
+        shown
+            .or(self.history.events.times_ns().last().copied())
+            .unwrap_or(0)
+    }
+
+    /// Returns the role in which a node answered an operation.
+    ///
+    /// A node that is seen to lead just afterwards is taken to have led already.
+    pub fn role(&self, operation: &Operation) -> Option<&Role> {
+        let (node, time_ns) = (operation.node.as_deref()?, end_ns(operation));
+        let mut said = self
+            .roles
+            .said
+            .iter()
+            .filter(|role| role.node == node && role.answers);
+        let elected = said.clone().find(|role| {
+            role.leads && (time_ns..time_ns.saturating_add(ROLE_LAG_NS)).contains(&role.at_ns)
+        });
+        let when_invoked = said
+            .clone()
+            .rfind(|role| role.at_ns <= operation.invoked.time_ns)
+            .filter(|role| role.leads);
+        let last = said.rfind(|role| role.at_ns <= time_ns);
+        elected
+            .or(last.filter(|role| role.leads))
+            .or(when_invoked)
+            .or(last)
+    }
+
+    /// Returns the faults of these kinds that were in force at some time in this range, the latest first.
+    pub fn faults_within(
+        &self,
+        kinds: &[faults::Kind],
+        from_ns: u64,
+        to_ns: u64,
+    ) -> Vec<&FaultSpan> {
+        let overlaps = |fault: &&FaultSpan| {
+            begin_ns(fault) <= to_ns && fault.heal.is_none_or(|heal| heal.time_ns >= from_ns)
+        };
+        self.faults
+            .iter()
+            .rev()
+            .filter(overlaps)
+            .filter(|fault| kinds.iter().any(|kind| kind.name() == &*fault.kind))
+            .collect()
+    }
+
+    /// Describes the two answers that do not fit together.
+    pub fn contradiction(&self) -> Option<String> {
+        // A cycle of transactions does not fit into a sentence.
+        let culprit = self.culprit.as_ref().filter(|it| &*it.f != "txn")?;
+        let answer = |operation: &Operation| {
+            let node = operation.node.as_deref().unwrap_or("a node");
+            let role = self.role(operation).map_or_else(String::new, |role| {
+                let part = if role.leads { "leader" } else { "follower" };
+                role.term.map_or_else(
+                    || format!(" ({part})"),
+                    |term| format!(" ({part}, term {term})"),
+                )
+            });
+            format!(
+                "{node}{role} answered {}",
+                shortened(&describe_operation(operation), OPERATION_COLUMNS_MAX)
+            )
+        };
+        Some(match &self.missed {
+            Some(missed) => match end_ns(culprit).checked_sub(end_ns(missed)) {
+                Some(later_ns) => format!(
+                    "{}; {} later, {}",
+                    answer(missed),
+                    span(later_ns),
+                    answer(culprit)
+                ),
+                None => format!("{}, and {}", answer(missed), answer(culprit)),
+            },
+            None => answer(culprit),
+        })
+    }
+
+    /// Relates the violation to a fault in force, or else to the last one that ended.
+    pub fn nearest_fault(&self) -> Option<String> {
+        let time_ns = self.time_ns();
+        let ended_ns =
+            |fault: &FaultSpan| fault.heal.map_or(time_ns, |heal| heal.time_ns.min(time_ns));
+        let fault = self
+            .faults
+            .iter()
+            .filter(|fault| begin_ns(fault) <= time_ns)
+            .max_by_key(|fault| ended_ns(fault))?;
+        Some(match time_ns - ended_ns(fault) {
+            0 => format!("It showed during {}", self.name(fault)),
+            after_ns => format!(
+                "It showed {} after the end of {}",
+                span(after_ns),
+                self.name(fault)
+            ),
+        })
+    }
+
+    /// Returns `fault 3 (kill of n1, n2 at 4.20 s)`.
+    pub fn name(&self, fault: &FaultSpan) -> String {
+        let targets = match fault.targets.len() {
+            count if count > 1 && count == self.nodes() => "all nodes".to_owned(),
+            _ => fault.targets.join(", "),
+        };
+        format!(
+            "fault {} ({} of {targets} at {})",
+            fault.id,
+            fault.kind,
+            seconds(begin_ns(fault))
+        )
+    }
+
+    pub fn nodes(&self) -> usize {
+        self.history
+            .header
+            .run
+            .as_ref()
+            .map_or(0, |run| run.nodes.len())
+    }
+}
+
+/// Returns the anomalies that are violations.
+fn anomalies(report: &Report) -> impl Iterator<Item = &Anomaly> {
+    let findings = report.checks.iter().filter_map(|it| it.findings.as_ref());
+    findings
+        .flat_map(|it| &it.anomalies)
+        .filter(|it| it.is_violation)
+}
+
+/// Returns the last acknowledged operation before the culprit, or else one that overlaps it.
+pub(crate) fn predecessor<'a>(
+    operations: &'a [Operation],
+    culprit: &Operation,
+) -> Option<&'a Operation> {
+    let others = operations
+        .iter()
+        .filter(|it| it.outcome == Outcome::Ok && it.invoked != culprit.invoked);
+    others.max_by_key(|it| (end_ns(it) <= culprit.invoked.time_ns, end_ns(it)))
+}
+
+/// Returns the operations of an anomaly, in order of completion.
+pub(crate) fn witnesses(history: &History, anomaly: &Anomaly) -> Vec<Operation> {
+    let all = history.operations();
+    let is_witness = |number: &usize| {
+        let index = history.events.index(all.positions(*number).0);
+        anomaly
+            .operations
+            .iter()
+            .any(|witness| witness.index == index)
+    };
+    let mut operations: Vec<Operation> = (0..all.len())
+        .filter(is_witness)
+        .map(|number| all.get(number))
+        .collect();
+    operations.sort_by_key(end_ns);
+    operations
+}
+
+pub(super) fn end_ns(operation: &Operation) -> u64 {
+    operation.ended.unwrap_or(operation.invoked).time_ns
+}
+
+pub(super) fn begin_ns(fault: &FaultSpan) -> u64 {
+    fault.begin.or(fault.inject).map_or(0, |it| it.time_ns)
+}

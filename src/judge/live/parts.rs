@@ -1,0 +1,58 @@
+//! The thread that judges the finished parts of a long history during the run.
+
+use std::thread::{self, JoinHandle};
+use std::time::Instant;
+
+use checkers::Cancel;
+
+use super::{PAUSE_PER_CHECK, POLL_INTERVAL};
+use crate::judge::{self, parts::Early};
+use crate::plan::Plan;
+use crate::plan::criteria::Criteria;
+use crate::store::RunFolder;
+
+/// A handle to that thread. If it fails, the final check starts from the beginning and reports what
+/// is wrong with the history.
+#[derive(Debug)]
+pub struct PartsCheck {
+    cancel: Cancel,
+    /// `None` if the history cannot be split.
+    thread: Option<JoinHandle<Option<Early>>>,
+}
+
+impl PartsCheck {
+    /// Starts following the history that will be recorded in this folder.
+    pub fn start(plan: &Plan, folder: &RunFolder) -> Self {
+        let path = folder.history_path(plan.history_format.into());
+        let (limits, cancel) = (judge::limits(plan), Cancel::new());
+        let criteria = Criteria::of_plan(plan).ok().filter(Criteria::is_by_key);
+        let thread = criteria.and_then(|criteria| {
+            let cancel = cancel.clone();
+            let follow = move || {
+                let mut early = Early::default();
+                while !cancel.is_cancelled() {
+                    let begun = Instant::now();
+                    let has_advanced = early.advance(&path, &criteria, &limits, &cancel).ok()?;
+                    thread::park_timeout(match has_advanced {
+                        true => begun.elapsed() * PAUSE_PER_CHECK,
+                        false => POLL_INTERVAL,
+                    });
+                }
+                Some(early)
+            };
+            let thread = thread::Builder::new().name("parts".to_owned());
+            thread.spawn(follow).ok()
+        });
+        PartsCheck { cancel, thread }
+    }
+
+    /// Stops the thread and returns its work. Call this after the run.
+    pub fn finish(self) -> Early {
+        self.cancel.cancel();
+        let early = self.thread.and_then(|thread| {
+            thread.thread().unpark();
+            thread.join().ok()?
+        });
+        early.unwrap_or_default()
+    }
+}

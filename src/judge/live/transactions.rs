@@ -1,0 +1,88 @@
+//! The live check for transactions. Each pass rechecks all transactions recorded so far.
+
+use checkers::{Analysis, AnalysisContext, Cancel, Limits, Verdict};
+use histories::{Event, History, Point};
+
+use crate::judge;
+use crate::plan::criteria::Criteria;
+
+/// Checks the dependency graph of all transactions so far. Pending transactions count as
+/// indeterminate, so later events cannot undo a violation.
+#[derive(Debug)]
+pub(super) struct Transactions {
+    criteria: Criteria,
+    analysis: Analysis,
+    history: History,
+    /// How many events were judged.
+    judged: usize,
+    violation: Option<String>,
+}
+
+impl Transactions {
+    /// Returns `None` if the criteria have no transaction check.
+    pub fn of(criteria: Criteria) -> Option<Self> {
+        let analysis = criteria
+            .analyses
+            .iter()
+            .find(|one| one.is_of_transactions());
+        Some(Transactions {
+            analysis: *analysis?,
+            criteria,
+            history: History::default(),
+            judged: 0,
+            violation: None,
+        })
+    }
+
+    /// Appends the next event.
+    pub fn push(&mut self, event: Event) {
+        self.history.events.push(event);
+    }
+
+    /// Checks all events received so far.
+    pub fn catch_up(&mut self) {
+        let events = self.history.events.len();
+        if self.violation.is_some() || self.judged == events {
+            return;
+        }
+        self.judged = events;
+        let nemesis: Vec<Event> = self.history.events.nemesis().collect();
+        let consistency = judge::consistency(&self.criteria, &nemesis);
+        let context = AnalysisContext {
+            initial: self.criteria.initial.as_ref(),
+            linearizable: None,
+            settled_index: None,
+            consistency: &consistency,
+            limits: &Limits::default(),
+            cancel: &Cancel::new(),
+        };
+        let check = self.analysis.check(&self.history.operations(), &context);
+        if check.verdict == Verdict::Invalid {
+            self.violation = check.reason;
+        }
+    }
+
+    /// The last event that was judged.
+    pub fn checked_through(&self) -> Option<Point> {
+        let last = self.judged.checked_sub(1)?;
+        Some(Point {
+            index: self.history.events.index(last),
+            time_ns: self.history.events.times_ns()[last],
+        })
+    }
+
+    /// Returns a description of the violation, if any.
+    pub fn violation(&self) -> Option<&str> {
+        self.violation.as_deref()
+    }
+
+    /// The name of the check.
+    pub fn name(&self) -> &'static str {
+        self.analysis.as_str()
+    }
+
+    /// Returns the approximate memory use in bytes.
+    pub fn bytes(&self) -> usize {
+        self.history.events.heap_bytes()
+    }
+}

@@ -1,0 +1,152 @@
+//! Every key in violation, for reports. The verdict itself stops at the first.
+
+use std::collections::HashMap;
+use std::time::Instant;
+
+use checkers::{Cancel, Counterexample, Limits, ModelOptions, Report, Verdict};
+use histories::{History, Operation, Value};
+
+use crate::judge::diagnosis::witnesses;
+use crate::units::{amount, ms};
+
+/// How long the search for further keys may take, in all and for one key.
+const TIME_MS: u64 = 3_000;
+const KEY_TIME_MS: u64 = 100;
+/// How many keys a line of text names.
+const NAMED_MAX: usize = 8;
+
+/// The violations of a history: the verdict's own first, then one for each further key.
+#[derive(Debug, Default)]
+pub struct Violations {
+    pub(crate) found: Vec<Violation>,
+    /// The keys that were not decided in time.
+    undecided: u64,
+}
+
+/// Operations that contradict each other.
+#[derive(Debug)]
+pub(crate) struct Violation {
+    pub key: Option<Value>,
+    pub text: String,
+    pub operations: Vec<Operation>,
+    /// The position of the operation that cannot be placed.
+    pub culprit: usize,
+}
+
+impl Violations {
+    /// Takes the report's violations. With a model, also judges every other key by itself.
+    pub(crate) fn find(history: &History, report: &Report, model: Option<&ModelOptions>) -> Self {
+        let mut all = Violations::default();
+        all.found
+            .extend(report.counterexample.as_ref().map(Violation::of));
+        if let Some(model) = model.filter(|_| !all.found.is_empty()) {
+            all.search(history, model);
+        }
+        let anomalies = report
+            .checks
+            .iter()
+            .filter_map(|check| check.findings.as_ref())
+            .flat_map(|it| &it.anomalies);
+        for anomaly in anomalies.filter(|it| it.is_violation) {
+            if anomaly
+                .key
+                .as_ref()
+                .map_or(report.counterexample.is_none(), |key| !all.has(Some(key)))
+            {
+                let operations = witnesses(history, anomaly);
+                let culprit = operations.len().saturating_sub(1);
+                all.found.push(Violation {
+                    key: anomaly.key.clone(),
+                    text: anomaly.text.clone(),
+                    operations,
+                    culprit,
+                });
+            }
+        }
+        all
+    }
+
+    fn search(&mut self, history: &History, model: &ModelOptions) {
+        let (start, operations) = (Instant::now(), history.operations());
+        let mut keys: HashMap<_, Vec<usize>> = HashMap::new();
+        for number in 0..operations.len() {
+            keys.entry(operations.packed(number).key)
+                .or_default()
+                .push(number);
+        }
+        let mut keys: Vec<Vec<usize>> = keys.into_values().collect();
+        keys.retain(|numbers| !self.has(operations.get(numbers[0]).key.as_ref()));
+        // A run stops at its first violation, so the newest keys are the likeliest.
+        keys.sort_unstable_by_key(|numbers| std::cmp::Reverse(numbers[0]));
+        let limits = Limits {
+            time_ms: KEY_TIME_MS,
+            threads: 1,
+            ..Limits::default()
+        };
+        for numbers in keys {
+            let judge = || {
+                let own: Vec<Operation> = numbers
+                    .iter()
+                    .map(|number| operations.get(*number))
+                    .collect();
+                checkers::linearizability(
+                    &History::from_operations(&own).operations(),
+                    model,
+                    &limits,
+                    &Cancel::new(),
+                )
+                .ok()
+            };
+            match (ms(start.elapsed()) < TIME_MS)
+                .then(judge)
+                .flatten()
+                .map(|it| (it.check.verdict, it.counterexample))
+            {
+                Some((Verdict::Valid, _)) => {}
+                Some((_, Some(found))) => self.found.push(Violation::of(&found)),
+                _ => self.undecided += 1,
+            }
+        }
+        self.found[1..]
+            .sort_by_key(|it| it.operations.get(it.culprit).map(|culprit| culprit.invoked));
+    }
+
+    fn has(&self, key: Option<&Value>) -> bool {
+        self.found.iter().any(|it| it.key.as_ref() == key)
+    }
+
+    /// Counts and names the keys in violation, if there are any.
+    pub(crate) fn summary(&self) -> Option<String> {
+        let mut keys: Vec<String> = self
+            .found
+            .iter()
+            .filter_map(|it| Some(it.key.as_ref()?.to_string()))
+            .collect();
+        let count = Some(keys.len()).filter(|count| *count > 0)?;
+        keys.truncate(NAMED_MAX);
+        let more = if count > NAMED_MAX { ", …" } else { "" };
+        let undecided = match self.undecided {
+            0 => String::new(),
+            undecided => {
+                format!("; {undecided} more not examined (`check --all` judges every key)")
+            }
+        };
+        Some(format!(
+            "{} found in violation: {}{more}{undecided}",
+            amount(count as u64, "key"),
+            keys.join(", ")
+        ))
+    }
+}
+
+impl Violation {
+    fn of(found: &Counterexample) -> Self {
+        Violation {
+            // A model may split a key further, as a set into its elements.
+            key: found.core.first().and_then(|it| it.operation.key.clone()),
+            text: found.explanation.first().cloned().unwrap_or_default(),
+            operations: found.core.iter().map(|it| it.operation.clone()).collect(),
+            culprit: found.culprit,
+        }
+    }
+}

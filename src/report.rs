@@ -1,0 +1,119 @@
+//! Renders a verdict as text, JSON, JUnit XML or HTML. Each report is a pure function of the run
+//! folder's contents.
+
+pub(crate) mod colour;
+pub(crate) mod context;
+pub(crate) mod html;
+pub(crate) mod json;
+pub(crate) mod junit;
+pub(crate) mod lamport;
+pub(crate) mod markdown;
+pub(crate) mod messages;
+pub(crate) mod operations;
+pub(crate) mod progress;
+pub(crate) mod serve;
+pub(crate) mod text;
+pub(crate) mod transactions;
+
+use std::fs::File;
+use std::io::BufReader;
+
+use crate::judge::outcome::Outcome;
+
+/// Writes `verdict.json`, `report.html` and `messages.svg` into the run folder. Returns any error
+/// messages.
+pub fn write(outcome: &Outcome) -> Vec<String> {
+    let mut complaints = Vec::from_iter(write_verdict(outcome).err());
+    let mut write = |name: &str, text: String| {
+        if let Err(error) = outcome.folder.write(name, text.as_bytes()) {
+            complaints.push(error.to_string());
+        }
+    };
+    let report = outcome.judged.as_ref().map(|(_, judged)| &judged.report);
+    let log = File::open(outcome.folder.messages_path()).ok();
+    let diagram = log.and_then(|log| lamport::Diagram::read(BufReader::new(log), report));
+    if let Some(diagram) = &diagram {
+        write("messages.svg", diagram.svg().into_string());
+    }
+    if let Some((history, judged)) = &outcome.judged {
+        let page = html::Page {
+            title: &outcome.name(),
+            history,
+            report: &judged.report,
+            violations: &outcome.violations,
+            command: &outcome.replay_command(),
+            checked_in_ms: Some(judged.elapsed_ms),
+            plan: Some(&outcome.plan),
+            folder: Some(outcome.folder.path()),
+            failure: outcome.why_not_made(),
+            unavailable: &outcome.unavailable,
+            messages: diagram.as_ref(),
+        };
+        write("report.html", page.render());
+    }
+    complaints
+}
+
+/// Writes `verdict.json`.
+pub(crate) fn write_verdict(outcome: &Outcome) -> Result<(), String> {
+    let text = json::to_text(&json::Document::of_run(outcome));
+    outcome
+        .folder
+        .write("verdict.json", text.as_bytes())
+        .map(drop)
+        .map_err(|error| error.to_string())
+}
+
+/// Returns the command that replays a run folder, quoted for a shell.
+pub(crate) fn replay_command(folder: &str) -> String {
+    let quoted = shlex::try_quote(folder).unwrap_or(folder.into());
+    format!("whitewater replay {quoted}")
+}
+
+impl Outcome {
+    /// The run folder's own name.
+    pub fn name(&self) -> String {
+        let name = self.folder.path().file_name();
+        name.map_or_else(String::new, |name| name.to_string_lossy().into_owned())
+    }
+
+    /// The command that runs the same plan again, from the folder the run was started in.
+    pub fn replay_command(&self) -> String {
+        replay_command(&self.shown_path())
+    }
+
+    /// Returns the text report, or `None` if nothing was checked.
+    pub fn text(&self) -> Option<String> {
+        let (history, judged) = self.judged.as_ref()?;
+        let run = self.shown_path();
+        let context = text::Context {
+            report: self
+                .folder
+                .report_path()
+                .exists()
+                .then(|| format!("{run}/report.html")),
+            run: Some(run),
+            again: Some(self.replay_command()),
+            stopped: self.stopped,
+            at_violation: self.online.stopped,
+            failure: self.why_not_made(),
+            unavailable: &self.unavailable,
+        };
+        Some(text::render_with_keys(
+            judged,
+            history,
+            &context,
+            self.violations.summary().as_deref(),
+        ))
+    }
+
+    /// Returns the run folder for display, relative to the working directory if it is inside it.
+    pub fn shown_path(&self) -> String {
+        let path = self.folder.path();
+        let here = std::env::current_dir().ok();
+        let relative = here
+            .as_deref()
+            .and_then(|here| path.strip_prefix(here).ok());
+        relative.unwrap_or(path).display().to_string()
+    }
+}

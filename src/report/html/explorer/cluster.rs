@@ -1,0 +1,149 @@
+//! The cluster as data for the script: roles, faults, log lines and the packet capture.
+
+use std::collections::BTreeSet;
+use std::path::Path;
+
+use histories::History;
+use serde_json::{Value as Json, json};
+
+use super::{text, us};
+use crate::judge::CAPTURE;
+use crate::judge::diagnosis::Scene;
+use crate::report::html::facts::Facts;
+use crate::store::log_times::{self, Line};
+
+const LOG_MARGIN_MS: u64 = 500;
+/// Context lines shown before each time range, because a silent node's last output matters.
+const LINES_BEFORE: usize = 2;
+/// The line limit over all logs. The lines nearest to the first violation are kept.
+const LINES_MAX: usize = 1_200;
+
+/// Returns each node with its roles, `[from, role, term]`, and its exits.
+pub(super) fn nodes(scene: &Scene<'_>, facts: &Facts) -> Json {
+    let names: Vec<&str> = match &scene.history.header.run {
+        Some(run) => run.nodes.iter().map(String::as_str).collect(),
+        None => Vec::from_iter(
+            facts
+                .operations
+                .iter()
+                .filter_map(|it| it.node.as_deref())
+                .collect::<BTreeSet<_>>(),
+        ),
+    };
+    let node = |name: &str| {
+        let said = scene.roles.said.iter().filter(|role| role.node == name);
+        let mut roles: Vec<_> = said
+            .map(|role| {
+                (
+                    us(role.at_ns),
+                    if role.leads {
+                        "leader"
+                    } else if role.answers {
+                        "follower"
+                    } else {
+                        "silent"
+                    },
+                    role.term,
+                )
+            })
+            .collect();
+        roles.dedup_by_key(|(_, role, term)| (*role, *term));
+        let exits: Json = facts
+            .exits
+            .iter()
+            .filter(|exit| exit.node == name)
+            .map(|exit| us(exit.at_ns))
+            .collect();
+        json!({ "name": text(name, 300), "roles": roles, "exits": exits })
+    };
+    names.into_iter().map(node).collect()
+}
+
+/// Returns the faults that were in force.
+pub(super) fn faults(facts: &Facts) -> Json {
+    let faults = facts.bands.iter().map(|band| {
+        json!({
+            "kind": text(&band.kind, 40),
+            "label": text(&band.label, 120),
+            "style": band.style,
+            "nodes": text(&band.targets, 2_000),
+            "from": us(band.from_ns),
+            "to": us(band.to_ns.unwrap_or(facts.end_ns)),
+        })
+    });
+    faults.collect()
+}
+
+/// Returns the log lines around these moments, as `[time, file, number, text]`.
+pub(super) fn logs(folder: &Path, moments_ns: Vec<u64>) -> Json {
+    let Some(first_ms) = moments_ns.first().map(|ns| ns / 1_000_000) else {
+        return json!([]);
+    };
+    let moments: BTreeSet<u64> = moments_ns.iter().map(|ns| ns / 1_000_000).collect();
+    let nodes = folder.join("nodes");
+    let logs = log_times::logs_in(&nodes);
+    let mut rows = Vec::new();
+    for log in &logs {
+        let mut lines = around(log_times::read(log).into_iter().flatten(), &moments);
+        lines.sort_by_key(|line| line.time_ms.abs_diff(first_ms));
+        lines.truncate(LINES_MAX / logs.len());
+        let file = text(
+            &log.strip_prefix(&nodes).unwrap_or(log).to_string_lossy(),
+            120,
+        );
+        rows.extend(lines.into_iter().map(|line| {
+            (
+                line.time_ms * 1_000,
+                file.clone(),
+                line.number,
+                text(&line.text, 300),
+            )
+        }));
+    }
+    rows.sort();
+    json!(rows)
+}
+
+/// Keeps the lines near a moment, and the last ones before it.
+fn around(lines: impl Iterator<Item = Line>, moments_ms: &BTreeSet<u64>) -> Vec<Line> {
+    let (mut kept, mut waiting): (Vec<Line>, Vec<Line>) = Default::default();
+    let next_moment = |line: &Line| {
+        moments_ms
+            .range(line.time_ms.saturating_sub(LOG_MARGIN_MS)..)
+            .next()
+            .copied()
+    };
+    for line in lines {
+        let Some(moment) = next_moment(&line) else {
+            break;
+        };
+        let is_near = moment <= line.time_ms + LOG_MARGIN_MS;
+        if is_near || waiting.last().and_then(next_moment) != Some(moment) {
+            kept.append(&mut waiting);
+        }
+        if waiting.len() == LINES_BEFORE {
+            waiting.remove(0);
+        }
+        if is_near {
+            kept.push(line)
+        } else {
+            waiting.push(line)
+        }
+    }
+    kept.append(&mut waiting);
+    kept
+}
+
+/// Returns the capture's file, and the Unix time in microseconds at which the run began.
+pub(super) fn capture(folder: &Path, history: &History) -> Option<Json> {
+    let event = history
+        .events
+        .nemesis()
+        .find(|event| &*event.f == CAPTURE)?;
+    let file = if folder.join("packets.pcapng").exists() {
+        "packets.pcapng"
+    } else {
+        "nodes/*/packets.pcap"
+    };
+    Some(json!({ "file": file, "zero": event.value.get("zero_unix_us")?.as_int()? }))
+}

@@ -1,0 +1,164 @@
+//! The verdict for programs: one JSON document, described in `docs/json.md`.
+
+use checkers::{Check, Counterexample, Report, Verdict};
+use histories::History;
+use serde::Serialize;
+
+use crate::judge::Judged;
+use crate::judge::coverage::KindCoverage;
+use crate::judge::diagnosis::{Cause, diagnose};
+use crate::judge::outcome::Outcome;
+use crate::notes::versions::{VersionSpan, versions};
+use crate::notice::UnavailableFault;
+use crate::report::operations::{OperationType, by_type};
+use crate::report::transactions::{Transaction, Violation};
+use crate::terminal::harmless_json;
+
+/// The verdict of `run`, `check` and `replay`, and of each run of a `campaign`.
+#[derive(Debug, Serialize)]
+pub struct Document<'a> {
+    /// `valid`, `unknown` or `invalid`.
+    pub verdict: Verdict,
+    /// The reason for the verdict, unless it is valid.
+    pub reason: Option<&'a str>,
+    /// The diagnosed causes in the cluster, most specific first.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub causes: Vec<Cause>,
+    /// How many operations there were, failed ones included.
+    pub operations: u64,
+    /// The number of keys checked independently.
+    pub keys: u64,
+    /// How long the checks took, in milliseconds.
+    pub elapsed_ms: u64,
+    /// Each check.
+    pub checks: &'a [Check],
+    /// The operations by type, for the history of a run.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub operation_types: Vec<OperationType>,
+    /// The coverage of each fault kind.
+    pub faults: &'a [KindCoverage],
+    /// Each node's versions over time, if the run had several.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub versions: Vec<VersionSpan>,
+    /// The message counts of a Maelstrom run.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub messages: Option<serde_json::Value>,
+    /// The operations that contradict each other.
+    pub counterexample: Option<&'a Counterexample>,
+    /// The transactions of the first violation that a check of transactions found.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub transactions: Vec<Transaction>,
+    /// The run's metadata, if this is the verdict of a run.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub run: Option<RunDocument<'a>>,
+}
+
+/// The metadata of a run.
+#[derive(Debug, Serialize)]
+pub struct RunDocument<'a> {
+    /// The run folder.
+    pub folder: String,
+    /// The seed.
+    pub seed: u64,
+    /// The replay command.
+    pub replay: String,
+    /// Why the run stopped early, if so.
+    pub failure: Option<&'a str>,
+    /// Whether the run stopped early, on request or at the first violation.
+    pub stopped: bool,
+    /// A one-line description of the live check's violation.
+    pub online_violation: Option<&'a str>,
+    /// The fault kinds that could not be injected on this machine.
+    pub unavailable: &'a [UnavailableFault],
+}
+
+impl<'a> Document<'a> {
+    /// The document of a history that was only checked.
+    pub fn of_check(judged: &'a Judged) -> Self {
+        let report = &judged.report;
+        Document {
+            verdict: report.verdict,
+            reason: report.reason.as_deref(),
+            causes: Vec::new(),
+            operations: report.operations,
+            keys: report.keys,
+            elapsed_ms: judged.elapsed_ms,
+            checks: &report.checks,
+            operation_types: Vec::new(),
+            faults: &judged.coverage,
+            versions: Vec::new(),
+            messages: judged.messages.as_ref().map(super::messages::json),
+            counterexample: report.counterexample.as_ref(),
+            transactions: Vec::new(),
+            run: None,
+        }
+    }
+
+    /// Adds the fields that are derived from the history.
+    pub fn with_history(self, history: &History) -> Self {
+        let violation = Violation::first(self.checks, history);
+        let report = Report::new(
+            self.operations,
+            self.keys,
+            self.checks.to_vec(),
+            self.counterexample.cloned(),
+        );
+        Document {
+            causes: diagnose(history, &report),
+            operation_types: by_type(history),
+            versions: versions(history),
+            transactions: violation.map_or_else(Vec::new, |it| it.transactions),
+            ..self
+        }
+    }
+
+    /// The document of a run.
+    pub fn of_run(outcome: &'a Outcome) -> Self {
+        let run = RunDocument {
+            folder: outcome.shown_path(),
+            seed: outcome.plan.seed,
+            replay: outcome.replay_command(),
+            failure: outcome.why_not_made(),
+            stopped: outcome.stopped,
+            online_violation: outcome.online.violation.as_deref(),
+            unavailable: &outcome.unavailable,
+        };
+        let judged = match &outcome.judged {
+            Some((history, judged)) => Document::of_check(judged).with_history(history),
+            None => Document {
+                verdict: Verdict::Unknown,
+                reason: None,
+                causes: Vec::new(),
+                operations: 0,
+                keys: 0,
+                elapsed_ms: 0,
+                checks: &[],
+                operation_types: Vec::new(),
+                faults: &[],
+                versions: Vec::new(),
+                messages: None,
+                counterexample: None,
+                transactions: Vec::new(),
+                run: None,
+            },
+        };
+        let reason = match outcome.verdict() {
+            Verdict::Unknown => outcome.why_not_made().or(judged.reason),
+            _ => judged.reason.or(run.online_violation),
+        };
+        Document {
+            verdict: outcome.verdict(),
+            reason,
+            run: Some(run),
+            ..judged
+        }
+    }
+}
+
+/// Serializes a document. This cannot fail for plain data with string keys. If it ever does, the
+/// output holds the error.
+pub fn to_text(document: &impl Serialize) -> String {
+    let text = serde_json::to_string_pretty(document)
+        .unwrap_or_else(|error| format!("{{\"error\": {:?}}}", error.to_string()));
+    harmless_json(&text).into_owned()
+}

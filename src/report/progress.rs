@@ -1,0 +1,302 @@
+//! Shows a run's progress: one updating line on a terminal, plain lines elsewhere. Progress goes to
+//! standard error, so that standard output has only the verdict.
+
+use std::fmt;
+use std::io::Write;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::time::Duration;
+
+use indicatif::{ProgressBar, ProgressDrawTarget, ProgressStyle};
+
+use crate::notice::{Notice, OnlineProgress, Progress};
+use crate::units::amount;
+
+use crate::terminal::{inert, one_line, one_message, shortened, width};
+
+/// The interval between progress lines without a terminal.
+const PLAIN_LINE_MS: u64 = 5_000;
+
+/// Whether `--quiet` was given. Like standard error itself, it belongs to the process.
+static IS_QUIET: AtomicBool = AtomicBool::new(false);
+
+pub(crate) fn set_quiet(is_quiet: bool) {
+    IS_QUIET.store(is_quiet, Ordering::Relaxed);
+}
+
+pub(crate) fn is_quiet() -> bool {
+    IS_QUIET.load(Ordering::Relaxed)
+}
+
+/// Prints a progress line, unless `--quiet` was given.
+pub(crate) fn inform(line: impl fmt::Display) {
+    if !is_quiet() {
+        say(line);
+    }
+}
+
+/// Shows notices to a person.
+#[derive(Debug)]
+pub struct Display {
+    bar: ProgressBar,
+    duration_ms: u64,
+    last_line_ms: Option<u64>,
+}
+
+impl Display {
+    /// A display for a run of this length.
+    pub fn new(duration_ms: u64) -> Self {
+        let target = if is_quiet() {
+            ProgressDrawTarget::hidden()
+        } else {
+            ProgressDrawTarget::stderr()
+        };
+        let bar = ProgressBar::with_draw_target(Some(duration_ms), target);
+        // This constant template is valid.
+        if let Ok(style) = ProgressStyle::with_template("{spinner} {msg}") {
+            bar.set_style(style);
+        }
+        bar.set_message("starting the cluster");
+        bar.enable_steady_tick(Duration::from_millis(100));
+        Display {
+            bar,
+            duration_ms,
+            last_line_ms: None,
+        }
+    }
+
+    /// Shows one notice.
+    pub fn show(&mut self, notice: &Notice) {
+        match notice {
+            Notice::Sandbox {
+                namespaces,
+                hosts,
+                image,
+                unavailable,
+            } => {
+                if let Some(image) = image {
+                    self.line(&format!("containers of {image}, a node in each"));
+                } else if *hosts > 0 {
+                    self.line(&format!("{hosts} hosts by ssh, a node on each"));
+                } else if !namespaces {
+                    self.line("plain mode: nodes on loopback addresses, process faults only");
+                }
+                for fault in unavailable {
+                    self.line(&format!(
+                        "unavailable: {}: {} (hint: {})",
+                        fault.kind, fault.cause, fault.remedy
+                    ));
+                }
+            }
+            Notice::Ready { after_ms } => {
+                self.line(&format!("cluster ready after {}", seconds(*after_ms)));
+            }
+            Notice::Progress(progress) => self.progress(progress),
+            Notice::Violation { text } => self.line(&format!("violation: {text}")),
+            Notice::Online(online) => self.line(&checked(online)),
+            Notice::Fault { at_ms, text } => {
+                self.line(&format!("{:>8}  {text}", seconds(*at_ms)));
+            }
+            Notice::NodeExit { at_ms, text, .. } => {
+                self.line(&format!("{:>8}  {text}", seconds(*at_ms)));
+            }
+            Notice::Phase { text } => {
+                self.line(text);
+                self.bar.set_message(folded(text));
+            }
+            Notice::Finished { stopped, events } => {
+                let early = if *stopped { "stopped early; " } else { "" };
+                self.line(&format!("{early}{events} events recorded"));
+                self.bar.set_message("checking");
+            }
+            // The failure is reported with the outcome.
+            Notice::Failed(_) => {}
+        }
+    }
+
+    /// Clears the progress line before the verdict is printed.
+    pub fn finish(&self) {
+        self.bar.finish_and_clear();
+    }
+
+    fn progress(&mut self, progress: &Progress) {
+        let text = describe(progress, self.duration_ms);
+        if self.bar.is_hidden() {
+            let due = self
+                .last_line_ms
+                .is_none_or(|last| progress.at_ms >= last + PLAIN_LINE_MS);
+            if due {
+                self.last_line_ms = Some(progress.at_ms);
+                inform(text);
+            }
+        } else {
+            self.bar.set_message(folded(&text));
+        }
+    }
+
+    fn line(&self, text: &str) {
+        if self.bar.is_hidden() {
+            inform(text);
+        } else {
+            self.bar.println(inert(text));
+        }
+    }
+}
+
+/// Prints a line to standard error. Ignores write errors, so that `2>&1 | head` cannot stop a run.
+pub fn say(line: impl fmt::Display) {
+    let line = inert(&one_message(&line.to_string()));
+    let _ = writeln!(std::io::stderr().lock(), "{line}");
+}
+
+/// Prints one of our own commands to the CI system, which `say` would disarm.
+pub(crate) fn annotate(command: &str) {
+    let _ = writeln!(std::io::stderr().lock(), "{}", one_line(command));
+}
+
+/// `12.5 of 30.0 s  15230 operations, 1210/s (ok 98.2 %, fail 0.3 %, info 1.5 %)  leader n3 …`
+pub(crate) fn describe(progress: &Progress, duration_ms: u64) -> String {
+    let count = progress.ok + progress.fail + progress.info;
+    let share = |part: u64| match count {
+        0 => 0.0,
+        _ => 100.0 * part as f64 / count as f64,
+    };
+    let faults = if progress.faults.is_empty() {
+        "no fault".to_owned()
+    } else {
+        progress.faults.join(" + ")
+    };
+    let online = progress
+        .online
+        .as_ref()
+        .map_or_else(String::new, |online| format!("  {}", checked(online)));
+    format!(
+        "{:.1} of {}  {count} operations, {}/s (ok {:.1} %, fail {:.1} %, info {:.1} %)  leader {}  {faults}{online}",
+        progress.at_ms as f64 / 1e3,
+        seconds(duration_ms),
+        progress.rate_per_s,
+        share(progress.ok),
+        share(progress.fail),
+        share(progress.info),
+        progress.leader.as_deref().unwrap_or("unknown"),
+    )
+}
+
+/// Breaks a progress line between its parts, so that it fits 80 columns beside the spinner.
+fn folded(text: &str) -> String {
+    const COLUMNS: usize = 77;
+    let mut lines: Vec<String> = Vec::new();
+    for part in one_line(text).split("  ") {
+        match lines.last_mut() {
+            Some(line) if width(line) + 2 + width(part) <= COLUMNS => {
+                *line = format!("{line}  {part}")
+            }
+            _ => lines.push(shortened(part, COLUMNS).into_owned()),
+        }
+    }
+    lines.join("\n  ")
+}
+
+/// `checked through t = 12.3 s ✓`
+fn checked(online: &OnlineProgress) -> String {
+    if let Some(why) = &online.ended {
+        return format!("not checked while it runs: {why}");
+    }
+    let Some(through_ms) = online.through_ms else {
+        return "nothing checked yet".to_owned();
+    };
+    let mark = match online.violations {
+        0 => " ✓".to_owned(),
+        count => format!(", {} in violation", amount(count, "key")),
+    };
+    let mut text = format!("checked through t = {}{mark}", seconds(through_ms));
+    if online.undecided_keys > 0 {
+        text.push_str(&format!(
+            " but for {}",
+            amount(online.undecided_keys, "key")
+        ));
+        if let Some(why) = &online.undecided_why {
+            text.push_str(&format!(" ({why}; judged after the run)"));
+        }
+    }
+    if online.is_behind {
+        text.push_str(" (behind)");
+    }
+    text
+}
+
+fn seconds(time_ms: u64) -> String {
+    format!("{:.1} s", time_ms as f64 / 1e3)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_line_shows_counts_leader_and_faults() {
+        let progress = Progress {
+            at_ms: 12_500,
+            ok: 98,
+            fail: 1,
+            info: 1,
+            rate_per_s: 1_210,
+            leader: Some("n3 (term 4)".to_owned()),
+            faults: vec!["pause".to_owned()],
+            online: None,
+        };
+        assert_eq!(
+            describe(&progress, 30_000),
+            "12.5 of 30.0 s  100 operations, 1210/s (ok 98.0 %, fail 1.0 %, info 1.0 %)  \
+             leader n3 (term 4)  pause"
+        );
+        let online = Progress {
+            online: Some(OnlineProgress {
+                through_ms: Some(12_340),
+                ..OnlineProgress::default()
+            }),
+            ..progress
+        };
+        let online = describe(&online, 30_000);
+        assert!(folded(&online).lines().all(|line| width(line) < 80));
+        assert_eq!(folded(&online).replace('\n', ""), online);
+        assert!(
+            online.ends_with("pause  checked through t = 12.3 s ✓"),
+            "{online}"
+        );
+        let nothing = describe(&Progress::default(), 1_000);
+        assert!(nothing.contains("leader unknown  no fault"), "{nothing}");
+    }
+    #[test]
+    fn live_check_progress_names_its_exceptions() {
+        let online = |violations, undecided_keys, is_behind| OnlineProgress {
+            through_ms: Some(900),
+            is_behind,
+            violations,
+            undecided_keys,
+            undecided_why: (undecided_keys > 0).then(|| "too much memory".to_owned()),
+            ended: None,
+        };
+        for (online, expected) in [
+            (OnlineProgress::default(), "nothing checked yet"),
+            (online(0, 0, false), "checked through t = 0.9 s ✓"),
+            (online(0, 0, true), "checked through t = 0.9 s ✓ (behind)"),
+            (
+                online(1, 0, false),
+                "checked through t = 0.9 s, 1 key in violation",
+            ),
+            (
+                online(0, 2, false),
+                "checked through t = 0.9 s ✓ but for 2 keys (too much memory; judged after the run)",
+            ),
+            (
+                OnlineProgress {
+                    ended: Some("no file".to_owned()),
+                    ..online(0, 0, true)
+                },
+                "not checked while it runs: no file",
+            ),
+        ] {
+            assert_eq!(checked(&online), expected);
+        }
+    }
+}

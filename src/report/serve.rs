@@ -1,0 +1,284 @@
+//! The store in a browser: a read-only HTTP server for the files below one folder.
+
+mod listing;
+
+use std::convert::Infallible;
+use std::fs::File;
+use std::io::{self, Read, Write};
+use std::net::{IpAddr, TcpListener};
+use std::path::{Path, PathBuf};
+use std::pin::pin;
+use std::sync::Arc;
+use std::time::Duration;
+
+use http_body_util::StreamBody;
+use hyper::body::{Bytes, Frame};
+use hyper::header::{
+    CONTENT_SECURITY_POLICY, CONTENT_TYPE, HOST, HeaderValue, X_CONTENT_TYPE_OPTIONS,
+};
+use hyper::http::uri::Authority;
+use hyper::server::conn::http1;
+use hyper::service::service_fn;
+use hyper::{Method, Request, Response, StatusCode};
+use hyper_util::rt::{TokioIo, TokioTimer};
+use percent_encoding::percent_decode_str;
+use tokio::sync::{Notify, OwnedSemaphorePermit, Semaphore};
+
+use crate::report::html::POLICY;
+
+const CHUNK_BYTES: u64 = 64 << 10;
+/// A connection is closed once it has taken no chunk for this long.
+const STALL_LIMIT: Duration = Duration::from_secs(30);
+/// Further connections wait.
+const CONNECTIONS_MAX: usize = 128;
+/// Each archive has a thread. Further ones are refused.
+const ARCHIVES_MAX: usize = 8;
+const HTML: &str = "text/html; charset=utf-8";
+const TEXT: &str = "text/plain; charset=utf-8";
+
+type Content = Box<dyn Read + Send>;
+
+/// Serves the store until the process ends.
+///
+/// # Errors
+/// Fails if the store does not exist or the listener cannot be used.
+pub fn serve(store: &Path, listener: TcpListener) -> io::Result<Infallible> {
+    serve_within(store, listener, STALL_LIMIT)
+}
+
+fn serve_within(
+    store: &Path,
+    listener: TcpListener,
+    stall_limit: Duration,
+) -> io::Result<Infallible> {
+    let store = store.canonicalize()?;
+    let is_local = listener.local_addr()?.ip().is_loopback();
+    listener.set_nonblocking(true)?;
+    let runtime = tokio::runtime::Builder::new_current_thread()
+        .enable_all()
+        .build()?;
+    runtime.block_on(async {
+        let listener = tokio::net::TcpListener::from_std(listener)?;
+        let [connections, archives] =
+            [CONNECTIONS_MAX, ARCHIVES_MAX].map(|it| Arc::new(Semaphore::new(it)));
+        loop {
+            let place = connections.clone().acquire_owned().await;
+            let Ok((stream, _)) = listener.accept().await else {
+                // Out of file descriptors. Wait for a connection to close.
+                tokio::time::sleep(Duration::from_millis(100)).await;
+                continue;
+            };
+            let progress = Arc::new(Notify::new());
+            let (store, archives, sent) = (store.clone(), archives.clone(), progress.clone());
+            let service = service_fn(move |request| {
+                let sent = sent.clone();
+                let response = answer(&store, is_local, &archives, &request).map(|content| {
+                    let chunks = chunks(content).inspect(move |_| sent.notify_one());
+                    StreamBody::new(futures_util::stream::iter(chunks))
+                });
+                std::future::ready(Ok::<_, Infallible>(response))
+            });
+            let connection = http1::Builder::new()
+                .timer(TokioTimer::new())
+                .max_buf_size(CHUNK_BYTES as usize)
+                .serve_connection(TokioIo::new(stream), service);
+            tokio::spawn(async move {
+                let _place = place;
+                let stalled = async {
+                    while tokio::time::timeout(stall_limit, progress.notified())
+                        .await
+                        .is_ok()
+                    {}
+                };
+                futures_util::future::select(pin!(connection), pin!(stalled)).await;
+            });
+        }
+    })
+}
+
+fn answer<B>(
+    store: &Path,
+    is_local: bool,
+    archives: &Arc<Semaphore>,
+    request: &Request<B>,
+) -> Response<Content> {
+    let refuse = |status, why: &'static str| response(status, TEXT, Box::new(why.as_bytes()));
+    if ![Method::GET, Method::HEAD].contains(request.method()) {
+        return refuse(StatusCode::METHOD_NOT_ALLOWED, "the store is read-only\n");
+    }
+    if is_local && !names_this_machine(request) {
+        return refuse(
+            StatusCode::FORBIDDEN,
+            "ask for localhost or an IP address\n",
+        );
+    }
+    let query = request.uri().query().unwrap_or("");
+    let opened = match locate(store, request.uri().path()) {
+        Some(path) if path.is_dir() && query == "archive" => {
+            let place = archives.clone().try_acquire_owned().ok();
+            match place.and_then(|place| archive(&path, place).ok()) {
+                Some(content) => Some(("application/x-tar", content)),
+                None => {
+                    return refuse(
+                        StatusCode::SERVICE_UNAVAILABLE,
+                        "too many archives are being downloaded: try again later\n",
+                    );
+                }
+            }
+        }
+        path => path.and_then(|path| open(store, &path, query).ok()),
+    };
+    match opened {
+        Some((kind, content)) => response(StatusCode::OK, kind, content),
+        None => refuse(StatusCode::NOT_FOUND, "the store has no such file\n"),
+    }
+}
+
+/// Checks the `Host` header, so that a web page cannot read the store through DNS rebinding.
+fn names_this_machine<B>(request: &Request<B>) -> bool {
+    let host = request
+        .headers()
+        .get(HOST)
+        .and_then(|host| Authority::try_from(host.as_bytes()).ok());
+    host.is_some_and(|it| {
+        it.host() == "localhost" || it.host().trim_matches(['[', ']']).parse::<IpAddr>().is_ok()
+    })
+}
+
+/// Resolves a URL path, following symlinks. Returns `None` unless every step is inside the store:
+/// a way out and back in would show which folders exist on it.
+fn locate(store: &Path, url_path: &str) -> Option<PathBuf> {
+    let decoded = percent_decode_str(url_path).decode_utf8().ok()?;
+    // A drive or a share would replace the store, and resolving a share connects to its host.
+    if cfg!(windows) && decoded.contains(['\\', ':']) {
+        return None;
+    }
+    let mut steps = decoded.split('/').filter(|it| !it.is_empty());
+    let path = steps.try_fold(store.to_owned(), |path, step| {
+        path.join(step)
+            .canonicalize()
+            .ok()
+            .filter(|it| it.starts_with(store))
+    })?;
+    (path.is_dir() || path.is_file()).then_some(path)
+}
+
+fn open(store: &Path, path: &Path, query: &str) -> io::Result<(&'static str, Content)> {
+    if path.is_dir() {
+        return Ok((
+            HTML,
+            Box::new(io::Cursor::new(listing::page(store, path, query)?)),
+        ));
+    }
+    let kind = match path.extension().and_then(|it| it.to_str()) {
+        Some("html") => HTML,
+        Some("svg") => "image/svg+xml",
+        Some("json" | "jsonl" | "log" | "toml" | "txt" | "times" | "xml" | "py") => TEXT,
+        _ => "application/octet-stream",
+    };
+    Ok((kind, Box::new(File::open(path)?)))
+}
+
+/// Streams a folder as a tar archive. Links stay links, and sockets and pipes are left out.
+fn archive(folder: &Path, place: OwnedSemaphorePermit) -> io::Result<Content> {
+    fn add(tar: &mut tar::Builder<io::PipeWriter>, path: &Path, name: &Path) -> io::Result<()> {
+        match path.symlink_metadata()?.file_type() {
+            kind if kind.is_dir() => path
+                .read_dir()?
+                .flatten()
+                .try_for_each(|entry| add(tar, &entry.path(), &name.join(entry.file_name()))),
+            kind if kind.is_file() || kind.is_symlink() => tar.append_path_with_name(path, name),
+            _ => Ok(()),
+        }
+    }
+    let ((reader, writer), folder) = (io::pipe()?, folder.to_owned());
+    std::thread::Builder::new()
+        .name("archive".to_owned())
+        .spawn(move || {
+            let _place = place;
+            let mut tar = tar::Builder::new(writer);
+            tar.follow_symlinks(false);
+            // A broken header makes tar report that the archive is incomplete.
+            add(
+                &mut tar,
+                &folder,
+                Path::new(folder.file_name().unwrap_or_default()),
+            )
+            .or_else(|_| tar.get_mut().write_all(&[0xff; 512]))
+        })?;
+    Ok(Box::new(reader))
+}
+
+fn response(status: StatusCode, kind: &'static str, content: Content) -> Response<Content> {
+    let mut response = Response::new(content);
+    *response.status_mut() = status;
+    for (name, value) in [
+        (CONTENT_TYPE, kind),
+        // Nodes write into the store, so only the report's own script may run.
+        (CONTENT_SECURITY_POLICY, POLICY.as_str()),
+        (X_CONTENT_TYPE_OPTIONS, "nosniff"),
+    ] {
+        response
+            .headers_mut()
+            .insert(name, HeaderValue::from_static(value));
+    }
+    response
+}
+
+/// Streams content in chunks, because a history may be larger than memory.
+fn chunks(mut content: Content) -> impl Iterator<Item = io::Result<Frame<Bytes>>> {
+    std::iter::from_fn(move || {
+        let mut chunk = Vec::new();
+        match content.by_ref().take(CHUNK_BYTES).read_to_end(&mut chunk) {
+            Ok(0) => None,
+            read => Some(read.map(|_| Frame::data(chunk.into()))),
+        }
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use std::net::TcpStream;
+
+    use super::*;
+
+    /// Serves a file larger than all buffers. Returns a way to ask for the archive and its status.
+    fn start(store: &Path, stall_limit: Duration) -> impl Fn() -> (TcpStream, String) {
+        std::fs::write(store.join("large"), vec![1; 32 << 20]).expect("writable");
+        let listener = TcpListener::bind("127.0.0.1:0").expect("a port");
+        let (address, store) = (listener.local_addr().expect("bound"), store.to_owned());
+        std::thread::spawn(move || serve_within(&store, listener, stall_limit));
+        move || {
+            let (mut stream, mut status) =
+                (TcpStream::connect(address).expect("listening"), [0; 12]);
+            stream
+                .write_all(b"GET /?archive HTTP/1.1\r\nhost: localhost\r\n\r\n")
+                .expect("open");
+            stream.read_exact(&mut status).expect("an answer");
+            (stream, String::from_utf8_lossy(&status[9..]).into_owned())
+        }
+    }
+
+    #[test]
+    fn only_so_many_archives_are_made_at_once() {
+        let store = tempfile::tempdir().expect("a temporary folder");
+        let ask = start(store.path(), Duration::from_secs(3_600));
+        let stalled: Vec<_> = (0..ARCHIVES_MAX).map(|_| ask()).collect();
+        assert!(stalled.iter().all(|(_, status)| status == "200"));
+        assert_eq!(ask().1, "503");
+    }
+
+    #[test]
+    fn stalled_downloads_give_way() {
+        let store = tempfile::tempdir().expect("a temporary folder");
+        let ask = start(store.path(), Duration::from_secs(3));
+        let (mut stalled, begun) = (Vec::new(), std::time::Instant::now());
+        while stalled.len() <= ARCHIVES_MAX {
+            assert!(begun.elapsed().as_secs() < 180, "none was closed");
+            match ask() {
+                (stream, status) if status == "200" => stalled.push(stream),
+                _ => std::thread::sleep(Duration::from_millis(50)),
+            }
+        }
+    }
+}

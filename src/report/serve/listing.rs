@@ -1,0 +1,141 @@
+//! A folder of the store as a page: its runs and campaigns, newest first, and its other files.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::io;
+use std::path::{Path, PathBuf};
+
+use maud::{DOCTYPE, Markup, PreEscaped, html};
+use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
+
+use crate::report::html::STYLE;
+use crate::store::catalog::{self, Entry, FIELDS};
+use crate::store::log_times::logs_in;
+use crate::terminal::{harmless, shortened};
+
+const ESCAPED: &AsciiSet = &NON_ALPHANUMERIC.remove(b'/').remove(b'-').remove(b'.');
+
+const FILTERS: [&str; 6] = ["verdict", "cause", "system", "workload", "bug", "seed"];
+
+/// The query may have a value for each filter, and a field to `sort` by.
+pub(super) fn page(store: &Path, folder: &Path, query: &str) -> io::Result<String> {
+    let query: BTreeMap<_, _> = form_urlencoded::parse(query.as_bytes()).collect();
+    let asked = |name: &str| query.get(name).map(|it| &**it).filter(|it| !it.is_empty());
+    let mut paths: Vec<PathBuf> = folder
+        .read_dir()?
+        .flatten()
+        .map(|entry| entry.path())
+        .collect();
+    paths.sort();
+    let mut entries = Vec::new();
+    paths.retain(|path| Entry::read(path).map(|entry| entries.push(entry)).is_none());
+    let own = Entry::read(folder);
+    let is_live = entries
+        .iter()
+        .chain(&own)
+        .any(|entry| entry.field("verdict") == "running");
+    let form = (!entries.is_empty()).then(|| form(&entries, asked));
+    let filters: Vec<_> = FILTERS
+        .iter()
+        .filter_map(|name| Some((*name, asked(name)?)))
+        .collect();
+    let entries = catalog::select(entries, &filters, asked("sort").unwrap_or("time"));
+    let logs = folder
+        .join("nodes")
+        .canonicalize()
+        .ok()
+        .filter(|it| it.starts_with(store))
+        .map(|it| logs_in(&it));
+    let page = html! {
+        (DOCTYPE)
+        html lang="en" {
+            head {
+                meta charset="utf-8";
+                meta name="viewport" content="width=device-width, initial-scale=1";
+                @if is_live { meta http-equiv="refresh" content="2"; }
+                title { (name(folder)) }
+                style { (PreEscaped(STYLE)) }
+            }
+            body {
+                h1 { (name(folder)) }
+                @if let Some(parent) = folder.parent().filter(|_| folder != store) {
+                    p { "in " a href=(url(store, parent)) { (name(parent)) } }
+                }
+                @if let Some(own) = own { (table(store, &[own])) }
+                @if let Some(form) = &form { (form) (table(store, &entries)) }
+                ul {
+                    @for path in paths.iter().chain(logs.iter().flatten()) {
+                        li { a href=(url(store, path)) { (path.strip_prefix(folder).unwrap_or(path).display()) } }
+                    }
+                }
+                @if form.is_none() && paths.is_empty() { p { "This folder is empty." } }
+            }
+        }
+    };
+    Ok(harmless(&page.into_string()).into_owned())
+}
+
+fn form<'a>(entries: &[Entry], asked: impl Fn(&str) -> Option<&'a str>) -> Markup {
+    let choice = |name: &str, default: &str, values: BTreeSet<&str>| {
+        html! {
+            label {
+                (name) " "
+                select name=(name) {
+                    option value="" { (default) }
+                    @for value in values { option selected[asked(name) == Some(value)] { (value) } }
+                }
+            }
+        }
+    };
+    html! {
+        form.controls {
+            @for name in FILTERS { (choice(name, "all", entries.iter().map(|it| it.field(name)).collect())) }
+            (choice("sort", "newest first", FILTERS.into()))
+            button { "Show" }
+        }
+    }
+}
+
+fn table(store: &Path, entries: &[Entry]) -> Markup {
+    let files = [
+        ("report.html", "report"),
+        ("messages.svg", "messages"),
+        ("summary.txt", "summary"),
+    ];
+    html! {
+        section.wide { table {
+            tr { @for field in FIELDS { th { (field) } } }
+            @for Entry { path, fields: [verdict, others @ ..], reason } in entries {
+                tr.nowrap {
+                    td { span.badge.(verdict) { (verdict) } }
+                    @for field in others { td title=(field) { (shortened(field, 24)) } }
+                }
+                tr {
+                    td {}
+                    td colspan=(others.len()) {
+                        @for (file, text) in files {
+                            @if path.join(file).is_file() { a href=(url(store, &path.join(file))) { (text) } " " }
+                        }
+                        a href=(url(store, path)) title=(name(path)) {
+                            (if path.join("campaign.json").exists() { "campaign" } else { "logs and files" })
+                        }
+                        " " a href={ (url(store, path)) "?archive" } download={ (name(path)) ".tar" } { "archive" }
+                        @if let Some(reason) = reason { " " span.muted { (reason) } }
+                    }
+                }
+            }
+        } }
+    }
+}
+
+fn name(path: &Path) -> String {
+    path.file_name()
+        .unwrap_or_default()
+        .to_string_lossy()
+        .into_owned()
+}
+
+fn url(store: &Path, path: &Path) -> String {
+    let inside = path.strip_prefix(store).unwrap_or(path).to_string_lossy();
+    let inside = inside.replace(std::path::MAIN_SEPARATOR, "/");
+    format!("/{}", utf8_percent_encode(&inside, ESCAPED))
+}

@@ -1,0 +1,111 @@
+//! A run from its plan to its reports.
+
+#[cfg_attr(not(target_os = "linux"), path = "run/controller/elsewhere.rs")]
+pub(crate) mod controller;
+
+use std::path::Path;
+
+use checkers::Verdict;
+use histories::{Encoding, History};
+
+use crate::interrupt::Interrupt;
+use crate::judge::outcome::Outcome;
+use crate::judge::violations::Violations;
+use crate::judge::{self, Judged, live};
+use crate::notice::Notice;
+use crate::plan::criteria;
+use crate::plan::{Plan, relocate};
+use crate::report;
+use crate::store::{RunFolder, StoreError, catalog};
+
+/// Why no cluster starts on other systems.
+pub(crate) const NEEDS_LINUX: &str = "clusters need Linux (hint: use a Linux machine, a virtual machine or WSL 2; \
+    `check`, `convert`, `merge`, `runs` and `serve` work here on what it records)";
+
+/// Runs a plan and checks the recorded history.
+///
+/// In a `#[test]`, or any program whose `main` does not begin with `whitewater::main`, the `whitewater`
+/// command starts the cluster. It is taken from the variable `WHITEWATER`, or else from `PATH`.
+///
+/// # Errors
+/// Fails if the run folder cannot be created, before anything starts. Later failures are reported
+/// in the outcome, with the verdict on the history up to then.
+pub fn run(
+    plan: &Plan,
+    store: &Path,
+    interrupt: &Interrupt,
+    watch: &mut dyn FnMut(&Notice),
+) -> Result<Outcome, StoreError> {
+    let folder = RunFolder::create(store, plan)?;
+    let _claim = catalog::claim(folder.path());
+    let mut live_check = live::LiveCheck::start(plan, &folder);
+    let parts_check = live::PartsCheck::start(plan, &folder);
+    let conducted = controller::conduct(plan, &folder, interrupt, &mut |notice| {
+        live_check.pass_on(notice, &mut |notice| {
+            if let Notice::Progress(progress) = notice {
+                // Only for `runs` and `serve`.
+                let _ = folder.write(
+                    catalog::PROGRESS_FILE,
+                    report::progress::describe(progress, plan.duration_ms).as_bytes(),
+                );
+            }
+            watch(notice);
+        });
+    });
+    let mut outcome = Outcome {
+        folder,
+        plan: plan.clone(),
+        judged: None,
+        failure: Some(UNJUDGED.to_owned().into()),
+        unavailable: conducted.unavailable,
+        stopped: conducted.stopped,
+        online: live_check.finish(),
+        complaints: Vec::new(),
+        violations: Violations::default(),
+    };
+    // The live check's result must survive a kill during the final check. A failure to write it is
+    // reported by the second write.
+    let _ = report::write_verdict(&outcome);
+    outcome.failure = conducted.failure;
+    match judge_run(&outcome, parts_check.finish()) {
+        Ok((history, judged)) => {
+            let model = criteria::Criteria::of_plan(plan)
+                .ok()
+                .and_then(|it| it.model);
+            outcome.violations = Violations::find(&history, &judged.report, model.as_ref());
+            outcome.judged = Some((history, judged));
+        }
+        Err(why) => {
+            outcome.failure.get_or_insert(why.into());
+            outcome
+                .complaints
+                .extend(outcome.online.violation.iter().map(|violation| {
+                    format!(
+                        "the live check found a violation ({violation}), but the history cannot be judged"
+                    )
+                }));
+        }
+    }
+    let unwritten = report::write(&outcome);
+    outcome.complaints.extend(unwritten);
+    if outcome.judged.is_some() && outcome.verdict() != Verdict::Valid {
+        relocate::keep(&plan.system, outcome.folder.path());
+    }
+    let _ = std::fs::remove_file(outcome.folder.path().join(catalog::PROGRESS_FILE));
+    Ok(outcome)
+}
+
+/// The failure that `verdict.json` states until the final check has ended.
+const UNJUDGED: &str = "the final check did not end (hint: whitewater check RUN-FOLDER)";
+
+/// Reads and judges the history of a run.
+fn judge_run(run: &Outcome, early: judge::parts::Early) -> Result<(History, Judged), String> {
+    let path = run
+        .folder
+        .history_path(Encoding::from(run.plan.history_format));
+    if !path.exists() {
+        return Err("nothing was recorded".to_owned());
+    }
+    let (history, judged) = judge::judge_file(&path, &run.plan, early)?;
+    Ok((history, live::confirm(judged, &run.online)))
+}

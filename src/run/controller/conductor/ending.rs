@@ -1,0 +1,294 @@
+//! The end of a run: heals the faults, waits for recovery and reads from every node.
+
+use std::path::Path;
+use std::sync::mpsc;
+use std::thread::{self, ScopedJoinHandle};
+use std::time::{Duration, Instant};
+
+use faults::Injector;
+use histories::Value;
+
+use super::super::driver::Drive;
+use super::super::final_reads::FinalRead;
+use super::super::logs;
+use super::super::replicas::{Digests, Probes};
+use super::super::serving::{self, ReadinessCheck};
+use super::super::setup::RECOVERY_LIMIT_MIN_MS;
+use super::super::signal::Phase;
+use super::super::walker;
+use super::{POLL_MS, Run};
+use crate::judge::of_maelstrom::SETTLED;
+use crate::judge::{DISTURBANCE, NODES, RECOVERY, REPLICAS};
+use crate::notes::stall::Stall;
+use crate::units::{amount, ms};
+
+/// The default recovery limit, as a multiple of the cluster's startup time.
+const RECOVERY_PER_START: u64 = 3;
+/// The time limit for the final reads of all keys.
+const FINAL_READS_LIMIT_MS: u64 = 20_000;
+/// The time limit for the extra reads through every node.
+const REPLICA_READS_LIMIT_MS: u64 = 800;
+/// The limit for those reads if the digests differ, to find a key that shows the difference.
+const DIFFERENCE_LIMIT_MS: u64 = 5_000;
+/// The polling interval while waiting for the clients.
+const CLIENTS_POLL_MS: u64 = 5;
+
+impl Run<'_> {
+    /// Heals every fault and restarts the nodes that exited.
+    pub(super) fn heal(&self, injector: &mut Injector) -> Result<(), String> {
+        self.phase("healing");
+        let target = self.cluster.target();
+        let healed = walker::heal(injector, target, &|fault| self.record(&fault));
+        if let Some(why) = self.cluster.lost() {
+            return Err(why);
+        }
+        for node in target.nodes() {
+            target
+                .start(&node)
+                .map_err(|error| format!("failed to start {node} again: {error}"))?;
+        }
+        if healed {
+            self.cluster
+                .piped()
+                .map_or(Ok(()), |cluster| cluster.nodes().await_inits())
+        } else {
+            Err("a fault could not be healed (hint: the history says which and why)".to_owned())
+        }
+    }
+
+    /// Returns the recovery limit: the user's, else the definition's, else one derived from the
+    /// startup time and the election timeout.
+    pub(super) fn recovery_limit_ms(&self) -> u64 {
+        let by_start = RECOVERY_LIMIT_MIN_MS.max(self.start_took_ms * RECOVERY_PER_START);
+        let by_start = by_start.max(self.plan.elections_ms());
+        match self.plan.faults.recovery_limit_ms {
+            0 => self
+                .system
+                .and_then(|it| it.definition.ready.recovery_limit_ms)
+                .unwrap_or(by_start),
+            typed => typed,
+        }
+    }
+
+    /// Waits until an update invoked after healing succeeds, and records the delay. Returns whether
+    /// one succeeded within the limit, or `None` if the run is broken.
+    pub(super) fn await_recovery(&self, recoveries: &mpsc::Receiver<()>) -> Option<bool> {
+        let limit_ms = self.recovery_limit_ms();
+        let mut healed = Instant::now();
+        let limit = Duration::from_millis(limit_ms);
+        let (has_recovered, stall) = Stall::during(|| {
+            loop {
+                if self.start_dead_nodes() {
+                    healed = Instant::now();
+                }
+                let left = limit.saturating_sub(healed.elapsed());
+                let poll_interval = left.min(Duration::from_millis(POLL_MS));
+                match recoveries.recv_timeout(poll_interval) {
+                    Ok(()) => return Some(true),
+                    // Broken clients cannot observe a recovery.
+                    Err(_) if self.is_broken() => return None,
+                    Err(mpsc::RecvTimeoutError::Timeout) if poll_interval < left => {}
+                    Err(_) => return Some(false),
+                }
+            }
+        });
+        let (has_recovered, took_ms) = (has_recovered?, ms(healed.elapsed()));
+        let took = if has_recovered {
+            Value::Int(took_ms.cast_signed())
+        } else {
+            Value::Nil
+        };
+        let mut fields = vec![
+            ("limit_ms".into(), Value::Int(limit_ms.cast_signed())),
+            ("took_ms".into(), took),
+        ];
+        fields.extend(stall.to_fields());
+        // Maelstrom does not require recovery.
+        if self.plan.maelstrom.is_some() && self.plan.faults.recovery_limit_ms == 0 {
+            fields.push(("decides".into(), false.into()));
+        }
+        let _ = self.recorder.note(RECOVERY, Value::Map(fields));
+        self.phase(&if has_recovered {
+            format!("serving again after {took_ms} ms")
+        } else {
+            format!("not serving again within {limit_ms} ms")
+        });
+        Some(has_recovered)
+    }
+
+    /// Waits until every node serves, since one update shows only that a majority does. Records the
+    /// nodes that do not, with their log tails. If no update succeeded, records all log tails.
+    pub(super) fn await_nodes(&self, has_recovered: bool) -> Result<(), String> {
+        let Some(system) = self.system else {
+            return Ok(());
+        };
+        let nodes = ReadinessCheck::all(system)?;
+        let limit_ms = self.recovery_limit_ms();
+        let limit_ms = limit_ms.max(system.definition.ready.limit_ms);
+        let is_over =
+            || self.signal.phase() >= Phase::Over || self.is_broken() || self.excuses.has_dead();
+        let entrance = self.cluster.control_entrance();
+        let (problems, stall) = Stall::during(|| {
+            loop {
+                let problems = entrance.run(|| serving::await_all(&nodes, limit_ms, &is_over));
+                if !self.start_dead_nodes() {
+                    return problems;
+                }
+            }
+        });
+        let problems = problems.map_err(|error| error.to_string())?;
+        let (mut answers, mut logs, mut without_data) = (Vec::new(), Vec::new(), Vec::new());
+        for (at, problem) in problems.iter().enumerate() {
+            let place = system.place(at);
+            let name = || Value::from(&*place.name);
+            if (problem.is_some() || !has_recovered)
+                && let Some(lines) = logs::last_lines(system, self.folder, at)
+            {
+                logs.push((name(), lines.as_str().into()));
+            }
+            if self.plan.system.is_here() && !holds_data(&place.folder) {
+                without_data.push(name());
+            }
+            answers.push((name(), problem.as_deref().map_or(Value::Nil, Value::from)));
+        }
+        let mut fields = vec![
+            ("limit_ms".into(), Value::Int(limit_ms.cast_signed())),
+            ("problems".into(), Value::Map(answers)),
+            ("logs".into(), Value::Map(logs)),
+            ("without_data".into(), Value::List(without_data)),
+        ];
+        fields.extend(stall.to_fields());
+        // If the history cannot be written, the clients stop the run.
+        let _ = self.recorder.note(NODES, Value::Map(fields));
+        Ok(())
+    }
+
+    /// Quiesces the clients, compares the nodes' digests and reads every key once more. While time
+    /// remains, reads the keys through every node, starting with those most likely to differ.
+    pub(super) fn run_final_reads(
+        &self,
+        driving: &Drive,
+        clients: &ScopedJoinHandle<'_, Result<(), String>>,
+        probes: Option<&Probes<'_>>,
+        has_recovered: bool,
+    ) -> Result<(), String> {
+        let wait = |limit_ms, is_done: &dyn Fn() -> bool| {
+            let end = Instant::now() + Duration::from_millis(limit_ms);
+            while !clients.is_finished() && !self.is_broken() && Instant::now() < end {
+                if is_done() {
+                    return true;
+                }
+                thread::sleep(Duration::from_millis(CLIENTS_POLL_MS));
+            }
+            false
+        };
+        self.signal.advance(Phase::Rest);
+        if !wait(
+            FINAL_READS_LIMIT_MS + self.plan.workload.timeout_ms,
+            &|| driving.is_quiescent(),
+        ) {
+            self.note_skip("an operation never ended, so there were no final reads or digests");
+            return Ok(());
+        }
+        if let Some(settle_ms) = self.plan.settle_ms() {
+            self.phase(&format!("leaving the nodes alone for {settle_ms} ms"));
+            wait(settle_ms, &|| false);
+            let _ = self.recorder.note(SETTLED, Value::Nil);
+        }
+        let mut reads = driving.workload.final_reads(&driving.keys);
+        let (digests, stall) = Stall::during(|| probes.map(|it| self.compare_digests(it)));
+        let digests = digests.transpose()?;
+        if self.system.is_some() {
+            self.note_quiescence(reads.len(), digests.as_ref(), stall);
+        }
+        self.phase(&match reads.len() as u64 {
+            0 => "last reads".to_owned(),
+            keys => format!("reading {} once more", amount(keys, "key")),
+        });
+        let final_reads = &driving.final_reads;
+        final_reads.add(reads.iter().cloned().map(FinalRead::anywhere));
+        self.signal.advance(Phase::FinalReads);
+        if !wait(FINAL_READS_LIMIT_MS, &|| driving.has_read()) {
+            self.note_skip("the final reads ran out of time, so some keys were not read");
+            return Ok(());
+        }
+        if !driving.workload.has_pure_reads() {
+            return Ok(());
+        }
+        driving.doubts.sort(&mut reads);
+        // The model judges reads of local state too, so they need nodes that must have caught up.
+        let had_time = has_recovered && !stall.is_severe();
+        let kinds = match had_time && digests.as_ref().is_some_and(|it| !it.may_lag()) {
+            true => &[true, false][..],
+            false => &[false],
+        };
+        for stale in kinds {
+            let through = |read| {
+                let nodes = self.nodes.iter();
+                nodes.map(move |node| FinalRead::through(read, &node.name, *stale))
+            };
+            final_reads.add(reads.iter().flat_map(through));
+        }
+        let differ = digests.is_some_and(|digests| digests.differ());
+        let limit_ms = match differ {
+            true => DIFFERENCE_LIMIT_MS,
+            false => REPLICA_READS_LIMIT_MS,
+        };
+        wait(limit_ms, &|| final_reads.are_over());
+        final_reads.give_up();
+        wait(FINAL_READS_LIMIT_MS, &|| final_reads.are_over());
+        Ok(())
+    }
+
+    /// Puts a skipped step into the verdict. A broken run has its own reason.
+    fn note_skip(&self, text: &str) {
+        if !self.is_broken() {
+            let _ = self.recorder.note(DISTURBANCE, text.into());
+        }
+    }
+
+    /// Returns the nodes' state digests once they agree or have stopped changing.
+    fn compare_digests(&self, probes: &Probes<'_>) -> Result<Digests, String> {
+        self.phase("comparing the states of the nodes");
+        probes.settled(self.settle_ms(probes))
+    }
+
+    /// Returns how long a replica may stand still. It may have to wait for an election.
+    pub(super) fn settle_ms(&self, probes: &Probes<'_>) -> u64 {
+        probes.settle_ms().max(self.plan.elections_ms())
+    }
+
+    /// Records that the cluster is quiescent, along with the digests.
+    fn note_quiescence(&self, keys: usize, digests: Option<&Digests>, stall: Stall) {
+        let nodes = self.nodes.iter().map(|node| Value::Text(node.name.clone()));
+        let mut fields = vec![
+            ("keys".into(), Value::Int(keys as i64)),
+            ("nodes".into(), Value::List(nodes.collect())),
+        ];
+        fields.extend(
+            digests
+                .into_iter()
+                .flat_map(Digests::to_fields)
+                .chain(stall.to_fields()),
+        );
+        // If the history cannot be written, the clients stop the run.
+        let _ = self.recorder.note(REPLICAS, Value::Map(fields));
+    }
+}
+
+/// Returns whether `folder` contains a non-empty file other than the standard stream logs. Returns
+/// `true` if it cannot be read.
+fn holds_data(folder: &Path) -> bool {
+    let Ok(entries) = std::fs::read_dir(folder) else {
+        return true;
+    };
+    let is_printed = |name: &std::ffi::OsStr| name == "stdout.log" || name == "stderr.log";
+    let mut entries = entries
+        .flatten()
+        .filter(|entry| !is_printed(&entry.file_name()));
+    entries.any(|entry| match entry.metadata() {
+        Ok(facts) if facts.is_dir() => holds_data(&entry.path()),
+        Ok(facts) => facts.len() > 0,
+        Err(_) => true,
+    })
+}

@@ -1,0 +1,232 @@
+//! Searches one log for the failures that the system's definition names.
+
+use std::collections::BTreeMap;
+use std::fs::File;
+use std::io::{self, BufRead, BufReader, Read, Seek, SeekFrom};
+use std::path::Path;
+use std::sync::Arc;
+
+use histories::Value;
+use systems::Definition;
+
+use super::excuses::Cover;
+use super::{Excuses, LINE_CHARS_MAX};
+
+/// How many different failures of one log are listed.
+const LISTED_MAX: usize = 20;
+/// A longer line is searched in pieces.
+const LINE_BYTES_MAX: u64 = 64 * 1024;
+
+/// A search that can resume as the log grows.
+#[derive(Debug, Default)]
+pub(super) struct Search {
+    /// The log's display name, such as `n1/stderr.log`.
+    pub name: String,
+    /// None if there is nothing to search for.
+    definition: Option<Arc<Definition>>,
+    offset: u64,
+    /// The number of complete lines before the offset.
+    lines: u64,
+    failures: Failures,
+    /// The number of failures, by the excuse that they may have.
+    counts: BTreeMap<Option<Cover>, u64>,
+    /// Why a part of the log was not searched.
+    unread: Option<String>,
+}
+
+impl Search {
+    pub fn new(name: String, definition: Option<Arc<Definition>>) -> Self {
+        Search {
+            name,
+            definition: definition.filter(|it| !it.logs.failures.is_empty()),
+            ..Search::default()
+        }
+    }
+
+    pub fn offset(&self) -> u64 {
+        self.offset
+    }
+
+    /// Starts at the beginning again, and keeps the failures found.
+    pub fn rewind(&mut self) {
+        (self.offset, self.lines) = (0, 0);
+    }
+
+    /// Skips to `offset`, and notes any part left unsearched.
+    pub fn skip_to(&mut self, offset: u64) {
+        if self.offset < offset {
+            self.offset = offset;
+            self.unread = Some(
+                "it grew faster than it could be searched (hint: a higher --log-limit)".to_owned(),
+            );
+        }
+    }
+
+    /// Searches ahead in a log that may vanish. A lasting error shows in the last [`Search::read`].
+    pub fn try_read(&mut self, path: &Path, end: u64, excuses: &Excuses) {
+        let _ = self.read_lines(path, end, excuses);
+    }
+
+    /// Searches the lines that begin before `end`. An unfinished line waits for `u64::MAX`.
+    pub fn read(&mut self, path: &Path, end: u64, excuses: &Excuses) {
+        if let Err(error) = self.read_lines(path, end, excuses) {
+            self.unread = Some(error.to_string());
+        }
+    }
+
+    fn read_lines(&mut self, path: &Path, end: u64, excuses: &Excuses) -> io::Result<()> {
+        let Some(definition) = &self.definition else {
+            return Ok(());
+        };
+        let (mut reader, mut bytes) = (BufReader::new(File::open(path)?), Vec::new());
+        reader.seek(SeekFrom::Start(self.offset))?;
+        while self.offset < end
+            && (&mut reader)
+                .take(LINE_BYTES_MAX)
+                .read_until(b'\n', &mut bytes)?
+                > 0
+        {
+            let is_whole = bytes.ends_with(b"\n") || bytes.len() as u64 == LINE_BYTES_MAX;
+            if !is_whole && end < u64::MAX {
+                break;
+            }
+            let line = String::from_utf8_lossy(&bytes);
+            let text = || line.trim().chars().take(LINE_CHARS_MAX).collect::<String>();
+            if definition.logs.is_failure(&line) {
+                let under = excuses.note_failure(path, self.offset);
+                *self.counts.entry(under).or_default() += 1;
+                self.failures
+                    .add(&format!("{}:{}", self.name, self.lines + 1), &text(), under);
+            } else if self.failures.awaits_context {
+                self.failures.add_context(&text());
+            }
+            self.offset += bytes.len() as u64;
+            self.lines += u64::from(bytes.ends_with(b"\n"));
+            bytes.clear();
+        }
+        Ok(())
+    }
+
+    /// Returns the history event's value for these searches, or `None` if they had no patterns.
+    pub fn to_value<'a>(all: impl Iterator<Item = &'a Search>, excuses: &Excuses) -> Option<Value> {
+        let all: Vec<&Search> = all.filter(|it| it.definition.is_some()).collect();
+        all.first()?;
+        let counts = all.iter().flat_map(|it| &it.counts);
+        let blamed = counts.filter(|(cover, _)| cover.and_then(|it| excuses.name(it)).is_none());
+        let count: u64 = blamed.map(|(_, count)| count).sum();
+        let lines = all
+            .iter()
+            .flat_map(|it| &it.failures.all)
+            .map(|it| it.to_value(excuses));
+        let unread = all
+            .iter()
+            .filter_map(|it| Some(format!("{}: {}", it.name, it.unread.as_ref()?).into()));
+        Some(Value::Map(vec![
+            ("count".into(), count.cast_signed().into()),
+            ("lines".into(), Value::List(lines.collect())),
+            ("unread".into(), Value::List(unread.collect())),
+        ]))
+    }
+}
+
+/// A group of similar logged failures.
+#[derive(Debug, Clone, PartialEq, Eq)]
+struct Failure {
+    /// The first one's location, its line, and the next line, which often has a panic's message.
+    text: String,
+    /// The grouping key: the line without digits, and the excuse that it may have.
+    key: (String, Option<Cover>),
+    count: u64,
+}
+
+impl Failure {
+    fn to_value(&self, excuses: &Excuses) -> Value {
+        let mut fields = vec![
+            ("text".into(), self.text.as_str().into()),
+            ("count".into(), Value::Int(self.count.cast_signed())),
+        ];
+        let under = self.key.1.and_then(|cover| excuses.name(cover));
+        fields.extend(under.map(|fault| ("under".into(), fault.into())));
+        Value::Map(fields)
+    }
+}
+
+/// The failures of one log, grouped by similarity.
+#[derive(Debug, Default)]
+struct Failures {
+    all: Vec<Failure>,
+    /// Whether the previous line started a new group.
+    awaits_context: bool,
+}
+
+impl Failures {
+    /// Adds a line that matches a failure pattern.
+    fn add(&mut self, place: &str, line: &str, under: Option<Cover>) {
+        let key = (line.replace(|c: char| c.is_ascii_digit(), ""), under);
+        let group = self.all.iter().position(|failure| failure.key == key);
+        self.awaits_context = group.is_none() && self.all.len() < LISTED_MAX;
+        if let Some(at) = group {
+            self.all[at].count += 1;
+        } else if self.awaits_context {
+            self.all.push(Failure {
+                text: format!("{place}: {line}"),
+                key,
+                count: 1,
+            });
+        }
+    }
+
+    /// Appends a non-matching line to the group that the previous line started, if any.
+    fn add_context(&mut self, line: &str) {
+        if let (true, Some(last)) = (self.awaits_context && !line.is_empty(), self.all.last_mut()) {
+            last.text.push_str(" | ");
+            last.text.push_str(line);
+        }
+        self.awaits_context = false;
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn similar_failures_are_grouped_with_their_next_line() {
+        let mut failures = Failures::default();
+        failures.add("log:1", "thread 7 panicked", None);
+        failures.add_context("the log has a gap");
+        failures.add_context("stack backtrace:");
+        failures.add("log:9", "thread 8 panicked", None);
+        failures.add_context("the log has a gap");
+        failures.add("log:12", "thread 9 panicked", Some(Cover::default()));
+        let groups: Vec<(&str, u64)> = failures
+            .all
+            .iter()
+            .map(|it| (&*it.text, it.count))
+            .collect();
+        assert_eq!(
+            groups,
+            [
+                ("log:1: thread 7 panicked | the log has a gap", 2),
+                ("log:12: thread 9 panicked", 1)
+            ]
+        );
+    }
+
+    #[test]
+    fn a_search_resumes_and_counts_a_long_line_once() {
+        let file = tempfile::NamedTempFile::new().unwrap();
+        let long = "x".repeat(LINE_BYTES_MAX as usize + 5);
+        std::fs::write(&file, format!("one\n{long}\npanic: a gap\nwhy")).unwrap();
+        let definition = include_str!("../../../../systems/raft-kv.toml").to_owned()
+            + "[logs]\nfailures = ['^panic: ']";
+        let mut search = Search::new("log".to_owned(), Some(toml::from_str(&definition).unwrap()));
+        search.read(file.path(), 5, &Excuses::default());
+        assert_eq!(
+            (search.offset, search.counts.len()),
+            (4 + LINE_BYTES_MAX, 0)
+        );
+        search.read(file.path(), u64::MAX, &Excuses::default());
+        assert_eq!(search.failures.all[0].text, "log:3: panic: a gap | why");
+    }
+}

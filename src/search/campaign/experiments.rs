@@ -1,0 +1,370 @@
+//! Generates a different plan for each run of a campaign from the campaign's seed.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use faults::{Kind, Profile, Scenario, Schedule, Timing};
+
+use super::decks::Decks;
+use super::untried::THIN_PERCENT;
+use super::{RunSummary, Untried, measure, settings};
+use crate::judge::outcome::Outcome;
+use crate::plan::options::PlanArgs;
+use crate::plan::{self, DiskKind, Plan, PlanError, ScenarioPlan, scenarios};
+
+/// The length of a short run in election timeouts, clamped to `SHORT_MS`.
+const SHORT_ELECTIONS: u64 = 30;
+const SHORT_MS: (u64, u64) = (6_000, 30_000);
+/// One run in this many is `LONG_FACTOR` times as long.
+const LONG_EVERY: u64 = 16;
+const LONG_FACTOR: u64 = 4;
+/// One run in this many has single faults at fixed times instead of scenarios.
+const TIMED_EVERY: u64 = 10;
+/// The maximum number of optional fault kinds in a run with timed faults.
+const TIMED_KINDS_MAX: usize = 4;
+/// How many scenarios a run draws from.
+const SCENARIOS_PER_RUN: usize = 5;
+/// The fallback election timeout for choosing rates and run lengths.
+const DEFAULT_ELECTION_MS: u64 = 400;
+/// How many runs may try to measure the election timeout.
+const MEASUREMENTS_MAX: u64 = 2;
+
+/// Varies the plan between runs, using earlier observations of the system and the machine.
+#[derive(Debug)]
+pub struct Experiments {
+    base: Plan,
+    typed: PlanArgs,
+    run_time_ms: Option<u64>,
+    sizes: Vec<usize>,
+    decks: Decks,
+    runs: u64,
+    /// How often each scenario was drawn, in any shard. Empty if the campaign has no scenarios.
+    drawn: BTreeMap<Scenario, u64>,
+    played: BTreeSet<Scenario>,
+    measurements: u64,
+    /// The kinds of faults that have taken effect.
+    exercised: BTreeSet<Kind>,
+    /// The election timeout and the start-up time, in milliseconds.
+    measured: Option<(u64, u64)>,
+    is_measuring: bool,
+    remarks: Vec<String>,
+}
+
+impl Experiments {
+    /// Returns the base plan, and experiments that preserve the user's options. Returns no
+    /// experiments if `is_fixed` is set or the plan or schedule comes from a file.
+    ///
+    /// # Errors
+    /// Fails if the options are invalid or name a scenario that no run could play.
+    pub fn or_fixed(
+        typed: &PlanArgs,
+        run_time_ms: Option<u64>,
+        fresh_seed: u64,
+        is_fixed: bool,
+    ) -> Result<(Plan, Option<Self>), PlanError> {
+        if is_fixed || typed.plan.is_some() || typed.schedule.is_some() {
+            return Ok((plan::make(typed, run_time_ms, fresh_seed)?, None));
+        }
+        let experiments = Experiments::new(typed, run_time_ms, fresh_seed)?;
+        Ok((experiments.base.clone(), Some(experiments)))
+    }
+
+    fn new(typed: &PlanArgs, run_time_ms: Option<u64>, fresh_seed: u64) -> Result<Self, PlanError> {
+        let mut args = typed.clone();
+        if args.faults.is_none() && !args.has_rhythm() {
+            args.profile
+                .get_or_insert_with(|| Profile::Explore.to_string());
+        }
+        let asked = args.scenarios.scenarios.replace("none".to_owned());
+        let mut base = plan::make(&args, run_time_ms, fresh_seed)?;
+        base.schedule = Schedule::default();
+        let mut sizes = settings::sizes(&base, &*base.system.definition()?, typed);
+        let named = asked.as_deref().map_or(Ok(None), scenarios::named)?;
+        let mut wanted = named
+            .clone()
+            .unwrap_or_else(|| Scenario::ALL.iter().copied().collect());
+        let timing = base
+            .system
+            .definition()?
+            .timing_with(&base.system.options, typed.scenarios.election_timeout)?;
+        scenarios::validate(timing)?;
+        let mut remarks = Vec::new();
+        if asked.is_some() && !wanted.is_empty() {
+            scenarios::refuse_unplayable(&base, typed, named.as_ref(), &sizes)?;
+            sizes.retain(|nodes| wanted.iter().any(|it| it.fits(&base.faults.kinds, *nodes)));
+        } else if asked.is_some() || typed.has_rhythm() || base.faults.profile == Profile::Gentle {
+            wanted.clear();
+        } else if let Some(why) = base.why_no_scenarios() {
+            remarks.push(format!("no scenarios: {why}"));
+            wanted.clear();
+        }
+        Ok(Experiments {
+            decks: Decks::new(base.seed),
+            base,
+            typed: typed.clone(),
+            run_time_ms,
+            sizes,
+            runs: 0,
+            played: BTreeSet::new(),
+            measurements: 0,
+            drawn: wanted.into_iter().map(|scenario| (scenario, 0)).collect(),
+            exercised: BTreeSet::new(),
+            measured: None,
+            is_measuring: false,
+            remarks,
+        })
+    }
+
+    /// Returns campaign-wide remarks for the summary.
+    pub(super) fn remarks(&self) -> &[String] {
+        &self.remarks
+    }
+
+    /// Returns the length of the shortest run.
+    pub(super) fn shortest_ms(&self) -> u64 {
+        self.run_time_ms.unwrap_or(SHORT_MS.0)
+    }
+
+    /// Returns what no run reached. A count of runs or a choice of scenarios asks for no more, so a
+    /// limit applies only if the time ran out, and to freely drawn faults.
+    pub(super) fn untried(&self, is_out_of_time: bool) -> Untried {
+        let asked = self.typed.scenarios.scenarios.as_deref();
+        let are_picked =
+            matches!(asked.map(scenarios::named), Some(Ok(Some(it))) if !it.is_empty());
+        let fits = |it: Scenario| {
+            self.sizes
+                .iter()
+                .any(|nodes| it.fits(&self.base.faults.kinds, *nodes))
+        };
+        let unplayed = self
+            .drawn
+            .iter()
+            .filter(|(it, _)| !self.played.contains(it) && fits(**it));
+        let idle = self
+            .base
+            .faults
+            .kinds
+            .keys()
+            .filter(|kind| !self.exercised.contains(kind));
+        Untried {
+            scenarios: unplayed.map(|(it, _)| it.name().to_owned()).collect(),
+            faults: idle.map(|kind| kind.name().to_owned()).collect(),
+            allowed_percent: (is_out_of_time && !are_picked).then_some(THIN_PERCENT),
+        }
+    }
+
+    /// Returns the next run's plan. Chooses a long run only if enough time remains.
+    pub(super) fn next(&mut self, seed: u64, left_ms: u64) -> Result<Plan, PlanError> {
+        self.runs += 1;
+        let mut plan = Plan {
+            seed,
+            ..self.base.clone()
+        };
+        self.is_measuring = !self.drawn.is_empty() && self.timing(&plan)?.is_none();
+        if self.is_measuring
+            && (self.measurements >= MEASUREMENTS_MAX || !measure::prepare(&mut plan))
+        {
+            self.remarks.push(
+                "no scenarios: no failover was seen, so the election timeout is not known (hint: --election-timeout)"
+                    .to_owned(),
+            );
+            self.drawn.clear();
+            self.is_measuring = false;
+        }
+        if !self.is_measuring {
+            self.vary(&mut plan, left_ms)?;
+        }
+        plan.validate()?;
+        plan::draw(&mut plan)?;
+        for scene in plan.scenes() {
+            self.drawn
+                .entry(scene.scenario)
+                .and_modify(|count| *count += 1);
+        }
+        self.drop_unused_disks(&mut plan);
+        plan.validate()?;
+        Ok(plan)
+    }
+
+    /// Records what a run exercised, and what the machine refused.
+    pub(super) fn learn(&mut self, run: &RunSummary) {
+        let lacks = |kind: &Kind| run.unavailable.iter().any(|it| it.kind == kind.name());
+        self.base.faults.kinds.retain(|kind, _| !lacks(kind));
+        self.exercised.extend(
+            run.exercised
+                .iter()
+                .filter_map(|it| it.parse::<Kind>().ok()),
+        );
+        self.played.extend(&run.scenarios);
+    }
+
+    /// Takes the timing from a measuring run. `start_ms` is its cluster's start-up time.
+    pub(super) fn measure(&mut self, outcome: &Outcome, start_ms: u64) {
+        if !self.is_measuring || self.measured.is_some() {
+            return;
+        }
+        self.measurements += 1;
+        if let Some(election_ms) = outcome
+            .judged
+            .as_ref()
+            .and_then(|(history, _)| measure::election_ms(history))
+        {
+            let start_ms = start_ms.next_multiple_of(500);
+            self.measured = Some((election_ms, start_ms));
+            self.remarks.push(format!(
+                "measured: an election timeout of about {election_ms} ms, a start within {start_ms} ms"
+            ));
+        }
+    }
+
+    fn timing(&self, plan: &Plan) -> Result<Option<Timing>, PlanError> {
+        let definition = plan.system.definition()?;
+        let (election_ms, start_ms) = self.measured.unzip();
+        let election_ms = self.typed.scenarios.election_timeout.or(election_ms);
+        let timing = definition.timing_with(&plan.system.options, election_ms)?;
+        let start_ms = start_ms.filter(|_| definition.timing.start_ms.is_none());
+        Ok(timing.map(|timing| Timing {
+            start_ms: start_ms.unwrap_or(timing.start_ms),
+            ..timing
+        }))
+    }
+
+    fn vary(&mut self, plan: &mut Plan, left_ms: u64) -> Result<(), PlanError> {
+        settings::vary_system(
+            plan,
+            &*plan.system.definition()?,
+            &self.sizes,
+            &mut self.decks,
+        );
+        let timing = self.timing(plan)?;
+        let election_ms = timing.map_or(DEFAULT_ELECTION_MS, |timing| timing.election_ms);
+        settings::vary_load(
+            &mut plan.workload,
+            election_ms,
+            &self.typed,
+            &mut self.decks,
+        );
+        let short_ms = election_ms
+            .saturating_mul(SHORT_ELECTIONS)
+            .clamp(SHORT_MS.0, SHORT_MS.1);
+        let long_ms = short_ms * LONG_FACTOR;
+        let is_long = self.runs.is_multiple_of(LONG_EVERY) && left_ms > 3 * long_ms;
+        plan.duration_ms = self
+            .run_time_ms
+            .unwrap_or(if is_long { long_ms } else { short_ms });
+        let is_timed =
+            self.runs.is_multiple_of(TIMED_EVERY) && self.typed.scenarios.scenarios.is_none();
+        let among = self.due_scenarios(plan);
+        match timing.filter(|_| !is_timed && !among.is_empty()) {
+            Some(timing) => {
+                self.leave_out_kinds(plan, &among);
+                plan.faults.scenarios = Some(ScenarioPlan::new(among, timing));
+            }
+            None => {
+                self.choose_timed_kinds(plan);
+                if !self.typed.has_rhythm() {
+                    plan.follow_election(election_ms);
+                    plan.duration_ms = self.run_time_ms.unwrap_or(plan.duration_ms);
+                }
+            }
+        }
+        Ok(())
+    }
+
+    /// Returns the scenarios played least often relative to their weights.
+    fn due_scenarios(&mut self, plan: &Plan) -> BTreeSet<Scenario> {
+        let mut turns = Vec::new();
+        for scenario in plan.fitting_scenarios() {
+            if let Some(count) = self.drawn.get(&scenario) {
+                let turn = count * 1_000 + 100 + self.decks.stream.below(200);
+                turns.push((turn / weight(scenario, plan), scenario));
+            }
+        }
+        turns.sort_unstable();
+        turns
+            .into_iter()
+            .take(SCENARIOS_PER_RUN)
+            .map(|(_, scenario)| scenario)
+            .collect()
+    }
+
+    /// Drops each fault kind that the scenarios do not need with probability 1/4. One fault can
+    /// mask another: a restart, for example, repairs a node's in-memory state.
+    fn leave_out_kinds(&mut self, plan: &mut Plan, among: &BTreeSet<Scenario>) {
+        for kind in self.optional_kinds(plan) {
+            let mut fewer = plan.faults.kinds.clone();
+            fewer.remove(&kind);
+            let is_dropped = self.decks.stream.chance(1, 4);
+            if is_dropped
+                && among
+                    .iter()
+                    .all(|it| it.fits(&fewer, plan.system.nodes.len()))
+            {
+                plan.faults.kinds = fewer;
+            }
+        }
+    }
+
+    /// Keeps a few kinds, so that each comes often enough to take effect.
+    fn choose_timed_kinds(&mut self, plan: &mut Plan) {
+        let all = self.optional_kinds(plan);
+        let mut cards = all.clone();
+        // Unconstrained bit flips corrupt a majority, which no system survives.
+        if self.drawn.contains_key(&Scenario::DamagedLog) && cards.len() > 1 {
+            cards.retain(|kind| *kind != Kind::BitFlip);
+        }
+        let most = cards.len().min(TIMED_KINDS_MAX);
+        let count = self
+            .decks
+            .deal("how many kinds", &[most, most.saturating_sub(1).max(1)]);
+        let dealt = (0..count.unwrap_or(most)).filter_map(|_| self.decks.deal("kinds", &cards));
+        let dealt: BTreeSet<Kind> = dealt.collect();
+        plan.faults
+            .kinds
+            .retain(|kind, _| dealt.contains(kind) || !all.contains(kind));
+    }
+
+    /// Returns the fault kinds that a run may omit. A kind requested by name is kept until it has
+    /// taken effect.
+    fn optional_kinds(&self, plan: &Plan) -> Vec<Kind> {
+        let faults = &plan.faults;
+        let must_keep = |kind: &Kind| {
+            kind.needs_versions()
+                || faults.must_have.contains(kind)
+                || faults.required && !self.exercised.contains(kind)
+        };
+        faults
+            .kinds
+            .keys()
+            .copied()
+            .filter(|kind| !must_keep(kind))
+            .collect()
+    }
+
+    /// Disables fault-injecting disks unless the schedule or the user needs them.
+    fn drop_unused_disks(&self, plan: &mut Plan) {
+        let mut drawn = plan.schedule.faults.iter().map(|fault| fault.action.kind());
+        let mut required = plan.faults.must_have.iter().copied();
+        if !drawn.any(Kind::needs_disk)
+            && !required.any(Kind::needs_disk)
+            && !self.typed.disk_faults
+        {
+            (plan.disk_faults, plan.disk) = (false, DiskKind::default());
+            plan.faults.kinds.retain(|kind, _| !kind.needs_disk());
+        }
+    }
+}
+
+/// How often a scenario is played, relative to the others.
+fn weight(scenario: Scenario, plan: &Plan) -> u64 {
+    let is_common = scenario.fits(&Profile::Default.kinds(), plan.system.nodes.len());
+    match scenario {
+        // A run has room for damage only once, at its end, so every run gets it.
+        Scenario::DamagedLog => u64::MAX,
+        // Favour disk, clock and membership faults that the user requested.
+        _ if plan.faults.are_asked_for() && !is_common => 3 * scenario.weight(),
+        _ => scenario.weight(),
+    }
+}
+
+#[cfg(test)]
+mod tests;

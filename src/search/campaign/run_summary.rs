@@ -1,0 +1,247 @@
+//! One run of a campaign, in brief.
+
+use std::collections::BTreeSet;
+use std::path::PathBuf;
+
+use checkers::Verdict;
+use faults::Scenario;
+use serde::{Deserialize, Deserializer, Serialize};
+
+use super::settings;
+use crate::exit::Exit;
+use crate::judge::lacking_kinds;
+use crate::judge::outcome::Outcome;
+use crate::notice::UnavailableFault;
+use crate::plan::Plan;
+use crate::report::text::not_tried;
+use crate::search::signature::Signature;
+
+/// The result of one run.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+pub struct RunSummary {
+    /// The run's place in the campaign over all shards, from 1.
+    #[serde(default)]
+    pub number: u64,
+    /// The name of its cell.
+    #[serde(default)]
+    pub cell: String,
+    /// The run's seed.
+    pub seed: u64,
+    /// The system.
+    pub system: String,
+    /// The workload.
+    pub workload: String,
+    /// The cluster size, load and system options, formatted as options of `run`.
+    #[serde(default)]
+    pub settings: String,
+    /// The scenarios that started, in order.
+    #[serde(default)]
+    pub scenarios: Vec<Scenario>,
+    /// The verdict.
+    #[serde(deserialize_with = "verdict")]
+    pub verdict: Verdict,
+    /// The pattern and cause of an invalid run.
+    pub signature: Option<Signature>,
+    /// How busy the machine's processors were during the run.
+    pub load_percent: Option<u64>,
+    /// Whether the run was stopped on request without a violation. A resumed campaign repeats it.
+    #[serde(default)]
+    pub interrupted: bool,
+    /// The fault kinds that took effect.
+    #[serde(default)]
+    pub exercised: Vec<String>,
+    /// The reason for the verdict.
+    pub reason: Option<String>,
+    /// Why the run stopped early, if so.
+    pub failure: Option<String>,
+    /// The kinds of faults that this machine does not allow.
+    #[serde(default)]
+    pub unavailable: Vec<UnavailableFault>,
+    /// The unexercised fault kinds, if they are the only obstacle to a valid verdict.
+    #[serde(default)]
+    pub lacking: Vec<String>,
+    /// How many operations were recorded.
+    pub operations: u64,
+    /// The total time of the run, in milliseconds.
+    pub elapsed_ms: u64,
+    /// The run folder, if it was kept.
+    pub folder: Option<PathBuf>,
+    /// The text report, unless the run is valid.
+    #[serde(skip)]
+    pub text: Option<String>,
+    /// The number of operations in the counterexample.
+    #[serde(skip)]
+    pub counterexample_operations: Option<usize>,
+    /// Whether the run was refused because this machine lacks a requested capability.
+    #[serde(skip)]
+    pub is_refused: bool,
+}
+
+pub(super) fn verdict<'de, D: Deserializer<'de>>(from: D) -> Result<Verdict, D::Error> {
+    let name = String::deserialize(from)?;
+    let found = [Verdict::Valid, Verdict::Unknown, Verdict::Invalid]
+        .into_iter()
+        .find(|it| it.as_str() == name);
+    found.ok_or_else(|| serde::de::Error::custom(format!("{name:?} is no verdict")))
+}
+
+impl RunSummary {
+    /// Verdict and reason in one line.
+    pub fn message(&self) -> String {
+        if self.verdict == Verdict::Unknown && !self.cell.is_empty() && !self.lacking.is_empty() {
+            let kinds = self.lacking.join(", ");
+            return format!("valid if another run shows an effect of {kinds}: this one does not");
+        }
+        let mut parts = vec![self.verdict.to_string()];
+        parts.extend(self.failure.as_ref().or(self.reason.as_ref()).cloned());
+        parts.extend(not_tried(&self.unavailable));
+        parts.join(": ")
+    }
+
+    /// Marks the run valid if it only lacks fault kinds that other runs exercised. Coverage counts
+    /// across a whole cell.
+    pub(super) fn excuse(&mut self, exercised: &BTreeSet<String>) -> bool {
+        let is_excused = self.verdict == Verdict::Unknown
+            && self.failure.is_none()
+            && !self.lacking.is_empty()
+            && self.lacking.iter().all(|kind| exercised.contains(kind));
+        if is_excused {
+            let kinds = self.lacking.join(", ");
+            self.verdict = Verdict::Valid;
+            self.reason = Some(format!("no effect of {kinds} here, but in other runs"));
+            self.text = None;
+        }
+        is_excused
+    }
+
+    /// Marks the run valid if it exercised some fault and lacks only optional kinds. The summary
+    /// lists the kinds that no run exercised.
+    pub(super) fn excuse_optional(&mut self, plan: &Plan) {
+        let faults = &plan.faults;
+        let optional = faults
+            .kinds
+            .keys()
+            .filter(|kind| !faults.required && !faults.must_have.contains(kind));
+        let is_excused =
+            !self.exercised.is_empty() && self.excuse(&optional.map(ToString::to_string).collect());
+        if is_excused {
+            self.reason = Some(format!("no effect of {} here", self.lacking.join(", ")));
+        }
+    }
+
+    /// Returns why the run stopped early, or else the reason for its verdict.
+    pub(crate) fn why(&self) -> &str {
+        self.failure
+            .as_ref()
+            .or(self.reason.as_ref())
+            .map_or("", String::as_str)
+    }
+
+    pub(crate) fn exit(&self) -> Exit {
+        match (self.verdict, &self.failure) {
+            (Verdict::Unknown, Some(_)) => Exit::NotRun,
+            (verdict, _) => verdict.into(),
+        }
+    }
+
+    /// Creates the summary of a run that has not begun.
+    pub(crate) fn of_plan(plan: &Plan) -> Self {
+        RunSummary {
+            number: 0,
+            cell: String::new(),
+            seed: plan.seed,
+            signature: None,
+            load_percent: None,
+            interrupted: false,
+            exercised: Vec::new(),
+            system: plan.system.name.clone(),
+            workload: plan.workload.name.clone(),
+            settings: String::new(),
+            scenarios: Vec::new(),
+            verdict: Verdict::Unknown,
+            reason: None,
+            failure: None,
+            unavailable: Vec::new(),
+            lacking: Vec::new(),
+            operations: 0,
+            elapsed_ms: 0,
+            folder: None,
+            text: None,
+            counterexample_operations: None,
+            is_refused: false,
+        }
+    }
+
+    pub(crate) fn new(outcome: &Outcome, elapsed_ms: u64) -> Self {
+        let judged = outcome.judged.as_ref();
+        let is_valid = outcome.verdict() == Verdict::Valid;
+        let text = if is_valid { None } else { outcome.text() };
+        RunSummary {
+            signature: Signature::of_run(outcome),
+            interrupted: outcome.stopped
+                && !outcome.online.stopped
+                && outcome.verdict() != Verdict::Invalid,
+            exercised: judged
+                .iter()
+                .flat_map(|(_, judged)| &judged.coverage)
+                .filter(|it| it.is_exercised())
+                .map(|it| it.kind.clone())
+                .collect(),
+            settings: settings::as_options(&outcome.plan),
+            scenarios: scenarios_begun(outcome),
+            counterexample_operations: judged
+                .and_then(|(_, judged)| Some(judged.report.counterexample.as_ref()?.core.len())),
+            is_refused: outcome.failure.as_ref().is_some_and(|it| it.is_unavailable),
+            verdict: outcome.verdict(),
+            reason: judged.and_then(|(_, judged)| judged.report.reason.clone()),
+            failure: outcome.why_not_made().map(str::to_owned),
+            unavailable: outcome.unavailable.clone(),
+            lacking: judged
+                .map_or_else(Vec::new, |(history, judged)| lacking_kinds(history, judged)),
+            operations: judged.map_or(0, |(_, judged)| judged.report.operations),
+            elapsed_ms,
+            text,
+            ..RunSummary::of_plan(&outcome.plan)
+        }
+    }
+}
+
+/// Returns the scenarios that started during a run.
+fn scenarios_begun(outcome: &Outcome) -> Vec<Scenario> {
+    let faults = outcome
+        .judged
+        .iter()
+        .flat_map(|(history, _)| history.faults());
+    let last = faults
+        .filter(|fault| fault.begin.is_some())
+        .map(|fault| fault.id)
+        .max();
+    let begun = outcome
+        .plan
+        .scenes()
+        .iter()
+        .filter(|scene| Some(scene.first_fault) <= last);
+    begun.map(|scene| scene.scenario).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_fault_exercised_in_another_run_is_excused() {
+        let exercised = BTreeSet::from(["kill".to_owned(), "pause".to_owned()]);
+        for (lacking, expected) in [
+            (&["pause"][..], Verdict::Valid),
+            (&["pause", "partition"], Verdict::Unknown),
+            (&[], Verdict::Unknown),
+        ] {
+            let mut run = RunSummary {
+                lacking: lacking.iter().map(|&kind| kind.to_owned()).collect(),
+                ..RunSummary::of_plan(&Plan::default())
+            };
+            assert_eq!(run.excuse(&exercised), expected == Verdict::Valid);
+            assert_eq!(run.verdict, expected, "{lacking:?}");
+        }
+    }
+}

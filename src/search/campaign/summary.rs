@@ -1,0 +1,353 @@
+//! The state and result of a campaign, as stored in `campaign.json`.
+
+use std::cmp::Reverse;
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::Path;
+use std::time::SystemTime;
+
+use checkers::Verdict;
+use serde::{Deserialize, Serialize};
+
+use super::{Failure, RunSummary, Shard, Untried};
+use crate::exit::Exit;
+use crate::search::signature::Signature;
+
+pub(crate) const SUMMARY_FILE: &str = "campaign.json";
+const VERSION: u32 = 1;
+const UNFINISHED: &str = "the campaign has not ended: the same command resumes it";
+
+/// The result of a campaign, of one shard, or of a merge.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+pub struct Summary {
+    /// The version of this format.
+    #[serde(default)]
+    pub version: u32,
+    /// The version of Whitewater.
+    #[serde(default)]
+    pub whitewater: String,
+    /// When the campaign began.
+    #[serde(default)]
+    pub began: String,
+    /// The worst verdict, apart from tolerated undecided runs. It is never `valid` without runs, or
+    /// before the end.
+    #[serde(deserialize_with = "super::run_summary::verdict")]
+    pub verdict: Verdict,
+    /// The reason for the verdict.
+    pub reason: Option<String>,
+    /// The command's exit code.
+    pub exit: Exit,
+    /// Whether the campaign is under way, or was stopped or killed.
+    #[serde(default)]
+    pub unfinished: bool,
+    /// How many campaigns were merged into this one.
+    #[serde(default)]
+    pub merged: u64,
+    /// The seed from which the runs' seeds are drawn.
+    #[serde(default)]
+    pub seed: u64,
+    /// The part of the campaign that this is.
+    pub shard: Option<Shard>,
+    /// The number of runs side by side.
+    #[serde(default)]
+    pub jobs: u64,
+    /// How many runs were asked for, over all shards.
+    pub runs_asked: u64,
+    /// The share of undecided runs that is tolerated.
+    #[serde(default)]
+    pub undecided_percent: f64,
+    /// How many operations were recorded in all runs.
+    pub operations: u64,
+    /// How long the campaign took, in milliseconds.
+    pub elapsed_ms: u64,
+    /// What was to be tested.
+    #[serde(default)]
+    pub cells: Vec<CellSummary>,
+    /// The systems and versions of the campaign that this one was compared with.
+    pub against: Option<String>,
+    /// The invalid runs by signature: new ones first, then the most frequent.
+    #[serde(default)]
+    pub failures: Vec<Failure>,
+    /// Why the campaign is incomplete, e.g. a missing shard.
+    #[serde(default)]
+    pub problems: Vec<String>,
+    /// Notes, e.g. on measured timings.
+    #[serde(default)]
+    pub remarks: Vec<String>,
+    /// What no run reached, by cell.
+    #[serde(default)]
+    pub untried: BTreeMap<String, Untried>,
+    /// The result of each run.
+    pub runs: Vec<RunSummary>,
+}
+
+/// What a cell tests.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct CellSummary {
+    /// A name that is the same on every machine.
+    pub name: String,
+    /// The system's name.
+    pub system: String,
+    /// The system's version.
+    pub version: String,
+    /// The cell's share of the runs, relative to the others.
+    pub weight: u64,
+    /// The options of `campaign` that make this cell.
+    pub options: Vec<String>,
+}
+
+impl Summary {
+    /// Creates a summary without runs.
+    pub(crate) fn new(seed: u64, runs_asked: u64, cells: Vec<CellSummary>) -> Self {
+        Summary {
+            version: VERSION,
+            whitewater: env!("CARGO_PKG_VERSION").to_owned(),
+            began: humantime::format_rfc3339_nanos(SystemTime::now()).to_string(),
+            verdict: Verdict::Unknown,
+            reason: None,
+            exit: Exit::NotRun,
+            unfinished: true,
+            merged: 0,
+            seed,
+            shard: None,
+            jobs: 1,
+            runs_asked,
+            undecided_percent: 0.0,
+            operations: 0,
+            elapsed_ms: 0,
+            cells,
+            against: None,
+            failures: Vec::new(),
+            problems: Vec::new(),
+            remarks: Vec::new(),
+            untried: BTreeMap::new(),
+            runs: Vec::new(),
+        }
+    }
+
+    /// Reads the summary in a campaign's folder, which may have been moved.
+    pub(crate) fn read(folder: &Path) -> Result<Self, String> {
+        let path = folder.join(SUMMARY_FILE);
+        let failed =
+            |why: &dyn std::fmt::Display| format!("failed to read {}: {why}", path.display());
+        let bytes = std::fs::read(&path).map_err(|why| failed(&why))?;
+        let mut summary: Summary = serde_json::from_slice(&bytes).map_err(|why| failed(&why))?;
+        match summary.version {
+            0 => summary.upgrade(
+                path.metadata()
+                    .and_then(|it| it.modified())
+                    .map_err(|why| failed(&why))?,
+            ),
+            VERSION => {}
+            later => {
+                return Err(failed(&format!(
+                    "it has version {later}, and this build reads version {VERSION}"
+                )));
+            }
+        }
+        let of_runs = summary.runs.iter_mut().map(|run| &mut run.folder);
+        for kept in of_runs.chain(summary.failures.iter_mut().map(|it| &mut it.folder)) {
+            *kept = kept
+                .as_ref()
+                .and_then(|it| Some(folder.join(it.file_name()?)))
+                .filter(|it| it.is_dir() && !it.is_symlink());
+        }
+        Ok(summary)
+    }
+
+    /// Adds the cells and signatures that release 0.1.0 did not record.
+    fn upgrade(&mut self, written: SystemTime) {
+        self.began =
+            humantime::format_rfc3339_nanos(written.max(SystemTime::UNIX_EPOCH)).to_string();
+        for mut run in std::mem::take(&mut self.runs) {
+            run.cell = format!("{}/{}", run.system, run.workload);
+            run.signature = (run.verdict == Verdict::Invalid)
+                .then(|| Signature::unexplained(&run.system, &run.workload));
+            self.note(Failure::of(&run, written));
+            self.runs.push(run);
+        }
+        self.conclude();
+    }
+
+    pub(crate) fn add(&mut self, run: RunSummary) {
+        self.note(Failure::of(&run, SystemTime::now()));
+        self.runs.push(run);
+        self.conclude();
+    }
+
+    /// Adds failures, or joins them with those of the same signature.
+    pub(crate) fn note(&mut self, failures: impl IntoIterator<Item = Failure>) {
+        for failure in failures {
+            match self.failure_mut(&failure.signature) {
+                Some(same) => same.absorb(failure),
+                None => self.failures.push(failure),
+            }
+        }
+    }
+
+    pub(crate) fn failure_mut(&mut self, signature: &Signature) -> Option<&mut Failure> {
+        self.failures
+            .iter_mut()
+            .find(|it| it.signature == *signature)
+    }
+
+    /// Marks the failures of an earlier campaign as known.
+    pub(crate) fn compare(&mut self, earlier: &Summary) {
+        self.against = Some(earlier.versions()).filter(|it| !it.is_empty());
+        self.note(earlier.failures.iter().filter_map(Failure::remembered));
+        self.conclude();
+    }
+
+    /// Sets the share of each cell's kinds of faults that may never take effect, if one is given.
+    pub(crate) fn allow_untried(&mut self, percent: Option<f64>) {
+        for untried in self.untried.values_mut() {
+            untried.allowed_percent = percent.map(|it| it as u64).or(untried.allowed_percent);
+        }
+        self.conclude();
+    }
+
+    /// Puts the cell's name before a remark, unless it is the only cell.
+    pub(crate) fn about(&self, cell: &str, remark: &str) -> String {
+        match self.cells.len() {
+            1 => remark.to_owned(),
+            _ => format!("{cell}: {remark}"),
+        }
+    }
+
+    /// Lists the systems with their versions.
+    pub(crate) fn versions(&self) -> String {
+        let all: BTreeSet<String> = self
+            .cells
+            .iter()
+            .map(|it| format!("{} {}", it.system, it.version))
+            .collect();
+        Vec::from_iter(all).join(", ")
+    }
+
+    /// Returns the fault kinds that took effect in a cell.
+    pub(crate) fn exercised(&self, cell: &str) -> BTreeSet<String> {
+        self.runs
+            .iter()
+            .filter(|run| run.cell == cell)
+            .flat_map(|run| run.exercised.clone())
+            .collect()
+    }
+
+    /// Returns the runs of each cell, including cells without any.
+    pub(crate) fn by_cell(&self) -> BTreeMap<&str, Vec<&RunSummary>> {
+        let mut cells: BTreeMap<&str, Vec<_>> = self
+            .cells
+            .iter()
+            .map(|it| (&*it.name, Vec::new()))
+            .collect();
+        for run in &self.runs {
+            cells.entry(&run.cell).or_default().push(run);
+        }
+        cells
+    }
+
+    /// Says that the campaign has not ended, or else which cells exercised few of their faults.
+    pub(crate) fn caveats(&self) -> Vec<String> {
+        if self.unfinished {
+            return vec![UNFINISHED.to_owned()];
+        }
+        let cells = self.by_cell();
+        let thin = cells.iter().filter_map(|(it, runs)| self.thin(it, runs));
+        thin.map(|(_, text)| text).collect()
+    }
+
+    /// Describes a cell that passed with few of its faults, and returns whether that is too few.
+    fn thin(&self, cell: &str, runs: &[&RunSummary]) -> Option<(bool, String)> {
+        let has = |verdict| runs.iter().any(|run| run.verdict == verdict);
+        // One shard need not reach every fault.
+        if self.shard.is_some() || !has(Verdict::Valid) || has(Verdict::Invalid) {
+            return None;
+        }
+        let untried = self.untried.get(cell)?;
+        let (is_too_thin, text) = untried.judge(runs.len(), self.exercised(cell).len())?;
+        Some((is_too_thin, self.about(cell, &text)))
+    }
+
+    /// Returns why a cell with these runs has shown too little, and the exit code for that.
+    pub(crate) fn shortfall(&self, cell: &str, runs: &[&RunSummary]) -> Option<(Exit, String)> {
+        if self.unfinished {
+            return Some((Exit::NotRun, UNFINISHED.to_owned()));
+        }
+        self.undecided(cell, runs).or_else(|| {
+            let (is_too_thin, why) = self.thin(cell, runs)?;
+            is_too_thin.then_some((Exit::Undecided, why))
+        })
+    }
+
+    fn undecided(&self, cell: &str, runs: &[&RunSummary]) -> Option<(Exit, String)> {
+        let is_undecided = |run: &RunSummary| run.verdict == Verdict::Unknown;
+        let undecided = self.runs.iter().filter(|run| is_undecided(run)).count();
+        let are_too_many = 100.0 * undecided as f64
+            > self.undecided_percent * self.runs.len() as f64
+            || undecided == self.runs.len();
+        // One shard need not reach every cell.
+        let is_untested = self.shard.is_none() && runs.iter().all(|run| is_undecided(run));
+        match runs
+            .iter()
+            .rev()
+            .filter(|run| is_undecided(run))
+            .max_by_key(|run| run.failure.is_some())
+        {
+            Some(run) => (are_too_many || is_untested).then(|| (run.exit(), run.why().to_owned())),
+            None => is_untested.then(|| {
+                (
+                    Exit::Undecided,
+                    format!("{cell} had no run (hint: --time, --runs)"),
+                )
+            }),
+        }
+    }
+
+    /// Derives counts, verdict and exit code from the runs.
+    pub(crate) fn conclude(&mut self) {
+        let lacking = self
+            .runs
+            .iter()
+            .filter(|run| run.verdict == Verdict::Unknown);
+        for cell in lacking.map(|run| run.cell.clone()).collect::<BTreeSet<_>>() {
+            let exercised = self.exercised(&cell);
+            for run in self.runs.iter_mut().filter(|run| run.cell == cell) {
+                run.excuse(&exercised);
+            }
+        }
+        self.operations = self
+            .runs
+            .iter()
+            .fold(0, |sum, run| sum.saturating_add(run.operations));
+        self.failures.iter_mut().for_each(|it| it.count(&self.runs));
+        self.failures
+            .sort_by_key(|it| (it.known, Reverse(it.rate.failed), it.signature.clone()));
+
+        let invalid = self.runs.iter().find(|run| run.verdict == Verdict::Invalid);
+        let mut reasons =
+            Vec::from_iter(invalid.map(|run| (Exit::Violation, run.why().to_owned())));
+        reasons.extend(self.problems.iter().map(|it| (Exit::NotRun, it.clone())));
+        reasons.extend(
+            self.by_cell()
+                .iter()
+                .filter_map(|(cell, runs)| self.shortfall(cell, runs)),
+        );
+        reasons.extend(
+            self.runs
+                .is_empty()
+                .then(|| (Exit::NotRun, "no run was made".to_owned())),
+        );
+        self.exit = reasons
+            .iter()
+            .fold(Exit::Valid, |worst, (exit, _)| worst.worse(*exit));
+        self.reason = reasons
+            .into_iter()
+            .find(|(exit, _)| *exit == self.exit)
+            .map(|(_, why)| why);
+        self.verdict = match self.exit {
+            Exit::Valid => Verdict::Valid,
+            Exit::Violation => Verdict::Invalid,
+            _ => Verdict::Unknown,
+        };
+    }
+}

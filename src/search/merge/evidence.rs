@@ -1,0 +1,90 @@
+//! Copies run folders into a merge, so that the merged folder is enough to read and replay them.
+
+use std::collections::BTreeMap;
+use std::path::{Path, PathBuf};
+use std::{fs, io};
+
+use checkers::Verdict;
+use serde_json::Value as Json;
+
+use super::{Sources, archives};
+use crate::report::replay_command;
+use crate::search::campaign::Summary;
+use crate::terminal::one_line;
+
+/// Copies each failure's example to `F1`, `F2` and so on, and the first undecided runs to `U1` and
+/// on. Other runs stay where they are. A copy that fails becomes a problem.
+pub(crate) fn collect_evidence(summary: &mut Summary, sources: &Sources, out: &Path) {
+    const UNDECIDED_MAX: usize = 10;
+    let examples = (1..)
+        .zip(&summary.failures)
+        .filter_map(|(n, it)| Some((it.folder.clone()?, format!("F{n}"))));
+    let undecided = summary
+        .runs
+        .iter()
+        .filter(|run| run.verdict == Verdict::Unknown)
+        .filter_map(|run| run.folder.clone());
+    let mut copies: BTreeMap<PathBuf, PathBuf> = BTreeMap::new();
+    for (from, name) in examples.chain(undecided.zip((1..=UNDECIDED_MAX).map(|n| format!("U{n}"))))
+    {
+        let to = out.join(name);
+        match archives::copy(&from, &to).and_then(|()| readdress_reports(&to)) {
+            Ok(()) => drop(copies.insert(from, to)),
+            Err(error) => summary
+                .problems
+                .push(format!("failed to copy {}: {error}", from.display())),
+        }
+    }
+    for failure in &mut summary.failures {
+        let copy = failure.folder.as_ref().and_then(|it| copies.get(it));
+        failure.text = (failure.text.take()).map(|text| readdressed(&text, copy));
+    }
+    let of_runs = summary.runs.iter_mut().map(|run| &mut run.folder);
+    for folder in of_runs.chain(summary.failures.iter_mut().map(|it| &mut it.folder)) {
+        *folder = folder
+            .take()
+            .map(|it| copies.get(&it).cloned().unwrap_or(it))
+            .filter(|it| !sources.is_temporary(it));
+    }
+    summary.conclude();
+}
+
+/// Points the last lines of a stored text report at the copy, or drops them if there is none.
+fn readdressed(text: &str, copy: Option<&PathBuf>) -> String {
+    let line = |line: &str| {
+        let label = line.get(..8).unwrap_or_default();
+        let value = match label {
+            "run:    " => copy?.display().to_string(),
+            "report: " => copy?.join("report.html").display().to_string(),
+            "again:  " => replay_command(&copy?.to_string_lossy()),
+            _ => return Some(line.to_owned()),
+        };
+        Some(format!("{label}{}\n", one_line(&value)))
+    };
+    text.split_inclusive('\n').filter_map(line).collect()
+}
+
+/// Points the paths in a copied run folder's reports at the copy.
+fn readdress_reports(copy: &Path) -> io::Result<()> {
+    let read = |name| fs::read_to_string(copy.join(name));
+    let verdict = read("verdict.json").unwrap_or_default();
+    let verdict: Json = serde_json::from_str(&verdict).unwrap_or_default();
+    let stored = |field: &str| verdict["run"][field].as_str().filter(|it| !it.is_empty());
+    let Some((old_folder, old)) = stored("folder").zip(stored("replay")) else {
+        return Ok(());
+    };
+    let folder = copy.to_string_lossy();
+    let new = replay_command(&folder);
+    let as_json = |text: &str| Json::from(text).to_string();
+    let as_html = |text: &str| maud::html! { (text) }.into_string();
+    for (name, old, new) in [
+        ("verdict.json", as_json(old_folder), as_json(&folder)),
+        ("verdict.json", as_json(old), as_json(&new)),
+        ("report.html", as_html(old), as_html(&new)),
+    ] {
+        if let Ok(text) = read(name) {
+            fs::write(copy.join(name), text.replace(&old, &new))?;
+        }
+    }
+    Ok(())
+}
