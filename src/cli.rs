@@ -94,38 +94,37 @@ pub fn run(args: impl IntoIterator<Item = OsString>) -> End {
     let options: Vec<String> = options
         .map(|it| it.to_string_lossy().into_owned())
         .collect();
-    let either = |(Ok(exit) | Err(exit)): Result<Exit, Exit>| exit;
     progress::set_quiet(cli.quiet);
-    let programs = || ProgramArgs::from_arg_matches(&matches).map_err(usage);
+    let programs = || ProgramArgs::from_arg_matches(&matches).unwrap_or_else(|error| error.exit());
     ENDING.set(Ending::Silent);
     let exit = match cli.command {
         _ if !cfg!(target_os = "linux") && starts_nodes(&cli.command) => {
             not_run(crate::run::NEEDS_LINUX)
         }
-        Command::Run(args) => run::run(&args),
-        Command::Check(args) => check::check(&args),
-        Command::Convert(args) => convert::convert(&args),
-        Command::Replay(args) => either(programs().and_then(|it| replay::replay(&args, &it))),
-        Command::Merge(args) => either(merge::merge(&args)),
-        Command::Shrink(args) => either(programs().and_then(|it| shrink::shrink(&args, &it))),
-        Command::Bisect(args) => either(bisect::bisect(&args)),
-        Command::Runs(args) => runs::runs(&args),
-        Command::Campaign(args) => either(campaign::campaign(&args, &options)),
-        Command::Maelstrom(args) => maelstrom::maelstrom(&args),
-        Command::Demo(args) => demo::demo(&args),
-        Command::Serve(args) => serve::serve(&args),
-        Command::Zoo(args) => zoo::zoo(&args),
-        Command::Known(args) => known::known(&args),
-        Command::Systems(args) => systems::systems(&args),
-        Command::Init(args) => init::init(&args),
+        Command::Run(args) => run::run(&args).ended(),
+        Command::Check(args) => check::check(&args).ended(),
+        Command::Convert(args) => convert::convert(&args).ended(),
+        Command::Replay(args) => replay::replay(&args, &programs()).ended(),
+        Command::Merge(args) => merge::merge(&args).ended(),
+        Command::Shrink(args) => shrink::shrink(&args, &programs()).ended(),
+        Command::Bisect(args) => bisect::bisect(&args).ended(),
+        Command::Runs(args) => runs::runs(&args).ended(),
+        Command::Campaign(args) => campaign::campaign(&args, &options).ended(),
+        Command::Maelstrom(args) => maelstrom::maelstrom(&args).ended(),
+        Command::Demo(args) => demo::demo(&args).ended(),
+        Command::Serve(args) => serve::serve(&args).ended(),
+        Command::Zoo(args) => zoo::zoo(&args).ended(),
+        Command::Known(args) => known::known(&args).ended(),
+        Command::Systems(args) => systems::systems(&args).ended(),
+        Command::Init(args) => init::init(&args).ended(),
         #[cfg(target_os = "linux")]
-        Command::Doctor(args) => doctor::doctor(&args),
+        Command::Doctor(args) => doctor::doctor(&args).ended(),
         #[cfg(target_os = "linux")]
-        Command::Heal(args) => heal::heal(&args),
+        Command::Heal(args) => heal::heal(&args).ended(),
         #[cfg(not(target_os = "linux"))]
         Command::Doctor(_) | Command::Heal(_) => not_run(crate::run::NEEDS_LINUX),
-        Command::Completions(args) => manual::completions(&args),
-        Command::Man(args) => manual::man(&args),
+        Command::Completions(args) => manual::completions(&args).ended(),
+        Command::Man(args) => manual::man(&args).ended(),
         Command::RaftKv(args) => return End::Stage(raft_kv::cli::run(args)),
     };
     if let Ending::Failed(error) = ENDING.replace(Ending::Silent)
@@ -135,6 +134,43 @@ pub fn run(args: impl IntoIterator<Item = OsString>) -> End {
         print(&(json::to_text(&serde_json::json!({ "error": error })) + "\n"));
     }
     End::Command(exit)
+}
+
+trait Ended {
+    fn ended(self) -> Exit;
+}
+
+impl Ended for Exit {
+    fn ended(self) -> Exit {
+        self
+    }
+}
+
+impl Ended for Result<Exit, Exit> {
+    fn ended(self) -> Exit {
+        self.unwrap_or_else(|exit| exit)
+    }
+}
+
+impl Ended for basics::Result<Exit> {
+    fn ended(self) -> Exit {
+        self.unwrap_or_else(complain)
+    }
+}
+
+/// Prints an error, and returns its exit code. For a command that goes on after the error.
+fn complain(error: impl Into<basics::Error>) -> Exit {
+    let error = error.into();
+    fail(error.kind().into(), error)
+}
+
+/// Starts listening for Ctrl-C.
+#[allow(dead_code)]
+fn interrupt() -> basics::Result<crate::interrupt::Interrupt> {
+    basics::Context::or_failed(
+        crate::interrupt::Interrupt::listen(),
+        "failed to listen for signals",
+    )
 }
 
 /// Returns the command line, and the options of its command by name.

@@ -2,6 +2,7 @@
 
 use std::process::ExitCode;
 
+use basics::ErrorKind;
 use checkers::Verdict;
 
 /// The result of a command. The exit codes are part of the interface and never change.
@@ -56,6 +57,15 @@ impl From<Verdict> for Exit {
             Verdict::Valid => Exit::Valid,
             Verdict::Unknown => Exit::Undecided,
             Verdict::Invalid => Exit::Violation,
+        }
+    }
+}
+
+impl From<ErrorKind> for Exit {
+    fn from(kind: ErrorKind) -> Self {
+        match kind {
+            ErrorKind::Usage => Exit::Usage,
+            _ => Exit::NotRun,
         }
     }
 }

@@ -54,6 +54,15 @@ pub enum StoreError {
     Plan(#[from] PlanError),
 }
 
+impl From<StoreError> for basics::Error {
+    fn from(error: StoreError) -> Self {
+        match error {
+            StoreError::Io { .. } => basics::Error::failed(error),
+            StoreError::NotARun(_) | StoreError::Plan(_) => basics::Error::usage(error),
+        }
+    }
+}
+
 /// Returns a hint for common errors.
 fn hint(error: &io::Error) -> &'static str {
     match error.kind() {
