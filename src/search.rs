@@ -2,6 +2,7 @@
 
 pub(crate) mod bisect;
 pub(crate) mod campaign;
+pub(crate) mod junit;
 pub(crate) mod known;
 pub(crate) mod load;
 pub(crate) mod merge;

@@ -8,8 +8,9 @@ use super::args::ZooArgs;
 use super::run::listen;
 use super::{fail, print, write_junit};
 use crate::exit::Exit;
+use crate::report::json;
 use crate::report::progress::inform;
-use crate::report::{json, junit};
+use crate::search::junit;
 use crate::search::zoo::{self, Method, Row, Zoo};
 use crate::units::amount;
 

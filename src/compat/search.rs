@@ -25,3 +25,8 @@ pub mod signature {
 pub mod zoo {
     pub use crate::search::zoo::{Method, Row, Status, Zoo, exit, render, run, search};
 }
+
+pub mod junit {
+    #[allow(unused_imports)]
+    pub use crate::search::junit::{render, render_campaign, render_known, render_zoo};
+}

@@ -276,7 +276,7 @@ pub(crate) fn annotations(summary: &Summary) -> Vec<String> {
 /// Writes `campaign.json`, `summary.txt` and the JUnit XML. Returns any error messages.
 pub fn write(summary: &Summary, folder: &Path, junit: &Path) -> Vec<String> {
     let mut complaints = save(summary, folder);
-    let xml = crate::report::junit::render_campaign(summary).map_err(std::io::Error::other);
+    let xml = crate::search::junit::render_campaign(summary).map_err(std::io::Error::other);
     if let Err(error) = xml.and_then(|xml| std::fs::write(junit, xml)) {
         complaints.push(format!("failed to write {}: {error}", junit.display()));
     }
@@ -306,7 +306,7 @@ pub(crate) fn preview(summary: &Summary, junit: Option<&Path>, page: Option<&Pat
         is_handle || path.metadata().is_ok_and(|it| !it.is_file())
     };
     if let Some(path) = junit.filter(|it| !is_stream(it))
-        && let Ok(xml) = crate::report::junit::render_campaign(summary)
+        && let Ok(xml) = crate::search::junit::render_campaign(summary)
     {
         let _ = std::fs::write(path, xml);
     }

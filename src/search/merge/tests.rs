@@ -3,9 +3,9 @@ use checkers::Verdict;
 use super::*;
 use crate::exit::Exit;
 use crate::plan::Plan;
-use crate::report::junit;
 use crate::search::campaign::report;
 use crate::search::campaign::{CellSummary, RunSummary};
+use crate::search::junit;
 use crate::search::signature::Signature;
 
 /// A finished shard with the cells `a` and `b`. A run is its cell and `.` for valid, `?` for
