@@ -4,7 +4,8 @@
     generate.py COMMIT FILE    reads the commit with rustdoc, and writes the program to FILE
     generate.py --excuse FILE  turns the lines of FILE that no longer compile into comments
 
-Each line of the program is one claim, so the compiler's errors say what has changed.
+Each line of the program is one claim, so the compiler's errors say what has changed. Claims that
+the files of other releases beside FILE make are left out.
 """
 
 from __future__ import annotations
@@ -283,7 +284,13 @@ def or_name(path: str, claims: Iterable[str]) -> Iterator[str]:
         yield f"fn @() {{ let _ = {path}; }}" if path.startswith("<") else f"use {path} as _;"
 
 
-def program(commit: str, crates: list[Crate]) -> str:
+def claimed_beside(file: Path) -> set[str]:
+    """Returns the claims of the other releases."""
+    text = "".join(it.read_text() for it in file.parent.glob("v*.rs") if it != file)
+    return set(re.sub(r"fn _\d+", "fn @", text).splitlines())
+
+
+def program(commit: str, crates: list[Crate], claimed: set[str]) -> str:
     paths = public_paths(crates)
     claims: list[str] = []
     for crate in crates:
@@ -294,6 +301,7 @@ def program(commit: str, crates: list[Crate]) -> str:
         claims += sorted(blocks(rust))
     known = {key for crate in crates for key, _ in crate.items()}
     claims += (f"use {path} as _;" for key in paths if key not in known for path in paths[key])
+    claims = [it for it in claims if it not in claimed]
     lines = [f"// @generated from {commit} by generate.py. Do not edit.", "use super::*;"]
     lines += (it.replace("@", f"_{number}") for number, it in enumerate(claims, start=len(lines) + 1))
     return "\n".join(lines) + "\n"
@@ -320,6 +328,6 @@ if __name__ == "__main__":
         case ["--excuse", file]:
             excuse(Path(file))
         case [commit, file]:
-            Path(file).write_text(program(commit, read_commit(commit)))
+            Path(file).write_text(program(commit, read_commit(commit), claimed_beside(Path(file))))
         case _:
             sys.exit(__doc__)

@@ -28,4 +28,6 @@ macro_rules! numbered {
 }
 
 #[rustfmt::skip]
+mod v0_1_0;
+#[rustfmt::skip]
 mod v0_1_1;
