@@ -131,7 +131,7 @@ pub fn run(args: impl IntoIterator<Item = OsString>) -> End {
         && exit != Exit::Usage
         && matches!(matches.try_get_one("json"), Ok(Some(&true)))
     {
-        print(&(json::to_text(&serde_json::json!({ "error": error })) + "\n"));
+        print_json(&serde_json::json!({ "error": error }));
     }
     End::Command(exit)
 }
@@ -165,7 +165,6 @@ fn complain(error: impl Into<basics::Error>) -> Exit {
 }
 
 /// Starts listening for Ctrl-C.
-#[allow(dead_code)]
 fn interrupt() -> basics::Result<crate::interrupt::Interrupt> {
     basics::Context::or_failed(
         crate::interrupt::Interrupt::listen(),
@@ -280,6 +279,16 @@ fn print(text: &str) {
         text
     };
     let _ = std::io::stdout().lock().write_all(text.as_bytes());
+}
+
+/// Prints a document as JSON.
+fn print_json(document: &impl serde::Serialize) {
+    print(&(json::to_text(document) + "\n"));
+}
+
+/// Tells the user something beside the result.
+fn remark(text: String) {
+    say(format_args!("whitewater: {text}"));
 }
 
 /// Prints a verdict's text, or with `--quiet` its first line.

@@ -25,6 +25,7 @@ mod import;
 pub mod interrupt;
 mod notes;
 mod notice;
+mod options;
 mod report;
 mod run;
 mod search;

@@ -19,10 +19,8 @@ use std::time::SystemTime;
 
 use histories::Encoding;
 
+pub use crate::options::DEFAULT_STORE;
 use crate::plan::{Plan, PlanError};
-
-/// The default store, relative to the working directory.
-pub const DEFAULT_STORE: &str = "runs";
 
 /// The folder of one run.
 #[derive(Debug, Clone, PartialEq, Eq)]

@@ -10,8 +10,9 @@ use clap::{Args, Parser, Subcommand, ValueEnum};
 pub use super::known::KnownArgs;
 pub(super) use super::replay::ProgramArgs;
 pub use super::runs::RunFilter;
-pub use crate::plan::options::{LimitArgs, MixArgs, PlanArgs, ScenarioArgs, TransactionArgs};
-use crate::store::DEFAULT_STORE;
+pub use crate::import::options::{FailedCasArg, KeysArg, NilReadsArg};
+pub use crate::options::{LimitArgs, OutputArgs, StoreArgs};
+pub use crate::plan::options::{MixArgs, PlanArgs, ScenarioArgs, TransactionArgs};
 use crate::units::time_ms;
 pub use nights::{
     BisectArgs, Engine, JobsArgs, MergeArgs, RetentionArgs, ShrinkArgs, SpreadArgs, SummaryArgs,
@@ -42,7 +43,7 @@ pub enum Command {
     /// Start a cluster, run a workload under faults, and check the history
     Run(RunArgs),
     /// Check a history recorded by Whitewater or another tool
-    Check(CheckArgs),
+    Check(super::check::CheckArgs),
     /// Convert a history between Whitewater's and other tools' formats
     Convert(ConvertArgs),
     /// Run the stored plan of an earlier run again
@@ -85,22 +86,6 @@ pub enum Command {
     RaftKv(raft_kv::cli::Args),
 }
 
-/// How a verdict is printed.
-#[derive(Debug, Clone, Default, Args)]
-pub struct OutputArgs {
-    /// Print the verdict as one JSON document on standard output, and nothing else there
-    #[arg(long)]
-    pub json: bool,
-}
-
-/// Where runs are kept.
-#[derive(Debug, Clone, Args)]
-pub struct StoreArgs {
-    /// The folder that holds the run folders
-    #[arg(long, value_name = "DIR", default_value = DEFAULT_STORE)]
-    pub store: PathBuf,
-}
-
 /// `run`.
 #[derive(Debug, Clone, Args)]
 pub struct RunArgs {
@@ -116,73 +101,6 @@ pub struct RunArgs {
     /// Where it is kept.
     #[command(flatten)]
     pub store: StoreArgs,
-    /// How the verdict is printed.
-    #[command(flatten)]
-    pub output: OutputArgs,
-}
-
-/// `check`.
-#[derive(Debug, Clone, Args)]
-pub struct CheckArgs {
-    /// A history file, a run folder, a Jepsen store folder, or - for standard input
-    #[arg(value_name = "FILE")]
-    pub file: PathBuf,
-    /// The consistency model, e.g. register, cas-register, kv, append-list, fifo-queue, mutex
-    /// (docs/histories.md) [default: the model named in a Whitewater history]
-    #[arg(long, value_name = "MODEL")]
-    pub model: Option<String>,
-    /// A workload whose model and checks judge the history, e.g. set, queue, lock, bank
-    /// (docs/workloads.md lists them)
-    #[arg(long, value_name = "WORKLOAD", conflicts_with_all = ["model", "checks"])]
-    pub workload: Option<String>,
-    /// A specialised check, with or without a model (repeatable): set, log, queue, unordered-queue,
-    /// lock, leader-election, counter, final-counter, unique-ids, watch, bank, echo, eventual-set,
-    /// kafka, list-append, rw-register or positions
-    #[arg(long = "check", value_name = "CHECK")]
-    pub checks: Vec<String>,
-    /// Consistency model for the list-append and rw-register checks (repeatable): read-uncommitted,
-    /// read-committed, snapshot-isolation, repeatable-read, serializable, strict-serializable,
-    /// strong-session-serializable, strong-session-snapshot-isolation, strong-snapshot-isolation,
-    /// read-atomic, causal, pram, monotonic-reads, monotonic-writes, read-your-writes or
-    /// writes-follow-reads [default: the run's model, otherwise strict-serializable]
-    #[arg(long = "consistency-model", value_name = "MODEL")]
-    pub consistency_models: Vec<String>,
-    /// Report every key that is not linearizable instead of stopping at the first
-    #[arg(long, conflicts_with = "verify")]
-    pub all: bool,
-    /// The file's format: auto, jsonl, binary, jepsen-log, edn, elle-json or porcupine-kv
-    #[arg(long, value_name = "FORMAT", default_value = "auto")]
-    pub format: String,
-    /// Where to find keys: `tuple` reads values as `[key value]`, as in Jepsen's independent tests;
-    /// `field` uses only the key field; `auto` uses tuples if they are unambiguous
-    #[arg(long, value_name = "PLACE", default_value = "auto")]
-    pub keys: KeysArg,
-    /// The value before the first operation, as EDN, e.g. 0, nil or {:x 0, :y 0}
-    #[arg(long, value_name = "VALUE")]
-    pub initial: Option<String>,
-    /// Meaning of a nil read: `observe` (there was no value) or `any` (the value is unknown)
-    #[arg(long, value_name = "MEANING", default_value = "observe")]
-    pub nil_reads: NilReadsArg,
-    /// Meaning of a failed compare-and-set: `observed` (it saw another value) or `no-effect` (only
-    /// that it did not happen) [default: observed for jepsen-log, otherwise no-effect]
-    #[arg(long, value_name = "MEANING")]
-    pub failed_cas: Option<FailedCasArg>,
-    /// Compare numbers by value, so that 17, 17.0 and "17" are equal
-    #[arg(long)]
-    pub numbers_by_value: bool,
-    /// If the verdict is valid, write a proof: the linearization order of each key
-    #[arg(long, value_name = "CERT", conflicts_with = "verify")]
-    pub certificate: Option<PathBuf>,
-    /// Write the report into this HTML file
-    #[arg(long, value_name = "FILE", conflicts_with = "verify")]
-    pub report: Option<PathBuf>,
-    /// Verify a proof written by --certificate instead of checking the history; the other options
-    /// must be the same
-    #[arg(long, value_name = "CERT", conflicts_with_all = ["check_time", "check_memory"])]
-    pub verify: Option<PathBuf>,
-    /// Limits.
-    #[command(flatten)]
-    pub limits: LimitArgs,
     /// How the verdict is printed.
     #[command(flatten)]
     pub output: OutputArgs,
@@ -213,35 +131,6 @@ pub struct ConvertArgs {
     /// Overwrite OUT if it exists
     #[arg(long)]
     pub force: bool,
-}
-
-/// Where the keys of operations are.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
-pub enum KeysArg {
-    /// In the values if they are unambiguously tuples, otherwise in a field.
-    Auto,
-    /// In the values: [key value].
-    Tuple,
-    /// In a separate field.
-    Field,
-}
-
-/// The meaning of a nil read.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
-pub enum NilReadsArg {
-    /// Nothing was there.
-    Observe,
-    /// The value is unknown, so the read is always legal.
-    Any,
-}
-
-/// The meaning of a failed compare-and-set.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
-pub enum FailedCasArg {
-    /// It found another value.
-    Observed,
-    /// It did not happen, for whatever reason.
-    NoEffect,
 }
 
 /// `replay`.

@@ -5,16 +5,17 @@
 use std::fs;
 use std::panic;
 use std::process;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use std::thread;
 use std::time::{Duration, Instant};
 
 use checkers::{Cancel, Check, Limits, Report};
+use parking_lot::Mutex;
 
-use super::args::CheckArgs;
 use super::print;
 use crate::exit::Exit;
 use crate::judge::Judged;
+use crate::options::LimitArgs;
 use crate::report::json::{self, Document};
 use crate::report::text;
 use crate::units::ms;
@@ -56,8 +57,7 @@ struct Watch {
 
 impl Bounds {
     /// Starts enforcing the limits.
-    pub fn new(args: &CheckArgs) -> Self {
-        let json = args.output.json;
+    pub fn new(limits: &LimitArgs, json: bool) -> Self {
         let cancel = Cancel::new();
         let refused =
             "the system refused more memory (hint: ulimit -v, or the limit of the container)";
@@ -77,8 +77,8 @@ impl Bounds {
             report_missing_signal_stacks();
         }
         let begin = Instant::now();
-        let time = args.limits.check_time.map(Duration::from_millis);
-        let memory_kib = args.limits.check_memory.map(|mib| mib.saturating_mul(1024));
+        let time = limits.check_time.map(Duration::from_millis);
+        let memory_kib = limits.check_memory.map(|mib| mib.saturating_mul(1024));
         let watch = Arc::new(Mutex::new(Watch {
             deadline: time.and_then(|time| begin.checked_add(time)),
             activity: "reading the history",
@@ -104,7 +104,7 @@ impl Bounds {
 
     /// Returns the budget left for the engines after reading the history.
     pub fn left(&self, limits: Limits) -> Limits {
-        let mut watch = lock(&self.watch);
+        let mut watch = self.watch.lock();
         watch.activity = "judging the history";
         watch.deadline = watch.deadline.map(|deadline| deadline + GRACE);
         let time_ms = self.time.map_or(limits.time_ms, |time| {
@@ -128,7 +128,7 @@ impl Bounds {
 
     /// Stops the watchdog once the check has a verdict.
     pub fn end(&self) {
-        lock(&self.watch).is_over = true;
+        self.watch.lock().is_over = true;
     }
 }
 
@@ -143,16 +143,12 @@ fn report_missing_signal_stacks() {
     }));
 }
 
-fn lock(watch: &Mutex<Watch>) -> MutexGuard<'_, Watch> {
-    watch.lock().unwrap_or_else(PoisonError::into_inner)
-}
-
 /// Exits the process if the check exceeds a limit.
 fn enforce_limits(watch: &Mutex<Watch>, memory_kib: Option<u64>, cancel: &Cancel, json: bool) {
     loop {
         thread::sleep(PERIOD);
         // Hold the lock until exit, so that nothing else is printed.
-        let watch = lock(watch);
+        let watch = watch.lock();
         if watch.is_over {
             return;
         }

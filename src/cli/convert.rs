@@ -6,16 +6,17 @@ use std::path::{Path, PathBuf};
 use std::thread;
 use std::time::Duration;
 
+use basics::{Context, Error, Result};
 use histories::{Format, History};
 
 use super::args::ConvertArgs;
-use super::fail;
+use super::remark;
 use crate::exit::Exit;
 use crate::import::arguments::require_invocations;
 use crate::import::input::{Source, format_named};
+use crate::import::options::CheckOptions;
 use crate::interrupt::{ENDED_BY_SIGNAL, Interrupt};
 use crate::plan::criteria::Criteria;
-use crate::report::progress::say;
 
 /// The file extension of each format.
 const EXTENSIONS: [(&str, Format); 5] = [
@@ -27,14 +28,7 @@ const EXTENSIONS: [(&str, Format); 5] = [
 ];
 
 /// Reads IN and writes OUT.
-pub fn convert(args: &ConvertArgs) -> Exit {
-    match try_convert(args) {
-        Ok(()) => Exit::Valid,
-        Err(problem) => fail(Exit::Usage, problem),
-    }
-}
-
-fn try_convert(args: &ConvertArgs) -> Result<(), String> {
+pub fn convert(args: &ConvertArgs) -> Result<Exit> {
     let output = &args.output;
     let format = match args.to.as_str() {
         "auto" => format_from_extension(output)?,
@@ -43,55 +37,60 @@ fn try_convert(args: &ConvertArgs) -> Result<(), String> {
     if output.exists() && !args.force {
         return Err(exists(output));
     }
-    let source = Source {
-        file: &args.input,
-        format: &args.from,
+    let options = CheckOptions {
+        format: args.from.clone(),
         keys: args.keys,
         failed_cas: args.failed_cas,
-        numbers_by_value: false,
+        ..CheckOptions::default()
+    };
+    let source = Source {
+        file: &args.input,
+        options: &options,
+        remark: &remark,
     };
     let (history, _) = source.read()?;
     // OUT would have invocations, and no longer show that their arguments are made up.
     require_invocations(&history, &Criteria::default())
-        .map_err(|why| format!("{}: {why}", args.input.display()))?;
+        .map_err(|why| why.within(args.input.display()))?;
     write(&history, format, output, args.force)?;
     let left_out = histories::left_out(&history, format);
     if !left_out.is_empty() {
-        say(format_args!(
-            "whitewater: {format} has no place for {}: left out",
+        remark(format!(
+            "{format} has no place for {}: left out",
             left_out.join(", ")
         ));
     }
-    say(format_args!(
-        "whitewater: {} holds {} events, as {format}",
+    remark(format!(
+        "{} holds {} events, as {format}",
         output.display(),
         history.events.len()
     ));
-    Ok(())
+    Ok(Exit::Valid)
 }
 
 /// Infers the format from a file's extension.
-fn format_from_extension(file: &Path) -> Result<Format, String> {
+fn format_from_extension(file: &Path) -> Result<Format> {
     let extension = file.extension().and_then(|extension| extension.to_str());
     let known = EXTENSIONS
         .iter()
         .find(|(known, _)| Some(*known) == extension);
     known.map(|(_, format)| *format).ok_or_else(|| {
         let names = Format::ALL.map(Format::name).join(", ");
-        format!(
-            "the ending of {} does not tell its format (hint: --to with one of {names})",
+        Error::usage(format!(
+            "the ending of {} does not tell its format",
             file.display()
-        )
+        ))
+        .with_hint(format!("--to with one of {names}"))
     })
 }
 
 /// Writes the history to a temporary file, verifies that it reads back unchanged, and moves it into
 /// place. OUT is always either the old file or the complete new one.
-fn write(history: &History, format: Format, output: &Path, force: bool) -> Result<(), String> {
+fn write(history: &History, format: Format, output: &Path, force: bool) -> Result<()> {
     let temporary = temporary_path(output);
     remove_on_signal(temporary.clone());
     let written = write_new(history, format, &temporary)
-        .map_err(|why| format!("{}: {why}", output.display()))
+        .map_err(|why| why.within(output.display()))
         .and_then(|()| verify_round_trip(history, format, &temporary, output))
         .and_then(|()| put_in_place(&temporary, output, force));
     // Best effort: a successful rename has already removed it.
@@ -119,33 +118,34 @@ fn temporary_path(output: &Path) -> PathBuf {
     output.with_file_name(format!(".{name}.{}.new", std::process::id()))
 }
 
-fn write_new(history: &History, format: Format, path: &Path) -> Result<(), String> {
-    let file = File::create_new(path).map_err(|error| format!("cannot be written: {error}"))?;
+fn write_new(history: &History, format: Format, path: &Path) -> Result<()> {
+    let file = File::create_new(path).or_usage("cannot be written")?;
     let mut out = BufWriter::new(file);
-    histories::write(history, format, &mut out).map_err(|error| error.to_string())?;
+    histories::write(history, format, &mut out).map_err(Error::usage)?;
     out.flush()
         .and_then(|()| out.get_ref().sync_all())
-        .map_err(|error| format!("cannot be written: {error}"))
+        .or_usage("cannot be written")
 }
 
 /// Reads the output back to detect data that the format cannot express.
-fn verify_round_trip(
-    history: &History,
-    format: Format,
-    path: &Path,
-    output: &Path,
-) -> Result<(), String> {
+fn verify_round_trip(history: &History, format: Format, path: &Path, output: &Path) -> Result<()> {
     let name = output.display();
     let again = histories::read_file(path, Some(format)).map_err(|error| {
         let kind = error.kind;
-        format!("{name}: cannot be expressed in {format}: it would not be read back: {kind}")
+        Error::usage(format!(
+            "{name}: cannot be expressed in {format}: it would not be read back: {kind}"
+        ))
     })?;
-    histories::compare(history, &again, format).map_err(|error| format!("{name}: {error}"))
+    histories::compare(history, &again, format).or_usage(name)
 }
 
 /// Moves the temporary file to `output`.
-fn put_in_place(temporary: &Path, output: &Path, force: bool) -> Result<(), String> {
-    let cannot = |error: io::Error| format!("{}: cannot be written: {error}", output.display());
+fn put_in_place(temporary: &Path, output: &Path, force: bool) -> Result<()> {
+    let cannot = |error: io::Error| {
+        Error::usage("cannot be written")
+            .with_source(error)
+            .within(output.display())
+    };
     if force {
         return fs::rename(temporary, output).map_err(cannot);
     }
@@ -158,9 +158,6 @@ fn put_in_place(temporary: &Path, output: &Path, force: bool) -> Result<(), Stri
     }
 }
 
-fn exists(output: &Path) -> String {
-    format!(
-        "{} exists already (hint: --force writes over it)",
-        output.display()
-    )
+fn exists(output: &Path) -> Error {
+    Error::usage(format!("{} exists already", output.display())).with_hint("--force writes over it")
 }

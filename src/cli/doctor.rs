@@ -1,19 +1,18 @@
 //! `whitewater doctor`: checks this machine's capabilities and explains how to enable missing ones.
 
+use basics::{Context, Error, Result};
 use cluster::remote::HostFacts;
 use faults::Unavailable;
 
 use super::args::DoctorArgs;
-use super::run::listen;
-use super::{fail, print};
+use super::{complain, interrupt, print, print_json};
 use crate::exit::Exit;
 use crate::plan;
 use crate::plan::options::PlanArgs;
-use crate::report::json;
 
 /// Tests each capability and prints the results. A missing capability is not an error unless it was
 /// explicitly requested.
-pub fn doctor(args: &DoctorArgs) -> Exit {
+pub fn doctor(args: &DoctorArgs) -> Result<Exit> {
     if !args.hosts.is_empty() {
         return hosts(args);
     }
@@ -25,8 +24,8 @@ pub fn doctor(args: &DoctorArgs) -> Exit {
     }
     let abilities = cluster::doctor::examine();
     if args.json {
-        print(&format!("{}\n", json::to_text(&abilities)));
-        return Exit::Valid;
+        print_json(&abilities);
+        return Ok(Exit::Valid);
     }
     let width = abilities
         .iter()
@@ -56,70 +55,52 @@ pub fn doctor(args: &DoctorArgs) -> Exit {
         ),
         (cluster::Mode::Plain, None) => "\nRuns here are in plain mode.\n".to_owned(),
     });
-    Exit::Valid
+    Ok(Exit::Valid)
 }
 
 /// Starts a very short run, which fails if any of these fault kinds is unavailable.
-fn require(kinds: &str) -> Exit {
+fn require(kinds: &str) -> Result<Exit> {
     let args = PlanArgs {
         faults: Some(kinds.to_owned()),
         ..PlanArgs::default()
     };
-    let plan = match plan::make(&args, Some(1), 0) {
-        Ok(plan) => plan,
-        Err(error) => return fail(Exit::Usage, error),
-    };
-    let store = match tempfile::tempdir() {
-        Ok(store) => store,
-        Err(error) => return fail(Exit::NotRun, format!("failed to make a folder: {error}")),
-    };
-    let interrupt = match listen() {
-        Ok(interrupt) => interrupt,
-        Err(exit) => return exit,
-    };
-    let outcome = match crate::run::run(&plan, store.path(), &interrupt, &mut |_| {}) {
-        Ok(outcome) => outcome,
-        Err(error) => return fail(Exit::NotRun, error),
-    };
-    match outcome.why_not_made() {
-        Some(why) => fail(Exit::NotRun, why),
-        None => {
-            let kinds: Vec<&str> = plan.faults.kinds.keys().map(|kind| kind.name()).collect();
-            print(&format!("possible here: {}\n", kinds.join(", ")));
-            Exit::Valid
-        }
+    let plan = plan::make(&args, Some(1), 0).map_err(Error::usage)?;
+    let store = tempfile::tempdir().or_failed("failed to make a folder")?;
+    let outcome = crate::run::run(&plan, store.path(), &interrupt()?, &mut |_| {})?;
+    if let Some(why) = outcome.why_not_made() {
+        return Err(Error::failed(why));
     }
+    let kinds: Vec<&str> = plan.faults.kinds.keys().map(|kind| kind.name()).collect();
+    print(&format!("possible here: {}\n", kinds.join(", ")));
+    Ok(Exit::Valid)
 }
 
 /// Checks the Docker engine. An unusable engine is an error, because the user requested it.
-fn docker(args: &DoctorArgs) -> Exit {
-    let found = match cluster::remote::docker::examine() {
-        Ok(found) => found,
-        Err(error) => return fail(Exit::NotRun, error),
-    };
+fn docker(args: &DoctorArgs) -> Result<Exit> {
+    let found = cluster::remote::docker::examine().map_err(Error::failed)?;
     if args.json {
         let document =
             serde_json::json!({ "engine": found.engine, "abilities": abilities(&found.facts) });
-        print(&format!("{}\n", json::to_text(&document)));
-        return Exit::Valid;
+        print_json(&document);
+        return Ok(Exit::Valid);
     }
     print(&format!(
         "{}\nyes  containers of an image, and this program runs there: kills, pauses\n",
         found.engine
     ));
     show(found.facts);
-    Exit::Valid
+    Ok(Exit::Valid)
 }
 
 /// Checks each host. An unusable host is an error, because the user named it.
-fn hosts(args: &DoctorArgs) -> Exit {
+fn hosts(args: &DoctorArgs) -> Result<Exit> {
     let mut exit = Exit::Valid;
     let mut documents = Vec::new();
     for (host, facts) in args.hosts.iter().zip(cluster::remote::examine(&args.hosts)) {
         let facts = match facts {
             Ok(facts) => facts,
             Err(error) => {
-                exit = fail(Exit::NotRun, error);
+                exit = complain(Error::failed(error));
                 continue;
             }
         };
@@ -135,9 +116,9 @@ fn hosts(args: &DoctorArgs) -> Exit {
         show(facts);
     }
     if args.json {
-        print(&format!("{}\n", json::to_text(&documents)));
+        print_json(&documents);
     }
-    exit
+    Ok(exit)
 }
 
 fn abilities(facts: &HostFacts) -> Vec<serde_json::Value> {

@@ -1,21 +1,21 @@
 //! `whitewater heal`: cleans up after killed runs, locally, on hosts or in a Docker engine.
 
+use basics::{Error, Result};
 use cluster::remote::{self, Healed, RemoteError};
 
 use super::args::{HealArgs, HealPlace};
-use super::{fail, print};
+use super::{complain, print, print_json};
 use crate::exit::Exit;
-use crate::report::json;
 
 /// Cleans up and prints the actions taken. Safe to repeat, or to run with nothing to clean up.
-pub fn heal(args: &HealArgs) -> Exit {
+pub fn heal(args: &HealArgs) -> Result<Exit> {
     let mut exit = Exit::Valid;
     let mut documents = Vec::new();
     for (place, healed) in clean_up(&args.place) {
         let runs = match healed {
             Ok(runs) => runs,
             Err(error) => {
-                exit = fail(Exit::NotRun, error);
+                exit = complain(Error::failed(error));
                 continue;
             }
         };
@@ -39,9 +39,9 @@ pub fn heal(args: &HealArgs) -> Exit {
         }
     }
     if args.json {
-        print(&format!("{}\n", json::to_text(&documents)));
+        print_json(&documents);
     }
-    exit
+    Ok(exit)
 }
 
 /// Cleans up each location and returns the actions taken per run.

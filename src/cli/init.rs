@@ -4,10 +4,11 @@ use std::fs::File;
 use std::io::{BufRead, ErrorKind, IsTerminal, Write};
 use std::path::{Path, PathBuf};
 
+use basics::{Context, Error, Result};
 use systems::Definition;
 
 use super::args::{InitArgs, InitClient};
-use super::{fail, print};
+use super::print;
 use crate::exit::Exit;
 use crate::report::progress::say;
 
@@ -35,29 +36,22 @@ struct Answers {
 }
 
 /// Writes the files. On a terminal, prompts for missing options.
-pub fn init(args: &InitArgs) -> Exit {
-    let answers = match ask(args) {
-        Ok(answers) => answers,
-        Err(error) => return fail(Exit::Usage, format!("failed to read an answer: {error}")),
-    };
+pub fn init(args: &InitArgs) -> Result<Exit> {
+    let answers = ask(args).or_usage("failed to read an answer")?;
     let Some(words) = shlex::split(&answers.command).filter(|words| !words.is_empty()) else {
         let command = &answers.command;
         let why = format!("the command {command:?} is empty, or a quote in it is not closed");
-        return fail(Exit::Usage, why);
+        return Err(Error::usage(why));
     };
     let text = definition(&answers, &words, &args.dir);
-    if let Err(problem) = Definition::parse(&text) {
-        return fail(Exit::Usage, problem);
-    }
+    Definition::parse(&text).map_err(Error::usage)?;
     let path = args.dir.join(format!("{}.toml", answers.name));
     let mut files = vec![(path.clone(), text)];
     if answers.client == InitClient::Program {
         let client = args.dir.join(format!("{}-client.py", answers.name));
         files.push((client, filled(CLIENT, &answers)));
     }
-    if let Err(problem) = write(&files, args.force) {
-        return fail(Exit::Usage, problem);
-    }
+    write(&files, args.force)?;
     let shown = match path.has_root() || path.components().count() > 1 {
         true => path.display().to_string(),
         false => format!("./{}", path.display()),
@@ -65,14 +59,14 @@ pub fn init(args: &InitArgs) -> Exit {
     print(&format!(
         "Look through what the comments say, then:\n  whitewater systems {shown}\n  whitewater run --system {shown}\n"
     ));
-    Exit::Valid
+    Ok(Exit::Valid)
 }
 
 /// Writes the files. Unless `overwrite` is set, writes none if any already exists.
-fn write(files: &[(PathBuf, String)], overwrite: bool) -> Result<(), String> {
+fn write(files: &[(PathBuf, String)], overwrite: bool) -> Result<()> {
     let exists_error = |path: &Path| {
         let path = path.display();
-        format!("{path} is there already (hint: --force writes over it)")
+        Error::usage(format!("{path} is there already")).with_hint("--force writes over it")
     };
     let taken = files.iter().find(|(path, _)| !overwrite && path.exists());
     if let Some((path, _)) = taken {
@@ -86,7 +80,7 @@ fn write(files: &[(PathBuf, String)], overwrite: bool) -> Result<(), String> {
         let written = file.and_then(|mut file| file.write_all(text.as_bytes()));
         written.map_err(|error| match error.kind() {
             ErrorKind::AlreadyExists => exists_error(path),
-            _ => format!("failed to write {}: {error}", path.display()),
+            _ => Error::usage(format!("failed to write {}", path.display())).with_source(error),
         })?;
         print(&format!("wrote {}\n", path.display()));
     }

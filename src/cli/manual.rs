@@ -2,10 +2,11 @@
 
 use std::path::PathBuf;
 
+use basics::{Context, Result};
 use clap::{Args, CommandFactory};
 
 use super::args::Cli;
-use super::{fail, print};
+use super::print;
 use crate::exit::Exit;
 
 /// `completions`.
@@ -24,22 +25,17 @@ pub struct ManArgs {
 }
 
 /// Prints a shell's completion script.
-pub fn completions(args: &CompletionsArgs) -> Exit {
+pub fn completions(args: &CompletionsArgs) -> Result<Exit> {
     let mut script = Vec::new();
     clap_complete::generate(args.shell, &mut Cli::command(), "whitewater", &mut script);
     print(&String::from_utf8_lossy(&script));
-    Exit::Valid
+    Ok(Exit::Valid)
 }
 
 /// Writes a man page for each command.
-pub fn man(args: &ManArgs) -> Exit {
-    match std::fs::create_dir_all(&args.folder)
+pub fn man(args: &ManArgs) -> Result<Exit> {
+    std::fs::create_dir_all(&args.folder)
         .and_then(|()| clap_mangen::generate_to(Cli::command(), &args.folder))
-    {
-        Ok(()) => Exit::Valid,
-        Err(error) => fail(
-            Exit::Usage,
-            format!("failed to write into {}: {error}", args.folder.display()),
-        ),
-    }
+        .or_usage(format!("failed to write into {}", args.folder.display()))?;
+    Ok(Exit::Valid)
 }

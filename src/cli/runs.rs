@@ -2,10 +2,11 @@
 
 use std::io::IsTerminal;
 
+use basics::{Error, Result};
 use clap::Args;
 
 use super::args::RunsArgs;
-use super::{fail, print};
+use super::print;
 use crate::exit::Exit;
 use crate::store::RunFolder;
 use crate::store::catalog::{self, Entry, FIELDS};
@@ -38,12 +39,9 @@ pub struct RunFilter {
 }
 
 /// Lists the stored runs, newest first.
-pub fn runs(args: &RunsArgs) -> Exit {
+pub fn runs(args: &RunsArgs) -> Result<Exit> {
     let store = &args.store.store;
-    let folders = match RunFolder::list(store) {
-        Ok(folders) => folders,
-        Err(error) => return fail(Exit::Usage, error),
-    };
+    let folders = RunFolder::list(store).map_err(Error::usage)?;
     let RunFilter {
         verdict,
         cause,
@@ -77,7 +75,7 @@ pub fn runs(args: &RunsArgs) -> Exit {
             if folders.is_empty() { "" } else { "such " },
             store.display()
         ));
-        return Exit::Valid;
+        return Ok(Exit::Valid);
     }
     let widths = FIELDS.map(|name| {
         entries
@@ -111,5 +109,5 @@ pub fn runs(args: &RunsArgs) -> Exit {
             .iter()
             .for_each(|reason| print(&format!("    {}\n", one_line(reason))));
     }
-    Exit::Valid
+    Ok(Exit::Valid)
 }

@@ -2,10 +2,10 @@
 
 use std::net::{IpAddr, TcpListener};
 
+use basics::{Error, Result};
 use clap::Args;
 
 use super::args::StoreArgs;
-use super::fail;
 use crate::exit::Exit;
 use crate::report::progress::say;
 
@@ -24,14 +24,11 @@ pub struct ServeArgs {
 }
 
 /// Serves the store until the process is terminated.
-pub fn serve(args: &ServeArgs) -> Exit {
+pub fn serve(args: &ServeArgs) -> Result<Exit> {
     let store = &args.store.store;
     if !store.is_dir() {
-        let store = store.display();
-        return fail(
-            Exit::Usage,
-            format!("there is no folder {store} (hint: make a run first, or --store DIR)"),
-        );
+        let error = Error::usage(format!("there is no folder {}", store.display()));
+        return Err(error.with_hint("make a run first, or --store DIR"));
     }
     let Err(error) = TcpListener::bind((args.host, args.port)).and_then(|listener| {
         say(format_args!(
@@ -42,8 +39,7 @@ pub fn serve(args: &ServeArgs) -> Exit {
         crate::report::serve::serve(store, listener)
     });
     let (host, port) = (args.host, args.port);
-    fail(
-        Exit::NotRun,
-        format!("failed to serve on port {port} of {host}: {error} (hint: --port, --host)"),
-    )
+    let error =
+        Error::failed(format!("failed to serve on port {port} of {host}")).with_source(error);
+    Err(error.with_hint("--port, --host"))
 }

@@ -3,15 +3,15 @@
 use std::path::Path;
 use std::sync::Arc;
 
+use basics::{Error, Result};
 use serde::Serialize;
 use systems::{BUILTIN, Definition};
 
 use super::args::SystemsArgs;
-use super::{fail, print};
+use super::{print, print_json};
 use crate::exit::Exit;
 use crate::plan::programs;
 use crate::plan::{PlanError, SystemPlan};
-use crate::report::json;
 
 /// One entry of the listing.
 #[derive(Debug, Serialize)]
@@ -33,25 +33,22 @@ struct Listed {
 }
 
 /// Locates each system's program. A missing program is reported but is not an error.
-pub fn systems(args: &SystemsArgs) -> Exit {
+pub fn systems(args: &SystemsArgs) -> Result<Exit> {
     let names: Vec<String> = match &args.systems[..] {
         [] => BUILTIN.iter().map(|(name, _)| (*name).to_owned()).collect(),
         names => names.to_vec(),
     };
     let found: Result<Vec<Listed>, PlanError> = names.iter().map(|name| inspect(name)).collect();
-    let found = match found {
-        Ok(found) => found,
-        Err(error) => return fail(Exit::Usage, error),
-    };
+    let found = found.map_err(Error::usage)?;
     if args.json {
-        print(&format!("{}\n", json::to_text(&found)));
-        return Exit::Valid;
+        print_json(&found);
+        return Ok(Exit::Valid);
     }
     let width = found.iter().map(|system| system.name.len()).max();
     for system in &found {
         print(&describe(system, width.unwrap_or(0)));
     }
-    Exit::Valid
+    Ok(Exit::Valid)
 }
 
 fn inspect(name: &str) -> Result<Listed, PlanError> {

@@ -3,6 +3,7 @@
 
 use std::collections::HashSet;
 
+use basics::{Error, Result};
 use checkers::ModelKind;
 use histories::{EventType, History, Operation, Outcome, Process, Value};
 
@@ -30,14 +31,14 @@ pub const REMOVALS: [&str; 4] = ["dequeue", "drain", "pop", "remove-min"];
 /// # Errors
 ///
 /// The message names the first such operation.
-pub fn require(history: &History, criteria: &Criteria) -> Result<(), String> {
+pub fn require(history: &History, criteria: &Criteria) -> Result<()> {
     require_invocations(history, criteria)?;
     let names = [&WRITES[..], &["echo", "remove"]].concat();
     named_late(history, criteria, &names).map_or(Ok(()), Err)
 }
 
 /// Describes the first of these operations that has a value only in its completion.
-pub fn named_late(history: &History, criteria: &Criteria, names: &[&str]) -> Option<String> {
+pub fn named_late(history: &History, criteria: &Criteria, names: &[&str]) -> Option<Error> {
     let events = &history.events;
     let names: Vec<_> = names.iter().filter_map(|f| events.symbol(f)).collect();
     let is_blank = |at: usize| {
@@ -64,11 +65,13 @@ pub fn named_late(history: &History, criteria: &Criteria, names: &[&str]) -> Opt
         true => "; if it is the new count, call the operation add-and-get",
         false => "",
     };
-    Some(format!(
-        "{} has a value only in the completion (hint: name the argument in the invocation, because \
-         an unknown outcome has no result{other})",
+    let error = Error::usage(format!(
+        "{} has a value only in the completion",
         located(&late)
-    ))
+    ));
+    Some(error.with_hint(format!(
+        "name the argument in the invocation, because an unknown outcome has no result{other}"
+    )))
 }
 
 /// Refuses a history without invocations, unless the completions repeat the arguments.
@@ -76,7 +79,7 @@ pub fn named_late(history: &History, criteria: &Criteria, names: &[&str]) -> Opt
 /// # Errors
 ///
 /// The message names the first operation whose argument is not known.
-pub fn require_invocations(history: &History, criteria: &Criteria) -> Result<(), String> {
+pub fn require_invocations(history: &History, criteria: &Criteria) -> Result<()> {
     if history.has_invocations() {
         return Ok(());
     }
@@ -102,21 +105,21 @@ pub fn require_invocations(history: &History, criteria: &Criteria) -> Result<(),
         (f, value) => WRITES.contains(&f) && is_acknowledgement(value),
     };
     if let Some(one) = operations.iter().find(is_unknown) {
-        return Err(format!(
-            "{} has no invocation, and its value {} does not tell the argument (hint: record the \
-             invocations too)",
+        return Err(Error::usage(format!(
+            "{} has no invocation, and its value {} does not tell the argument",
             located(one),
             one.input
-        ));
+        ))
+        .with_hint("record the invocations too"));
     }
     match without_owner(&operations, criteria) {
         None => Ok(()),
-        Some(one) => Err(format!(
-            "{} has no invocation, and its value {} does not tell whose lock it is (hint: record the \
-             invocations too, or values such as {{:client 1, :token 7}})",
+        Some(one) => Err(Error::usage(format!(
+            "{} has no invocation, and its value {} does not tell whose lock it is",
             located(one),
             one.input
-        )),
+        ))
+        .with_hint("record the invocations too, or values such as {:client 1, :token 7}")),
     }
 }
 

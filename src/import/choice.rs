@@ -2,17 +2,17 @@
 
 use std::str::FromStr;
 
+use basics::{Error, Result};
 use checkers::{Analysis, Consistency, ModelKind, ModelOptions, NilReads};
 use histories::{Format, History, Outcome, Tuples, Value};
 use workloads::Workload;
 
+use super::options::{KeysArg, NilReadsArg};
 use super::{balances, dialects, inference};
-use crate::cli::args::{CheckArgs, KeysArg, NilReadsArg};
 use crate::import::arguments;
-use crate::import::input::{Form, history_file, suggest};
+use crate::import::input::{Form, Source, history_file, suggest};
 use crate::plan::criteria::Criteria;
 use crate::plan::named_models::bounds;
-use crate::report::progress::say;
 
 /// Jepsen's names for workloads and checkers that have another name here.
 const JEPSENS: [(&str, Analysis); 5] = [
@@ -36,48 +36,51 @@ const SEQUENTIAL: &str = "without invocations, the operations are taken to run o
 /// Applies the options to the criteria, and adapts the history to them. Returns the criteria, and
 /// notes on all that was assumed.
 pub fn resolve(
-    args: &CheckArgs,
+    source: &Source<'_>,
     history: &mut History,
     form: Form,
-) -> Result<(Criteria, Vec<String>), String> {
-    let file = args.file.display();
-    let (mut criteria, explanation) = criteria(args, history)?;
-    let models = args.consistency_models.iter().map(|name| consistency(name));
+) -> Result<(Criteria, Vec<String>)> {
+    let (file, options) = (source.file.display(), source.options);
+    let (mut criteria, explanation) = criteria(source, history)?;
+    let models = options
+        .consistency_models
+        .iter()
+        .map(|name| consistency(name));
     let models: Vec<Consistency> = models.collect::<Result<_, _>>()?;
     if !models.is_empty() {
         criteria.consistency = models;
     }
     if !criteria.consistency.is_empty() && !criteria.has_transactions() {
-        return Err(
-            "--consistency-model does nothing without the check list-append or rw-register"
-                .to_owned(),
-        );
+        return Err(Error::usage(
+            "--consistency-model does nothing without the check list-append or rw-register",
+        ));
     }
-    if let Some(initial) = args.initial.as_deref().map(initial_value).transpose()? {
-        criteria.initial = Some(match args.numbers_by_value {
+    if let Some(initial) = options.initial.as_deref().map(initial_value).transpose()? {
+        criteria.initial = Some(match options.numbers_by_value {
             true => initial.with_unified_numbers(),
             false => initial,
         });
     }
     if form.is_respelled && joins_texts(history, &criteria) {
-        return Err(format!(
-            "{file}: appends join texts, so \"007\" and 7.0 cannot count as 7 (hint: leave out \
-             --numbers-by-value; to the model kv, 17 and \"17\" are equal anyway)"
+        return Err(Error::usage(format!(
+            "{file}: appends join texts, so \"007\" and 7.0 cannot count as 7"
+        ))
+        .with_hint(
+            "leave out --numbers-by-value; to the model kv, 17 and \"17\" are equal anyway",
         ));
     }
     let is_sequential = !history.has_invocations();
     let mut notes = Vec::new();
     if history.header.run.is_none() {
-        arguments::require(history, &criteria).map_err(|why| format!("{file}: {why}"))?;
+        arguments::require(history, &criteria).map_err(|why| why.within(&file))?;
         let origin = dialects::Origin {
-            is_stored: args.file.is_dir(),
+            is_stored: source.file.is_dir(),
             had_tuples: form.tuples == Tuples::Surely,
-            may_have_tuples: args.keys == KeysArg::Auto,
+            may_have_tuples: options.keys == KeysArg::Auto,
         };
-        notes =
-            dialects::adapt(history, &criteria, origin).map_err(|why| format!("{file}: {why}"))?;
+        notes = dialects::adapt(history, &criteria, origin).map_err(|why| why.within(&file))?;
         // Only Whitewater's own histories start with the bank workload's balances.
-        if args.initial.is_none() && criteria.is_of_bank() {
+        if options.initial.is_none() && criteria.is_of_bank() {
             notes.extend(balances::infer(history, &mut criteria));
         }
     }
@@ -85,13 +88,13 @@ pub fn resolve(
     if kind == Some(ModelKind::FifoQueue) && history.expand_drains() {
         notes.push("each drain is judged as the dequeues it stands for".to_owned());
     }
-    if matches!(args.nil_reads, NilReadsArg::Any) && !criteria.analyses.is_empty() {
+    if matches!(options.nil_reads, NilReadsArg::Any) && !criteria.analyses.is_empty() {
         notes.push("--nil-reads applies only to a model, not to the checks".to_owned());
     }
     if let Some(model) = &mut criteria.model {
         model.initial = criteria.initial.clone();
         let may_be_porcupines = match form.format {
-            Format::Edn => args.format == "auto",
+            Format::Edn => options.format == "auto",
             format => format == Format::PorcupineKv,
         };
         let is_open = model.kind == ModelKind::Kv && model.initial.is_none() && may_be_porcupines;
@@ -99,13 +102,13 @@ pub fn resolve(
             model.initial = Some(Value::from(""));
             notes.extend((form.format == Format::Edn).then(|| BLANK_KEYS.to_owned()));
         }
-        model.nil_reads = match args.nil_reads {
+        model.nil_reads = match options.nil_reads {
             NilReadsArg::Observe => NilReads::Observe,
             NilReadsArg::Any => NilReads::Any,
         };
     }
     for note in &notes {
-        say(format_args!("whitewater: {file}: {note}"));
+        (source.remark)(format!("{file}: {note}"));
     }
     // These were printed when they were found.
     notes.splice(..0, explanation);
@@ -121,24 +124,25 @@ pub fn joins_texts(history: &History, criteria: &Criteria) -> bool {
 
 /// Returns the requested criteria, or else infers them from the header or the Jepsen store. Those
 /// of a store come with an explanation.
-pub fn criteria(args: &CheckArgs, history: &History) -> Result<(Criteria, Option<String>), String> {
-    let mut names = args.workload.iter().chain(&args.checks);
+pub fn criteria(source: &Source<'_>, history: &History) -> Result<(Criteria, Option<String>)> {
+    let options = source.options;
+    let mut names = options.workload.iter().chain(&options.checks);
     // Snapshot isolation is the weakest model that forbids a long fork.
     let fork = names.any(|name| name == LONG_FORK);
     let consistency = Vec::from_iter(fork.then_some(Consistency::SnapshotIsolation));
-    if let Some(name) = &args.workload {
+    if let Some(name) = &options.workload {
         let criteria = Criteria {
             consistency,
             ..of_workload(name, history)?
         };
         return Ok((criteria, None));
     }
-    let checks = args.checks.iter().map(|name| match jepsens(name) {
+    let checks = options.checks.iter().map(|name| match jepsens(name) {
         Some(check) => Ok(check),
         None => Analysis::from_str(name)
             .map_err(|error| suggest(&error, name, Analysis::ALL.map(Analysis::as_str))),
     });
-    let model = args.model.as_deref().map(model).transpose()?;
+    let model = options.model.as_deref().map(model).transpose()?;
     let asked = Criteria {
         model: model.map(ModelOptions::new),
         analyses: checks.collect::<Result<_, _>>()?,
@@ -148,28 +152,27 @@ pub fn criteria(args: &CheckArgs, history: &History) -> Result<(Criteria, Option
     match &history.header.run {
         _ if asked != Criteria::default() => Ok((asked, None)),
         Some(run) => Ok((
-            Criteria::of_run(&run.system, &run.workload, &run.model)?,
+            Criteria::of_run(&run.system, &run.workload, &run.model).map_err(Error::usage)?,
             None,
         )),
-        None if args.file.is_dir() => {
-            let file = history_file(&args.file)?;
-            let (criteria, explanation) = inference::criteria(&file, history, args)?;
-            say(format_args!(
-                "whitewater: {}: {explanation}",
-                file.display()
-            ));
+        None if source.file.is_dir() => {
+            let file = history_file(source.file)?;
+            let (criteria, explanation) = inference::criteria(&file, history, options)?;
+            (source.remark)(format!("{}: {explanation}", file.display()));
             Ok((criteria, Some(explanation)))
         }
-        None => Err(format!(
-            "{} does not say which model to check (hint: --model with one of {}; or --workload, \
-             or --check)",
-            args.file.display(),
+        None => Err(Error::usage(format!(
+            "{} does not say which model to check",
+            source.file.display()
+        ))
+        .with_hint(format!(
+            "--model with one of {}; or --workload, or --check",
             ModelKind::ALL.map(ModelKind::as_str).join(", ")
-        )),
+        ))),
     }
 }
 
-fn of_workload(name: &str, history: &History) -> Result<Criteria, String> {
+fn of_workload(name: &str, history: &History) -> Result<Criteria> {
     let own = workloads::by_name(name);
     // Our `append` has one list and the operations `append` and `read`. Jepsen's has transactions.
     let is_own = own.is_ok() && history.events.symbol("txn").is_none();
@@ -180,7 +183,7 @@ fn of_workload(name: &str, history: &History) -> Result<Criteria, String> {
         });
     }
     let own = own.map_err(|error| suggest(&error, name, workloads::ALL.map(Workload::name)))?;
-    Criteria::of_workload(own.name(), own.model().unwrap_or_default())
+    Criteria::of_workload(own.name(), own.model().unwrap_or_default()).map_err(Error::usage)
 }
 
 fn jepsens(name: &str) -> Option<Analysis> {
@@ -188,17 +191,17 @@ fn jepsens(name: &str) -> Option<Analysis> {
     known.map(|(_, check)| check)
 }
 
-fn model(name: &str) -> Result<ModelKind, String> {
+fn model(name: &str) -> Result<ModelKind> {
     ModelKind::from_str(name).map_err(|error| {
         match Analysis::from_str(name).is_ok() || jepsens(name).is_some() {
-            true => format!("{error} (hint: --check {name})"),
+            true => Error::usage(error).with_hint(format!("--check {name}")),
             false => suggest(&error, name, ModelKind::ALL.map(ModelKind::as_str)),
         }
     })
 }
 
 /// Parses a consistency model, also under the other names that Elle has for it.
-fn consistency(name: &str) -> Result<Consistency, String> {
+fn consistency(name: &str) -> Result<Consistency> {
     Consistency::from_str(name).or_else(|error| match bounds(name) {
         Some((weaker, stronger)) if weaker == stronger => Ok(weaker),
         _ => Err(suggest(
@@ -209,9 +212,10 @@ fn consistency(name: &str) -> Result<Consistency, String> {
     })
 }
 
-fn initial_value(text: &str) -> Result<Value, String> {
-    histories::edn::parse_value(text)
-        .map_err(|error| format!("--initial {text}: {error} (hint: e.g. 0, nil or {{:x 0, :y 0}})"))
+fn initial_value(text: &str) -> Result<Value> {
+    histories::edn::parse_value(text).map_err(|error| {
+        Error::usage(format!("--initial {text}: {error}")).with_hint("e.g. 0, nil or {:x 0, :y 0}")
+    })
 }
 
 /// Returns true if a missing key reads as the empty string, as in Porcupine's histories. Those are

@@ -3,6 +3,7 @@
 use std::collections::{HashMap, HashSet};
 use std::mem::take;
 
+use basics::{Error, Result};
 use checkers::{Analysis, ModelKind};
 use histories::{History, Operation, Outcome, Process, Value};
 
@@ -42,11 +43,7 @@ pub fn may_apply(criteria: &Criteria) -> bool {
 /// # Errors
 ///
 /// Fails if a check would blame the system for what the history does not say.
-pub fn adapt(
-    history: &mut History,
-    criteria: &Criteria,
-    origin: Origin,
-) -> Result<Vec<String>, String> {
+pub fn adapt(history: &mut History, criteria: &Criteria, origin: Origin) -> Result<Vec<String>> {
     require_values(history)?;
     require_lists(history, criteria)?;
     let changes = changes(history, criteria, origin);
@@ -66,7 +63,9 @@ pub fn adapt(
     }
     let is_by_object = origin.had_tuples && matches!(criteria.initial, Some(Value::Map(_)));
     if criteria.has_transactions() && is_by_object && has_several_keys(&operations) {
-        return Err("with independent keys, --initial is one value for all objects".to_owned());
+        return Err(Error::usage(
+            "with independent keys, --initial is one value for all objects",
+        ));
     }
     let mut notes = Vec::new();
     for (change, note) in changes {
@@ -141,7 +140,7 @@ fn changes(history: &History, criteria: &Criteria, origin: Origin) -> Vec<(Chang
 }
 
 /// Refuses a history whose keys or values are in a field of another name.
-fn require_values(history: &History) -> Result<(), String> {
+fn require_values(history: &History) -> Result<()> {
     let events = &history.events;
     let writes = ["write", "put"].iter().any(|f| events.symbol(f).is_some());
     let operations = || (0..events.len()).filter(|at| events.process(*at) != Process::Nemesis);
@@ -153,36 +152,34 @@ fn require_values(history: &History) -> Result<(), String> {
         let mut names = history.passed_over.iter();
         let name = names.find(|name| name.eq_ignore_ascii_case(known));
         if let Some(name) = name.filter(|_| lacks(known)) {
-            return Err(format!(
-                "the field {name} is not known (hint: rename it to {known})"
-            ));
+            return Err(Error::usage(format!("the field {name} is not known"))
+                .with_hint(format!("rename it to {known}")));
         }
     }
     if writes && !history.passed_over.is_empty() && lacks("value") {
-        return Err(format!(
-            "no operation has a value (hint: if it is in one of the fields {}, rename that to value)",
+        return Err(Error::usage("no operation has a value").with_hint(format!(
+            "if it is in one of the fields {}, rename that to value",
             history.passed_over.join(", ")
-        ));
+        )));
     }
     Ok(())
 }
 
 /// Refuses sets where the order of a read is judged. They are read as sorted lists.
-fn require_lists(history: &History, criteria: &Criteria) -> Result<(), String> {
+fn require_lists(history: &History, criteria: &Criteria) -> Result<()> {
     let is_list = (criteria.model.as_ref()).is_some_and(|it| it.kind == ModelKind::AppendList);
     let is_ordered = |check: &Analysis| matches!(check, Analysis::ListAppend | Analysis::Log);
     match history.has_sets() && (is_list || criteria.analyses.iter().any(is_ordered)) {
-        true => Err(
-            "a value is a set, #{…}, which does not show the order of the appends (hint: \
-                     record lists, or judge a set with --check set)"
-                .to_owned(),
-        ),
+        true => Err(Error::usage(
+            "a value is a set, #{…}, which does not show the order of the appends",
+        )
+        .with_hint("record lists, or judge a set with --check set")),
         false => Ok(()),
     }
 }
 
 /// Refuses a history in which every element that `query` found would seem to come from nowhere.
-fn require_updates(operations: &[Operation], names: &[&str], query: &str) -> Result<(), String> {
+fn require_updates(operations: &[Operation], names: &[&str], query: &str) -> Result<()> {
     let is_update = |one: &&Operation| names.contains(&&*one.f);
     let is_query = |one: &&Operation| [query, "drain"].contains(&&*one.f);
     let has_found = |one: &Operation| match &one.output {
@@ -191,17 +188,16 @@ fn require_updates(operations: &[Operation], names: &[&str], query: &str) -> Res
     };
     let other = operations.iter().find(|one| !is_query(one));
     match other.filter(|_| !operations.iter().any(|one| is_update(&one))) {
-        Some(other) if operations.iter().filter(is_query).any(has_found) => Err(format!(
-            "no operation is called {} (hint: if {} adds the elements, rename it)",
-            names.join(" or "),
-            other.f
-        )),
+        Some(other) if operations.iter().filter(is_query).any(has_found) => Err(Error::usage(
+            format!("no operation is called {}", names.join(" or ")),
+        )
+        .with_hint(format!("if {} adds the elements, rename it", other.f))),
         _ => Ok(()),
     }
 }
 
 /// Refuses lists of balances, unless the transfers show that the accounts are numbered from 0.
-fn require_numbered_accounts(operations: &[Operation]) -> Result<(), String> {
+fn require_numbered_accounts(operations: &[Operation]) -> Result<()> {
     let reads = operations.iter().filter(|one| is_ok(one, "read"));
     let lengths = reads.filter_map(|read| Some(read.output.as_list()?.len()));
     let Some(count @ 1..) = lengths.max() else {
@@ -215,11 +211,12 @@ fn require_numbered_accounts(operations: &[Operation]) -> Result<(), String> {
     let are_listed = numbers.iter().all(|it| it.is_some_and(|it| it < count));
     match numbers.is_empty() || (are_listed && numbers.contains(&Some(0))) {
         true => Ok(()),
-        false => Err(format!(
-            "a read is a list of balances, but the transfers do not show that the accounts are 0 to \
-             {} (hint: record a map from account to balance)",
+        false => Err(Error::usage(format!(
+            "a read is a list of balances, but the transfers do not show that the accounts are 0 \
+             to {}",
             count - 1
-        )),
+        ))
+        .with_hint("record a map from account to balance")),
     }
 }
 

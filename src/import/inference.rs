@@ -4,10 +4,11 @@ use std::collections::HashMap;
 use std::fmt;
 use std::path::Path;
 
+use basics::{Error, Result};
 use checkers::{Analysis, Consistency, ModelKind, ModelOptions};
 use histories::{EventType, History, Outcome, Process, Value};
 
-use crate::cli::args::CheckArgs;
+use super::options::CheckOptions;
 use crate::import::jepsen;
 use crate::plan::criteria::Criteria;
 use crate::plan::named_models::bounds;
@@ -101,28 +102,32 @@ impl Name {
 pub fn criteria(
     file: &Path,
     history: &History,
-    args: &CheckArgs,
-) -> Result<(Criteria, String), String> {
+    options: &CheckOptions,
+) -> Result<(Criteria, String)> {
     let test = jepsen::test_name(file);
     let name = Name::new(&test);
-    let (asked, logged) = (&args.consistency_models, jepsen::logged_consistency(file));
+    let (asked, logged) = (
+        &options.consistency_models,
+        jepsen::logged_consistency(file),
+    );
     let has_consistency = !(asked.is_empty() && logged.is_empty() && name.consistency().is_empty());
     let (operations, fitting) = fitting(history, &name, has_consistency);
     let judge = match fitting[..] {
         [judge] if !OTHER_TESTS.iter().any(|part| name.0.contains(part)) => judge,
         [] => {
-            return Err(format!(
-                "{}: no model or check fits {operations} (hint: --model, --check or --workload)",
+            return Err(Error::usage(format!(
+                "{}: no model or check fits {operations}",
                 file.display()
-            ));
+            ))
+            .with_hint("--model, --check or --workload"));
         }
         _ => {
-            let options: Vec<String> = fitting.iter().map(Judge::to_string).collect();
-            return Err(format!(
-                "{}: {operations} of the test {test:?} do not determine a model or check (hint: {}?)",
-                file.display(),
-                options.join(", or ")
-            ));
+            let chosen: Vec<String> = fitting.iter().map(Judge::to_string).collect();
+            return Err(Error::usage(format!(
+                "{}: {operations} of the test {test:?} do not determine a model or check",
+                file.display()
+            ))
+            .with_hint(format!("{}?", chosen.join(", or "))));
         }
     };
     let mut criteria = Criteria::default();
@@ -130,44 +135,48 @@ pub fn criteria(
         Judge::Model(kind) => criteria.model = Some(ModelOptions::new(kind)),
         Judge::Check(check) => criteria.analyses.push(check),
     }
-    let mut options = judge.to_string();
+    let mut chosen = judge.to_string();
     let mut sources = format!("{operations} and the name {test:?}");
     if criteria.has_transactions() && asked.is_empty() {
         if !logged.is_empty() {
             sources = format!("{operations} and the options in the test's log");
         }
         criteria.consistency = consistency(&logged, &name)
-            .map_err(|why| format!("{}: {why} (hint: --consistency-model)", file.display()))?;
+            .map_err(|why| why.within(file.display()).with_hint("--consistency-model"))?;
         for model in &criteria.consistency {
-            options += &format!(" --consistency-model {model}");
+            chosen += &format!(" --consistency-model {model}");
         }
     }
     let is_register = matches!(
         judge,
         Judge::Model(ModelKind::Register | ModelKind::CasRegister)
     );
-    if is_register && args.initial.is_none() && starts_at_zero(history) {
+    if is_register && options.initial.is_none() && starts_at_zero(history) {
         criteria.initial = Some(Value::Int(0));
-        options += " --initial 0";
+        chosen += " --initial 0";
         sources += "; 0 is taken for the start, because it was seen before any write of it";
     }
     Ok((
         criteria,
-        format!("judged by {options}, chosen from {sources}"),
+        format!("judged by {chosen}, chosen from {sources}"),
     ))
 }
 
 /// Returns the consistency models that the test's log or name promises, or else the default.
-fn consistency(logged: &[String], name: &Name) -> Result<Vec<Consistency>, String> {
+fn consistency(logged: &[String], name: &Name) -> Result<Vec<Consistency>> {
     let known = |name: &String| match bounds(name) {
         Some((weaker, stronger)) if weaker == stronger => Ok(weaker),
-        _ => Err(format!("the test expects {name}, which is no model here")),
+        _ => Err(Error::usage(format!(
+            "the test expects {name}, which is no model here"
+        ))),
     };
     match &name.consistency()[..] {
         _ if !logged.is_empty() => logged.iter().map(known).collect(),
         [] => Ok(vec![Consistency::default()]),
         [model] => Ok(vec![*model]),
-        [one, other, ..] => Err(format!("the test's name has both {one} and {other}")),
+        [one, other, ..] => Err(Error::usage(format!(
+            "the test's name has both {one} and {other}"
+        ))),
     }
 }
 

@@ -3,26 +3,20 @@
 use std::path::{Path, PathBuf};
 use std::str::FromStr;
 
+use basics::{Error, Result, nearest};
 use histories::{FailedCas, Format, History, Tuples};
 
 use super::jepsen;
-use crate::cli::args::{FailedCasArg, KeysArg};
-use crate::report::progress::say;
+use super::options::{CheckOptions, FailedCasArg, KeysArg};
 use crate::store::history_in;
-use systems::parse::nearest;
 
-/// The options for reading a history.
+/// A recorded history, and how to read it.
 pub struct Source<'a> {
     /// A history file, a run folder or a Jepsen store folder.
     pub file: &'a Path,
-    /// A format's name, or `auto`.
-    pub format: &'a str,
-    /// Where keys are.
-    pub keys: KeysArg,
-    /// The meaning of a failed compare-and-set.
-    pub failed_cas: Option<FailedCasArg>,
-    /// Whether all forms of a number are equal.
-    pub numbers_by_value: bool,
+    pub options: &'a CheckOptions,
+    /// Receives what was assumed or ignored, as soon as that is known.
+    pub remark: &'a dyn Fn(String),
 }
 
 /// How a history was written.
@@ -41,31 +35,31 @@ impl Source<'_> {
     /// # Errors
     ///
     /// Fails if the history is unreadable or malformed. The message names the file and line.
-    pub fn read(&self) -> Result<(History, Form), String> {
+    pub fn read(&self) -> Result<(History, Form)> {
         let file = history_file(self.file)?;
-        let named = match self.format {
+        let named = match self.options.format.as_str() {
             "auto" => None,
             name => Some(format_named(name)?),
         };
         let opened = histories::open(&file, named);
-        let (mut history, format) = opened.map_err(|error| error.to_string())?;
+        let (mut history, format) = opened.map_err(Error::usage)?;
         for note in history.notes() {
-            say(format_args!("whitewater: {}: {note}", self.file.display()));
+            (self.remark)(format!("{}: {note}", self.file.display()));
         }
         if !history.passed_over.is_empty() {
-            say(format_args!(
-                "whitewater: unknown fields in {} are ignored: {}",
+            (self.remark)(format!(
+                "unknown fields in {} are ignored: {}",
                 self.file.display(),
                 history.passed_over.join(", ")
             ));
         }
-        match self.failed_cas {
+        match self.options.failed_cas {
             Some(FailedCasArg::Observed) => history.failed_cas = FailedCas::Observed,
             Some(FailedCasArg::NoEffect) => history.failed_cas = FailedCas::NoEffect,
             None => {}
         }
-        let is_respelled = self.numbers_by_value && history.has_unusual_numbers();
-        if self.numbers_by_value {
+        let is_respelled = self.options.numbers_by_value && history.has_unusual_numbers();
+        if self.options.numbers_by_value {
             history.unify_numbers();
         }
         let tuples = self.place_keys(&mut history)?;
@@ -78,40 +72,41 @@ impl Source<'_> {
     }
 
     /// Extracts the keys from the values if they are tuples.
-    fn place_keys(&self, history: &mut History) -> Result<Tuples, String> {
+    fn place_keys(&self, history: &mut History) -> Result<Tuples> {
         let name = self.file.display();
-        match self.keys {
+        match self.options.keys {
             KeysArg::Field => return Ok(Tuples::No),
             KeysArg::Tuple => {}
             // Whitewater histories always have a key field instead of tuples.
             KeysArg::Auto if history.header.run.is_some() => return Ok(Tuples::No),
             KeysArg::Auto if history.may_hide_keys() => {
-                return Err(format!(
-                    "{name}: every value is a list of two, and no invocation shows what it means \
-                     (hint: --keys tuple for tuples [key value], else --keys field)"
-                ));
+                return Err(Error::usage(format!(
+                    "{name}: every value is a list of two, and no invocation shows what it means"
+                ))
+                .with_hint("--keys tuple for tuples [key value], else --keys field"));
             }
             KeysArg::Auto => match history.tuples() {
                 Tuples::No => return Ok(Tuples::No),
                 Tuples::Perhaps => {
-                    say(format_args!(
-                        "whitewater: every argument in {name} is a list of two: if these are tuples \
+                    (self.remark)(format!(
+                        "every argument in {name} is a list of two: if these are tuples \
                          [key value] of independent keys, say --keys tuple; if not, --keys field"
                     ));
                     return Ok(Tuples::Perhaps);
                 }
-                Tuples::Surely => say(format_args!(
-                    "whitewater: the values in {name} are tuples [key value]: the keys are taken \
+                Tuples::Surely => (self.remark)(format!(
+                    "the values in {name} are tuples [key value]: the keys are taken \
                      from them (--keys field leaves them as they are)"
                 )),
             },
         }
         history.split_tuples().map_err(|error| {
-            format!("{name}: {error} (hint: --keys field takes no keys from values)")
+            Error::usage(format!("{name}: {error}"))
+                .with_hint("--keys field takes no keys from values")
         })?;
-        history
-            .validate()
-            .map_err(|error| format!("{name}: the history contradicts itself: {error}"))?;
+        history.validate().map_err(|error| {
+            Error::usage(format!("{name}: the history contradicts itself: {error}"))
+        })?;
         Ok(Tuples::Surely)
     }
 }
@@ -121,19 +116,19 @@ impl Source<'_> {
 /// # Errors
 ///
 /// Fails if the name is unknown, suggesting the closest match.
-pub fn format_named(name: &str) -> Result<Format, String> {
+pub fn format_named(name: &str) -> Result<Format> {
     Format::from_str(name).map_err(|error| suggest(&error, name, Format::ALL.map(Format::name)))
 }
 
-/// Formats an unknown-name error with the closest match as a hint.
+/// Adds the closest match to the error about an unknown name.
 pub fn suggest<'a>(
     error: &impl std::fmt::Display,
     name: &str,
     known: impl IntoIterator<Item = &'a str>,
-) -> String {
+) -> Error {
     match nearest(name, known) {
-        Some(candidate) => format!("{error} (hint: did you mean {candidate}?)"),
-        None => error.to_string(),
+        Some(candidate) => Error::usage(error).with_hint(format!("did you mean {candidate}?")),
+        None => Error::usage(error),
     }
 }
 
@@ -142,32 +137,36 @@ pub fn suggest<'a>(
 /// # Errors
 ///
 /// Fails if the folder contains no history.
-pub fn history_file(file: &Path) -> Result<PathBuf, String> {
+pub fn history_file(file: &Path) -> Result<PathBuf> {
     if file == Path::new("-") {
         if cfg!(windows) {
-            return Err("`-` does not work on Windows (hint: name a file)".to_owned());
+            return Err(Error::usage("`-` does not work on Windows").with_hint("name a file"));
         }
         return Ok(PathBuf::from("/dev/stdin"));
     }
     if let Ok(target) = file.read_link()
         && !file.exists()
     {
-        return Err(format!(
-            "{}: is a link to {}, which does not exist (hint: name the folder that it is in)",
+        return Err(Error::usage(format!(
+            "{}: is a link to {}, which does not exist",
             file.display(),
             target.display()
-        ));
+        ))
+        .with_hint("name the folder that it is in"));
     }
     if !file.is_dir() {
         return Ok(file.to_owned());
     }
     let ours = Some(history_in(file)).filter(|history| history.exists());
     ours.or_else(|| jepsen::history_in(file)).ok_or_else(|| {
-        format!(
-            "{}: is a folder with no history in it (hint: a run folder has history.jsonl or \
-             history.bin, one of Jepsen's store {}; else name the file)",
-            file.display(),
+        Error::usage(format!(
+            "{}: is a folder with no history in it",
+            file.display()
+        ))
+        .with_hint(format!(
+            "a run folder has history.jsonl or history.bin, one of Jepsen's store {}; else name \
+             the file",
             jepsen::FILES.join(", ")
-        )
+        ))
     })
 }

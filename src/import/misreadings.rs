@@ -10,13 +10,13 @@ use checkers::{Analysis, ModelKind, Verdict};
 use histories::{History, Operation, Outcome, Value};
 
 use super::dialects::EMPTY;
-use crate::cli::args::{CheckArgs, KeysArg};
+use super::options::{CheckOptions, KeysArg};
 use crate::import::arguments::{READS, REMOVALS, WRITES, is_acknowledgement, located, named_late};
 use crate::plan::criteria::Criteria;
 
 /// Returns a note if the history is invalid as it was read, but may be meant in another way.
 pub fn doubt(
-    args: &CheckArgs,
+    options: &CheckOptions,
     history: &History,
     criteria: &Criteria,
     verdict: Verdict,
@@ -25,10 +25,11 @@ pub fn doubt(
         return None;
     }
     let doubt = named_late(history, criteria, &["increment", "decrement"])
+        .map(String::from)
         .or_else(|| unknown_steps(history))
         .or_else(|| owners_in_results(history, criteria))
-        .or_else(|| blank_or_missing(history, criteria).filter(|_| args.initial.is_none()))
-        .or_else(|| no_pair(history, criteria).filter(|_| args.keys == KeysArg::Auto))?;
+        .or_else(|| blank_or_missing(history, criteria).filter(|_| options.initial.is_none()))
+        .or_else(|| no_pair(history, criteria).filter(|_| options.keys == KeysArg::Auto))?;
     Some(format!("the file may be misread: {doubt}"))
 }
 

@@ -7,6 +7,7 @@ use std::path::PathBuf;
 use clap::Args;
 
 use super::{DiskKind, HistoryFormat, NetworkBackend};
+use crate::options::LimitArgs;
 use crate::units::time_ms;
 pub use transactions::TransactionArgs;
 
@@ -170,17 +171,6 @@ pub struct PlanArgs {
     /// Limits of the check.
     #[command(flatten)]
     pub limits: LimitArgs,
-}
-
-/// Limits of a check.
-#[derive(Debug, Clone, Default, Args)]
-pub struct LimitArgs {
-    /// How long the check may take [default: 60s]
-    #[arg(long, value_name = "TIME", value_parser = time_ms)]
-    pub check_time: Option<u64>,
-    /// How much memory the check may take, in MiB [default: 2048]
-    #[arg(long, value_name = "MIB")]
-    pub check_memory: Option<u64>,
 }
 
 /// Which scenarios are drawn.

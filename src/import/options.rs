@@ -1,0 +1,105 @@
+//! How a recorded history is read and judged: the options of `check`.
+
+use clap::{Args, ValueEnum};
+
+use crate::options::LimitArgs;
+
+/// How a recorded history is read and judged. Each field is an option of `whitewater check`.
+#[derive(Debug, Clone, Args)]
+#[non_exhaustive]
+pub struct CheckOptions {
+    /// The consistency model, e.g. register, cas-register, kv, append-list, fifo-queue, mutex
+    /// (docs/histories.md) [default: the model named in a Whitewater history]
+    #[arg(long, value_name = "MODEL")]
+    pub model: Option<String>,
+    /// A workload whose model and checks judge the history, e.g. set, queue, lock, bank
+    /// (docs/workloads.md lists them)
+    #[arg(long, value_name = "WORKLOAD", conflicts_with_all = ["model", "checks"])]
+    pub workload: Option<String>,
+    /// A specialised check, with or without a model (repeatable): set, log, queue, unordered-queue,
+    /// lock, leader-election, counter, final-counter, unique-ids, watch, bank, echo, eventual-set,
+    /// kafka, list-append, rw-register or positions
+    #[arg(long = "check", value_name = "CHECK")]
+    pub checks: Vec<String>,
+    /// Consistency model for the list-append and rw-register checks (repeatable): read-uncommitted,
+    /// read-committed, snapshot-isolation, repeatable-read, serializable, strict-serializable,
+    /// strong-session-serializable, strong-session-snapshot-isolation, strong-snapshot-isolation,
+    /// read-atomic, causal, pram, monotonic-reads, monotonic-writes, read-your-writes or
+    /// writes-follow-reads [default: the run's model, otherwise strict-serializable]
+    #[arg(long = "consistency-model", value_name = "MODEL")]
+    pub consistency_models: Vec<String>,
+    /// Report every key that is not linearizable instead of stopping at the first
+    #[arg(long)]
+    pub all: bool,
+    /// The file's format: auto, jsonl, binary, jepsen-log, edn, elle-json or porcupine-kv
+    #[arg(long, value_name = "FORMAT", default_value = "auto")]
+    pub format: String,
+    /// Where to find keys: `tuple` reads values as `[key value]`, as in Jepsen's independent tests;
+    /// `field` uses only the key field; `auto` uses tuples if they are unambiguous
+    #[arg(long, value_name = "PLACE", default_value = "auto")]
+    pub keys: KeysArg,
+    /// The value before the first operation, as EDN, e.g. 0, nil or {:x 0, :y 0}
+    #[arg(long, value_name = "VALUE")]
+    pub initial: Option<String>,
+    /// Meaning of a nil read: `observe` (there was no value) or `any` (the value is unknown)
+    #[arg(long, value_name = "MEANING", default_value = "observe")]
+    pub nil_reads: NilReadsArg,
+    /// Meaning of a failed compare-and-set: `observed` (it saw another value) or `no-effect` (only
+    /// that it did not happen) [default: observed for jepsen-log, otherwise no-effect]
+    #[arg(long, value_name = "MEANING")]
+    pub failed_cas: Option<FailedCasArg>,
+    /// Compare numbers by value, so that 17, 17.0 and "17" are equal
+    #[arg(long)]
+    pub numbers_by_value: bool,
+    /// Limits of the check.
+    #[command(flatten)]
+    pub limits: LimitArgs,
+}
+
+impl Default for CheckOptions {
+    fn default() -> Self {
+        CheckOptions {
+            model: None,
+            workload: None,
+            checks: Vec::new(),
+            consistency_models: Vec::new(),
+            all: false,
+            format: "auto".to_owned(),
+            keys: KeysArg::Auto,
+            initial: None,
+            nil_reads: NilReadsArg::Observe,
+            failed_cas: None,
+            numbers_by_value: false,
+            limits: LimitArgs::default(),
+        }
+    }
+}
+
+/// Where the keys of operations are.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
+pub enum KeysArg {
+    /// In the values if they are unambiguously tuples, otherwise in a field.
+    Auto,
+    /// In the values: [key value].
+    Tuple,
+    /// In a separate field.
+    Field,
+}
+
+/// The meaning of a nil read.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
+pub enum NilReadsArg {
+    /// Nothing was there.
+    Observe,
+    /// The value is unknown, so the read is always legal.
+    Any,
+}
+
+/// The meaning of a failed compare-and-set.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
+pub enum FailedCasArg {
+    /// It found another value.
+    Observed,
+    /// It did not happen, for whatever reason.
+    NoEffect,
+}
