@@ -7,22 +7,22 @@ pub mod args;
 mod bisect;
 mod bounds;
 mod campaign;
-mod check;
+pub(crate) mod check;
+pub(crate) mod command;
 mod convert;
-mod demo;
+pub(crate) mod demo;
 #[cfg(target_os = "linux")]
 mod doctor;
 #[cfg(target_os = "linux")]
 mod heal;
 mod init;
 mod known;
-pub mod maelstrom;
-mod manual;
+pub(crate) mod manual;
 mod merge;
 mod replay;
-mod run;
+pub(crate) mod run;
 mod runs;
-mod serve;
+pub(crate) mod serve;
 mod shrink;
 mod summary;
 mod systems;
@@ -39,7 +39,8 @@ use crate::report::progress::{self, say};
 use crate::report::{colour, json};
 use crate::run::controller;
 use crate::terminal::{inert, one_message};
-use args::{Cli, Command, ProgramArgs};
+use args::ProgramArgs;
+use command::{Cli, Command};
 
 /// The exit status to return from `main`.
 #[derive(Debug)]
@@ -89,12 +90,16 @@ pub fn run(args: impl IntoIterator<Item = OsString>) -> End {
     let options = args
         .iter()
         .skip(1)
-        .filter(|it| *it != "-q" && *it != "--quiet")
+        .filter(|it| !["-q", "--quiet", "--verbose"].iter().any(|global| it == global))
         .skip(1);
     let options: Vec<String> = options
         .map(|it| it.to_string_lossy().into_owned())
         .collect();
-    progress::set_quiet(cli.quiet);
+    progress::set_quiet(cli.global.quiet);
+    // A node's standard error is its log.
+    if !matches!(cli.command, Command::RaftKv(_)) {
+        cluster::trace::init(cli.global.verbose);
+    }
     let programs = || ProgramArgs::from_arg_matches(&matches).unwrap_or_else(|error| error.exit());
     ENDING.set(Ending::Silent);
     let exit = match cli.command {
@@ -110,7 +115,7 @@ pub fn run(args: impl IntoIterator<Item = OsString>) -> End {
         Command::Bisect(args) => bisect::bisect(&args).ended(),
         Command::Runs(args) => runs::runs(&args).ended(),
         Command::Campaign(args) => campaign::campaign(&args, &options).ended(),
-        Command::Maelstrom(args) => maelstrom::maelstrom(&args).ended(),
+        Command::Maelstrom(args) => run::maelstrom(&args).ended(),
         Command::Demo(args) => demo::demo(&args).ended(),
         Command::Serve(args) => serve::serve(&args).ended(),
         Command::Zoo(args) => zoo::zoo(&args).ended(),
@@ -159,7 +164,7 @@ impl Ended for basics::Result<Exit> {
 }
 
 /// Prints an error, and returns its exit code. For a command that goes on after the error.
-fn complain(error: impl Into<basics::Error>) -> Exit {
+pub(crate) fn complain(error: impl Into<basics::Error>) -> Exit {
     let error = error.into();
     fail(error.kind().into(), error)
 }

@@ -3,6 +3,7 @@
 #![allow(missing_docs, reason = "the engine's items have them")]
 #![allow(deprecated, reason = "deprecated names stay too")]
 
+pub(crate) mod args;
 pub(crate) mod cli;
 pub(crate) mod judge;
 pub(crate) mod plan;

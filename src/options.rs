@@ -2,6 +2,7 @@
 
 use std::path::PathBuf;
 
+use basics::{Error, Result};
 use checkers::Limits;
 use clap::Args;
 
@@ -9,6 +10,31 @@ use crate::units::time_ms;
 
 /// The default store, relative to the working directory.
 pub const DEFAULT_STORE: &str = "runs";
+
+/// The options of every command.
+#[derive(Debug, Clone, Default, Args)]
+pub struct GlobalArgs {
+    /// Show no progress; run, replay, maelstrom and check print only the verdict's line
+    #[arg(long, short, global = true)]
+    pub quiet: bool,
+    /// Trace each step to standard error, and a run's also into its trace.log; RUST_LOG selects
+    /// other events
+    #[arg(long, global = true)]
+    pub verbose: bool,
+}
+
+/// Parses the options of one command, as recipes and library users give them.
+pub(crate) fn parse<'a, A: Args>(
+    command: &'static str,
+    words: impl IntoIterator<Item = &'a str>,
+) -> Result<A> {
+    let command = clap::Command::new(command).bin_name(format!("whitewater {command}"));
+    let command = GlobalArgs::augment_args(A::augment_args(command.no_binary_name(true)));
+    let matches = command.try_get_matches_from(words);
+    matches
+        .and_then(|it| A::from_arg_matches(&it))
+        .map_err(Error::usage)
+}
 
 /// How a verdict is printed.
 #[derive(Debug, Clone, Default, Args)]

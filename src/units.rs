@@ -1,5 +1,7 @@
 //! Converts and formats times and counts.
 
+use basics::{Error, Result};
+
 use std::time::Duration;
 
 /// Whole milliseconds.
@@ -27,13 +29,13 @@ pub(crate) fn span(ns: u64) -> String {
 }
 
 /// Parses a duration such as `30s`, `1500ms` or `15m` into milliseconds.
-pub(crate) fn time_ms(text: &str) -> Result<u64, String> {
+pub(crate) fn time_ms(text: &str) -> Result<u64> {
     let time = humantime::parse_duration(text).map_err(|error| {
-        format!("{error} (hint: a number with a unit, e.g. 30s, 1500ms or 15m)")
+        Error::usage(format!("{error}")).with_hint("a number with a unit, e.g. 30s, 1500ms or 15m")
     })?;
     match u64::try_from(time.as_millis()) {
         Ok(time_ms) if (1..=7 * 24 * 3_600_000).contains(&time_ms) => Ok(time_ms),
-        _ => Err("expected a time between 1ms and 7days".to_owned()),
+        _ => Err(Error::usage("expected a time between 1ms and 7days")),
     }
 }
 
@@ -43,8 +45,8 @@ mod tests {
 
     #[test]
     fn times_need_a_unit_and_a_bound() {
-        assert_eq!(time_ms("30s"), Ok(30_000));
-        assert_eq!(time_ms("1m 500ms"), Ok(60_500));
+        assert_eq!(time_ms("30s").ok(), Some(30_000));
+        assert_eq!(time_ms("1m 500ms").ok(), Some(60_500));
         for wrong in ["30", "0s", "9999days", "", "soon"] {
             assert!(time_ms(wrong).is_err(), "{wrong}");
         }

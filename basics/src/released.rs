@@ -49,8 +49,9 @@ impl From<TooNew> for crate::Error {
 
 /// Declares a released type, and converts it to and from its successor.
 ///
-/// A field that is itself [`Released`] has `as _` after its type. The successor's other fields
-/// follow `and`. Write `try struct` if the way back can fail, as it can for every enum.
+/// A field that is itself [`Released`] has `as _` after its type, and a map to such values has
+/// `as values`. The successor's other fields follow `and`.
+/// Write `try struct` if the way back can fail, as it can for every enum.
 ///
 /// ```
 /// mod engine {
@@ -152,6 +153,14 @@ macro_rules! released {
     };
     (@to $value:expr) => { $value };
     (@to $value:expr, _) => { $crate::Released::into_successor($value) };
+    (@to $value:expr, values) => {
+        $value.into_iter().map(|(key, it)| (key, $crate::Released::into_successor(it))).collect()
+    };
+    (@from $value:expr, values) => {
+        $value.into_iter()
+            .map(|(key, it)| $crate::Released::from_successor(it).map(|it| (key, it)))
+            .collect::<::std::result::Result<_, _>>()?
+    };
     (@from $value:expr) => { $value };
     (@from $value:expr, _) => { $crate::Released::from_successor($value)? };
 }

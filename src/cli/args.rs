@@ -5,106 +5,19 @@ mod searches;
 
 use std::path::PathBuf;
 
-use clap::{Args, Parser, Subcommand, ValueEnum};
+use clap::Args;
 
+pub use crate::compat::args::*;
 pub use super::known::KnownArgs;
 pub(super) use super::replay::ProgramArgs;
 pub use super::runs::RunFilter;
 pub use crate::import::options::{FailedCasArg, KeysArg, NilReadsArg};
 pub use crate::options::{LimitArgs, OutputArgs, StoreArgs};
-pub use crate::plan::options::{MixArgs, PlanArgs, ScenarioArgs, TransactionArgs};
-use crate::units::time_ms;
+pub use crate::plan::options::{MixArgs, PlanArgs, RunArgs, ScenarioArgs, TransactionArgs};
 pub use nights::{
     BisectArgs, Engine, JobsArgs, MergeArgs, RetentionArgs, ShrinkArgs, SpreadArgs, SummaryArgs,
 };
 pub use searches::{CampaignArgs, ZooArgs};
-
-/// Starts a real cluster, injects faults, and checks whether a correct system could have produced
-/// the results that its clients saw.
-#[derive(Debug, Parser)]
-#[command(name = "whitewater", version, about, max_term_width = 100, after_help = EXIT_CODES)]
-pub struct Cli {
-    /// The command to run.
-    #[command(subcommand)]
-    pub command: Command,
-    /// Show no progress; run, replay, maelstrom and check print only the verdict's line
-    #[arg(long, short, global = true)]
-    pub quiet: bool,
-}
-
-const EXIT_CODES: &str = "\
-Exit codes: 0 valid, 1 violation found, 2 usage or unreadable input, 3 undecided, 4 the run could \
-not be made.";
-
-/// The commands.
-#[derive(Debug, Subcommand)]
-#[allow(clippy::large_enum_variant, reason = "there is one value per process")]
-pub enum Command {
-    /// Start a cluster, run a workload under faults, and check the history
-    Run(RunArgs),
-    /// Check a history recorded by Whitewater or another tool
-    Check(super::check::CheckArgs),
-    /// Convert a history between Whitewater's and other tools' formats
-    Convert(ConvertArgs),
-    /// Run the stored plan of an earlier run again
-    #[command(args = ProgramArgs::options())]
-    Replay(ReplayArgs),
-    /// List the stored runs with their verdicts
-    Runs(RunsArgs),
-    /// Search for bugs within a time budget, varying faults and settings, e.g. in a nightly job
-    Campaign(CampaignArgs),
-    /// Join the shards of a campaign, and group their failures into new and known ones
-    Merge(MergeArgs),
-    /// Find a smaller plan that fails as an invalid run did
-    #[command(args = ProgramArgs::options())]
-    Shrink(ShrinkArgs),
-    /// Find the first commit or binary at which a plan fails
-    Bisect(BisectArgs),
-    /// Run Maelstrom node programs, which exchange JSON messages on standard input and output
-    Maelstrom(Box<super::maelstrom::MaelstromArgs>),
-    /// Run the example nodes for Maelstrom's workloads; needs python3
-    Demo(super::demo::DemoArgs),
-    /// Show the stored runs in a browser
-    Serve(super::serve::ServeArgs),
-    /// Search for every raft-kv bug, and report which were found and how quickly
-    Zoo(ZooArgs),
-    /// List or reproduce known behaviours of real systems (docs/known.md)
-    Known(KnownArgs),
-    /// List the defined systems and whether they can run here
-    Systems(SystemsArgs),
-    /// Create a commented definition for a new system
-    Init(InitArgs),
-    /// Check this machine's capabilities and explain how to enable missing ones
-    Doctor(DoctorArgs),
-    /// Clean up after killed runs on this machine, on hosts, or in a Docker engine
-    Heal(HealArgs),
-    /// Print a completion script for a shell
-    Completions(super::manual::CompletionsArgs),
-    /// Write the man pages into a folder
-    Man(super::manual::ManArgs),
-    /// Serve as one node of the embedded system under test, a small Raft key-value store
-    RaftKv(raft_kv::cli::Args),
-}
-
-/// `run`.
-#[derive(Debug, Clone, Args)]
-pub struct RunArgs {
-    /// How long to run the workload, e.g. 30s or 5m [default: 30s, or 15 election timeouts]
-    #[arg(long, value_name = "TIME", value_parser = time_ms)]
-    pub time: Option<u64>,
-    /// Number of runs, with consecutive seeds; stops at the first that is not valid
-    #[arg(long, value_name = "N", default_value_t = 1, value_parser = clap::value_parser!(u64).range(1..))]
-    pub test_count: u64,
-    /// The run.
-    #[command(flatten)]
-    pub plan: PlanArgs,
-    /// Where it is kept.
-    #[command(flatten)]
-    pub store: StoreArgs,
-    /// How the verdict is printed.
-    #[command(flatten)]
-    pub output: OutputArgs,
-}
 
 /// `convert`.
 #[derive(Debug, Clone, Args)]
@@ -272,14 +185,3 @@ pub struct HealPlace {
     pub docker: bool,
 }
 
-#[cfg(test)]
-mod tests {
-    use clap::CommandFactory;
-
-    use super::*;
-
-    #[test]
-    fn the_command_line_is_consistent() {
-        Cli::command().debug_assert();
-    }
-}

@@ -3,12 +3,13 @@
 use std::io;
 use std::path::{Path, PathBuf};
 
-use clap::{Args, Parser};
+use basics::{Context, Error, Result};
+use clap::Args;
 
-use super::args::{Cli, Command, StoreArgs};
-use super::{fail, maelstrom, print, run};
+use super::{print, run};
 use crate::exit::Exit;
-use crate::plan::PlanError;
+use crate::options::{self, StoreArgs};
+use crate::plan::of_maelstrom::make::plan_of;
 
 macro_rules! examples {
     ($($name:literal),+) => { [$(($name, include_str!(concat!("../../examples/maelstrom/", $name)))),+] };
@@ -39,7 +40,8 @@ const DEMOS: [(&str, &str); 10] = [
     ("kafka", "kafka.py"),
 ];
 
-const OPTIONS: &str = "whitewater maelstrom --bin python3 --node-count 3 --concurrency 2n --rate 50 --time-limit 2 --settle 2 -w";
+const OPTIONS: &str =
+    "--bin python3 --node-count 3 --concurrency 2n --rate 50 --time-limit 2 --settle 2 -w";
 
 /// `demo`.
 #[derive(Debug, Clone, Args)]
@@ -53,37 +55,23 @@ pub struct DemoArgs {
 }
 
 /// Runs the demos, up to the first that is not valid.
-pub fn demo(args: &DemoArgs) -> Exit {
+pub fn demo(args: &DemoArgs) -> Result<Exit> {
     let mut demos = DEMOS.to_vec();
     if let Some(name) = &args.workload {
         demos.retain(|(workload, _)| workload == name);
         if demos.is_empty() {
-            return fail(
-                Exit::Usage,
-                PlanError::unknown("workload", name, DEMOS.map(|it| it.0)),
-            );
+            return Err(Error::unknown("workload", name, DEMOS.map(|it| it.0)));
         }
     }
     let store = &args.store.store;
-    let programs = match write_programs(store) {
-        Ok(programs) => programs,
-        Err(error) => {
-            let store = store.display();
-            return fail(
-                Exit::NotRun,
-                format!("failed to write the demo's programs into {store}: {error}"),
-            );
-        }
-    };
+    let programs = write_programs(store).or_failed(format!(
+        "failed to write the demo's programs into {}",
+        store.display()
+    ))?;
     let plans = demos.iter().map(|(workload, program)| {
         let program = programs.join(program).display().to_string();
         let words = OPTIONS.split(' ').chain([*workload, "--", &program]);
-        match Cli::try_parse_from(words).map(|cli| cli.command) {
-            Ok(Command::Maelstrom(args)) => maelstrom::plan_of(&args, run::fresh_seed(), 0),
-            _ => Err(PlanError::new(
-                "the demo's options are wrong; this is a bug in Whitewater",
-            )),
-        }
+        plan_of(&options::parse("maelstrom", words).map_err(crate::plan::PlanError::new)?, run::fresh_seed(), 0)
     });
     let exit = run::make_each(plans, store, &Default::default());
     if exit == Exit::Valid {
@@ -92,7 +80,7 @@ pub fn demo(args: &DemoArgs) -> Exit {
             "\nevery demo is valid\nprograms: {programs}\nreports:  whitewater serve --store {store}\n"
         ));
     }
-    exit
+    Ok(exit)
 }
 
 /// Writes the programs into the store, so that the runs can be replayed. Keeps existing files,

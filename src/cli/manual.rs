@@ -5,7 +5,7 @@ use std::path::PathBuf;
 use basics::{Context, Result};
 use clap::{Args, CommandFactory};
 
-use super::args::Cli;
+use super::command::Cli;
 use super::print;
 use crate::exit::Exit;
 

@@ -1,27 +1,37 @@
-//! `whitewater run`: executes a run and prints its verdict.
+//! `whitewater run` and `whitewater maelstrom`: execute runs and print their verdicts.
 
-use super::args::{OutputArgs, RunArgs};
-use super::{fail, print, print_verdict};
+use basics::{Error, Result};
+
+use super::{fail, print_json, print_verdict, remark};
 use crate::exit::Exit;
 use crate::interrupt::Interrupt;
 use crate::judge::outcome::Outcome;
+use crate::options::OutputArgs;
+use crate::plan::of_maelstrom::make::{plan_of, remarks};
+use crate::plan::of_maelstrom::options::MaelstromArgs;
+use crate::plan::options::RunArgs;
 use crate::plan::{self, Plan};
-use crate::report::json::{self, Document};
+use crate::report::json::Document;
 use crate::report::progress::{Display, inform, say};
 use crate::store::StoreError;
 use crate::units::amount;
 
 /// Executes the requested runs.
-pub fn run(args: &RunArgs) -> Exit {
-    let first = match plan::make(&args.plan, args.time, fresh_seed()) {
-        Ok(plan) => plan,
-        Err(error) => return fail(Exit::Usage, error),
-    };
+pub fn run(args: &RunArgs) -> Result<Exit> {
+    let first = plan::make(&args.plan, args.time, fresh_seed()).map_err(Error::usage)?;
     let plans = (0..args.test_count).map(|number| match number {
         0 => Ok(first.clone()),
         _ => plan::reseed(&first, first.seed.wrapping_add(number)),
     });
-    make_each(plans, &args.store.store, &args.output)
+    Ok(make_each(plans, &args.store.store, &args.output))
+}
+
+/// Executes the requested runs of a program that was written for Maelstrom.
+pub fn maelstrom(args: &MaelstromArgs) -> Result<Exit> {
+    remarks(args).into_iter().for_each(remark);
+    let fresh_seed = fresh_seed();
+    let plans = (0..args.test_count).map(|number| plan_of(args, fresh_seed, number));
+    Ok(make_each(plans, &args.store.store, &args.output))
 }
 
 /// Runs each plan, stopping at the first run that is not valid.
@@ -45,12 +55,10 @@ pub fn make_each(
         if output.json {
             let last = Document::of_run(&outcome);
             match is_last {
-                true => print(
-                    &(json::to_text(&Series {
-                        last,
-                        earlier_runs: &earlier_runs,
-                    }) + "\n"),
-                ),
+                true => print_json(&Series {
+                    last,
+                    earlier_runs: &earlier_runs,
+                }),
                 false => earlier_runs.push(serde_json::json!(last)),
             }
         }

@@ -4,18 +4,16 @@ use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::str::FromStr;
 
-use clap::Parser;
 use faults::{Draw, DrawError, Kind, Profile, Schedule};
 use serde::Deserialize;
 use systems::parse;
 use workloads::by_name;
 
+use super::options::{PlanArgs, RunArgs};
 use super::{
     DiskKind, FaultPlan, Plan, PlanError, SandboxMode, node_names, of_maelstrom, scenarios,
     versions,
 };
-use crate::cli::args::{Cli, Command, RunArgs};
-use crate::plan::options::PlanArgs;
 
 /// Builds a plan from the options, filling in defaults and generating the schedule.
 ///
@@ -207,13 +205,8 @@ pub(crate) fn of_options(
 }
 
 /// Parses options of `run`.
-pub(crate) fn parse_options(options: &[&str]) -> Result<RunArgs, String> {
-    let typed = ["whitewater", "run"].iter().chain(options);
-    let cli = Cli::try_parse_from(typed).map_err(|error| error.to_string())?;
-    let Command::Run(args) = cli.command else {
-        return Err("a recipe is for `run`".to_owned());
-    };
-    Ok(args)
+pub(crate) fn parse_options(options: &[&str]) -> basics::Result<RunArgs> {
+    crate::options::parse("run", options.iter().copied())
 }
 
 /// Reads a file of `[[schedule]]` tables.

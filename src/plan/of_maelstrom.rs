@@ -1,5 +1,8 @@
 //! Validates Maelstrom plans and adjusts their schedules.
 
+pub(crate) mod make;
+pub(crate) mod options;
+
 use checkers::Consistency;
 use faults::{Action, Direction, Kind, Peers, Schedule};
 use maelstrom::{CHALLENGES, Challenge, MaelstromOptions, Partitions};

@@ -7,9 +7,29 @@ use std::path::PathBuf;
 use clap::Args;
 
 use super::{DiskKind, HistoryFormat, NetworkBackend};
-use crate::options::LimitArgs;
+use crate::options::{LimitArgs, OutputArgs, StoreArgs};
 use crate::units::time_ms;
 pub use transactions::TransactionArgs;
+
+/// `run`.
+#[derive(Debug, Clone, Args)]
+pub struct RunArgs {
+    /// How long to run the workload, e.g. 30s or 5m [default: 30s, or 15 election timeouts]
+    #[arg(long, value_name = "TIME", value_parser = time_ms)]
+    pub time: Option<u64>,
+    /// Number of runs, with consecutive seeds; stops at the first that is not valid
+    #[arg(long, value_name = "N", default_value_t = 1, value_parser = clap::value_parser!(u64).range(1..))]
+    pub test_count: u64,
+    /// The run.
+    #[command(flatten)]
+    pub plan: PlanArgs,
+    /// Where it is kept.
+    #[command(flatten)]
+    pub store: StoreArgs,
+    /// How the verdict is printed.
+    #[command(flatten)]
+    pub output: OutputArgs,
+}
 
 /// The options that define a run. All are optional.
 #[derive(Debug, Clone, Default, Args)]

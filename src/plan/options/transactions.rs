@@ -1,5 +1,6 @@
 //! Command-line options for generating transactions.
 
+use basics::{Error, Result};
 use clap::{Args, ValueEnum};
 use workloads::KeyChoice;
 
@@ -37,10 +38,10 @@ impl From<KeyChoiceArg> for KeyChoice {
 }
 
 /// Parses a step count or range: `3` or `2-6`.
-fn steps(text: &str) -> Result<(u64, u64), String> {
+fn steps(text: &str) -> Result<(u64, u64)> {
     let (min, max) = text.split_once('-').unwrap_or((text, text));
     match (min.parse(), max.parse()) {
         (Ok(min), Ok(max)) => Ok((min, max)),
-        _ => Err("expected a number, or two as in 2-6".to_owned()),
+        _ => Err(Error::usage("expected a number, or two as in 2-6")),
     }
 }

@@ -2,9 +2,10 @@
 
 use std::path::PathBuf;
 
+use basics::{Error, Result};
 use clap::Args;
 
-use crate::cli::args::{LimitArgs, OutputArgs, StoreArgs};
+use crate::options::{LimitArgs, OutputArgs, StoreArgs};
 use crate::units::time_ms;
 
 /// `maelstrom`.
@@ -139,25 +140,25 @@ impl MaelstromArgs {
 }
 
 /// Parses a duration into milliseconds. A bare number means seconds, as in Maelstrom.
-fn seconds(text: &str) -> Result<u64, String> {
+fn seconds(text: &str) -> Result<u64> {
     match text.parse::<f64>() {
         Ok(seconds) if (0.0..=604_800.0).contains(&seconds) => Ok((seconds * 1e3).round() as u64),
-        Ok(_) => Err("expected 0 to 604800 seconds".to_owned()),
+        Ok(_) => Err(Error::usage("expected 0 to 604800 seconds")),
         Err(_) => time_ms(text),
     }
 }
 
 /// Parses a rate such as 0.5 into thousandths.
-fn thousandths(text: &str) -> Result<u64, String> {
+fn thousandths(text: &str) -> Result<u64> {
     let rate = text
         .parse()
         .ok()
         .filter(|rate: &f64| *rate == 0.0 || (0.001..=1e6).contains(rate));
     rate.map(|rate| (rate * 1e3).round() as u64)
-        .ok_or_else(|| "expected 0, or 0.001 to 1000000".to_owned())
+        .ok_or_else(|| Error::usage("expected 0, or 0.001 to 1000000"))
 }
 
 /// Parses a duration into milliseconds. A bare number means milliseconds, as in Maelstrom.
-fn milliseconds(text: &str) -> Result<u64, String> {
+fn milliseconds(text: &str) -> Result<u64> {
     text.parse().or_else(|_| time_ms(text))
 }

@@ -1,10 +1,9 @@
-//! `whitewater maelstrom`: node programs written for Maelstrom, with its options and ours.
-
-mod args;
+//! Builds a plan from the options of `whitewater maelstrom`.
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;
 
+use basics::nearest;
 use faults::{Kind, Name};
 use maelstrom::{
     Availability, CHALLENGES, Challenge, Latency, LatencyDist, MaelstromOptions, Partitions,
@@ -12,31 +11,17 @@ use maelstrom::{
 };
 use workloads::Workload;
 
-use super::run;
-use crate::exit::Exit;
-use crate::plan::of_maelstrom::{KINDS, LINK_KINDS, SYSTEM};
+use super::options::MaelstromArgs;
+use super::{KINDS, LINK_KINDS, SYSTEM};
 use crate::plan::{self, Plan, PlanError};
-use crate::report::progress::say;
-pub use args::MaelstromArgs;
-use systems::parse::nearest;
 
 /// The default response timeout, in milliseconds.
 const TIMEOUT_MS: u64 = 5_000;
 /// The lower bound of the default timeout for `lin-kv`.
 const LIN_KV_TIMEOUT_MS: u64 = 1_000;
 
-/// Executes the requested runs, stopping at the first that is not valid.
-pub fn maelstrom(args: &MaelstromArgs) -> Exit {
-    for remark in remarks(args) {
-        say(format_args!("whitewater: {remark}"));
-    }
-    let fresh_seed = run::fresh_seed();
-    let plans = (0..args.test_count).map(|number| plan_of(args, fresh_seed, number));
-    run::make_each(plans, &args.store.store, &args.output)
-}
-
 /// Builds the plan and schedule for run `number`, counted from 0.
-pub(super) fn plan_of(
+pub(crate) fn plan_of(
     args: &MaelstromArgs,
     fresh_seed: u64,
     number: u64,
@@ -93,7 +78,7 @@ fn workload(name: &str) -> Result<&'static Challenge, PlanError> {
 
 /// Returns warnings about options that may not have the intended effect. They are not errors,
 /// because course scripts pass the same options to every workload.
-fn remarks(args: &MaelstromArgs) -> Vec<String> {
+pub(crate) fn remarks(args: &MaelstromArgs) -> Vec<String> {
     let name = args.workload.as_str();
     let txn_workloads = ["txn-list-append", "txn-rw-register"];
     let rows = [
@@ -311,18 +296,10 @@ fn options(args: &MaelstromArgs, partitions: Partitions) -> Result<MaelstromOpti
 
 #[cfg(test)]
 mod tests {
-    use clap::Parser;
-
     use super::*;
-    use crate::cli::args::{Cli, Command};
 
-    fn plan(words: &str) -> Result<Plan, String> {
-        let words = format!("whitewater maelstrom {words}");
-        let cli = Cli::try_parse_from(words.split(' ')).map_err(|error| error.to_string())?;
-        let Command::Maelstrom(args) = cli.command else {
-            return Err("another command".to_owned());
-        };
-        plan_of(&args, 1, 0).map_err(|error| error.to_string())
+    fn plan(words: &str) -> Result<Plan, PlanError> {
+        plan_of(&crate::options::parse("maelstrom", words.split(' ')).map_err(PlanError::new)?, 1, 0)
     }
 
     #[test]
@@ -407,7 +384,7 @@ mod tests {
             ("--bin sh --rate 0.0001", "0.001"),
         ];
         for (words, expected) in rows {
-            let error = plan(words).expect_err(words);
+            let error = plan(words).expect_err(words).to_string();
             assert!(error.contains(expected), "{words}: {error}");
         }
     }

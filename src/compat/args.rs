@@ -1,0 +1,147 @@
+//! The released options. Each parses as its successor does.
+
+use std::convert::Infallible;
+use std::path::PathBuf;
+
+use basics::{Released, TooNew, released};
+use clap::error::ErrorKind;
+use clap::{ArgMatches, Args, CommandFactory, FromArgMatches, Subcommand};
+
+use crate::cli::args::*;
+use crate::cli::{check, command, demo, manual, serve};
+use crate::import::options::CheckOptions;
+use crate::options::GlobalArgs;
+use crate::plan::of_maelstrom::options::MaelstromArgs;
+
+fn from_successor<T: Released<Error: ToString>>(new: T::Successor) -> Result<T, clap::Error> {
+    T::from_successor(new).map_err(|it| clap::Error::raw(ErrorKind::InvalidValue, it.to_string()))
+}
+
+macro_rules! parsed {
+    ($($name:ident),+) => {$(
+        impl FromArgMatches for $name {
+            fn from_arg_matches(matches: &ArgMatches) -> Result<Self, clap::Error> {
+                from_successor(FromArgMatches::from_arg_matches(matches)?)
+            }
+            fn update_from_arg_matches(&mut self, matches: &ArgMatches) -> Result<(), clap::Error> {
+                let mut new = self.clone().into_successor();
+                new.update_from_arg_matches(matches)?;
+                from_successor(new).map(|old| *self = old)
+            }
+        }
+    )+};
+}
+
+macro_rules! options {
+    ($($name:ident),+) => {$(
+        parsed!($name);
+        impl Args for $name {
+            fn augment_args(command: clap::Command) -> clap::Command {
+                <Self as Released>::Successor::augment_args(command)
+            }
+            fn augment_args_for_update(command: clap::Command) -> clap::Command {
+                <Self as Released>::Successor::augment_args_for_update(command)
+            }
+            fn group_id() -> Option<clap::Id> {
+                <Self as Released>::Successor::group_id()
+            }
+        }
+    )+};
+}
+
+options!(Cli, CheckArgs);
+parsed!(Command);
+
+#[derive(Debug, Clone)]
+pub struct Cli {
+    pub command: Command,
+    pub quiet: bool,
+}
+
+impl Released for Cli {
+    type Successor = command::Cli;
+    type Error = TooNew;
+
+    fn into_successor(self) -> command::Cli {
+        let global = GlobalArgs { quiet: self.quiet, ..GlobalArgs::default() };
+        let command = self.command.into();
+        command::Cli { command, global }
+    }
+
+    fn from_successor(new: command::Cli) -> Result<Self, TooNew> {
+        let (command, quiet) = (new.command.try_into()?, new.global.quiet);
+        Ok(Cli { command, quiet })
+    }
+}
+
+impl clap::Parser for Cli {}
+
+impl CommandFactory for Cli {
+    fn command() -> clap::Command {
+        command::Cli::command()
+    }
+
+    fn command_for_update() -> clap::Command {
+        command::Cli::command_for_update()
+    }
+}
+
+released! {
+    #[derive(Debug, Clone)]
+    #[allow(clippy::large_enum_variant, reason = "there is one value per process")]
+    pub enum Command => command::Command {
+        Run(it: RunArgs), Check(it: CheckArgs as _), Convert(it: ConvertArgs),
+        Replay(it: ReplayArgs), Runs(it: RunsArgs), Campaign(it: CampaignArgs),
+        Merge(it: MergeArgs), Shrink(it: ShrinkArgs), Bisect(it: BisectArgs),
+        Maelstrom(it: Box<MaelstromArgs>), Demo(it: demo::DemoArgs), Serve(it: serve::ServeArgs),
+        Zoo(it: ZooArgs), Known(it: KnownArgs), Systems(it: SystemsArgs), Init(it: InitArgs),
+        Doctor(it: DoctorArgs), Heal(it: HealArgs), Completions(it: manual::CompletionsArgs),
+        Man(it: manual::ManArgs), RaftKv(it: raft_kv::cli::Args),
+    }
+}
+
+impl Subcommand for Command {
+    fn augment_subcommands(command: clap::Command) -> clap::Command {
+        command::Command::augment_subcommands(command)
+    }
+
+    fn augment_subcommands_for_update(command: clap::Command) -> clap::Command {
+        command::Command::augment_subcommands_for_update(command)
+    }
+
+    fn has_subcommand(name: &str) -> bool {
+        command::Command::has_subcommand(name)
+    }
+}
+
+/// The successor has some of the fields in `options`.
+macro_rules! check_args {
+    ($($own:ident: $own_type:ty),+; $($option:ident: $type:ty),+) => {
+        #[derive(Debug, Clone)]
+        pub struct CheckArgs { $(pub $own: $own_type,)+ $(pub $option: $type),+ }
+
+        impl Released for CheckArgs {
+            type Successor = check::CheckArgs;
+            type Error = Infallible;
+
+            fn into_successor(self) -> check::CheckArgs {
+                let mut options = CheckOptions::default();
+                $(options.$option = self.$option;)+
+                check::CheckArgs { $($own: self.$own,)+ options }
+            }
+
+            fn from_successor(new: check::CheckArgs) -> Result<Self, Infallible> {
+                Ok(CheckArgs { $($own: new.$own,)+ $($option: new.options.$option),+ })
+            }
+        }
+    };
+}
+
+check_args! {
+    file: PathBuf, certificate: Option<PathBuf>, report: Option<PathBuf>, verify: Option<PathBuf>,
+    output: OutputArgs;
+    model: Option<String>, workload: Option<String>, checks: Vec<String>,
+    consistency_models: Vec<String>, all: bool, format: String, keys: KeysArg,
+    initial: Option<String>, nil_reads: NilReadsArg, failed_cas: Option<FailedCasArg>,
+    numbers_by_value: bool, limits: LimitArgs
+}
