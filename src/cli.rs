@@ -90,7 +90,11 @@ pub fn run(args: impl IntoIterator<Item = OsString>) -> End {
     let options = args
         .iter()
         .skip(1)
-        .filter(|it| !["-q", "--quiet", "--verbose"].iter().any(|global| it == global))
+        .filter(|it| {
+            !["-q", "--quiet", "--verbose"]
+                .iter()
+                .any(|global| it == global)
+        })
         .skip(1);
     let options: Vec<String> = options
         .map(|it| it.to_string_lossy().into_owned())

@@ -7,10 +7,10 @@ use std::path::PathBuf;
 
 use clap::Args;
 
-pub use crate::compat::args::*;
 pub use super::known::KnownArgs;
 pub(super) use super::replay::ProgramArgs;
 pub use super::runs::RunFilter;
+pub use crate::compat::args::*;
 pub use crate::import::options::{FailedCasArg, KeysArg, NilReadsArg};
 pub use crate::options::{LimitArgs, OutputArgs, StoreArgs};
 pub use crate::plan::options::{MixArgs, PlanArgs, RunArgs, ScenarioArgs, TransactionArgs};
@@ -184,4 +184,3 @@ pub struct HealPlace {
     #[arg(long)]
     pub docker: bool,
 }
-

@@ -2,7 +2,10 @@
 
 use clap::{Parser, Subcommand};
 
-use super::args::{BisectArgs, CampaignArgs, ConvertArgs, DoctorArgs, HealArgs, InitArgs, KnownArgs, MergeArgs, ProgramArgs, ReplayArgs, RunsArgs, ShrinkArgs, SystemsArgs, ZooArgs};
+use super::args::{
+    BisectArgs, CampaignArgs, ConvertArgs, DoctorArgs, HealArgs, InitArgs, KnownArgs, MergeArgs,
+    ProgramArgs, ReplayArgs, RunsArgs, ShrinkArgs, SystemsArgs, ZooArgs,
+};
 use crate::options::GlobalArgs;
 use crate::plan::options::RunArgs;
 

@@ -71,7 +71,11 @@ pub fn demo(args: &DemoArgs) -> Result<Exit> {
     let plans = demos.iter().map(|(workload, program)| {
         let program = programs.join(program).display().to_string();
         let words = OPTIONS.split(' ').chain([*workload, "--", &program]);
-        plan_of(&options::parse("maelstrom", words).map_err(crate::plan::PlanError::new)?, run::fresh_seed(), 0)
+        plan_of(
+            &options::parse("maelstrom", words).map_err(crate::plan::PlanError::new)?,
+            run::fresh_seed(),
+            0,
+        )
     });
     let exit = run::make_each(plans, store, &Default::default());
     if exit == Exit::Valid {

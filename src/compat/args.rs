@@ -63,7 +63,10 @@ impl Released for Cli {
     type Error = TooNew;
 
     fn into_successor(self) -> command::Cli {
-        let global = GlobalArgs { quiet: self.quiet, ..GlobalArgs::default() };
+        let global = GlobalArgs {
+            quiet: self.quiet,
+            ..GlobalArgs::default()
+        };
         let command = self.command.into();
         command::Cli { command, global }
     }

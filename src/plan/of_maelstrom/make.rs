@@ -299,7 +299,11 @@ mod tests {
     use super::*;
 
     fn plan(words: &str) -> Result<Plan, PlanError> {
-        plan_of(&crate::options::parse("maelstrom", words.split(' ')).map_err(PlanError::new)?, 1, 0)
+        plan_of(
+            &crate::options::parse("maelstrom", words.split(' ')).map_err(PlanError::new)?,
+            1,
+            0,
+        )
     }
 
     #[test]
