@@ -12,7 +12,11 @@ pub mod roles {
 }
 
 pub mod versions {
-    pub use crate::notes::versions::{VERSION, VersionSpan, told, told_at, versions};
+    use crate::notes::Note;
+    use crate::notes::versions::Version;
+    pub use crate::notes::versions::{VersionSpan, told, told_at, versions};
+
+    pub const VERSION: &str = Version::NAME;
 }
 
 pub use crate::run::run;

@@ -1,13 +1,66 @@
 //! Reads leader changes and node roles from a history.
 
 use histories::{Event, History, Value};
+use serde::de::DeserializeOwned;
+use serde::{Deserialize, Deserializer, Serialize};
 
-/// The nemesis event for a leader change: value `{leader, term}`. `leader` is nil if there is none.
-pub const LEADER: &str = "leader";
-/// The nemesis event for a change in a node's reported role. Its value has the known fields of
-/// `{node, leads, term, commit, follows}`, or `{node, silent}` with the reason if the node does not
-/// answer. `term_is_kept` means that the term is the node's current one, as in Raft.
-pub const ROLE: &str = "role";
+use super::{Note, Noted};
+
+/// The note for a change of leader.
+#[derive(Debug, Default, Serialize, Deserialize)]
+#[serde(default)]
+pub(crate) struct LeaderChange {
+    #[serde(deserialize_with = "as_text")]
+    pub leader: Option<String>,
+    #[serde(deserialize_with = "or_none", skip_serializing_if = "Option::is_none")]
+    pub term: Option<u64>,
+}
+
+impl Note for LeaderChange {
+    const NAME: &str = "leader";
+}
+
+/// The note for a change in the role that a node reports.
+#[derive(Debug, Default, Serialize, Deserialize)]
+#[serde(default)]
+pub(crate) struct RoleChange {
+    #[serde(deserialize_with = "as_text")]
+    pub node: Option<String>,
+    #[serde(deserialize_with = "or_none", skip_serializing_if = "Option::is_none")]
+    pub leads: Option<bool>,
+    #[serde(deserialize_with = "or_none", skip_serializing_if = "Option::is_none")]
+    pub term: Option<u64>,
+    #[serde(deserialize_with = "or_none", skip_serializing_if = "Option::is_none")]
+    pub commit: Option<u64>,
+    #[serde(deserialize_with = "as_text", skip_serializing_if = "Option::is_none")]
+    pub follows: Option<String>,
+    /// Set if the term is the node's current one, as in Raft.
+    #[serde(deserialize_with = "or_none", skip_serializing_if = "Option::is_none")]
+    pub term_is_kept: Option<bool>,
+    /// Why the node does not answer. Only `node` is known then.
+    #[serde(deserialize_with = "as_text", skip_serializing_if = "Option::is_none")]
+    pub silent: Option<String>,
+}
+
+impl Note for RoleChange {
+    const NAME: &str = "role";
+}
+
+/// Reads a field on its own, so that a malformed one does not hide a claim to lead.
+fn or_none<'de, D: Deserializer<'de>, T: DeserializeOwned>(
+    field: D,
+) -> Result<Option<T>, D::Error> {
+    Ok(histories::from_value(&Value::deserialize(field)?))
+}
+
+/// Reads a field as text, since other tools may number their nodes.
+fn as_text<'de, D: Deserializer<'de>>(field: D) -> Result<Option<String>, D::Error> {
+    Ok(match Value::deserialize(field)? {
+        Value::Nil => None,
+        Value::Text(text) => Some(text.to_string()),
+        other => Some(other.to_string()),
+    })
+}
 
 /// An observed change of leadership.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -69,21 +122,17 @@ impl Roles {
     /// Reads the roles from nemesis events.
     pub fn among(events: &[Event]) -> Self {
         let mut roles = Roles::default();
-        for event in events {
-            match &*event.f {
-                LEADER => roles.add_leader(event),
-                ROLE => roles.add_role(event),
-                _ => {}
-            }
-        }
+        LeaderChange::all(events).for_each(|change| roles.add_leader(change));
+        RoleChange::all(events).for_each(|change| roles.add_role(change));
         roles
     }
 
-    fn add_leader(&mut self, event: &Event) {
+    fn add_leader(&mut self, noted: Noted<LeaderChange>) {
+        let change = noted.note.unwrap_or_default();
         let leader = Leader {
-            at_ns: event.time_ns,
-            node: text(&event.value, "leader"),
-            term: event.value.get("term").and_then(Value::as_u64),
+            at_ns: noted.time_ns,
+            node: change.leader,
+            term: change.term,
         };
         let last = self.leaders.last();
         if last.is_none_or(|last| (&last.node, last.term) != (&leader.node, leader.term)) {
@@ -91,17 +140,16 @@ impl Roles {
         }
     }
 
-    fn add_role(&mut self, event: &Event) {
-        let value = &event.value;
-        let is_true = |name| value.get(name) == Some(&Value::Bool(true));
-        self.terms_are_kept |= is_true("term_is_kept");
+    fn add_role(&mut self, noted: Noted<RoleChange>) {
+        let change = noted.note.unwrap_or_default();
+        self.terms_are_kept |= change.term_is_kept == Some(true);
         self.said.push(Role {
-            at_ns: event.time_ns,
-            node: text(value, "node").unwrap_or_default(),
-            answers: value.get("silent").is_none(),
-            leads: is_true("leads"),
-            term: value.get("term").and_then(Value::as_u64),
-            follows: text(value, "follows"),
+            at_ns: noted.time_ns,
+            node: change.node.unwrap_or_default(),
+            answers: change.silent.is_none(),
+            leads: change.leads == Some(true),
+            term: change.term,
+            follows: change.follows,
         });
     }
 
@@ -161,14 +209,10 @@ impl std::fmt::Display for Role {
     }
 }
 
-/// Returns a field as a string, formatting it if it is not text.
-fn text(value: &Value, name: &str) -> Option<String> {
-    match value.get(name)? {
-        Value::Nil => None,
-        Value::Text(text) => Some(text.to_string()),
-        other => Some(other.to_string()),
-    }
-}
+/// The name of [`LeaderChange`].
+pub const LEADER: &str = LeaderChange::NAME;
+/// The name of [`RoleChange`].
+pub const ROLE: &str = RoleChange::NAME;
 
 #[cfg(test)]
 pub(crate) mod tests {
@@ -199,20 +243,20 @@ pub(crate) mod tests {
         let event = |(index, row): (u64, &str)| {
             let words: Vec<&str> = row.split(' ').collect();
             let (f, value) = match words[..] {
-                ["leader", "none"] => (LEADER, vec![("leader".into(), Value::Nil)]),
+                ["leader", "none"] => (LeaderChange::NAME, vec![("leader".into(), Value::Nil)]),
                 ["leader", node, term] => (
-                    LEADER,
+                    LeaderChange::NAME,
                     vec![
                         ("leader".into(), node.into()),
                         ("term".into(), number(term)),
                     ],
                 ),
                 [node, "-"] => (
-                    ROLE,
+                    RoleChange::NAME,
                     vec![("node".into(), node.into()), ("silent".into(), "x".into())],
                 ),
                 [node, said] => (
-                    ROLE,
+                    RoleChange::NAME,
                     vec![
                         ("node".into(), node.into()),
                         ("leads".into(), said.ends_with('*').into()),

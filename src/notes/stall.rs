@@ -5,6 +5,7 @@ use std::thread;
 use std::time::{Duration, Instant};
 
 use histories::Value;
+use serde::{Deserialize, Serialize};
 
 use crate::units::ms;
 
@@ -15,7 +16,7 @@ const SLEEP: Duration = Duration::from_millis(19);
 const SEVERE_MIN_MS: u64 = 1_000;
 
 /// The time by which a thread that needs 5 % of a processor fell behind during a wait.
-#[derive(Debug, Clone, Copy)]
+#[derive(Debug, Clone, Copy, Serialize, Deserialize)]
 pub(crate) struct Stall {
     pub stalled_ms: u64,
     pub waited_ms: u64,
@@ -53,15 +54,6 @@ impl Stall {
     /// Whether a correct node could have missed its deadline.
     pub fn is_severe(self) -> bool {
         self.stalled_ms >= SEVERE_MIN_MS.max(self.waited_ms / 2)
-    }
-
-    /// Returns the fields for the wait's event in the history.
-    pub fn to_fields(self) -> [(Value, Value); 2] {
-        [
-            ("stalled_ms", self.stalled_ms),
-            ("waited_ms", self.waited_ms),
-        ]
-        .map(|(name, time)| (name.into(), time.cast_signed().into()))
     }
 
     /// Reads those fields. Older histories lack them.

@@ -2,12 +2,21 @@
 
 use std::collections::BTreeMap;
 
-use histories::{History, Value};
-use serde::Serialize;
+use histories::History;
+use serde::{Deserialize, Serialize};
 
-/// The nemesis event for a node's initial version and each version change: value `{node, version}`.
-/// Recorded only for nodes that have versions.
-pub const VERSION: &str = "version";
+use super::Note;
+
+/// The note for a node's first version and for each change. Only nodes with versions have it.
+#[derive(Debug, Serialize, Deserialize)]
+pub(crate) struct Version {
+    pub node: String,
+    pub version: String,
+}
+
+impl Note for Version {
+    const NAME: &str = "version";
+}
 
 /// A period in which a node ran one version.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
@@ -25,23 +34,18 @@ pub struct VersionSpan {
 /// Returns the version spans, by node and then by time. Empty for a single-version run.
 pub fn versions(history: &History) -> Vec<VersionSpan> {
     let mut spans: Vec<VersionSpan> = Vec::new();
-    for event in history
-        .events
-        .nemesis()
-        .filter(|event| &*event.f == VERSION)
-    {
-        let text = |name: &str| event.value.get(name).and_then(Value::as_text);
-        let (Some(node), Some(version)) = (text("node"), text("version")) else {
+    for noted in Version::all(history.events.nemesis()) {
+        let Ok(Version { node, version }) = noted.note else {
             continue;
         };
-        let from_ms = event.time_ns / 1_000_000;
+        let from_ms = noted.time_ns / 1_000_000;
         let open = spans.iter_mut().rfind(|span| span.node == node);
         if let Some(open) = open {
             open.to_ms = Some(from_ms);
         }
         spans.push(VersionSpan {
-            node: node.to_owned(),
-            version: version.to_owned(),
+            node,
+            version,
             from_ms,
             to_ms: None,
         });
@@ -84,7 +88,7 @@ pub fn told_at(spans: &[VersionSpan], time_ns: u64) -> Option<String> {
 
 #[cfg(test)]
 mod tests {
-    use histories::{Event, EventType, Process};
+    use histories::{Event, EventType, Process, Value};
 
     use super::*;
 
@@ -104,7 +108,7 @@ mod tests {
                 time_ns: at_ms * 1_000_000 + 17,
                 process: Process::Nemesis,
                 kind: EventType::Info,
-                f: VERSION.into(),
+                f: Version::NAME.into(),
                 key: None,
                 value: Value::Map(vec![
                     ("node".into(), node.into()),

@@ -30,7 +30,8 @@ use super::system::System;
 use super::view::{Change, RoleProbe, View, Watch};
 use super::walker::{self, Walk};
 use crate::interrupt::STOP_FILE;
-use crate::judge::{DISTURBANCE, LOG_FAILURES};
+use crate::notes::Note;
+use crate::notes::incidents::Disturbance;
 use crate::notice::{Failure, Notice};
 use crate::plan::Plan;
 use crate::store::RunFolder;
@@ -134,12 +135,15 @@ fn conduct_run(
     let ended = cluster.stop();
     // Only now are the logs complete.
     let logs = logs.finish(zero);
-    let cuts = logs.cuts.into_iter().map(|text| (DISTURBANCE, text.into()));
-    let mut notes = cuts.chain(logs.failures.map(|failures| (LOG_FAILURES, failures)));
-    let noted = notes.try_for_each(|(name, value)| recorder.note(name, value).map(drop));
+    for text in logs.cuts {
+        Disturbance(text).record(&recorder);
+    }
+    if let Some(failures) = logs.failures {
+        failures.record(&recorder);
+    }
     let recorded = recorder.finish();
     let stopped = conducted?;
-    let recorded = noted.and(recorded).map_err(|error| error.to_string())?;
+    let recorded = recorded.map_err(|error| error.to_string())?;
     ended.map_err(|error| format!("failed to end the nodes: {error}"))?;
     Ok(Notice::Finished {
         stopped,
@@ -389,13 +393,15 @@ impl Run<'_> {
             };
             // If the leader is unknown, the schedule's node order picks the fault targets.
             if entrance.enter().is_ok() {
-                watch.watch(&self.view, &self.signal, self.election_ms(), &|change| {
-                    // If the history cannot be written, the clients stop the run.
-                    let _ = match change {
+                watch.watch(
+                    &self.view,
+                    &self.signal,
+                    self.election_ms(),
+                    &|change| match change {
                         Change::Leader(leader) => self.note_leader(leader),
                         Change::Role(node, answer) => self.note_role(node, answer),
-                    };
-                });
+                    },
+                );
             }
         };
         let named = thread::Builder::new().name("watcher".to_owned());
@@ -534,6 +540,10 @@ impl Run<'_> {
             let _ = self.cluster.target().start(node);
         }
         !dead.is_empty()
+    }
+
+    fn note(&self, note: impl Note) {
+        note.record(&self.recorder);
     }
 
     fn phase(&self, text: &str) {

@@ -4,12 +4,12 @@ use std::sync::{Arc, Mutex, OnceLock, PoisonError, mpsc};
 use std::time::Instant;
 
 use cluster::NodeExit;
-use histories::{Recorder, Value};
+use histories::Recorder;
 
 use super::clock::Clock;
 use super::logs::Excuses;
 use super::versions::Versions;
-use crate::judge::NODE_EXIT;
+use crate::notes::{Note, incidents};
 use crate::notice::Notice;
 use crate::units::ms;
 
@@ -65,13 +65,12 @@ impl Exits {
             Some(version) => format!("{version}, {exit}"),
             None => exit.to_string(),
         };
-        let mut fields = vec![
-            ("node".into(), Value::Text(exit.node.clone())),
-            ("text".into(), text.clone().into()),
-        ];
-        let cause = self.excuses.note_exit(&exit.node, Instant::now());
-        fields.extend(cause.map(|fault| ("died_of".into(), fault.cast_signed().into())));
-        let _ = recorder.note(NODE_EXIT, Value::Map(fields));
+        let note = incidents::NodeExit {
+            node: exit.node.to_string(),
+            text: text.clone(),
+            died_of: self.excuses.note_exit(&exit.node, Instant::now()),
+        };
+        note.record(recorder);
         let at_ms = ms(clock.elapsed());
         let notice = Notice::NodeExit {
             at_ms,

@@ -10,12 +10,12 @@ use std::time::{Duration, Instant};
 
 use cluster::Entrance;
 use futures_util::future::join_all;
-use histories::Value;
 use systems::Replicas;
 
 use super::probe::NodeProbe;
 use super::system::System;
 use super::view::{RoleProbe, runtime};
+use crate::notes::ending::States;
 use crate::units::ms;
 
 /// How long one node may take for its digest, in milliseconds.
@@ -271,27 +271,29 @@ impl Digests {
             || self.differ() && (are_apart || !self.advancing().is_empty())
     }
 
-    /// Returns the fields for the history's event.
-    pub fn to_fields(&self) -> Vec<(Value, Value)> {
-        let (mut digests, mut unasked, mut positions) = (Vec::new(), Vec::new(), Vec::new());
-        for state in &self.states {
-            let node = || Value::from(&*state.node);
-            match &state.digest {
-                DigestResult::Digest(digest) => digests.push((node(), digest.as_str().into())),
-                DigestResult::Nothing => unasked.push((node(), "it has none".into())),
-                DigestResult::Failed(why) => unasked.push((node(), why.as_str().into())),
+    /// Returns what the history says about them.
+    pub fn to_note(&self) -> States {
+        let mut note = States {
+            advancing: self.advancing().into_iter().map(String::from).collect(),
+            quiet_ms: self.quiet_ms,
+            ..States::default()
+        };
+        for State {
+            node,
+            digest,
+            position,
+        } in &self.states
+        {
+            match digest {
+                DigestResult::Digest(digest) => note.digests.push(node, digest.clone()),
+                DigestResult::Nothing => note.unasked.push(node, "it has none".to_owned()),
+                DigestResult::Failed(why) => note.unasked.push(node, why.clone()),
             }
-            let position = state.position.and_then(|it| i64::try_from(it).ok());
-            positions.extend(position.map(|position| (node(), position.into())));
+            if let Some(position) = position.and_then(|it| i64::try_from(it).ok()) {
+                note.positions.push(node, position);
+            }
         }
-        let advancing = self.advancing().into_iter().map(Value::from).collect();
-        vec![
-            ("digests".into(), Value::Map(digests)),
-            ("unasked".into(), Value::Map(unasked)),
-            ("positions".into(), Value::Map(positions)),
-            ("advancing".into(), Value::List(advancing)),
-            ("quiet_ms".into(), self.quiet_ms.cast_signed().into()),
-        ]
+        note
     }
 }
 

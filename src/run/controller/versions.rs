@@ -5,9 +5,10 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use cluster::{StartCallback, VersionSpec};
 use faults::Name;
-use histories::{Recorder, Value};
+use histories::Recorder;
 
-use crate::notes::versions::VERSION;
+use crate::notes::Note;
+use crate::notes::versions::Version;
 
 /// The versions that the nodes run. Empty if the plan names none.
 #[derive(Clone, Default)]
@@ -92,10 +93,6 @@ impl Versions {
 }
 
 fn record(recorder: &Recorder, node: &Name, version: &str) {
-    let value = vec![
-        ("node".into(), Value::Text(node.clone())),
-        ("version".into(), version.into()),
-    ];
-    // If the history cannot be written, the clients stop the run.
-    let _ = recorder.note(VERSION, Value::Map(value));
+    let (node, version) = (node.to_string(), version.to_owned());
+    Version { node, version }.record(recorder);
 }

@@ -6,7 +6,6 @@ use std::thread::{self, ScopedJoinHandle};
 use std::time::{Duration, Instant};
 
 use faults::Injector;
-use histories::Value;
 
 use super::super::driver::Drive;
 use super::super::final_reads::FinalRead;
@@ -17,8 +16,8 @@ use super::super::setup::RECOVERY_LIMIT_MIN_MS;
 use super::super::signal::Phase;
 use super::super::walker;
 use super::{POLL_MS, Run};
-use crate::judge::of_maelstrom::SETTLED;
-use crate::judge::{DISTURBANCE, NODES, RECOVERY, REPLICAS};
+use crate::notes::ending::{Nodes, Recovery, Replicas, Settled};
+use crate::notes::incidents::Disturbance;
 use crate::notes::stall::Stall;
 use crate::units::{amount, ms};
 
@@ -93,21 +92,13 @@ impl Run<'_> {
             }
         });
         let (has_recovered, took_ms) = (has_recovered?, ms(healed.elapsed()));
-        let took = if has_recovered {
-            Value::Int(took_ms.cast_signed())
-        } else {
-            Value::Nil
-        };
-        let mut fields = vec![
-            ("limit_ms".into(), Value::Int(limit_ms.cast_signed())),
-            ("took_ms".into(), took),
-        ];
-        fields.extend(stall.to_fields());
-        // Maelstrom does not require recovery.
-        if self.plan.maelstrom.is_some() && self.plan.faults.recovery_limit_ms == 0 {
-            fields.push(("decides".into(), false.into()));
-        }
-        let _ = self.recorder.note(RECOVERY, Value::Map(fields));
+        self.note(Recovery {
+            limit_ms,
+            took_ms: has_recovered.then_some(took_ms),
+            stall: Some(stall),
+            // Maelstrom does not require recovery.
+            decides: self.plan.maelstrom.is_none() || self.plan.faults.recovery_limit_ms != 0,
+        });
         self.phase(&if has_recovered {
             format!("serving again after {took_ms} ms")
         } else {
@@ -137,29 +128,24 @@ impl Run<'_> {
             }
         });
         let problems = problems.map_err(|error| error.to_string())?;
-        let (mut answers, mut logs, mut without_data) = (Vec::new(), Vec::new(), Vec::new());
-        for (at, problem) in problems.iter().enumerate() {
+        let mut note = Nodes {
+            limit_ms,
+            stall: Some(stall),
+            ..Nodes::default()
+        };
+        for (at, problem) in problems.into_iter().enumerate() {
             let place = system.place(at);
-            let name = || Value::from(&*place.name);
             if (problem.is_some() || !has_recovered)
                 && let Some(lines) = logs::last_lines(system, self.folder, at)
             {
-                logs.push((name(), lines.as_str().into()));
+                note.logs.push(&place.name, lines);
             }
             if self.plan.system.is_here() && !holds_data(&place.folder) {
-                without_data.push(name());
+                note.without_data.push(place.name.to_string());
             }
-            answers.push((name(), problem.as_deref().map_or(Value::Nil, Value::from)));
+            note.problems.push(&place.name, problem);
         }
-        let mut fields = vec![
-            ("limit_ms".into(), Value::Int(limit_ms.cast_signed())),
-            ("problems".into(), Value::Map(answers)),
-            ("logs".into(), Value::Map(logs)),
-            ("without_data".into(), Value::List(without_data)),
-        ];
-        fields.extend(stall.to_fields());
-        // If the history cannot be written, the clients stop the run.
-        let _ = self.recorder.note(NODES, Value::Map(fields));
+        self.note(note);
         Ok(())
     }
 
@@ -193,13 +179,18 @@ impl Run<'_> {
         if let Some(settle_ms) = self.plan.settle_ms() {
             self.phase(&format!("leaving the nodes alone for {settle_ms} ms"));
             wait(settle_ms, &|| false);
-            let _ = self.recorder.note(SETTLED, Value::Nil);
+            self.note(Settled);
         }
         let mut reads = driving.workload.final_reads(&driving.keys);
         let (digests, stall) = Stall::during(|| probes.map(|it| self.compare_digests(it)));
         let digests = digests.transpose()?;
         if self.system.is_some() {
-            self.note_quiescence(reads.len(), digests.as_ref(), stall);
+            self.note(Replicas {
+                keys: reads.len() as u64,
+                nodes: self.nodes.iter().map(|it| it.name.to_string()).collect(),
+                states: digests.as_ref().map(Digests::to_note),
+                stall: Some(stall),
+            });
         }
         self.phase(&match reads.len() as u64 {
             0 => "last reads".to_owned(),
@@ -243,7 +234,7 @@ impl Run<'_> {
     /// Puts a skipped step into the verdict. A broken run has its own reason.
     fn note_skip(&self, text: &str) {
         if !self.is_broken() {
-            let _ = self.recorder.note(DISTURBANCE, text.into());
+            self.note(Disturbance(text.to_owned()));
         }
     }
 
@@ -256,23 +247,6 @@ impl Run<'_> {
     /// Returns how long a replica may stand still. It may have to wait for an election.
     pub(super) fn settle_ms(&self, probes: &Probes<'_>) -> u64 {
         probes.settle_ms().max(self.plan.elections_ms())
-    }
-
-    /// Records that the cluster is quiescent, along with the digests.
-    fn note_quiescence(&self, keys: usize, digests: Option<&Digests>, stall: Stall) {
-        let nodes = self.nodes.iter().map(|node| Value::Text(node.name.clone()));
-        let mut fields = vec![
-            ("keys".into(), Value::Int(keys as i64)),
-            ("nodes".into(), Value::List(nodes.collect())),
-        ];
-        fields.extend(
-            digests
-                .into_iter()
-                .flat_map(Digests::to_fields)
-                .chain(stall.to_fields()),
-        );
-        // If the history cannot be written, the clients stop the run.
-        let _ = self.recorder.note(REPLICAS, Value::Map(fields));
     }
 }
 

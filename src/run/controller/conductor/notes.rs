@@ -2,38 +2,31 @@
 
 use std::time::UNIX_EPOCH;
 
-use histories::{RecordError, Value};
 use workloads::clients::Node;
 
 use super::super::view::{Answer, Leader};
 use super::Run;
-use crate::judge::of_maelstrom::{AVAILABILITY, CONSISTENCY, MESSAGES};
-use crate::judge::{CAPTURE, CUT_SHORT, DISK, DISTURBANCE, FAILOVER, SQL};
-use crate::notes::roles::{LEADER, ROLE};
-use crate::plan::DiskKind;
+use crate::notes::incidents::{CutShort, Disturbance};
+use crate::notes::messages::Messages;
+use crate::notes::roles::{LeaderChange, RoleChange};
+use crate::notes::setup::{Availability, Capture, Consistency, Disk, Failover, Sql};
 use crate::plan::criteria::Criteria;
 
 impl Run<'_> {
     /// Records the notes that precede the first operation.
     pub(super) fn note_beginning(&self, leader: Option<&Leader>) -> Result<(), String> {
-        // If the history cannot be written, the clients stop the run.
         if self.plan.disk_faults && self.cluster.target().disks().is_ok() {
-            let kind = match self.plan.disk {
-                DiskKind::Strict => "strict",
-                DiskKind::Ordered => "ordered",
-            };
-            let _ = self.recorder.note(DISK, kind.into());
+            self.note(Disk(self.plan.disk));
         }
         if leader.is_some() {
-            let _ = self.note_leader(leader);
+            self.note_leader(leader);
         }
         if self.plan.expects_failover() {
-            let value = number("election_ms", self.plan.election_ms());
-            let _ = (self.recorder).note(FAILOVER, Value::Map(value.into_iter().collect()));
+            let election_ms = self.plan.election_ms();
+            self.note(Failover { election_ms });
         }
-        if let Some(availability) = self.plan.availability() {
-            let value = vec![("wanted".into(), availability.to_string().into())];
-            let _ = self.recorder.note(AVAILABILITY, Value::Map(value));
+        if let Some(wanted) = self.plan.availability() {
+            self.note(Availability { wanted });
         }
         match &self.plan.maelstrom {
             Some(own) => self.note_models(
@@ -48,29 +41,25 @@ impl Run<'_> {
     pub(super) fn note_end(&self) {
         if let Some(cluster) = self.cluster.piped() {
             let operations = self.tally.counts().iter().sum();
-            let _ = self
-                .recorder
-                .note(MESSAGES, cluster.net().stats(operations));
+            self.note(Messages(cluster.net().stats(operations)));
         }
         if self.plan.network.pcap {
             let zero = UNIX_EPOCH
                 .elapsed()
                 .unwrap_or_default()
                 .saturating_sub(self.clock.elapsed());
-            let value = number("zero_unix_us", zero.as_micros().try_into().ok());
-            let _ = self
-                .recorder
-                .note(CAPTURE, Value::Map(value.into_iter().collect()));
+            let zero_unix_us = zero.as_micros() as u64;
+            self.note(Capture { zero_unix_us });
         }
         for text in self.cluster.disturbances(self.clock.beginning()) {
-            let _ = self.recorder.note(DISTURBANCE, text.into());
+            self.note(Disturbance(text));
         }
         if let Some(mix) = self.system.and_then(|it| it.mix()) {
             let text = format!("the nodes' program is {mix}");
-            let _ = self.recorder.note(DISTURBANCE, text.into());
+            self.note(Disturbance(text));
         }
         if let Some(why) = self.cluster.lost() {
-            let _ = self.recorder.note(CUT_SHORT, why.into());
+            self.note(CutShort(why));
         }
     }
 
@@ -80,10 +69,7 @@ impl Run<'_> {
         let client = self.plan.system.client();
         let client = client.map_err(|error| error.to_string())?;
         if let Some(script) = client.script(&self.plan.workload.name) {
-            let script = serde_json::to_value(script).and_then(serde_json::from_value);
-            let _ = self
-                .recorder
-                .note(SQL, script.map_err(|error| error.to_string())?);
+            self.note(Sql(script));
         }
         let typed = self.plan.check.consistency.iter().map(String::as_str);
         let (models, promised_while): (Vec<&str>, _) = match self.plan.check.consistency.is_empty()
@@ -99,43 +85,44 @@ impl Run<'_> {
 
     fn note_models(&self, models: Vec<&str>, promised_while: Option<&str>) -> Result<(), String> {
         if Criteria::of_plan(self.plan)?.has_transactions() && !models.is_empty() {
-            let models = models.into_iter().map(Value::from).collect();
-            let mut value = vec![("models".into(), Value::List(models))];
-            value.extend(promised_while.map(|words| ("promised_while".into(), words.into())));
-            let _ = self.recorder.note(CONSISTENCY, Value::Map(value));
+            self.note(Consistency {
+                models: models.into_iter().map(String::from).collect(),
+                promised_while: promised_while.map(String::from),
+            });
         }
         Ok(())
     }
 
-    pub(super) fn note_leader(&self, leader: Option<&Leader>) -> Result<(), RecordError> {
-        let node = leader.map_or(Value::Nil, |leader| Value::Text(leader.node.clone()));
-        let mut value = vec![("leader".into(), node)];
-        value.extend(number("term", leader.and_then(|leader| leader.term)));
-        self.recorder.note(LEADER, Value::Map(value)).map(drop)
+    pub(super) fn note_leader(&self, leader: Option<&Leader>) {
+        self.note(LeaderChange {
+            leader: leader.map(|leader| leader.node.to_string()),
+            term: leader.and_then(|leader| storable(leader.term)),
+        });
     }
 
     /// Records the role that a node reports, or why it does not answer.
-    pub(super) fn note_role(&self, node: &Node, answer: &Answer) -> Result<(), RecordError> {
-        let mut value = vec![("node".into(), Value::Text(node.name.clone()))];
-        match answer {
-            Ok(standing) => {
-                value.push(("leads".into(), standing.leads.into()));
-                value.extend(number("term", standing.term));
-                value.extend(number("commit", standing.commit));
-                let follows = standing.follows.as_deref();
-                value.extend(follows.map(|leader| ("follows".into(), leader.into())));
-                if self.roles().is_some_and(|roles| roles.term_is_kept) {
-                    value.push(("term_is_kept".into(), true.into()));
-                }
-            }
-            Err(why) => value.push(("silent".into(), why.as_str().into())),
-        }
-        self.recorder.note(ROLE, Value::Map(value)).map(drop)
+    pub(super) fn note_role(&self, node: &Node, answer: &Answer) {
+        let node = Some(node.name.to_string());
+        self.note(match answer {
+            Ok(role) => RoleChange {
+                node,
+                leads: Some(role.leads),
+                term: storable(role.term),
+                commit: storable(role.commit),
+                follows: role.follows.as_deref().map(String::from),
+                term_is_kept: self.roles().map(|it| it.term_is_kept).filter(|it| *it),
+                silent: None,
+            },
+            Err(why) => RoleChange {
+                node,
+                silent: Some(why.clone()),
+                ..RoleChange::default()
+            },
+        });
     }
 }
 
-/// Returns an event field if the number is known.
-fn number(name: &str, number: Option<u64>) -> Option<(Value, Value)> {
-    let number = i64::try_from(number?).unwrap_or(i64::MAX);
-    Some((name.into(), number.into()))
+/// Limits a node's number to the integers of a history.
+fn storable(number: Option<u64>) -> Option<u64> {
+    Some(number?.min(i64::MAX.cast_unsigned()))
 }

@@ -12,11 +12,11 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::thread;
 use std::time::{Duration, Instant};
 
-use histories::Value;
 use nix::fcntl::{FallocateFlags, fallocate};
 
 use super::search::Search;
 use super::{Excuses, files, shown};
+use crate::notes::incidents::LogFailures;
 use crate::plan::Plan;
 use crate::run::controller::system::System;
 use crate::store::RunFolder;
@@ -36,8 +36,8 @@ pub(in crate::run::controller) struct Keeper {
 
 /// The findings from the complete logs.
 pub(in crate::run::controller) struct Kept {
-    /// The value of the history's event about failures, if the definition names any.
-    pub failures: Option<Value>,
+    /// `None` if the definition names no failures.
+    pub failures: Option<LogFailures>,
     /// A message for each log that was shortened.
     pub cuts: Vec<String>,
 }
@@ -136,7 +136,7 @@ impl Keeper {
             }
         }
         Kept {
-            failures: Search::to_value(logs.iter().map(|log| &log.search), &self.excuses),
+            failures: Search::to_note(logs.iter().map(|log| &log.search), &self.excuses),
             cuts,
         }
     }
@@ -249,8 +249,11 @@ mod tests {
             fs::write(&file, text).unwrap();
             log.poll(&Excuses::default());
         }
-        let found = Search::to_value([&log.search].into_iter(), &Excuses::default()).unwrap();
-        assert_eq!(found.get("count"), Some(&Value::Int(1)));
-        assert!(found.to_string().contains("log:2: panic: a gap"), "{found}");
+        let found = Search::to_note([&log.search].into_iter(), &Excuses::default()).unwrap();
+        assert_eq!(found.count, Some(1));
+        assert!(
+            found.lines[0].text.starts_with("log:2: panic: a gap"),
+            "{found:?}"
+        );
     }
 }

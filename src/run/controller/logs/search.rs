@@ -6,11 +6,11 @@ use std::io::{self, BufRead, BufReader, Read, Seek, SeekFrom};
 use std::path::Path;
 use std::sync::Arc;
 
-use histories::Value;
 use systems::Definition;
 
 use super::excuses::Cover;
 use super::{Excuses, LINE_CHARS_MAX};
+use crate::notes::incidents::{LogFailures, LoggedFailure};
 
 /// How many different failures of one log are listed.
 const LISTED_MAX: usize = 20;
@@ -107,8 +107,11 @@ impl Search {
         Ok(())
     }
 
-    /// Returns the history event's value for these searches, or `None` if they had no patterns.
-    pub fn to_value<'a>(all: impl Iterator<Item = &'a Search>, excuses: &Excuses) -> Option<Value> {
+    /// Returns the note for these searches, or `None` if they had no patterns.
+    pub fn to_note<'a>(
+        all: impl Iterator<Item = &'a Search>,
+        excuses: &Excuses,
+    ) -> Option<LogFailures> {
         let all: Vec<&Search> = all.filter(|it| it.definition.is_some()).collect();
         all.first()?;
         let counts = all.iter().flat_map(|it| &it.counts);
@@ -117,15 +120,19 @@ impl Search {
         let lines = all
             .iter()
             .flat_map(|it| &it.failures.all)
-            .map(|it| it.to_value(excuses));
+            .map(|it| LoggedFailure {
+                text: it.text.clone(),
+                count: it.count,
+                under: it.key.1.and_then(|cover| excuses.name(cover)),
+            });
         let unread = all
             .iter()
-            .filter_map(|it| Some(format!("{}: {}", it.name, it.unread.as_ref()?).into()));
-        Some(Value::Map(vec![
-            ("count".into(), count.cast_signed().into()),
-            ("lines".into(), Value::List(lines.collect())),
-            ("unread".into(), Value::List(unread.collect())),
-        ]))
+            .filter_map(|it| Some(format!("{}: {}", it.name, it.unread.as_ref()?)));
+        Some(LogFailures {
+            count: Some(count),
+            lines: lines.collect(),
+            unread: unread.collect(),
+        })
     }
 }
 
@@ -137,18 +144,6 @@ struct Failure {
     /// The grouping key: the line without digits, and the excuse that it may have.
     key: (String, Option<Cover>),
     count: u64,
-}
-
-impl Failure {
-    fn to_value(&self, excuses: &Excuses) -> Value {
-        let mut fields = vec![
-            ("text".into(), self.text.as_str().into()),
-            ("count".into(), Value::Int(self.count.cast_signed())),
-        ];
-        let under = self.key.1.and_then(|cover| excuses.name(cover));
-        fields.extend(under.map(|fault| ("under".into(), fault.into())));
-        Value::Map(fields)
-    }
 }
 
 /// The failures of one log, grouped by similarity.

@@ -1,0 +1,94 @@
+//! Notes on the steps that follow the healing of all faults, in their order.
+
+use serde::{Deserialize, Serialize};
+
+use super::stall::Stall;
+use super::{Note, Ordered};
+
+/// How long the cluster took to acknowledge an update again.
+#[derive(Debug, Serialize, Deserialize)]
+pub(crate) struct Recovery {
+    pub limit_ms: u64,
+    /// `None` if it did not within the limit. The field itself must be there.
+    #[serde(deserialize_with = "Option::deserialize")]
+    pub took_ms: Option<u64>,
+    #[serde(flatten)]
+    pub stall: Option<Stall>,
+    /// Whether recovery affects the verdict.
+    #[serde(default = "yes", skip_serializing_if = "Clone::clone")]
+    pub decides: bool,
+}
+
+impl Note for Recovery {
+    const NAME: &str = "recovery";
+}
+
+fn yes() -> bool {
+    true
+}
+
+/// Whether each node serves again.
+#[derive(Debug, Default, Serialize, Deserialize)]
+pub(crate) struct Nodes {
+    #[serde(default)]
+    pub limit_ms: u64,
+    /// Every node, with the reason if it does not serve.
+    pub problems: Ordered<Option<String>>,
+    /// The log tails of suspect nodes.
+    #[serde(default)]
+    pub logs: Ordered<String>,
+    /// The nodes that wrote nothing to disk.
+    #[serde(default)]
+    pub without_data: Vec<String>,
+    #[serde(flatten)]
+    pub stall: Option<Stall>,
+}
+
+impl Note for Nodes {
+    const NAME: &str = "nodes";
+}
+
+/// The nodes have had their time to converge.
+#[derive(Debug, Serialize, Deserialize)]
+pub(crate) struct Settled;
+
+impl Note for Settled {
+    const NAME: &str = "settled";
+}
+
+/// The state no longer changes, and the final reads begin.
+#[derive(Debug, Serialize, Deserialize)]
+pub(crate) struct Replicas {
+    /// How many keys are read.
+    #[serde(default)]
+    pub keys: u64,
+    #[serde(default)]
+    pub nodes: Vec<String>,
+    /// `None` if the nodes report no digests.
+    #[serde(flatten)]
+    pub states: Option<States>,
+    #[serde(flatten)]
+    pub stall: Option<Stall>,
+}
+
+impl Note for Replicas {
+    const NAME: &str = "replicas";
+}
+
+/// What the nodes report about their states.
+#[derive(Debug, Default, Serialize, Deserialize)]
+pub(crate) struct States {
+    pub digests: Ordered<String>,
+    /// The nodes without a digest, with the reason.
+    #[serde(default)]
+    pub unasked: Ordered<String>,
+    /// How far each node has applied its log.
+    #[serde(default)]
+    pub positions: Ordered<i64>,
+    /// The nodes that were still catching up.
+    #[serde(default)]
+    pub advancing: Vec<String>,
+    /// How long the nodes had been left alone.
+    #[serde(default)]
+    pub quiet_ms: u64,
+}

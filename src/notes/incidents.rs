@@ -1,0 +1,87 @@
+//! Notes on what went wrong in a run without being planned.
+
+use serde::{Deserialize, Serialize};
+
+use super::Note;
+
+/// A node ended without being told to.
+#[derive(Debug, Serialize, Deserialize)]
+pub(crate) struct NodeExit {
+    #[serde(default)]
+    pub node: String,
+    /// How it ended, and its last log lines.
+    pub text: String,
+    /// The fault that ended the node after it was healed.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub died_of: Option<u64>,
+}
+
+impl Note for NodeExit {
+    const NAME: &str = "node-exit";
+}
+
+/// A disturbance that no fault caused, as a sentence.
+#[derive(Debug, Serialize, Deserialize)]
+pub(crate) struct Disturbance(pub String);
+
+impl Note for Disturbance {
+    const NAME: &str = "disturbance";
+}
+
+/// Why the run stopped early: it lost a host or a node program.
+#[derive(Debug, Serialize, Deserialize)]
+pub(crate) struct CutShort(pub String);
+
+impl Note for CutShort {
+    const NAME: &str = "cut-short";
+}
+
+/// The failures in the nodes' logs. Recorded only if the system's definition has failure patterns.
+#[derive(Debug, Serialize, Deserialize)]
+pub(crate) struct LogFailures {
+    /// How many failures no fault explains.
+    pub count: Option<u64>,
+    #[serde(default)]
+    pub lines: Vec<LoggedFailure>,
+    /// Each log that could not be searched, with the reason.
+    #[serde(default)]
+    pub unread: Vec<String>,
+}
+
+impl Note for LogFailures {
+    const NAME: &str = "log-failures";
+}
+
+/// A group of similar failures in one log.
+#[derive(Debug, Serialize, Deserialize)]
+#[serde(from = "StoredFailure")]
+pub(crate) struct LoggedFailure {
+    pub text: String,
+    pub count: u64,
+    /// The fault that explains it.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub under: Option<String>,
+}
+
+/// Older histories have the text alone.
+#[derive(Deserialize)]
+#[serde(untagged)]
+enum StoredFailure {
+    Text(String),
+    Group {
+        text: String,
+        count: Option<u64>,
+        under: Option<String>,
+    },
+}
+
+impl From<StoredFailure> for LoggedFailure {
+    fn from(stored: StoredFailure) -> Self {
+        let (text, count, under) = match stored {
+            StoredFailure::Text(text) => (text, None, None),
+            StoredFailure::Group { text, count, under } => (text, count, under),
+        };
+        let count = count.unwrap_or(1);
+        LoggedFailure { text, count, under }
+    }
+}

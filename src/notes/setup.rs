@@ -1,0 +1,73 @@
+//! Notes on how a run was set up, so that its history can be judged without its plan.
+
+use serde::ser::Error;
+use serde::{Deserialize, Serialize, Serializer};
+use workloads::clients::sql::Script;
+
+use super::Note;
+use crate::plan::DiskKind;
+
+/// The durability mode of the fault-injecting disks, if the run has them.
+#[derive(Debug, Serialize, Deserialize)]
+pub(crate) struct Disk(pub DiskKind);
+
+impl Note for Disk {
+    const NAME: &str = "disk";
+}
+
+/// The SQL of the run's transactions.
+#[derive(Debug, Serialize, Deserialize)]
+pub(crate) struct Sql(#[serde(serialize_with = "with_sorted_fields")] pub Script);
+
+impl Note for Sql {
+    const NAME: &str = "sql";
+}
+
+fn with_sorted_fields<S: Serializer>(script: &Script, serializer: S) -> Result<S::Ok, S::Error> {
+    let sorted = serde_json::to_value(script).map_err(Error::custom)?;
+    sorted.serialize(serializer)
+}
+
+/// The run's faults are meant to force a failover.
+#[derive(Debug, Serialize, Deserialize)]
+pub(crate) struct Failover {
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub election_ms: Option<u64>,
+}
+
+impl Note for Failover {
+    const NAME: &str = "failover";
+}
+
+/// The share of operations that must be acknowledged.
+#[derive(Debug, Serialize, Deserialize)]
+pub(crate) struct Availability {
+    pub wanted: maelstrom::Availability,
+}
+
+impl Note for Availability {
+    const NAME: &str = "availability";
+}
+
+/// The consistency models that transactions must satisfy.
+#[derive(Debug, Serialize, Deserialize)]
+pub(crate) struct Consistency {
+    pub models: Vec<String>,
+    /// The condition under which the system promises them.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub promised_while: Option<String>,
+}
+
+impl Note for Consistency {
+    const NAME: &str = "consistency";
+}
+
+/// Ties a packet capture to the run's time.
+#[derive(Debug, Serialize, Deserialize)]
+pub(crate) struct Capture {
+    pub zero_unix_us: u64,
+}
+
+impl Note for Capture {
+    const NAME: &str = "capture";
+}
