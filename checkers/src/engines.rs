@@ -1,71 +1,29 @@
-//! Runs the register engines individually, for comparisons and benchmarks.
-//! [`linearizability`](crate::linearizability) uses them all.
+//! Decides whether one part of a history is linearizable.
+//!
+//! 1. `normalise` parses the operations and splits them into parts. `columns` does so for plain
+//!    registers without unpacking them. Either gives a `subject`.
+//! 2. `witness` tries the order of the system's own log.
+//! 3. `dispatch` chooses among the model's monitor, the engines for `registers`, the counting
+//!    arguments of `moves` and `replaced`, and the general `search`.
+//!
+//! `replay` verifies an order, and `repair` mends one that nearly fits. The [`oracle`] shares no
+//! code with the others, and so can check them.
 
 mod agree;
-
-use histories::Operations;
-
-use crate::columns::{self, RegisterPart};
-use crate::limits::{Budget, Exhausted};
-use crate::registers::overwrite;
-use crate::registers::zones::{self, Zones};
-use crate::search::{Decision, LookAhead};
-use crate::{Cancel, Limits, ModelOptions, Verdict};
+pub(crate) mod columns;
+pub(crate) mod components;
+pub(crate) mod dispatch;
+pub(crate) mod moves;
+pub(crate) mod normalise;
+pub mod oracle;
+pub(crate) mod registers;
+pub(crate) mod repair;
+pub(crate) mod replaced;
+pub(crate) mod replay;
+pub(crate) mod search;
+mod single;
+pub(crate) mod subject;
+pub(crate) mod witness;
 
 pub use agree::disagreement;
-
-/// An engine that decides histories of registers.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Engine {
-    /// Zones of unique values (Gibbons and Korach, 1997): linear time.
-    Zones,
-    /// The set of configurations with overwrites decided late (`checker.md` section 2.1).
-    Set,
-}
-
-/// Plain register histories, one per key, in the engines' input format.
-#[derive(Debug)]
-pub struct Registers(Vec<RegisterPart>);
-
-impl Registers {
-    /// Reads the operations. Returns `None` if the model is not a plain register (`register`,
-    /// `cas-register`) or does not recognize an operation.
-    pub fn read(operations: &Operations<'_>, options: &ModelOptions) -> Option<Self> {
-        let register = options.plain_register()?;
-        columns::register_parts(operations, &register).map(Registers)
-    }
-
-    /// Decides each key in turn with a single engine. Returns `None` if the engine does not apply.
-    pub fn decide(&self, engine: Engine, limits: &Limits, cancel: &Cancel) -> Option<Verdict> {
-        let budget = Budget::new(limits, cancel);
-        let mut worst = Verdict::Valid;
-        for part in &self.0 {
-            let verdict = match engine {
-                Engine::Zones => match zones::decide(&part.history)? {
-                    Zones::Linearizable => Verdict::Valid,
-                    Zones::Violated { .. } => Verdict::Invalid,
-                },
-                Engine::Set => by_set(part, &budget),
-            };
-            worst = worst.max(verdict);
-        }
-        Some(worst)
-    }
-}
-
-/// Runs the exact configuration set engine, then a widening beam if that runs out of nodes.
-fn by_set(part: &RegisterPart, budget: &Budget) -> Verdict {
-    let first = budget.with_nodes(part.history.moments.len() as u64 * 64 + 100_000);
-    let decision = match overwrite::decide(&part.history, LookAhead::On, &first).0 {
-        Decision::Undecided {
-            limit: Exhausted::Nodes,
-            ..
-        } => overwrite::widening(&part.history, budget).advance(u64::MAX),
-        decision => decision,
-    };
-    match decision {
-        Decision::Linearizable => Verdict::Valid,
-        Decision::NotLinearizable { .. } => Verdict::Invalid,
-        Decision::Undecided { .. } => Verdict::Unknown,
-    }
-}
+pub use single::{Engine, Registers};

@@ -4,41 +4,38 @@
 //! 2. In each, locate the violation (`place`) and cut out candidates around it (`propose`).
 //! 3. Shrink each candidate to a *core*: a few operations that are not linearizable by themselves.
 //!    The smallest wins (`shrink`).
-//! 4. Confirm the core with the [`oracle`](crate::oracle).
+//! 4. Confirm the core with the [`oracle`](crate::engines::oracle).
 //! 5. Choose the operations to list (`context`, `sums`), and describe them in sentences (`reasons`).
 
 mod changes;
 mod context;
-mod lanes;
 mod lost;
 mod orders;
 mod pairs;
-mod pattern;
 mod place;
 mod propose;
 mod reasons;
 mod reduce;
 mod reversal;
 mod shrink;
-mod sums;
+pub(crate) mod sums;
 mod weaken;
+pub(crate) mod weaker;
+pub(crate) mod words;
 
 use histories::{Operations, Outcome};
 use rustc_hash::FxHashSet;
 
-pub use lanes::lanes;
-pub use pattern::Pattern;
-
 use shrink::{Shrunk, Smallest};
 
-use crate::dispatch::{self, Violation};
-use crate::limits::{Budget, Limits};
-use crate::linearizability::words::{disagreement, name_of, violated};
-use crate::oracle;
-use crate::registers;
-use crate::search::{self, Decision, Problem};
-use crate::subject::Subject;
-use crate::{Cancel, Check, CoreOperation, Counterexample, Model};
+use crate::engines::dispatch::{self, Violation};
+use crate::engines::search::{self, Decision, Problem};
+use crate::engines::subject::Subject;
+use crate::engines::{oracle, registers};
+use crate::explain::words::{disagreement, name_of, violated};
+use crate::limits::{Budget, Cancel, Limits};
+use crate::model::Model;
+use crate::results::{Check, CoreOperation, Counterexample};
 
 /// How long the search for a core may take. It ends much sooner once any core is known.
 const TIME_MS_MAX: u64 = 3_000;
@@ -82,21 +79,25 @@ pub(crate) fn explain<M: Model>(
             operation,
         }
     });
+    let is_abridged = summary.is_some();
+    let (pattern, explanation) =
+        reasons::reasons(core, &needed, summary, operations, subject, &budget);
     let counterexample = Counterexample {
+        pattern,
         key: key.filter(|key| !key.is_nil()).cloned(),
         core: shown.collect(),
+        is_abridged,
         culprit: culprit.unwrap_or_default(),
         any_start: core.starts.len() > 1 || core.pinned.is_some(),
         prefix_events: event.map_or(subject.moments().len(), |event| event + 1) as u64,
         confirmed: has_order == Some(false),
         minimal: shrunk.minimal,
-        explanation: reasons::reasons(core, &needed, summary, operations, subject, &budget),
+        explanation,
         guarantees: None,
     };
     let unexplained = last.map_or("them".to_owned(), |last| {
         reasons::name_of_call(core, last, operations)
     });
-    let pattern = counterexample.pattern();
     let pattern = pattern.map_or(String::new(), |pattern| format!("{pattern}: "));
     let reason = format!(
         "{}{pattern}no order of the operations explains {unexplained}",

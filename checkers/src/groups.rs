@@ -1,4 +1,8 @@
-//! Items grouped by a dense number, such as edges by their source or writes by their key.
+//! Items grouped by a key, such as edges by their source or writes by their register.
+
+use std::hash::Hash;
+
+use rustc_hash::FxHashMap;
 
 /// The items of all groups in one array, group after group.
 #[derive(Debug, Clone)]
@@ -63,4 +67,18 @@ impl<T: Copy> Groups<T> {
         }
         self
     }
+}
+
+/// Groups values by key, in order of first appearance.
+pub(crate) fn grouped<K: Eq + Hash, V>(pairs: impl IntoIterator<Item = (K, V)>) -> Vec<Vec<V>> {
+    let mut places = FxHashMap::default();
+    let mut groups = Vec::new();
+    for (key, value) in pairs {
+        let place = *places.entry(key).or_insert_with(|| {
+            groups.push(Vec::new());
+            groups.len() - 1
+        });
+        groups[place].push(value);
+    }
+    groups
 }

@@ -2,7 +2,7 @@
 //!
 //! The checker trusts a model's hints, so a wrong hint can cause a wrong verdict. [`check`] tests
 //! them on states reached by random steps from the initial state, and on small random histories
-//! that the brute-force [`oracle`](crate::oracle) decides.
+//! that the brute-force [`oracle`](crate::engines::oracle) decides.
 //!
 //! The histories are generated from recorded sample operations: a history, or a few lines of one.
 //! Only behaviour that occurs in the samples is tested. [`Report::untried`] lists untested laws.
@@ -37,7 +37,7 @@ mod trial;
 use histories::Operation;
 use seeds::{Purpose, Stream};
 
-use crate::Model;
+use crate::model::Model;
 pub use effort::Effort;
 pub use law::Law;
 pub use report::{LawViolation, Report};

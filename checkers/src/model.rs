@@ -1,9 +1,12 @@
 //! Sequential specifications: how a system should behave without concurrency.
 
+pub(crate) mod erased;
 mod error;
 mod hints;
 mod interval;
+pub(crate) mod numbered;
 mod recorded;
+mod view;
 mod words;
 
 use std::fmt::Debug;
@@ -16,9 +19,8 @@ pub use hints::{Marks, Monitored, Moves, Touches};
 pub use interval::Interval;
 pub use recorded::NilReads;
 pub(crate) use recorded::{Recorded, is_blank, is_done, is_known, key_of, require_no_argument};
+pub use view::{Access, RegisterView};
 pub(crate) use words::{brief, show};
-
-use crate::{Access, RegisterView};
 
 /// A sequential specification: an initial state and a pure step.
 ///
@@ -32,7 +34,8 @@ use crate::{Access, RegisterView};
 /// A complete model of a register that only grows:
 ///
 /// ```
-/// use checkers::{Cancel, Limits, Model, ModelError, Verdict, linearizability_of};
+/// use checkers::judge::linearizability_of;
+/// use checkers::{Cancel, Limits, Model, ModelError, Verdict};
 /// use histories::{Operation, Outcome, Value};
 ///
 /// struct MaxRegister;
@@ -149,7 +152,7 @@ pub trait Model: Send + Sync {
     // The rest are hints. The built-in models use them to decide long histories and to shorten
     // explanations. Their defaults are always correct, and `laws` tests each contract.
 
-    /// Returns a part that no future operation can join with another. With `None`, the online check
+    /// Returns a part that no future operation can join with another. With `None`, the live check
     /// checks the whole history as one, from the start.
     #[doc(hidden)]
     fn realm(&self, operation: &Operation, op: &Self::Op) -> Option<Value> {

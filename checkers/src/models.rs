@@ -1,14 +1,16 @@
-//! The built-in models. Each implements [`Model`](crate::Model) in its own file and is registered
-//! by one row here.
+//! The built-in models. Each has a file with its [`Model`](crate::Model) and its descriptor, and
+//! one row in [`ModelKind`].
 
 mod append_list;
 pub(crate) mod bank;
 mod container;
 mod counter;
+pub(crate) mod descriptor;
 mod fenced_lock;
 mod fifo_queue;
 mod initial;
 mod kv;
+pub(crate) mod monitors;
 mod multi_register;
 mod mutex;
 mod owner;
@@ -16,155 +18,118 @@ mod priority_queue;
 mod reads_from;
 mod reentrant_mutex;
 mod register;
+pub(crate) mod reveal;
 mod set;
 mod stack;
 mod versioned_register;
 
-use std::fmt;
-use std::str::FromStr;
-
 use histories::Value;
 use thiserror::Error;
 
-pub use append_list::{AppendList, AppendListOp};
-pub use bank::{Bank, BankOp, Transfer};
-pub use counter::{Counter, CounterOp};
-pub use fenced_lock::{Fence, FencedLock, FencedLockOp};
-pub use fifo_queue::{FifoQueue, FifoQueueOp};
-pub use initial::InitialError;
-pub use kv::{Kv, KvOp};
-pub use multi_register::{MultiRegister, Transaction};
-pub use mutex::{Mutex, MutexOp};
-pub use owner::Owner;
-pub use priority_queue::{PriorityQueue, PriorityQueueOp};
-pub use reentrant_mutex::{Hold, ReentrantMutex, ReentrantMutexOp};
-pub use register::{Register, RegisterOp};
-pub use set::{Element, Set, SetOp};
-pub use stack::{Pile, Stack, StackOp};
-pub use versioned_register::{Versioned, VersionedOp, VersionedRegister};
+#[doc(hidden)]
+pub use self::{
+    append_list::{AppendList, AppendListOp},
+    bank::{Bank, BankOp, Transfer},
+    counter::{Counter, CounterOp},
+    descriptor::Object,
+    fenced_lock::{Fence, FencedLock, FencedLockOp},
+    fifo_queue::{FifoQueue, FifoQueueOp},
+    initial::InitialError,
+    kv::{Kv, KvOp},
+    multi_register::{MultiRegister, Transaction},
+    mutex::{Mutex, MutexOp},
+    owner::Owner,
+    priority_queue::{PriorityQueue, PriorityQueueOp},
+    reentrant_mutex::{Hold, ReentrantMutex, ReentrantMutexOp},
+    register::{Register, RegisterOp},
+    set::{Element, Set, SetOp},
+    stack::{Pile, Stack, StackOp},
+    versioned_register::{Versioned, VersionedOp, VersionedRegister},
+};
 
-use crate::NilReads;
-use crate::erased::Erased;
+use crate::model::NilReads;
+use crate::model::erased::Erased;
+use crate::registry::{known, registry};
+use descriptor::Descriptor;
+use initial::or_nil;
 
-/// Declares the models. A row has the variant, the name on the command line, the constructor, and
-/// what makes histories easier to decide. The first line names the constructors' arguments.
-macro_rules! models {
-    (
-        |$initial:ident, $nil_reads:ident|
-        $($(#[$about:meta])* $kind:ident = $name:literal, $new:expr, $easier:expr;)+
-    ) => {
-        /// A built-in model.
-        #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-        pub enum ModelKind {
-            $($(#[$about])* $kind),+
-        }
-
-        impl ModelKind {
-            /// All built-in models.
-            pub const ALL: [ModelKind; [$($name),+].len()] = [$(ModelKind::$kind),+];
-
-            /// Returns the model's name on the command line.
-            pub fn as_str(self) -> &'static str {
-                match self {
-                    $(ModelKind::$kind => $name),+
-                }
-            }
-
-            /// Returns advice on making histories easier to decide, for an undecided check.
-            pub(crate) fn is_easy_with(self) -> &'static str {
-                match self {
-                    $(ModelKind::$kind => $easier),+
-                }
-            }
-        }
-
-        impl ModelOptions {
-            /// Builds the model.
-            pub(crate) fn model(&self) -> Result<Erased, InitialError> {
-                let ($initial, $nil_reads) = (self.initial.as_ref(), self.nil_reads);
-                Ok(match self.kind {
-                    $(ModelKind::$kind => Erased::new($new)),+
-                })
-            }
-        }
-    };
-}
-
-const WRITTEN_ONCE: &str = "values that are written only once";
-const PUSHED_ONCE: &str = "values that are pushed only once, and known outcomes";
-const FEWER_CLIENTS: &str = "fewer clients at once and fewer unknown outcomes";
-
-models! {
-    |initial, nil_reads|
-    /// One value: read and write. It starts as any value, nil by default.
-    Register = "register", Register::new(or_nil(initial), nil_reads), WRITTEN_ONCE;
-    /// One value: read, write and compare-and-set. It starts as any value, nil by default.
-    CasRegister = "cas-register", Register::with_cas(or_nil(initial), nil_reads), WRITTEN_ONCE;
-    /// Several registers, read and written in transactions. They start as a map from register to
-    /// value, all nil by default.
-    MultiRegister = "multi-register", MultiRegister::new(initial, nil_reads)?, FEWER_CLIENTS;
-    /// Keys with string values: get, put, append, compare-and-set, delete. They start missing by
-    /// default. Start them as `""` if the system does not tell a missing key from an empty one.
-    Kv = "kv", Kv::new(initial, nil_reads)?, WRITTEN_ONCE;
-    /// Stacks: push and pop. They start as a list, empty by default.
-    Stack = "stack", Stack::new(initial)?, PUSHED_ONCE;
-    /// Queues of integers, smallest first: push and pop. They start as a list, empty by default.
-    PriorityQueue = "priority-queue", PriorityQueue::new(initial)?, PUSHED_ONCE;
-    /// Locks that their holder may take again: acquire and release. They always start free.
-    ReentrantMutex = "reentrant-mutex", ReentrantMutex::new(initial)?, FEWER_CLIENTS;
-    /// Locks that return a larger token on every acquire: acquire and release. The initial value,
-    /// if any, is a token that all tokens must exceed.
-    FencedLock = "fenced-lock", FencedLock::new(initial)?, FEWER_CLIENTS;
-    /// Accounts: transfers, and reads of all balances. They start as a map from account to balance,
-    /// which is required.
-    Bank = "bank", Bank::new(initial, nil_reads)?, FEWER_CLIENTS;
-    /// Queues, first in, first out: enqueue and dequeue. They start as a list, empty by default.
-    FifoQueue = "fifo-queue", FifoQueue::new(initial)?, "values that are enqueued only once";
-    /// Lists: append, and read of the whole list. They start as a list, empty by default.
-    AppendList = "append-list", AppendList::new(initial, nil_reads)?,
-        "elements that are appended only once";
-    /// Counters: add an amount, and read. They start as a number, 0 by default.
-    Counter = "counter", Counter::new(initial, nil_reads)?, "changes by one amount";
-    /// One value with a version that every update increases: read, write and compare-and-set. It
-    /// starts as a list of version and value, 0 and nil by default.
-    VersionedRegister = "versioned-register", VersionedRegister::new(initial, nil_reads)?,
-        FEWER_CLIENTS;
-    /// Sets: add, remove, contains, and read of the whole. They start as a list, empty by default.
-    Set = "set", Set::new(initial, nil_reads)?,
-        "no removals, or `contains` instead of reads of the whole";
-    /// Locks, for one owner at a time: acquire and release. They always start free.
-    Mutex = "mutex", Mutex::new(initial)?, FEWER_CLIENTS;
-}
-
-impl fmt::Display for ModelKind {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.pad(self.as_str())
+registry! {
+    /// A built-in model.
+    pub enum ModelKind: Descriptor, or UnknownModel {
+        /// One value: read and write. It starts as any value, nil by default.
+        Register = register::REGISTER,
+        /// One value: read, write and compare-and-set. It starts as any value, nil by default.
+        CasRegister = register::CAS_REGISTER,
+        /// Several registers, read and written in transactions. They start as a map from register to
+        /// value, all nil by default.
+        MultiRegister = multi_register::MULTI_REGISTER,
+        /// Keys with string values: get, put, append, compare-and-set, delete. They start missing by
+        /// default. Start them as `""` if the system does not tell a missing key from an empty one.
+        Kv = kv::KV,
+        /// Stacks: push and pop. They start as a list, empty by default.
+        Stack = stack::STACK,
+        /// Queues of integers, smallest first: push and pop. They start as a list, empty by default.
+        PriorityQueue = priority_queue::PRIORITY_QUEUE,
+        /// Locks that their holder may take again: acquire and release. They always start free.
+        ReentrantMutex = reentrant_mutex::REENTRANT_MUTEX,
+        /// Locks that return a larger token on every acquire: acquire and release. The initial value,
+        /// if any, is a token that all tokens must exceed.
+        FencedLock = fenced_lock::FENCED_LOCK,
+        /// Accounts: transfers, and reads of all balances. They start as a map from account to balance,
+        /// which is required.
+        Bank = bank::BANK,
+        /// Queues, first in, first out: enqueue and dequeue. They start as a list, empty by default.
+        FifoQueue = fifo_queue::FIFO_QUEUE,
+        /// Lists: append, and read of the whole list. They start as a list, empty by default.
+        AppendList = append_list::APPEND_LIST,
+        /// Counters: add an amount, and read. They start as a number, 0 by default.
+        Counter = counter::COUNTER,
+        /// One value with a version that every update increases: read, write and compare-and-set. It
+        /// starts as a list of version and value, 0 and nil by default.
+        VersionedRegister = versioned_register::VERSIONED_REGISTER,
+        /// Sets: add, remove, contains, and read of the whole. They start as a list, empty by default.
+        Set = set::SET,
+        /// Locks, for one owner at a time: acquire and release. They always start free.
+        Mutex = mutex::MUTEX,
     }
 }
 
-impl FromStr for ModelKind {
-    type Err = UnknownModel;
+#[doc(hidden)]
+impl ModelKind {
+    /// Returns what the model's operations act on.
+    pub fn object(self) -> Object {
+        self.descriptor().object
+    }
 
-    fn from_str(name: &str) -> Result<Self, UnknownModel> {
-        ModelKind::ALL
-            .into_iter()
-            .find(|kind| kind.as_str() == name)
-            .ok_or_else(|| UnknownModel {
-                name: name.to_owned(),
-            })
+    /// Returns whether the operations of different keys can be checked apart.
+    pub fn is_by_key(self) -> bool {
+        self.descriptor().is_by_key
+    }
+
+    /// Returns whether a report may count the model's parts as keys.
+    pub fn are_parts_keys(self) -> bool {
+        self.descriptor().are_parts_keys
     }
 }
 
 /// The error for an unknown model name.
 #[derive(Debug, Clone, PartialEq, Eq, Error)]
-#[error("no model is named {name:?} (known: {})", ModelKind::ALL.map(ModelKind::as_str).join(", "))]
+#[error("no model is named {name:?} (known: {})", known::<ModelKind>())]
+#[doc(hidden)]
 pub struct UnknownModel {
     /// The name asked for.
     pub name: String,
 }
 
+impl From<UnknownModel> for basics::Error {
+    fn from(error: UnknownModel) -> Self {
+        basics::Error::usage(error)
+    }
+}
+
 /// A built-in model and its settings.
 #[derive(Debug, Clone, PartialEq, Eq)]
+#[non_exhaustive]
 pub struct ModelOptions {
     /// Which model.
     pub kind: ModelKind,
@@ -184,6 +149,23 @@ impl ModelOptions {
         }
     }
 
+    /// Sets the initial value.
+    #[must_use]
+    pub fn with_initial(self, initial: Option<Value>) -> Self {
+        ModelOptions { initial, ..self }
+    }
+
+    /// Sets how a read of nil is interpreted.
+    #[must_use]
+    pub fn with_nil_reads(self, nil_reads: NilReads) -> Self {
+        ModelOptions { nil_reads, ..self }
+    }
+
+    /// Builds the model.
+    pub(crate) fn model(&self) -> Result<Erased, InitialError> {
+        (self.kind.descriptor().build)(self.initial.as_ref(), self.nil_reads)
+    }
+
     /// Returns the model as a plain register, if it is one.
     pub(crate) fn plain_register(&self) -> Option<Register> {
         let with_cas = match self.kind {
@@ -199,18 +181,17 @@ impl ModelOptions {
     }
 }
 
-fn or_nil(initial: Option<&Value>) -> Value {
-    initial.cloned().unwrap_or_default()
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::{Cancel, Limits, Model, Verdict, linearizability};
+    use crate::judge::linearizability;
+    use crate::limits::{Cancel, Limits};
+    use crate::model::Model;
+    use crate::results::Verdict;
 
     #[test]
     fn model_names_round_trip() {
-        for kind in ModelKind::ALL {
+        for &kind in ModelKind::ALL {
             assert_eq!(kind.as_str().parse(), Ok(kind));
         }
     }
@@ -218,7 +199,7 @@ mod tests {
     /// The advice after an undecided check finds a model's row by the model's own name.
     #[test]
     fn each_row_builds_the_model_of_its_name() {
-        for kind in ModelKind::ALL {
+        for &kind in ModelKind::ALL {
             let name = match ModelOptions::new(kind).model() {
                 Ok(model) => model.name(),
                 Err(needs_initial) => needs_initial.model,
@@ -229,8 +210,8 @@ mod tests {
 
     #[test]
     fn an_unknown_name_lists_the_known() {
-        let error = ModelKind::from_str("regster").unwrap_err().to_string();
-        let known = ModelKind::ALL.map(ModelKind::as_str).join(", ");
+        let error = "regster".parse::<ModelKind>().unwrap_err().to_string();
+        let known = known::<ModelKind>();
         assert_eq!(
             error,
             format!("no model is named \"regster\" (known: {known})")

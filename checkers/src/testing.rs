@@ -5,11 +5,15 @@ use std::sync::Arc;
 use histories::{History, Operation, Outcome, Point, Value};
 use seeds::{Purpose, Stream};
 
-use crate::certificate::{self, CertifyError};
-use crate::normalise::{Member, Part};
-use crate::oracle::Interval;
-use crate::search::{Call, Moment, Problem};
-use crate::{Cancel, Limits, Model, ModelOptions, RegisterOp, Verdict, linearizability};
+use crate::certificates::{self, CertifyError};
+use crate::engines::normalise::{Member, Part};
+use crate::engines::search::{Call, Moment, Problem};
+use crate::judge::linearizability;
+use crate::limits::{Cancel, Limits};
+use crate::model::{Interval, Model};
+use crate::models::{ModelOptions, RegisterOp};
+use crate::results::Verdict;
+use crate::results::tests::assert_facts_are_typed;
 
 /// Returns a seeded random stream.
 pub(crate) fn chance(seed: u64) -> Stream {
@@ -175,6 +179,7 @@ pub(crate) fn judge_rows(options: &ModelOptions, rows: &[(&str, Verdict)]) {
             judged.counterexample.is_some(),
             *expected == Verdict::Invalid
         );
+        assert_facts_are_typed(&judged.check, judged.counterexample.as_ref());
         if let Some(found) = judged.counterexample {
             let explained = found.confirmed && found.minimal && !found.explanation.is_empty();
             assert!(explained, "{row}\n{found:#?}");
@@ -189,13 +194,13 @@ pub(crate) fn judge_rows(options: &ModelOptions, rows: &[(&str, Verdict)]) {
 /// the history is not linearizable.
 fn certify_and_verify(history: &History, options: &ModelOptions) -> Result<Option<u64>, String> {
     let operations = history.operations();
-    let found = certificate::certify(&operations, options, &Limits::default(), &Cancel::new());
+    let found = certificates::certify(&operations, options, &Limits::default(), &Cancel::new());
     let found = match found {
         Err(CertifyError::NotLinearizable { .. }) => return Ok(None),
         found => found.map_err(|error| error.to_string())?,
     };
     let orders = found.orders.into_iter().map(Ok::<_, String>);
-    let verified = certificate::verify(&operations, options, &found.header, orders);
+    let verified = certificates::verify(&operations, options, &found.header, orders);
     let accepted = verified.map_err(|error| error.to_string())?;
     Ok(Some(accepted.placed))
 }

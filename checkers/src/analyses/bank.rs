@@ -9,9 +9,25 @@
 use histories::{History, Operation, Operations, Point, Value};
 
 use super::context::AnalysisContext;
-use super::op::{Op, by_key};
+use super::descriptor::{Descriptor, Start};
+use super::op::{Op, by_key, ops};
 use super::tally::Tally;
-use crate::{Check, ModelKind, ModelOptions, Verdict, linearizability};
+use crate::judge::linearizability;
+use crate::models::{ModelKind, ModelOptions, Object};
+use crate::results::{Check, Pattern, Verdict};
+
+pub(super) static BANK: Descriptor = Descriptor {
+    name: "bank",
+    aliases: &[],
+    check: |operations, context| check(&ops(operations), context),
+    object: Object::Bank,
+    is_of_transactions: false,
+    is_by_key: true,
+    implied_by: Some(ModelKind::Bank),
+    start: Start::Any,
+    reads: &["read"],
+    patterns: &[("forks", Pattern::OrderReversed)],
+};
 
 const COUNTS: [&str; 8] = [
     "transfers",
@@ -47,8 +63,8 @@ fn total(accounts: &Balances<'_>) -> i128 {
 
 /// Checks `transfer` and `read`. If the initial balances are unknown, all reads must still have the
 /// same total.
-pub(super) fn check(ops: &[Op], context: &AnalysisContext<'_>) -> Check {
-    let mut tally = Tally::new("bank", &COUNTS);
+fn check(ops: &[Op], context: &AnalysisContext<'_>) -> Check {
+    let mut tally = Tally::of(&BANK, &COUNTS);
     let start = context.initial.and_then(balances);
     let mut sound: Vec<&Op> = Vec::new();
     for (key, ops) in by_key(ops) {

@@ -3,7 +3,8 @@
 use histories::Value;
 
 use super::transactions::Consistency;
-use crate::{Cancel, Limits, Verdict};
+use crate::limits::{Cancel, Limits};
+use crate::results::Verdict;
 
 /// The inputs of an analysis other than the history.
 #[derive(Debug, Clone, Copy)]

@@ -9,10 +9,38 @@ use std::collections::BTreeSet;
 use histories::Value;
 
 use super::AnalysisContext;
-use super::op::{Op, by_key, doubt_refusals};
+use super::descriptor::{Descriptor, Start};
+use super::op::{Op, by_key, doubt_refusals, ops};
 use super::tally::Tally;
-use crate::Check;
+use crate::models::Object;
+use crate::results::Check;
 use crate::words::amount;
+
+pub(super) static COUNTER: Descriptor = Descriptor {
+    name: "counter",
+    aliases: &[],
+    check: |operations, context| check(&mut ops(operations), context.initial),
+    object: Object::Counter,
+    is_of_transactions: false,
+    is_by_key: true,
+    implied_by: None,
+    start: Start::Number,
+    reads: &["read", "get"],
+    patterns: &[],
+};
+
+pub(super) static FINAL_COUNTER: Descriptor = Descriptor {
+    name: "final-counter",
+    aliases: &[],
+    check: |operations, context| check_final(&mut ops(operations), context),
+    object: Object::Counter,
+    is_of_transactions: false,
+    is_by_key: true,
+    implied_by: None,
+    start: Start::Number,
+    reads: &["read", "get"],
+    patterns: &[],
+};
 
 /// Maximum number of possible sums tracked for adds with unknown outcomes. Beyond it, only the
 /// bounds are checked.
@@ -21,8 +49,8 @@ const ADDS: [&str; 4] = ["add", "increment", "decrement", "add-and-get"];
 
 /// Checks every read in a history of `add`, `increment`, `decrement`, `add-and-get` and `read` (or
 /// `get`).
-pub(super) fn check(ops: &mut [Op], initial: Option<&Value>) -> Check {
-    let mut tally = tally("counter", ["too low", "too high"]);
+fn check(ops: &mut [Op], initial: Option<&Value>) -> Check {
+    let mut tally = tally(&COUNTER, ["too low", "too high"]);
     let start = initial.and_then(Value::as_int).map_or(0, i128::from);
     tally.add("strange", doubt_refusals(ops, &ADDS));
     for (key, ops) in by_key(ops) {
@@ -51,8 +79,8 @@ pub(super) fn check(ops: &mut [Op], initial: Option<&Value>) -> Check {
 
 /// Checks only the reads that began after all acknowledged adds completed. If the history records
 /// when the nodes had settled, earlier reads are skipped too.
-pub(super) fn check_final(ops: &mut [Op], context: &AnalysisContext<'_>) -> Check {
-    let mut tally = tally("final-counter", ["final reads", "impossible"]);
+fn check_final(ops: &mut [Op], context: &AnalysisContext<'_>) -> Check {
+    let mut tally = tally(&FINAL_COUNTER, ["final reads", "impossible"]);
     let start = i128::from(context.initial.and_then(Value::as_int).unwrap_or(0));
     tally.add("strange", doubt_refusals(ops, &ADDS));
     for (key, ops) in by_key(ops) {
@@ -102,9 +130,9 @@ pub(super) fn check_final(ops: &mut [Op], context: &AnalysisContext<'_>) -> Chec
     tally.finish_about("counters")
 }
 
-fn tally(name: &'static str, [one, other]: [&'static str; 2]) -> Tally {
+fn tally(descriptor: &Descriptor, [one, other]: [&'static str; 2]) -> Tally {
     let counts = ["adds", "acknowledged", "reads", one, other, "strange"];
-    Tally::new(name, &counts)
+    Tally::of(descriptor, &counts)
 }
 
 struct Counter<'a> {

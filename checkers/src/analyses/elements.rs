@@ -16,10 +16,46 @@ use histories::Value;
 use indexmap::IndexMap;
 use rustc_hash::{FxBuildHasher, FxHashSet};
 
-use super::op::{Op, by_key, doubt_refusals, judge_origin};
+use super::descriptor::{Descriptor, Patterns, Start};
+use super::op::{Op, by_key, doubt_refusals, judge_origin, ops};
 use super::tally::Tally;
-use crate::Check;
+use crate::models::Object;
+use crate::results::{Check, Pattern};
 use crate::words::amount;
+
+pub(super) static SET: Descriptor = Descriptor {
+    name: "set",
+    aliases: &["set-full"],
+    check: |operations, _| check(&mut ops(operations), false),
+    object: Object::Set,
+    is_of_transactions: false,
+    is_by_key: true,
+    implied_by: None,
+    start: Start::Empty,
+    reads: &["read"],
+    patterns: PATTERNS,
+};
+
+pub(super) static LOG: Descriptor = Descriptor {
+    name: "log",
+    aliases: &[],
+    check: |operations, _| check(&mut ops(operations), true),
+    object: Object::List,
+    is_of_transactions: false,
+    is_by_key: true,
+    implied_by: None,
+    start: Start::Empty,
+    reads: &["read"],
+    patterns: PATTERNS,
+};
+
+const PATTERNS: Patterns = &[
+    ("lost", Pattern::LostWrite),
+    ("stale", Pattern::StaleRead),
+    ("duplicated", Pattern::AppliedTwice),
+    ("unexpected", Pattern::OutOfNowhere),
+    ("reordered", Pattern::OrderReversed),
+];
 
 const COUNTS: [&str; 10] = [
     "attempts",
@@ -36,12 +72,12 @@ const COUNTS: [&str; 10] = [
 
 /// Checks `read` and the adds: `add` or `broadcast` for a set, and `append`, `broadcast` or `send`
 /// for a log. Reads may omit elements that may have been removed.
-pub(super) fn check(ops: &mut [Op], is_log: bool) -> Check {
-    let (name, of_order): (_, &[_]) = match is_log {
-        true => ("log", &["gaps", "reordered"]),
-        false => ("set", &[]),
+fn check(ops: &mut [Op], is_log: bool) -> Check {
+    let (descriptor, of_order): (_, &[_]) = match is_log {
+        true => (&LOG, &["gaps", "reordered"]),
+        false => (&SET, &[]),
     };
-    let mut tally = Tally::new(name, &[&COUNTS, of_order, &["strange"]].concat());
+    let mut tally = Tally::of(descriptor, &[&COUNTS, of_order, &["strange"]].concat());
     // To a set, false means that the element was there already.
     if is_log {
         tally.add(

@@ -8,9 +8,28 @@ use std::collections::{BTreeMap, BTreeSet};
 use histories::Value;
 use rustc_hash::{FxHashMap, FxHashSet};
 
-use super::op::{Op, by_key, judge_origin};
+use super::descriptor::{Descriptor, Start};
+use super::op::{Op, by_key, judge_origin, ops};
 use super::tally::Tally;
-use crate::Check;
+use crate::models::Object;
+use crate::results::{Check, Pattern};
+
+pub(super) static EVENTUAL_SET: Descriptor = Descriptor {
+    name: "eventual-set",
+    aliases: &[],
+    check: |operations, context| check(&ops(operations), context.settled_index),
+    object: Object::Set,
+    is_of_transactions: false,
+    is_by_key: false,
+    implied_by: None,
+    start: Start::Empty,
+    reads: &["read"],
+    patterns: &[
+        ("lost", Pattern::LostWrite),
+        ("duplicated", Pattern::AppliedTwice),
+        ("unexpected", Pattern::OutOfNowhere),
+    ],
+};
 
 const COUNTS: [&str; 9] = [
     "attempts",
@@ -25,8 +44,8 @@ const COUNTS: [&str; 9] = [
 ];
 
 /// Checks the final reads in a history of `add` (or `broadcast`) and `read`.
-pub(super) fn check(ops: &[Op], settled_index: Option<u64>) -> Check {
-    let mut tally = Tally::new("eventual-set", &COUNTS);
+fn check(ops: &[Op], settled_index: Option<u64>) -> Check {
+    let mut tally = Tally::of(&EVENTUAL_SET, &COUNTS);
     for (key, ops) in by_key(ops) {
         let set = Set::of(key, &ops, &mut tally);
         set.judge_end(key, &ops, settled_index, &mut tally);
@@ -145,7 +164,7 @@ mod tests {
     use histories::{Operation, Outcome, Point};
 
     use super::*;
-    use crate::Verdict;
+    use crate::results::Verdict;
 
     /// Parses operations separated by `;`, such as `n1 0-1 add 5` or `n1 2-3 read 5 6`. An `add?`
     /// has an unknown outcome, and an `add!` failed.

@@ -11,10 +11,30 @@ use std::collections::{BTreeMap, BTreeSet};
 use histories::Value;
 use rustc_hash::{FxHashMap, FxHashSet};
 
-use super::op::{Op, judge_origin};
+use super::descriptor::{Descriptor, Start};
+use super::op::{Op, judge_origin, ops};
 use super::tally::Tally;
-use crate::Check;
+use crate::models::Object;
+use crate::results::{Check, Pattern};
 use crate::words::amount;
+
+pub(super) static KAFKA: Descriptor = Descriptor {
+    name: "kafka",
+    aliases: &[],
+    check: |operations, context| check(&ops(operations), context.settled_index),
+    object: Object::Other,
+    is_of_transactions: false,
+    is_by_key: false,
+    implied_by: None,
+    start: Start::Empty,
+    reads: &[],
+    patterns: &[
+        ("lost", Pattern::LostWrite),
+        ("duplicated", Pattern::AppliedTwice),
+        ("unexpected", Pattern::OutOfNowhere),
+        ("reordered", Pattern::OrderReversed),
+    ],
+};
 
 const COUNTS: [&str; 15] = [
     "sends",
@@ -53,8 +73,8 @@ struct Log<'a> {
 }
 
 /// Checks `send`, `poll`, `commit` and `list`.
-pub(super) fn check(ops: &[Op], settled_index: Option<u64>) -> Check {
-    let mut tally = Tally::new("kafka", &COUNTS);
+fn check(ops: &[Op], settled_index: Option<u64>) -> Check {
+    let mut tally = Tally::of(&KAFKA, &COUNTS);
     let mut logs = BTreeMap::new();
     for op in ops {
         if add_to_logs(op, &mut logs, &mut tally).is_none() {
@@ -270,7 +290,7 @@ mod tests {
     use histories::{Operation, Outcome, Point};
 
     use super::*;
-    use crate::Verdict;
+    use crate::results::Verdict;
 
     /// Parses operations separated by `;`: `0-1 p3 send 7@0`, `send? 7`, `poll 0: 7@0 8@1`,
     /// `commit 1`, `list 1`. All use one log. The process is 0 unless `pN` is given.

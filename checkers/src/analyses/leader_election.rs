@@ -14,9 +14,27 @@ use std::collections::BTreeMap;
 
 use histories::{Outcome, Value};
 
-use super::op::{Highest, Op, by_key};
+use super::descriptor::{Descriptor, Start};
+use super::op::{Highest, Op, by_key, ops};
 use super::tally::Tally;
-use crate::Check;
+use crate::models::Object;
+use crate::results::{Check, Pattern};
+
+pub(super) static LEADER_ELECTION: Descriptor = Descriptor {
+    name: "leader-election",
+    aliases: &[],
+    check: |operations, _| check(&ops(operations)),
+    object: Object::Other,
+    is_of_transactions: false,
+    is_by_key: true,
+    implied_by: None,
+    start: Start::Empty,
+    reads: &["leader"],
+    patterns: &[
+        ("two leaders", Pattern::TwoHolders),
+        ("stale", Pattern::StaleRead),
+    ],
+};
 
 const COUNTS: [&str; 9] = [
     "campaigns",
@@ -34,8 +52,8 @@ const COUNTS: [&str; 9] = [
 type Answer<'a> = (&'a Op, (&'a Value, i64));
 
 /// Checks `campaign`, whose argument is the candidate, and `leader`.
-pub(super) fn check(ops: &[Op]) -> Check {
-    let mut tally = Tally::new("leader-election", &COUNTS);
+fn check(ops: &[Op]) -> Check {
+    let mut tally = Tally::of(&LEADER_ELECTION, &COUNTS);
     for (key, ops) in by_key(ops) {
         let answers = answers(&ops, &mut tally);
         judge_terms(key, &answers, &mut tally);

@@ -10,10 +10,24 @@ use std::cmp::Reverse;
 use histories::{Point, Value};
 use rustc_hash::{FxHashMap, FxHashSet};
 
-use super::op::{Highest, Op, by_key};
+use super::descriptor::{Descriptor, Start};
+use super::op::{Highest, Op, by_key, ops};
 use super::tally::Tally;
-use crate::Check;
-use crate::models::Owner;
+use crate::models::{Object, Owner};
+use crate::results::{Check, Pattern};
+
+pub(super) static LOCK: Descriptor = Descriptor {
+    name: "lock",
+    aliases: &[],
+    check: |operations, context| check(&ops(operations), context.initial.and_then(Value::as_int)),
+    object: Object::Lock,
+    is_of_transactions: false,
+    is_by_key: true,
+    implied_by: None,
+    start: Start::Number,
+    reads: &[],
+    patterns: &[("two holders", Pattern::TwoHolders)],
+};
 
 const COUNTS: [&str; 10] = [
     "granted",
@@ -31,8 +45,8 @@ const COUNTS: [&str; 10] = [
 /// Checks `acquire`, `release` and `write`. A write changes the protected resource and carries the
 /// token of an earlier acquire. It counts as accepted unless its result is false. Each token that is
 /// given must be larger than `initial`.
-pub(super) fn check(ops: &[Op], initial: Option<i64>) -> Check {
-    let mut tally = Tally::new("lock", &COUNTS);
+fn check(ops: &[Op], initial: Option<i64>) -> Check {
+    let mut tally = Tally::of(&LOCK, &COUNTS);
     let mut ends = Ends::default();
     for op in ops {
         let last = ends.last.entry(op.process).or_default();

@@ -5,13 +5,18 @@ use std::collections::BTreeMap;
 use std::fmt;
 use std::ops::Deref;
 
-use histories::{Operation, Outcome, Value};
+use histories::{Operation, Operations, Outcome, Value};
 
 use super::tally::Tally;
 use crate::model::is_done;
 
 /// An operation. It is displayed by its [name](name_of).
 pub(super) struct Op(pub Operation);
+
+/// Unpacks all operations.
+pub(super) fn ops(operations: &Operations<'_>) -> Vec<Op> {
+    operations.iter().map(Op).collect()
+}
 
 impl Op {
     pub fn is(&self, f: &str) -> bool {

@@ -2,7 +2,7 @@
 //!
 //! One log orders all changes of the system. So no two changes share a position, a change has the
 //! same position on every node at all times, and positions respect real-time order.
-//! [`OnlinePositions`] compares each response with the earlier ones, during the run or afterwards.
+//! [`LivePositions`] compares each response with the earlier ones, during the run or afterwards.
 //!
 //! A user may configure the wrong response field as the position, which makes a correct system look
 //! inconsistent. Two such mistakes can be distinguished from bugs: using the position of the whole
@@ -16,12 +16,27 @@ mod words;
 
 use histories::Operations;
 
-pub use follow::OnlinePositions;
+pub use follow::LivePositions;
 
 use super::AnalysisContext;
+use super::descriptor::{Descriptor, Start};
 use super::tally::{KEPT_MAX, Tally};
-use crate::Check;
+use crate::models::Object;
+use crate::results::Check;
 use words::{BACK, MOVED, SHARED};
+
+pub(super) static POSITIONS: Descriptor = Descriptor {
+    name: "positions",
+    aliases: &[],
+    check,
+    object: Object::Other,
+    is_of_transactions: false,
+    is_by_key: false,
+    implied_by: None,
+    start: Start::Any,
+    reads: &[],
+    patterns: &[],
+};
 
 const COUNTS: [&str; 4] = ["acknowledged", "with position", "compared", "changes"];
 
@@ -29,10 +44,10 @@ const COUNTS: [&str; 4] = ["acknowledged", "with position", "compared", "changes
 const RECOGNISED_MIN: u64 = 10;
 
 /// Checks the positions of a whole history.
-pub(super) fn check(operations: &Operations<'_>, context: &AnalysisContext<'_>) -> Check {
+fn check(operations: &Operations<'_>, context: &AnalysisContext<'_>) -> Check {
     let events = operations.events();
     let mut positions = events.log_positions().peekable();
-    let mut tally = Tally::new("positions", &[&COUNTS[..], &[SHARED, MOVED, BACK]].concat());
+    let mut tally = Tally::of(&POSITIONS, &[&COUNTS[..], &[SHARED, MOVED, BACK]].concat());
     if positions.peek().is_none() {
         tally.unknown("no operation has a position in the system's log");
         return tally.finish().with_hint(
@@ -40,7 +55,7 @@ pub(super) fn check(operations: &Operations<'_>, context: &AnalysisContext<'_>) 
              answers them, a history of another tool has them in the field \"position\"",
         );
     }
-    let mut follower = OnlinePositions::new(context.initial);
+    let mut follower = LivePositions::new(context.initial);
     for (at, event) in events.iter().enumerate() {
         let position = positions.next_if(|(event, _)| *event == at);
         follower.push(&event, position.unwrap_or_default().1);
@@ -49,7 +64,7 @@ pub(super) fn check(operations: &Operations<'_>, context: &AnalysisContext<'_>) 
 }
 
 /// Returns the verdict on the events that `follower` has processed.
-fn judge(follower: &OnlinePositions, operations: &Operations<'_>, mut tally: Tally) -> Check {
+fn judge(follower: &LivePositions, operations: &Operations<'_>, mut tally: Tally) -> Check {
     let (readings, words) = (&follower.readings, &follower.words);
     tally.add("acknowledged", follower.acknowledged);
     tally.add("with position", follower.with_position);

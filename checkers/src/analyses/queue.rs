@@ -14,10 +14,46 @@ use histories::Value;
 use indexmap::IndexMap;
 use rustc_hash::FxBuildHasher;
 
-use super::op::{Highest, Op, by_key, doubt_refusals, judge_origin};
+use super::descriptor::{Descriptor, Patterns, Start};
+use super::op::{Highest, Op, by_key, doubt_refusals, judge_origin, ops};
 use super::tally::Tally;
-use crate::Check;
+use crate::models::Object;
+use crate::results::{Check, Pattern};
 use crate::words::amount;
+
+pub(super) static QUEUE: Descriptor = Descriptor {
+    name: "queue",
+    aliases: &[],
+    check: |operations, _| check(&mut ops(operations), true),
+    object: Object::Queue,
+    is_of_transactions: false,
+    is_by_key: true,
+    implied_by: None,
+    start: Start::Empty,
+    reads: &[],
+    patterns: PATTERNS,
+};
+
+pub(super) static UNORDERED_QUEUE: Descriptor = Descriptor {
+    name: "unordered-queue",
+    aliases: &["total-queue"],
+    check: |operations, _| check(&mut ops(operations), false),
+    object: Object::Queue,
+    is_of_transactions: false,
+    is_by_key: true,
+    implied_by: None,
+    start: Start::Empty,
+    reads: &[],
+    patterns: PATTERNS,
+};
+
+const PATTERNS: Patterns = &[
+    ("lost", Pattern::LostWrite),
+    ("wrongly empty", Pattern::StaleRead),
+    ("duplicated", Pattern::AppliedTwice),
+    ("unexpected", Pattern::OutOfNowhere),
+    ("out of order", Pattern::OrderReversed),
+];
 
 const COUNTS: [&str; 11] = [
     "attempts",
@@ -38,9 +74,9 @@ const EXHAUSTED: &str = "exhausted";
 
 /// Checks `enqueue`, `dequeue` and `drain`. A dequeue returns nil if the queue is empty. A drain
 /// returns a list of all remaining values, or `exhausted`.
-pub(super) fn check(ops: &mut [Op], in_order: bool) -> Check {
-    let name = if in_order { "queue" } else { "unordered-queue" };
-    let mut tally = Tally::new(name, &COUNTS);
+fn check(ops: &mut [Op], in_order: bool) -> Check {
+    let descriptor = if in_order { &QUEUE } else { &UNORDERED_QUEUE };
+    let mut tally = Tally::of(descriptor, &COUNTS);
     tally.add("strange", doubt_refusals(ops, &["enqueue"]));
     for (key, ops) in by_key(ops) {
         let mut queue = Queue::default();

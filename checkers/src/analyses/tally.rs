@@ -6,8 +6,8 @@ use histories::{Operation, Value};
 use indexmap::IndexMap;
 use rustc_hash::FxBuildHasher;
 
-use crate::Check;
-use crate::findings::{Anomaly, Findings, Latency, Witness};
+use super::descriptor::{Descriptor, Patterns};
+use crate::results::{Anomaly, Check, Cycle, Findings, Latency, Pattern, Witness};
 
 /// How many anomalies of each kind are kept; all are counted.
 pub(super) const KEPT_MAX: u64 = 20;
@@ -17,6 +17,7 @@ const DETAILS_MAX: usize = 5;
 #[derive(Default)]
 pub(crate) struct Tally {
     name: &'static str,
+    patterns: Patterns,
     counts: IndexMap<&'static str, u64, FxBuildHasher>,
     times_ns: IndexMap<&'static str, Vec<u64>, FxBuildHasher>,
     anomalies: Vec<Anomaly>,
@@ -24,10 +25,16 @@ pub(crate) struct Tally {
 }
 
 impl Tally {
-    /// Creates a tally with these counters set to zero.
-    pub fn new(name: &'static str, counts: &[&'static str]) -> Self {
+    /// Creates the tally of an analysis, with these counters set to zero.
+    pub fn of(analysis: &Descriptor, counts: &[&'static str]) -> Self {
+        Tally::new(analysis.name, analysis.patterns, counts)
+    }
+
+    /// Creates the tally of a check that is no analysis.
+    pub fn new(name: &'static str, patterns: Patterns, counts: &[&'static str]) -> Self {
         Tally {
             name,
+            patterns,
             counts: counts.iter().map(|name| (*name, 0)).collect(),
             ..Tally::default()
         }
@@ -83,6 +90,23 @@ impl Tally {
         }
     }
 
+    /// Records a cycle of transactions. The caller has seen that it is among the first of its kind.
+    pub fn cycle(
+        &mut self,
+        kind: &'static str,
+        is_violation: bool,
+        cycle: Cycle,
+        shown_by: &[&Operation],
+    ) {
+        self.add(kind, 1);
+        let text = Vec::from_iter(cycle.sentences()).join("; ");
+        let anomaly = self.keep(kind, is_violation, &Value::Nil, text, shown_by);
+        if cycle.steps.iter().any(|step| step.is_lost) {
+            anomaly.pattern = Some(Pattern::LostWrite);
+        }
+        anomaly.cycle = Some(cycle);
+    }
+
     /// The bulk of [`Tally::anomaly`], which would otherwise be compiled once for each caller.
     fn keep(
         &mut self,
@@ -91,10 +115,12 @@ impl Tally {
         key: &Value,
         text: String,
         shown_by: &[&impl Borrow<Operation>],
-    ) {
+    ) -> &mut Anomaly {
+        let (at, mut patterns) = (self.anomalies.len(), self.patterns.iter());
         let shown_by = shown_by.iter().map(|one| Witness::from((*one).borrow()));
         self.anomalies.push(Anomaly {
             kind,
+            pattern: patterns.find(|it| it.0 == kind).map(|it| it.1),
             is_violation,
             key: Some(key.clone()).filter(|key| !key.is_nil()),
             text: match key {
@@ -102,7 +128,9 @@ impl Tally {
                 key => format!("key {key}: {text}"),
             },
             operations: shown_by.collect(),
+            cycle: None,
         });
+        &mut self.anomalies[at]
     }
 
     /// Records why something could not be checked.

@@ -7,8 +7,12 @@ use histories::{History, Operation, Outcome, Point, Value};
 use seeds::Stream;
 
 use super::*;
+use crate::judge::linearizability;
+use crate::limits::{Cancel, Limits};
+use crate::models::{ModelKind, ModelOptions};
+use crate::results::Verdict;
+use crate::results::tests::assert_facts_are_typed;
 use crate::testing::{chance, samples};
-use crate::{Cancel, Limits, ModelKind, ModelOptions, Verdict, linearizability};
 use Verdict::{Invalid, Unknown, Valid};
 
 mod bank;
@@ -42,7 +46,9 @@ fn judge_from(initial: Option<Value>, analysis: Analysis, mut operations: Vec<Op
         limits: &Limits::default(),
         cancel: &Cancel::new(),
     };
-    analysis.check(&history.operations(), &context)
+    let check = analysis.check(&history.operations(), &context);
+    assert_facts_are_typed(&check, None);
+    check
 }
 
 fn count(check: &Check, name: &str) -> u64 {
@@ -290,7 +296,7 @@ fn arbitrary_operations_never_panic() {
             let name = NAMES[chance.below(NAMES.len() as u64) as usize];
             (name, value(chance, 2), value(chance, 2))
         });
-        for analysis in Analysis::ALL {
+        for &analysis in Analysis::ALL {
             let check = judge(analysis, operations.clone());
             let nothing = operations
                 .iter()
@@ -366,7 +372,7 @@ fn no_part_of_an_operation_is_passed_over() {
 
 #[test]
 fn analysis_names_round_trip() {
-    for analysis in Analysis::ALL {
+    for &analysis in Analysis::ALL {
         assert_eq!(analysis.as_str().parse(), Ok(analysis));
     }
     let error = "sets".parse::<Analysis>().unwrap_err().to_string();

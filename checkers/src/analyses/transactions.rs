@@ -18,7 +18,7 @@
 //! limit never causes a wrong verdict: it leaves the model undecided.
 
 mod commit_order;
-mod cycles;
+pub(crate) mod cycles;
 mod decide;
 mod graph;
 mod guarantees;
@@ -37,33 +37,70 @@ mod writes;
 use histories::Operations;
 
 use super::context::AnalysisContext;
-use crate::Check;
+use super::descriptor::{Descriptor, Patterns, Start};
 use crate::limits::Budget;
+use crate::models::Object;
+use crate::results::{Check, Pattern};
 use decide::Decisions;
 use graph::Graph;
 use initial::Initial;
 use lists::Lists;
 pub use models::{Consistency, UnknownConsistency};
-pub(super) use objects::Objects;
+use objects::Objects;
 use registers::Registers;
 use report::Report;
 use versions::Versions;
 
+pub(super) static LIST_APPEND: Descriptor = Descriptor {
+    name: "list-append",
+    aliases: &["append"],
+    check: |operations, context| check(operations, Objects::Lists, context),
+    object: Object::List,
+    is_of_transactions: true,
+    is_by_key: false,
+    implied_by: None,
+    start: Start::Any,
+    reads: &[],
+    patterns: PATTERNS,
+};
+
+pub(super) static RW_REGISTER: Descriptor = Descriptor {
+    name: "rw-register",
+    aliases: &["wr", "long-fork"],
+    check: |operations, context| check(operations, Objects::Registers, context),
+    object: Object::Register,
+    is_of_transactions: true,
+    is_by_key: false,
+    implied_by: None,
+    start: Start::Any,
+    reads: &[],
+    patterns: PATTERNS,
+};
+
+const PATTERNS: Patterns = &[
+    ("G-single-realtime", Pattern::StaleRead),
+    ("G-single-process", Pattern::StaleRead),
+    ("missing-own-write", Pattern::StaleRead),
+    ("non-monotonic-read", Pattern::StaleRead),
+    ("lost-update", Pattern::LostUpdate),
+    ("duplicate-elements", Pattern::AppliedTwice),
+    ("unwritten", Pattern::OutOfNowhere),
+    ("G0", Pattern::OrderReversed),
+    ("G0-process", Pattern::OrderReversed),
+    ("G0-realtime", Pattern::OrderReversed),
+];
+
 /// Checks `txn` operations against the requested consistency models.
-pub(super) fn check(
-    operations: &Operations<'_>,
-    objects: Objects,
-    context: &AnalysisContext<'_>,
-) -> Check {
-    let name = match objects {
-        Objects::Lists => "list-append",
-        Objects::Registers => "rw-register",
+fn check(operations: &Operations<'_>, objects: Objects, context: &AnalysisContext<'_>) -> Check {
+    let descriptor = match objects {
+        Objects::Lists => &LIST_APPEND,
+        Objects::Registers => &RW_REGISTER,
     };
     let budget = Budget::new(context.limits, context.cancel);
-    let mut report = Report::new(name, context.consistency);
+    let mut report = Report::new(descriptor, context.consistency);
     let initial = match Initial::new(context.initial, objects, operations.events()) {
         Ok(initial) => initial,
-        Err(why) => return Check::unknown(name, why),
+        Err(why) => return Check::unknown(descriptor.name, why.to_string()),
     };
     let txns = parse::txns(operations, objects, &mut report.tally);
     if report.tally.count("reads") == 0 {

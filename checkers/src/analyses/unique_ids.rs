@@ -3,10 +3,25 @@
 use histories::Value;
 use rustc_hash::FxHashMap;
 
-use super::op::Op;
+use super::descriptor::{Descriptor, Start};
+use super::op::{Op, ops};
 use super::tally::Tally;
-use crate::Check;
+use crate::models::Object;
+use crate::results::{Check, Pattern};
 use crate::words::amount;
+
+pub(super) static UNIQUE_IDS: Descriptor = Descriptor {
+    name: "unique-ids",
+    aliases: &[],
+    check: |operations, _| check(&ops(operations)),
+    object: Object::Other,
+    is_of_transactions: false,
+    is_by_key: false,
+    implied_by: None,
+    start: Start::Any,
+    reads: &[],
+    patterns: &[("duplicated", Pattern::AppliedTwice)],
+};
 
 const COUNTS: [&str; 5] = [
     "attempts",
@@ -17,8 +32,8 @@ const COUNTS: [&str; 5] = [
 ];
 
 /// Checks `generate`. Ids must be unique across all keys.
-pub(super) fn check(ops: &[Op]) -> Check {
-    let mut tally = Tally::new("unique-ids", &COUNTS);
+fn check(ops: &[Op]) -> Check {
+    let mut tally = Tally::of(&UNIQUE_IDS, &COUNTS);
     let mut given: FxHashMap<&Value, &Op> = FxHashMap::default();
     for op in ops {
         let is_attempt = op.is("generate");

@@ -19,10 +19,25 @@ use std::collections::BTreeMap;
 use histories::Value;
 use rustc_hash::{FxHashMap, FxHashSet};
 
-use super::op::{Highest, Op, by_key, judge_origin};
+use super::descriptor::{Descriptor, Start};
+use super::op::{Highest, Op, by_key, judge_origin, ops};
 use super::tally::Tally;
-use crate::Check;
+use crate::models::Object;
+use crate::results::{Check, Pattern};
 use crate::words::amount;
+
+pub(super) static WATCH: Descriptor = Descriptor {
+    name: "watch",
+    aliases: &[],
+    check: |operations, _| check(&ops(operations)),
+    object: Object::Other,
+    is_of_transactions: false,
+    is_by_key: true,
+    implied_by: None,
+    start: Start::Empty,
+    reads: &["watch", "read", "get"],
+    patterns: &[("unexpected", Pattern::OutOfNowhere)],
+};
 
 const COUNTS: [&str; 11] = [
     "puts",
@@ -39,8 +54,8 @@ const COUNTS: [&str; 11] = [
 ];
 
 /// Checks `put`, which returns the revision, and `watch`.
-pub(super) fn check(ops: &[Op]) -> Check {
-    let mut tally = Tally::new("watch", &COUNTS);
+fn check(ops: &[Op]) -> Check {
+    let mut tally = Tally::of(&WATCH, &COUNTS);
     for (key, ops) in by_key(ops) {
         let mut stream = Stream::default();
         for op in ops {

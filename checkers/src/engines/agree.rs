@@ -2,14 +2,15 @@
 
 use histories::Value;
 
-use crate::limits::Budget;
-use crate::monitors::{self, Replayed};
-use crate::normalise::Part;
-use crate::oracle::{self, Interval};
-use crate::registers::zones::{self, Zones};
-use crate::registers::{Access, RegisterHistory, overwrite};
-use crate::search::{self, Decision, LookAhead};
-use crate::{Cancel, Limits, NilReads, Register, RegisterOp};
+use crate::engines::normalise::Part;
+use crate::engines::oracle;
+use crate::engines::registers::zones::{self, Zones};
+use crate::engines::registers::{RegisterHistory, overwrite};
+use crate::engines::replay::{Replayed, replay};
+use crate::engines::search::{self, Decision, LookAhead};
+use crate::limits::{Budget, Cancel, Limits};
+use crate::model::{Access, Interval, NilReads};
+use crate::models::{Register, RegisterOp};
 
 /// The maximum number of operations in a history.
 const OPERATIONS_MAX: usize = 14;
@@ -50,7 +51,7 @@ pub fn disagreement(bytes: &[u8]) -> Option<String> {
     let orders = [zones::order(&history), overwrite::order(&history, &budget)];
     let wrong = orders.iter().flatten().find(|order| {
         let order: Vec<usize> = order.iter().map(|&call| call as usize).collect();
-        monitors::replay(&model, &Value::Int(0), &named, &order) != Replayed::Explains
+        replay(&model, &Value::Int(0), &named, &order) != Replayed::Explains
     });
     wrong.map(|order| format!("{order:?} is no order of {intervals:#?}"))
 }

@@ -2,14 +2,14 @@
 
 use histories::{Operations, Value};
 
-use super::pattern::Pattern::{self, AppliedTwice, LostWrite, StaleRead};
 use super::reasons::{Explainer, NamedAnomaly, name_of_call};
 use super::shrink::{CHECK_NODES_MIN, READABLE_MAX};
-use crate::Model;
+use crate::engines::normalise::Part;
+use crate::engines::search::{Decision, Problem};
+use crate::engines::subject::Subject;
 use crate::limits::Budget;
-use crate::normalise::Part;
-use crate::search::{Decision, Problem};
-use crate::subject::Subject;
+use crate::model::Model;
+use crate::results::Pattern::{self, AppliedTwice, LostWrite, StaleRead};
 
 /// How many moments an observation is moved back, unless it is moved to the start.
 const BACK_MOMENTS: [usize; 2] = [256, 2_048];

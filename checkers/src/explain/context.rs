@@ -11,11 +11,10 @@ use rustc_hash::FxBuildHasher;
 
 use super::shrink::{READABLE_MAX, Size, remove_chunks};
 use super::weaken::Only;
+use crate::engines::normalise::Part;
+use crate::engines::search::{self, Decision, Problem};
 use crate::limits::Budget;
-use crate::normalise::Part;
-use crate::oracle::Interval;
-use crate::search::{self, Decision, Problem};
-use crate::{Model, ModelError};
+use crate::model::{Interval, Model, ModelError};
 
 /// How long to look for completed updates that are context.
 const TIME_MS_MAX: u64 = 500;

@@ -2,11 +2,11 @@
 
 use histories::Operations;
 
-use super::pattern::Pattern;
 use super::reasons::{Explainer, NamedAnomaly, describe_process};
 use super::shrink::READABLE_MAX;
-use crate::subject::Subject;
-use crate::{Marks, Model, Moves};
+use crate::engines::subject::Subject;
+use crate::model::{Marks, Model, Moves};
+use crate::results::Pattern;
 
 /// How many operations to search backward for the addition of a missing element.
 const EARLIER_MAX: usize = 10_000;

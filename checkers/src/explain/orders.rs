@@ -3,8 +3,8 @@
 use std::cmp::Reverse;
 
 use super::reasons::Explainer;
-use crate::Model;
-use crate::oracle::{self, Interval};
+use crate::engines::oracle;
+use crate::model::{Interval, Model};
 
 impl<M: Model> Explainer<'_, '_, M> {
     /// Describes the order that places the most completed calls. There may be only a few calls.

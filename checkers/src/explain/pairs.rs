@@ -3,11 +3,11 @@
 use histories::Value;
 use rustc_hash::FxHashSet;
 
-use super::pattern::Pattern;
 use super::reasons::{Explainer, NamedAnomaly, bounded_end, describe_process};
-use crate::model::{brief, is_done};
+use crate::engines::replaced;
+use crate::model::{Marks, Model, Moves, brief, is_done};
+use crate::results::Pattern;
 use crate::words::amount;
-use crate::{Marks, Model, Moves, replaced};
 
 impl<M: Model> Explainer<'_, '_, M> {
     /// Returns the first pairwise anomaly found.

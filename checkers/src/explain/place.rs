@@ -2,10 +2,10 @@
 
 use super::shrink::least;
 use super::weaken::Only;
-use crate::Model;
+use crate::engines::registers::{self, RegisterHistory};
+use crate::engines::search::{Decision, Problem};
 use crate::limits::Budget;
-use crate::registers::{self, RegisterHistory};
-use crate::search::{Decision, Problem};
+use crate::model::Model;
 
 /// The time for one prefix. A monitor can search for seconds and still find no order.
 const PREFIX_TIME_MS: u64 = 300;

@@ -5,12 +5,11 @@ use rustc_hash::FxHashSet;
 
 use super::shrink::{CHECK_NODES_MIN, Shrunk, Size, Smallest, least, shrink};
 use super::weaken::Only;
-use crate::Model;
+use crate::engines::search::Problem;
+use crate::engines::subject::{InRegisters, Subject};
+use crate::engines::{oracle, registers};
 use crate::limits::Budget;
-use crate::oracle;
-use crate::registers;
-use crate::search::Problem;
-use crate::subject::{InRegisters, Subject};
+use crate::model::Model;
 
 /// With more returns than this, dropping the prefix is cheaper than weakening it.
 const WHOLE_RETURNS_MAX: usize = 128;

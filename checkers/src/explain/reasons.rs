@@ -3,14 +3,13 @@
 use histories::{Operation, Operations, Outcome, Point, Value};
 use rustc_hash::FxHashSet;
 
-use super::pattern::Pattern;
+use crate::engines::normalise;
+use crate::engines::search::{Call, Problem};
+use crate::engines::subject::Subject;
 use crate::limits::Budget;
-use crate::model::brief;
-use crate::normalise;
-use crate::search::{Call, Problem};
-use crate::subject::Subject;
+use crate::model::{Model, Moves, brief};
+use crate::results::Pattern;
 use crate::words::amount;
-use crate::{Model, Moves};
 
 /// The maximum number of sentences.
 const REASONS_MAX: usize = 8;
@@ -22,8 +21,8 @@ const CONTEXT_NAMED_MAX: usize = 32;
 /// The orders of larger cores are not tried.
 const ORDERED_CALLS_MAX: usize = 4;
 
-/// Returns the reasons why the core is not linearizable, simplest first. A long sum has a `summary`
-/// of its terms.
+/// Returns the core's pattern and the reasons why it is not linearizable, simplest first. A long
+/// sum has a `summary` of its terms.
 pub(super) fn reasons<M: Model>(
     core: &Problem<'_, M>,
     listed: &[usize],
@@ -31,15 +30,18 @@ pub(super) fn reasons<M: Model>(
     operations: &Operations<'_>,
     subject: &Subject<M::Op>,
     budget: &Budget,
-) -> Vec<String> {
+) -> (Option<Pattern>, Vec<String>) {
     let calls = core.calls.len();
     let is_sum = summary.is_some();
-    let mut reasons = match core.moments.last() {
-        Some(last) if !is_sum && (listed.len() > LISTED_MAX || calls > CALLS_MAX) => vec![format!(
-            "no short contradiction was found: it takes {calls} operations to rule out {}, too \
+    let (pattern, mut reasons) = match core.moments.last() {
+        Some(last) if !is_sum && (listed.len() > LISTED_MAX || calls > CALLS_MAX) => (
+            None,
+            vec![format!(
+                "no short contradiction was found: it takes {calls} operations to rule out {}, too \
              many to explain",
-            name_of_call(core, last.call as usize, operations)
-        )],
+                name_of_call(core, last.call as usize, operations)
+            )],
+        ),
         _ => contradictions(core, listed, is_sum, operations, subject, budget),
     };
     if reasons.len() > REASONS_MAX {
@@ -51,7 +53,7 @@ pub(super) fn reasons<M: Model>(
     if listed.len() < calls {
         reasons.push(context(core, listed, operations));
     }
-    reasons
+    (pattern, reasons)
 }
 
 /// Names the calls that are not listed.
@@ -86,7 +88,7 @@ fn contradictions<M: Model>(
     operations: &Operations<'_>,
     subject: &Subject<M::Op>,
     budget: &Budget,
-) -> Vec<String> {
+) -> (Option<Pattern>, Vec<String>) {
     let key = subject.key();
     let has_times = (0..operations.len()).any(|number| {
         let invoked = operations.packed(number).invoked;
@@ -133,6 +135,7 @@ fn contradictions<M: Model>(
         let low = || explainer.explain_low_read(subject);
         named.extend(changed.or_else(single).or_else(low));
     }
+    let pattern = named.first().map(|(pattern, _)| *pattern);
     let mut reasons = match named.is_empty() {
         true => Vec::from_iter(
             explainer
@@ -154,7 +157,7 @@ fn contradictions<M: Model>(
             "this holds for any value before operation {index} began"
         ));
     }
-    reasons
+    (pattern, reasons)
 }
 
 /// Names a call of the core, such as `the read of 7 by process 4`.

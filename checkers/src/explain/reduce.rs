@@ -5,11 +5,11 @@ use rustc_hash::FxHashSet;
 
 use super::propose;
 use super::shrink::{Size, remove_chunks};
-use crate::Model;
-use crate::dispatch::{self, Finding, Violation};
+use crate::engines::dispatch::{self, Finding, Violation};
+use crate::engines::normalise::Part;
+use crate::engines::subject::Subject;
 use crate::limits::{Budget, Exhausted};
-use crate::normalise::Part;
-use crate::subject::Subject;
+use crate::model::Model;
 
 /// The search budget for each history without some round trips.
 const NODES_MAX: u64 = 100_000;

@@ -3,11 +3,11 @@
 
 use histories::{Operations, Outcome};
 
-use super::pattern::Pattern;
 use super::reasons::{Explainer, NamedAnomaly};
 use super::shrink::READABLE_MAX;
-use crate::Model;
-use crate::oracle::{self, Interval};
+use crate::engines::oracle;
+use crate::model::{Interval, Model};
+use crate::results::Pattern;
 
 /// In larger cores no calls are swapped.
 const CALLS_MAX: usize = 12;

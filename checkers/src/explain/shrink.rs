@@ -7,9 +7,9 @@
 //! isolating failure-inducing input", 2002).
 
 use super::weaken::Only;
-use crate::Model;
+use crate::engines::search::Problem;
 use crate::limits::{Budget, Exhausted};
-use crate::search::Problem;
+use crate::model::Model;
 
 /// A core of at most this many calls can be read at a glance.
 pub(super) const READABLE_MAX: usize = 6;

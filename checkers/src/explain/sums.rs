@@ -1,14 +1,16 @@
 //! Explains counters and banks, where a proof can need every term of a long sum.
 
-use super::pattern::Pattern;
 use super::reasons::{Explainer, NamedAnomaly, describe_process};
 use super::shrink::READABLE_MAX;
-use crate::Model;
-use crate::counterexample::ABRIDGED;
-use crate::normalise::Part;
-use crate::search::Problem;
-use crate::subject::Subject;
+use crate::engines::normalise::Part;
+use crate::engines::search::Problem;
+use crate::engines::subject::Subject;
+use crate::model::Model;
+use crate::results::Pattern;
 use crate::words::amount;
+
+/// Starts the sentence that counts the other terms of a long sum.
+pub(crate) const ABRIDGED: &str = "not listed, but part of the contradiction";
 
 /// If the `needed` calls are a long sum, returns those to list and a sentence about the others. The
 /// first read, the last that agrees and the last call are listed.

@@ -12,18 +12,20 @@ use histories::{History, Value};
 use rayon::prelude::*;
 use seeds::Stream;
 
-use crate::dispatch::{self, Finding};
-use crate::limits::Budget;
-use crate::oracle;
-use crate::search::{Decision, Problem, decide};
-use crate::subject::Subject;
+use crate::engines::dispatch::{self, Finding};
+use crate::engines::oracle;
+use crate::engines::search::{Decision, Problem, decide};
+use crate::engines::subject::Subject;
+use crate::judge::{Judgement, linearizability};
+use crate::limits::{Budget, Cancel, Limits};
+use crate::model::{Model, NilReads};
+use crate::models::{
+    FifoQueue, FifoQueueOp, ModelKind, ModelOptions, PriorityQueue, PriorityQueueOp, Register,
+    Stack, StackOp,
+};
+use crate::results::Counterexample;
 use crate::testing::{
     chance, history_of, operations, part, problem, random_intervals, register_ops,
-};
-use crate::{
-    Cancel, Counterexample, FifoQueue, FifoQueueOp, Judgement, Limits, Model, ModelKind,
-    ModelOptions, NilReads, PriorityQueue, PriorityQueueOp, Register, Stack, StackOp,
-    linearizability,
 };
 
 /// Checks a history given in the format of [`history_of`].
@@ -226,7 +228,7 @@ fn a_core_with_an_order_is_a_disagreement() {
         }
         let history = History::from_operations(&operations(&row));
         let operations = history.operations();
-        let parts = crate::normalise::parts(&model, &operations).unwrap();
+        let parts = crate::engines::normalise::parts(&model, &operations).unwrap();
         let subject = Subject::Part(parts.into_iter().next().unwrap());
         let violation = dispatch::Violation {
             event: Some(subject.moments().len() - 1),
@@ -243,7 +245,7 @@ fn a_core_with_an_order_is_a_disagreement() {
         );
         let (check, counterexample) =
             super::explain(&model, &operations, &subject, &violation, &limits, &none);
-        assert_eq!(check.verdict, crate::Verdict::Unknown);
+        assert_eq!(check.verdict, crate::results::Verdict::Unknown);
         assert!(check.reason.unwrap().contains("disagree"));
         assert_eq!(counterexample, None);
     }

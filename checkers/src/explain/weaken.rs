@@ -1,12 +1,12 @@
 //! Decides the weakened histories that are candidates for a core.
 
+use crate::engines::normalise::Part;
+use crate::engines::registers::{self, Opinion, RegisterHistory};
+use crate::engines::replay::{Replayed, replay};
+use crate::engines::search::{self, Decision, Problem};
+use crate::engines::{repair, replaced};
 use crate::limits::{Budget, Exhausted};
-use crate::monitors::{self, Replayed};
-use crate::normalise::Part;
-use crate::oracle::Interval;
-use crate::registers::{self, Opinion, RegisterHistory};
-use crate::search::{self, Decision, Problem};
-use crate::{Model, Monitored, repair, replaced};
+use crate::model::{Interval, Model, Monitored};
 
 /// Each start state needs a register view of its own. With more, one search is faster.
 const VIEWS_MAX: usize = 64;
@@ -127,7 +127,7 @@ impl<M: Model> Problem<'_, M> {
         match model.monitor_until(start, intervals, &|| budget.check().is_err())? {
             Monitored::Linearizable => Some(Decision::Linearizable),
             Monitored::Ordered(order) => {
-                let replayed = monitors::replay(model, start, intervals, &order);
+                let replayed = replay(model, start, intervals, &order);
                 (replayed == Replayed::Explains).then_some(Decision::Linearizable)
             }
             Monitored::Violated(_) => Some(self.violated_at(None)),

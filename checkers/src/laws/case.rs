@@ -4,14 +4,14 @@ use histories::History;
 
 use super::law::{Law, Tried, require};
 use super::samples::{Group, distinct};
-use crate::dispatch::{self, Finding};
-use crate::limits::Budget;
-use crate::monitors::{self, Replayed};
-use crate::normalise::Part;
-use crate::numbered::Numbered;
-use crate::oracle::{self, Interval};
-use crate::subject::Subject;
-use crate::{Access, Cancel, Limits, Model, Monitored};
+use crate::engines::dispatch::{self, Finding};
+use crate::engines::normalise::Part;
+use crate::engines::oracle;
+use crate::engines::replay::{Replayed, replay};
+use crate::engines::subject::Subject;
+use crate::limits::{Budget, Cancel, Limits};
+use crate::model::numbered::Numbered;
+use crate::model::{Access, Interval, Model, Monitored};
 
 /// Sets of placed operations the oracle may look at for one history.
 const NODES_MAX: u64 = 100_000;
@@ -166,7 +166,7 @@ impl<'a, M: Model> Case<'a, M> {
         let (model, intervals) = (self.model, &self.intervals);
         match model.monitor(self.start, intervals)? {
             Monitored::Ordered(order)
-                if monitors::replay(model, self.start, intervals, &order) == Replayed::DoesNot =>
+                if replay(model, self.start, intervals, &order) == Replayed::DoesNot =>
             {
                 broken("the order it finds does not explain the history")
             }

@@ -3,7 +3,7 @@
 use std::fmt;
 
 #[cfg(doc)]
-use crate::Model;
+use crate::model::Model;
 
 /// A property that every model must have.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]

@@ -3,7 +3,7 @@
 use std::fmt;
 
 use super::law::Law;
-use crate::Model;
+use crate::model::Model;
 
 /// The coverage of a test that found no broken law.
 #[derive(Debug, Clone, PartialEq, Eq)]

@@ -6,8 +6,8 @@ use seeds::Stream;
 use super::effort::Effort;
 use super::law::Law;
 use super::report::{LawViolation, Report};
-use crate::normalise::Keys;
-use crate::{Model, ModelError};
+use crate::engines::normalise::Keys;
+use crate::model::{Model, ModelError};
 
 /// The sample operations on one part of the system.
 pub(super) struct Group<Op> {

@@ -9,7 +9,7 @@ use super::law::{Law, Tried, require};
 use super::report::LawViolation;
 use super::samples::distinct;
 use super::trial::{Trial, caught};
-use crate::{Marks, Model, Moves, Touches};
+use crate::model::{Marks, Model, Moves, Touches};
 
 /// Steps tried for each state wanted.
 const TRIES_PER_STATE: usize = 16;

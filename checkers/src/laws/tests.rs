@@ -131,7 +131,7 @@ pub(crate) fn vocabulary(kind: ModelKind) -> (&'static str, &'static str) {
 #[test]
 #[ignore = "slow"]
 fn every_built_in_model_obeys_every_law() {
-    ModelKind::ALL.into_par_iter().for_each(|kind| {
+    ModelKind::ALL.par_iter().copied().for_each(|kind| {
         let (rows, initial) = vocabulary(kind);
         let initial = histories::edn::parse_value(initial).unwrap();
         let options = ModelOptions {

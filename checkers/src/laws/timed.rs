@@ -4,8 +4,8 @@ use super::case::Case;
 use super::law::Law;
 use super::report::LawViolation;
 use super::trial::Trial;
-use crate::Model;
-use crate::oracle::{Interval, OPERATIONS_MAX};
+use crate::engines::oracle::OPERATIONS_MAX;
+use crate::model::{Interval, Model};
 
 /// The maximum size of the palette, the operations that a history is drawn from.
 const PALETTE_MAX: usize = 6;

@@ -7,7 +7,7 @@ use seeds::Stream;
 use super::effort::Effort;
 use super::report::Report;
 use super::samples::Group;
-use crate::Model;
+use crate::model::Model;
 
 /// A test of the laws on one part of the system.
 pub(super) struct Trial<'a, M: Model> {

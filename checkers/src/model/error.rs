@@ -57,3 +57,9 @@ impl fmt::Display for ModelError {
 }
 
 impl std::error::Error for ModelError {}
+
+impl From<ModelError> for basics::Error {
+    fn from(error: ModelError) -> Self {
+        basics::Error::usage(error)
+    }
+}

@@ -8,12 +8,25 @@ use std::sync::Arc;
 use histories::{Operation, Value};
 use rustc_hash::FxHashMap;
 
+use super::descriptor::{Descriptor, Object};
 use super::initial::{InitialError, parse_initial};
 use super::reads_from;
-use crate::model::{Interval, Recorded, brief, key_of, show};
-use crate::registers::{self, Step};
-use crate::{Marks, Model, ModelError, NilReads, RegisterView};
+use super::reveal::{self, Step};
+use crate::model::erased::Erased;
+use crate::model::{
+    Interval, Marks, Model, ModelError, NilReads, Recorded, RegisterView, brief, key_of, show,
+};
 pub use op::AppendListOp;
+
+pub(super) static APPEND_LIST: Descriptor = Descriptor {
+    name: "append-list",
+    build: |initial, nil_reads| Ok(Erased::new(AppendList::new(initial, nil_reads)?)),
+    object: Object::List,
+    is_by_key: true,
+    are_parts_keys: true,
+    reads: &["read"],
+    easier: "elements that are appended only once",
+};
 
 /// How many elements of a list are shown.
 const SHOWN_MAX: usize = 20;
@@ -43,7 +56,7 @@ impl Model for AppendList {
     type Op = AppendListOp;
 
     fn name(&self) -> &'static str {
-        "append-list"
+        APPEND_LIST.name
     }
 
     fn parse(&self, operation: &Operation) -> Result<Option<AppendListOp>, ModelError> {
@@ -154,7 +167,7 @@ impl Model for AppendList {
             };
             (step, interval.ends.is_none())
         });
-        registers::revealed(Some(&start), steps)
+        reveal::view(Some(&start), steps)
     }
 
     fn state_bytes(&self, state: &Arc<[Value]>) -> usize {
@@ -232,10 +245,12 @@ fn show_last(elements: &[Value]) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::numbered::Numbered;
-    use crate::registers::RegisterHistory;
+    use crate::engines::oracle;
+    use crate::engines::registers::{self, RegisterHistory};
+    use crate::model::numbered::Numbered;
+    use crate::models::{ModelKind, ModelOptions};
+    use crate::results::Verdict;
     use crate::testing::{chance, each_history, judge_rows, random_intervals, samples};
-    use crate::{ModelKind, ModelOptions, Verdict, oracle};
     use Verdict::{Invalid, Valid};
 
     const NODES_MAX: u64 = 10_000_000;

@@ -7,11 +7,13 @@ use std::sync::Arc;
 use histories::{Operation, Value};
 use rustc_hash::FxBuildHasher;
 
-use crate::model::{brief, is_known, require_no_argument};
+use super::descriptor::{Descriptor, FEWER_CLIENTS, Object};
+use crate::model::erased::Erased;
+use crate::model::{
+    Interval, Model, ModelError, Monitored, NilReads, brief, is_known, require_no_argument,
+};
 use crate::models::InitialError;
-use crate::monitors::sums::{self, Sum};
-use crate::oracle::Interval;
-use crate::{Model, ModelError, Monitored, NilReads};
+use crate::models::monitors::sums::{self, Sum};
 
 mod balances;
 mod bound;
@@ -20,6 +22,16 @@ mod projection;
 
 use balances::{Balances, account, balance, balances, set_balance, show};
 pub use op::{BankOp, Transfer};
+
+pub(super) static BANK: Descriptor = Descriptor {
+    name: "bank",
+    build: |initial, nil_reads| Ok(Erased::new(Bank::new(initial, nil_reads)?)),
+    object: Object::Bank,
+    is_by_key: true,
+    are_parts_keys: true,
+    reads: &["read"],
+    easier: FEWER_CLIENTS,
+};
 
 const TRANSFER: &str = "a map with from, to and amount, as {from 0, to 1, amount 5}";
 const READ: &str = "a map from every account to its balance, a whole number";
@@ -91,7 +103,7 @@ impl Model for Bank {
     type Op = BankOp;
 
     fn name(&self) -> &'static str {
-        "bank"
+        BANK.name
     }
 
     fn parse(&self, operation: &Operation) -> Result<Option<BankOp>, ModelError> {
@@ -283,8 +295,9 @@ fn sum(op: &BankOp) -> Sum {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::models::{ModelKind, ModelOptions};
+    use crate::results::Verdict;
     use crate::testing::{judge_rows, samples};
-    use crate::{ModelKind, ModelOptions, Verdict};
     use Verdict::{Invalid, Valid};
 
     fn options() -> ModelOptions {

@@ -5,8 +5,7 @@ use std::fmt::Display;
 use histories::Value;
 use rustc_hash::FxHashSet;
 
-use crate::model::brief;
-use crate::{Model, Moves};
+use crate::model::{Model, Moves, brief};
 
 /// How many elements of a container are shown.
 const SHOWN_MAX: usize = 20;
@@ -64,9 +63,9 @@ pub(super) fn show_first(mut elements: impl Iterator<Item: Display>) -> String {
 mod tests {
     use histories::Value;
 
-    use crate::Model;
+    use crate::model::Model;
+    use crate::models::monitors::compare::{every, without_unobserved};
     use crate::models::{PriorityQueue, Stack};
-    use crate::monitors::compare::{every, without_unobserved};
     use crate::testing::samples;
 
     fn assert_verdicts_are_kept(model: &impl Model, count: usize) {

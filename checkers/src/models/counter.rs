@@ -6,12 +6,23 @@ use std::collections::BTreeSet;
 
 use histories::{Operation, Value};
 
+use super::descriptor::{Descriptor, Object};
 use super::initial::{InitialError, parse_initial};
-use crate::model::{Interval, Recorded, is_done, key_of};
-use crate::monitors::counter;
-use crate::monitors::sums::{self, Sum};
-use crate::{Model, ModelError, Monitored, NilReads};
+use crate::model::erased::Erased;
+use crate::model::{Interval, Model, ModelError, Monitored, NilReads, Recorded, is_done, key_of};
+use crate::models::monitors::counter;
+use crate::models::monitors::sums::{self, Sum};
 pub use op::CounterOp;
+
+pub(super) static COUNTER: Descriptor = Descriptor {
+    name: "counter",
+    build: |initial, nil_reads| Ok(Erased::new(Counter::new(initial, nil_reads)?)),
+    object: Object::Counter,
+    is_by_key: true,
+    are_parts_keys: true,
+    reads: &["read", "get"],
+    easier: "changes by one amount",
+};
 
 /// `states_after` gives up above this many states.
 const STATES_MAX: usize = 1_024;
@@ -42,7 +53,7 @@ impl Model for Counter {
     type Op = CounterOp;
 
     fn name(&self) -> &'static str {
-        "counter"
+        COUNTER.name
     }
 
     fn parse(&self, operation: &Operation) -> Result<Option<CounterOp>, ModelError> {

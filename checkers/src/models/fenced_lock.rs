@@ -2,10 +2,21 @@
 
 use histories::{Operation, Value};
 
+use super::descriptor::{Descriptor, FEWER_CLIENTS, Object};
 use super::initial::{InitialError, parse_initial};
 use super::owner::{self, Owner, Request};
-use crate::model::{Recorded, key_of};
-use crate::{Model, ModelError};
+use crate::model::erased::Erased;
+use crate::model::{Model, ModelError, Recorded, key_of};
+
+pub(super) static FENCED_LOCK: Descriptor = Descriptor {
+    name: "fenced-lock",
+    build: |initial, _| Ok(Erased::new(FencedLock::new(initial)?)),
+    object: Object::Lock,
+    is_by_key: true,
+    are_parts_keys: true,
+    reads: &[],
+    easier: FEWER_CLIENTS,
+};
 
 /// The model `fenced-lock`: each key is an exclusive lock. An acquire returns a fencing token, an
 /// integer larger than all earlier ones. The model ignores a `write` to the protected resource.
@@ -54,7 +65,7 @@ impl Model for FencedLock {
     type Op = FencedLockOp;
 
     fn name(&self) -> &'static str {
-        "fenced-lock"
+        FENCED_LOCK.name
     }
 
     fn parse(&self, operation: &Operation) -> Result<Option<FencedLockOp>, ModelError> {
@@ -198,8 +209,9 @@ fn granted(op: &FencedLockOp) -> Option<(Request, &Owner)> {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::models::{ModelKind, ModelOptions};
+    use crate::results::Verdict;
     use crate::testing::{judge_rows, samples};
-    use crate::{ModelKind, ModelOptions, Verdict};
     use Verdict::{Invalid, Valid};
 
     fn options() -> ModelOptions {

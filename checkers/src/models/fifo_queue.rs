@@ -6,11 +6,22 @@ use std::sync::Arc;
 use histories::{Operation, Value};
 
 use super::container;
+use super::descriptor::{Descriptor, Object};
 use super::initial::{InitialError, parse_initial};
-use crate::model::{Interval, Recorded, key_of, show};
-use crate::monitors::fifo_queue;
-use crate::monitors::pairing::{self, Discipline};
-use crate::{Model, ModelError, Monitored, Moves};
+use crate::model::erased::Erased;
+use crate::model::{Interval, Model, ModelError, Monitored, Moves, Recorded, key_of, show};
+use crate::models::monitors::fifo_queue;
+use crate::models::monitors::pairing::{self, Discipline};
+
+pub(super) static FIFO_QUEUE: Descriptor = Descriptor {
+    name: "fifo-queue",
+    build: |initial, _| Ok(Erased::new(FifoQueue::new(initial)?)),
+    object: Object::Queue,
+    is_by_key: true,
+    are_parts_keys: true,
+    reads: &[],
+    easier: "values that are enqueued only once",
+};
 
 /// The model `fifo-queue`: each key is a queue.
 #[derive(Debug, Clone)]
@@ -50,7 +61,7 @@ impl Model for FifoQueue {
     type Op = FifoQueueOp;
 
     fn name(&self) -> &'static str {
-        "fifo-queue"
+        FIFO_QUEUE.name
     }
 
     fn parse(&self, operation: &Operation) -> Result<Option<FifoQueueOp>, ModelError> {

@@ -15,6 +15,18 @@ pub struct InitialError {
     pub expected: &'static str,
 }
 
+impl From<InitialError> for basics::Error {
+    fn from(error: InitialError) -> Self {
+        let (model, initial) = (error.model, error.initial);
+        basics::Error::usage(format!("the model {model} cannot start from {initial}"))
+            .with_hint(format!("give {}", error.expected))
+    }
+}
+
+pub(super) fn or_nil(initial: Option<&Value>) -> Value {
+    initial.cloned().unwrap_or_default()
+}
+
 /// Converts an initial value with `parse`, which returns `None` if it is not as `expected`. No
 /// value, or nil, gives the default.
 pub(super) fn parse_initial<T: Default>(

@@ -5,11 +5,24 @@ use std::sync::Arc;
 use histories::{Operation, Value};
 use rustc_hash::FxHashSet;
 
+use super::descriptor::{Descriptor, Object};
 use super::initial::{InitialError, parse_initial};
 use super::reads_from;
-use crate::model::{Interval, Recorded, brief, key_of};
-use crate::registers::{self, Step};
-use crate::{Access, Model, ModelError, NilReads, RegisterView, Touches};
+use super::reveal::{self, Step};
+use crate::model::erased::Erased;
+use crate::model::{
+    Access, Interval, Model, ModelError, NilReads, Recorded, RegisterView, Touches, brief, key_of,
+};
+
+pub(super) static KV: Descriptor = Descriptor {
+    name: "kv",
+    build: |initial, nil_reads| Ok(Erased::new(Kv::new(initial, nil_reads)?)),
+    object: Object::Register,
+    is_by_key: true,
+    are_parts_keys: true,
+    reads: &["read", "get"],
+    easier: "values that are written only once",
+};
 
 /// `unobserved` and `states_after` give up if they would compare or store more bytes than this.
 const COMPARED_BYTES_MAX: usize = 32 << 20;
@@ -60,7 +73,7 @@ impl Model for Kv {
     type Op = KvOp;
 
     fn name(&self) -> &'static str {
-        "kv"
+        KV.name
     }
 
     fn parse(&self, operation: &Operation) -> Result<Option<KvOp>, ModelError> {
@@ -220,7 +233,7 @@ impl Model for Kv {
             let steps = history
                 .iter()
                 .map(|call| (step_of(&call.op), call.ends.is_none()));
-            registers::revealed(bytes(initial), steps)?
+            reveal::view(bytes(initial), steps)?
         } else {
             RegisterView::of(initial.as_deref(), history, |interval| {
                 Some(match &interval.op {

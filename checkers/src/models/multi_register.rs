@@ -5,10 +5,23 @@ use std::sync::Arc;
 
 use histories::{Operation, Value};
 
+use super::descriptor::{Descriptor, FEWER_CLIENTS, Object};
 use super::initial::{InitialError, parse_initial};
 use super::reads_from;
-use crate::model::{Recorded, is_blank, is_known, key_of, show};
-use crate::{Model, ModelError, NilReads, Touches};
+use crate::model::erased::Erased;
+use crate::model::{
+    Model, ModelError, NilReads, Recorded, Touches, is_blank, is_known, key_of, show,
+};
+
+pub(super) static MULTI_REGISTER: Descriptor = Descriptor {
+    name: "multi-register",
+    build: |initial, nil_reads| Ok(Erased::new(MultiRegister::new(initial, nil_reads)?)),
+    object: Object::Register,
+    is_by_key: false,
+    are_parts_keys: true,
+    reads: &["read"],
+    easier: FEWER_CLIENTS,
+};
 
 const EXPECTED: &str = "txn with a list of [read register value] and [write register value], \
                         or read or write with a map from register to value";
@@ -100,7 +113,7 @@ impl Model for MultiRegister {
     type Op = Transaction;
 
     fn name(&self) -> &'static str {
-        "multi-register"
+        MULTI_REGISTER.name
     }
 
     fn parse(&self, operation: &Operation) -> Result<Option<Transaction>, ModelError> {

@@ -4,12 +4,23 @@ mod op;
 
 use histories::{Operation, Value};
 
+use super::descriptor::{Descriptor, FEWER_CLIENTS, Object};
 use super::initial::InitialError;
 use super::owner::{self, Owner, Request};
-use crate::model::{Interval, key_of};
-use crate::monitors::mutex;
-use crate::{Access, Model, ModelError, Monitored, RegisterView};
+use crate::model::erased::Erased;
+use crate::model::{Access, Interval, Model, ModelError, Monitored, RegisterView, key_of};
+use crate::models::monitors::mutex;
 pub use op::MutexOp;
+
+pub(super) static MUTEX: Descriptor = Descriptor {
+    name: "mutex",
+    build: |initial, _| Ok(Erased::new(Mutex::new(initial)?)),
+    object: Object::Lock,
+    is_by_key: true,
+    are_parts_keys: true,
+    reads: &[],
+    easier: FEWER_CLIENTS,
+};
 
 /// The model `mutex`: each key is an exclusive lock that only its holder can release.
 #[derive(Debug, Clone)]
@@ -32,7 +43,7 @@ impl Model for Mutex {
     type Op = MutexOp;
 
     fn name(&self) -> &'static str {
-        "mutex"
+        MUTEX.name
     }
 
     fn parse(&self, operation: &Operation) -> Result<Option<MutexOp>, ModelError> {

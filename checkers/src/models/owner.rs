@@ -6,8 +6,7 @@ use histories::{Operation, Value};
 use rustc_hash::{FxHashMap, FxHashSet};
 
 use super::initial::{InitialError, parse_initial};
-use crate::ModelError;
-use crate::model::{Interval, Recorded};
+use crate::model::{Interval, ModelError, Recorded};
 
 /// The map keys under which a lock operation's argument may name its owner.
 const NAMES: [&str; 2] = ["client", "owner"];

@@ -5,10 +5,21 @@ use std::sync::Arc;
 use histories::{Operation, Value};
 
 use super::container;
+use super::descriptor::{Descriptor, Object};
 use super::initial::{InitialError, parse_initial};
-use crate::model::{Interval, Recorded, key_of};
-use crate::monitors::priority_queue;
-use crate::{Model, ModelError, Monitored, Moves, NilReads};
+use crate::model::erased::Erased;
+use crate::model::{Interval, Model, ModelError, Monitored, Moves, NilReads, Recorded, key_of};
+use crate::models::monitors::priority_queue;
+
+pub(super) static PRIORITY_QUEUE: Descriptor = Descriptor {
+    name: "priority-queue",
+    build: |initial, _| Ok(Erased::new(PriorityQueue::new(initial)?)),
+    object: Object::Other,
+    is_by_key: true,
+    are_parts_keys: true,
+    reads: &[],
+    easier: "values that are pushed only once, and known outcomes",
+};
 
 /// The model `priority-queue`: each key holds a multiset of integers. A pop removes the smallest,
 /// or returns nil if the queue is empty.
@@ -49,7 +60,7 @@ impl Model for PriorityQueue {
     type Op = PriorityQueueOp;
 
     fn name(&self) -> &'static str {
-        "priority-queue"
+        PRIORITY_QUEUE.name
     }
 
     fn parse(&self, operation: &Operation) -> Result<Option<PriorityQueueOp>, ModelError> {
@@ -151,8 +162,9 @@ impl Model for PriorityQueue {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::models::{ModelKind, ModelOptions};
+    use crate::results::Verdict;
     use crate::testing::{judge_rows, samples};
-    use crate::{ModelKind, ModelOptions, Verdict};
     use Verdict::{Invalid, Valid};
 
     fn options() -> ModelOptions {

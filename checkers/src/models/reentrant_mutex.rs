@@ -3,10 +3,21 @@
 use histories::{Operation, Value};
 use rustc_hash::FxHashSet;
 
+use super::descriptor::{Descriptor, FEWER_CLIENTS, Object};
 use super::initial::InitialError;
 use super::owner::{self, Owner, Request};
-use crate::model::{Interval, key_of};
-use crate::{Model, ModelError};
+use crate::model::erased::Erased;
+use crate::model::{Interval, Model, ModelError, key_of};
+
+pub(super) static REENTRANT_MUTEX: Descriptor = Descriptor {
+    name: "reentrant-mutex",
+    build: |initial, _| Ok(Erased::new(ReentrantMutex::new(initial)?)),
+    object: Object::Lock,
+    is_by_key: true,
+    are_parts_keys: true,
+    reads: &[],
+    easier: FEWER_CLIENTS,
+};
 
 /// `states_after` gives up above this many states. Checking the updates themselves is then faster.
 const STATES_MAX: usize = 1_024;
@@ -49,7 +60,7 @@ impl Model for ReentrantMutex {
     type Op = ReentrantMutexOp;
 
     fn name(&self) -> &'static str {
-        "reentrant-mutex"
+        REENTRANT_MUTEX.name
     }
 
     fn parse(&self, operation: &Operation) -> Result<Option<ReentrantMutexOp>, ModelError> {
@@ -164,8 +175,9 @@ fn granted(op: &ReentrantMutexOp) -> Option<(Request, &Owner)> {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::models::{ModelKind, ModelOptions};
+    use crate::results::Verdict;
     use crate::testing::{judge_rows, samples};
-    use crate::{ModelKind, ModelOptions, Verdict};
     use Verdict::{Invalid, Valid};
 
     #[test]

@@ -2,9 +2,33 @@
 
 use histories::{Operation, Value};
 
+use super::descriptor::{Descriptor, Object};
+use super::initial::or_nil;
 use super::reads_from;
-use crate::model::{Interval, Recorded, key_of, show};
-use crate::{Access, Model, ModelError, NilReads, RegisterView};
+use crate::model::erased::Erased;
+use crate::model::{
+    Access, Interval, Model, ModelError, NilReads, Recorded, RegisterView, key_of, show,
+};
+
+pub(super) static REGISTER: Descriptor = Descriptor {
+    name: "register",
+    build: |initial, nil_reads| Ok(Erased::new(Register::new(or_nil(initial), nil_reads))),
+    object: Object::Register,
+    is_by_key: true,
+    are_parts_keys: true,
+    reads: &["read", "get"],
+    easier: "values that are written only once",
+};
+
+pub(super) static CAS_REGISTER: Descriptor = Descriptor {
+    name: "cas-register",
+    build: |initial, nil_reads| Ok(Erased::new(Register::with_cas(or_nil(initial), nil_reads))),
+    object: Object::Register,
+    is_by_key: true,
+    are_parts_keys: true,
+    reads: &["read", "get"],
+    easier: "values that are written only once",
+};
 
 /// The models `register` and `cas-register`: each key holds one value.
 #[derive(Debug, Clone)]
@@ -53,8 +77,8 @@ impl Model for Register {
 
     fn name(&self) -> &'static str {
         match self.with_cas {
-            true => "cas-register",
-            false => "register",
+            true => CAS_REGISTER.name,
+            false => REGISTER.name,
         }
     }
 

@@ -8,11 +8,26 @@ use std::sync::Arc;
 use histories::{Operation, Value};
 use rustc_hash::{FxHashMap, FxHashSet};
 
+use super::descriptor::{Descriptor, Object};
 use super::initial::{InitialError, parse_initial};
-use crate::model::{Interval, Recorded, brief, key_of, show};
-use crate::monitors::set;
-use crate::{Access, Marks, Model, ModelError, Monitored, NilReads, RegisterView};
+use crate::model::erased::Erased;
+use crate::model::{
+    Access, Interval, Marks, Model, ModelError, Monitored, NilReads, Recorded, RegisterView, brief,
+    key_of, show,
+};
+use crate::models::monitors::set;
 pub use op::{Element, SetOp};
+
+pub(super) static SET: Descriptor = Descriptor {
+    name: "set",
+    build: |initial, nil_reads| Ok(Erased::new(Set::new(initial, nil_reads)?)),
+    object: Object::Set,
+    is_by_key: true,
+    // A part is one element, or all sets together.
+    are_parts_keys: false,
+    reads: &["read", "contains"],
+    easier: "no removals, or `contains` instead of reads of the whole",
+};
 
 /// How many elements that one read has and another lacks are tried to explain a violation.
 const MISSED_MAX: usize = 4;
@@ -94,7 +109,7 @@ impl Model for Set {
     type Op = SetOp;
 
     fn name(&self) -> &'static str {
-        "set"
+        SET.name
     }
 
     fn parse(&self, operation: &Operation) -> Result<Option<SetOp>, ModelError> {

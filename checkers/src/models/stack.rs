@@ -8,11 +8,24 @@ use histories::{Operation, Value};
 use rustc_hash::FxHasher;
 
 use super::container;
+use super::descriptor::{Descriptor, Object};
 use super::initial::{InitialError, parse_initial};
-use crate::model::{Interval, Recorded, key_of, show};
-use crate::monitors::pairing::{self, Discipline};
-use crate::monitors::stack;
-use crate::{Model, ModelError, Monitored, Moves, NilReads};
+use crate::model::erased::Erased;
+use crate::model::{
+    Interval, Model, ModelError, Monitored, Moves, NilReads, Recorded, key_of, show,
+};
+use crate::models::monitors::pairing::{self, Discipline};
+use crate::models::monitors::stack;
+
+pub(super) static STACK: Descriptor = Descriptor {
+    name: "stack",
+    build: |initial, _| Ok(Erased::new(Stack::new(initial)?)),
+    object: Object::Other,
+    is_by_key: true,
+    are_parts_keys: true,
+    reads: &[],
+    easier: "values that are pushed only once, and known outcomes",
+};
 
 /// The model `stack`: each key holds a stack. A pop of an empty stack returns nil.
 #[derive(Debug, Clone)]
@@ -61,7 +74,7 @@ impl Model for Stack {
     type Op = StackOp;
 
     fn name(&self) -> &'static str {
-        "stack"
+        STACK.name
     }
 
     fn parse(&self, operation: &Operation) -> Result<Option<StackOp>, ModelError> {
@@ -232,8 +245,9 @@ impl Drop for Pile {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::models::{ModelKind, ModelOptions};
+    use crate::results::Verdict;
     use crate::testing::{judge_rows, samples};
-    use crate::{ModelKind, ModelOptions, Verdict};
     use Verdict::{Invalid, Valid};
 
     fn options() -> ModelOptions {

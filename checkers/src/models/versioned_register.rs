@@ -8,11 +8,24 @@ use std::sync::Arc;
 use histories::{Operation, Value};
 use rustc_hash::FxHashSet;
 
+use super::descriptor::{Descriptor, FEWER_CLIENTS, Object};
 use super::initial::{InitialError, parse_initial};
-use crate::model::{Interval, Recorded, key_of, show};
-use crate::monitors::versioned_register;
-use crate::{Marks, Model, ModelError, Monitored, NilReads, Touches};
+use crate::model::erased::Erased;
+use crate::model::{
+    Interval, Marks, Model, ModelError, Monitored, NilReads, Recorded, Touches, key_of, show,
+};
+use crate::models::monitors::versioned_register;
 pub use op::VersionedOp;
+
+pub(super) static VERSIONED_REGISTER: Descriptor = Descriptor {
+    name: "versioned-register",
+    build: |initial, nil_reads| Ok(Erased::new(VersionedRegister::new(initial, nil_reads)?)),
+    object: Object::Register,
+    is_by_key: true,
+    are_parts_keys: true,
+    reads: &["read", "get"],
+    easier: FEWER_CLIENTS,
+};
 
 /// The model `versioned-register`: each key holds a value and a version that every update
 /// increases. Versions may have gaps, like revisions that count the updates of all keys.
@@ -119,7 +132,7 @@ impl Model for VersionedRegister {
     type Op = VersionedOp;
 
     fn name(&self) -> &'static str {
-        "versioned-register"
+        VERSIONED_REGISTER.name
     }
 
     fn parse(&self, operation: &Operation) -> Result<Option<VersionedOp>, ModelError> {

@@ -11,7 +11,7 @@ use super::words::{BACK, Contradiction, MOVED, Mark, Response, SHARED, Words};
 /// Each event takes constant time. Each change keeps about 250 bytes in memory, because any later
 /// response may contradict it.
 #[derive(Debug, Default)]
-pub struct OnlinePositions {
+pub struct LivePositions {
     pub(super) words: Words,
     initial: Option<Packed>,
     /// The state of each key, indexed by key number.
@@ -97,10 +97,10 @@ struct Written {
     mark: Option<Mark>,
 }
 
-impl OnlinePositions {
+impl LivePositions {
     /// Creates a checker. `initial` is the initial value of every key.
     pub fn new(initial: Option<&Value>) -> Self {
-        let mut new = OnlinePositions::default();
+        let mut new = LivePositions::default();
         new.initial = initial.map(|initial| new.words.values.pack(initial));
         new
     }

@@ -131,10 +131,10 @@ impl Words {
         let text = match kind {
             SHARED => {
                 let plural = self.plural(both).filter(|_| is_one_key);
-                let both = plural.unwrap_or(format!("{one} and {other}"));
+                let subject = plural.unwrap_or(format!("{one} and {other}"));
                 format!(
-                    "{both} both have position {position}{}",
-                    places(&there, &here)
+                    "{subject} both have position {position}{}",
+                    self.places(both)
                 )
             }
             MOVED => {
@@ -177,25 +177,34 @@ impl Words {
         (one.f == other.f && f != "cas").then(|| format!("the {f}s of {first} and {second}"))
     }
 
+    fn node(&self, response: &Response) -> Option<&str> {
+        Some(&*self.names[usize::from(response.node)]).filter(|node| !node.is_empty())
+    }
+
     /// Formats ` through n1 (at 1.203 s)`, omitting unrecorded parts.
     fn place(&self, response: &Response) -> String {
-        let node = match &*self.names[usize::from(response.node)] {
-            "" => String::new(),
-            node => format!(" through {node}"),
-        };
+        let through = self.node(response).map_or("", |_| " through");
+        format!("{through}{}", self.node_and_time(response))
+    }
+
+    /// Formats ` n1 (at 1.203 s)`, omitting unrecorded parts.
+    fn node_and_time(&self, response: &Response) -> String {
+        let node = self
+            .node(response)
+            .map_or(String::new(), |node| format!(" {node}"));
         match response.at_ns {
             NO_TIME => node,
             at_ns => format!("{node} (at {:.3} s)", at_ns as f64 / 1e9),
         }
     }
-}
 
-/// Joins two places as `, through n1 (at 1.203 s) and n2 (at 2.317 s)`.
-fn places(one: &str, other: &str) -> String {
-    let also = other.strip_prefix(" through").unwrap_or(other);
-    match one.starts_with(" through") {
-        true => format!(",{one} and{also}"),
-        false if one.is_empty() || also.is_empty() => String::new(),
-        false => format!("{one} and{also}"),
+    /// Formats `, through n1 (at 1.203 s) and n2 (at 2.317 s)`.
+    fn places(&self, both: [&Response; 2]) -> String {
+        let [one, other] = both.map(|response| self.node_and_time(response));
+        match self.node(both[0]) {
+            Some(_) => format!(", through{one} and{other}"),
+            None if one.is_empty() || other.is_empty() => String::new(),
+            None => format!("{one} and{other}"),
+        }
     }
 }

@@ -4,7 +4,7 @@
 use histories::{Event, EventType, Events, Position, Process};
 
 use super::*;
-use crate::OnlinePositions;
+use crate::analyses::LivePositions;
 
 /// The bug in the third of three replicas.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -284,11 +284,11 @@ fn check(history: &History) -> Check {
 
 /// Checks a history incrementally and asserts that a violation never disappears.
 fn follow(history: &History) -> Option<String> {
-    let mut online = OnlinePositions::new(None);
+    let mut live = LivePositions::new(None);
     let mut found = None;
     for (at, event) in history.events.iter().enumerate() {
-        online.push(&event, history.events.log_position(at));
-        let now = online.violation();
+        live.push(&event, history.events.log_position(at));
+        let now = live.violation();
         assert!(found.is_none() || now.is_some(), "{found:?} is gone");
         found = now;
     }

@@ -15,11 +15,12 @@
 //! Under snapshot isolation a transaction has two places in the order: its start and its commit.
 //! Transactions that write the same key must not overlap.
 
-use super::graph::{Derived, Edge, Kind, Node, View};
+use super::graph::{Derived, Edge, Node, View};
 use super::parse::{NEVER, Txns};
 use super::topological_order::{Deps, TopologicalOrder, union};
 use super::versions::Open;
 use crate::limits::{Budget, Exhausted};
+use crate::results::EdgeKind;
 
 /// The result of the search.
 pub(super) enum Ordered {
@@ -42,7 +43,7 @@ struct Choice {
 struct Dependency {
     from: u32,
     to: u32,
-    kind: Kind,
+    kind: EdgeKind,
 }
 
 /// The state of a choice.
@@ -150,7 +151,7 @@ impl Search<'_, '_> {
         let ww = |from, to| Dependency {
             from,
             to,
-            kind: Kind::Ww,
+            kind: EdgeKind::Ww,
         };
         let mut choices = Vec::new();
         if view.is_split() {
@@ -185,7 +186,7 @@ impl Search<'_, '_> {
                 other: Dependency {
                     from: read.txn,
                     to: *writer,
-                    kind: Kind::Rw,
+                    kind: EdgeKind::Rw,
                 },
             }));
         }
@@ -196,7 +197,7 @@ impl Search<'_, '_> {
     fn nodes(&self, dependency: &Dependency) -> (u32, u32) {
         let Dependency { from, to, kind } = *dependency;
         match kind {
-            Kind::Rw => (self.view.begin(from), self.view.commit(to)),
+            EdgeKind::Rw => (self.view.begin(from), self.view.commit(to)),
             _ => (self.view.commit(from), self.view.begin(to)),
         }
     }

@@ -5,16 +5,18 @@ use std::collections::VecDeque;
 use histories::Packed;
 use rustc_hash::FxHashSet;
 
-use super::graph::{Derived, Graph, Kind, Node, View};
+use super::graph::{Derived, Graph, Node, View};
 use super::models::{Demand, Level, Order};
 use super::parse::{StepKind, Txns};
 use super::report::Report;
 use super::versions::Versions;
 use crate::analyses::name_of;
-use crate::findings::NEVER_READ_AGAIN;
 use crate::model::show;
+use crate::results::{Cycle, EdgeKind, Step};
 use crate::words::amount;
 
+/// Ends the sentence of a step that shows a lost write.
+pub(crate) const NEVER_READ_AGAIN: &str = ", which the last read of that key lacks";
 /// Maximum number of cycles reported per model.
 const CYCLES_MAX: usize = 50;
 /// Maximum number of steps described per cycle.
@@ -27,12 +29,12 @@ const VISITS_MAX: usize = 200_000;
 pub(super) struct Link {
     pub from: u32,
     pub to: u32,
-    pub kind: Kind,
+    pub kind: EdgeKind,
     pub key: u32,
 }
 
 impl Link {
-    pub fn new(from: u32, to: u32, kind: Kind, key: u32) -> Self {
+    pub fn new(from: u32, to: u32, kind: EdgeKind, key: u32) -> Self {
         Link {
             from,
             to,
@@ -107,28 +109,23 @@ fn explain_cycle(
     report: &mut Report,
 ) {
     let by: Vec<u32> = cycle.iter().map(|link| link.from).collect();
-    report.anomaly(kind(demand, cycle), txns, None, &by, |_| {
+    report.cycle(kind(demand, cycle), txns, &by, || {
         let name = |txn: u32| name_of(&txns.operation(txn));
         let steps = cycle.iter().take(STEPS_MAX);
-        let steps = steps.map(|link| {
-            let is_gone = is_lost(txns, versions, cycle, link);
-            describe_link(txns, versions, link) + if is_gone { NEVER_READ_AGAIN } else { "" }
-        });
-        let mut steps: Vec<String> = steps.collect();
-        if let Some(link) = cycle.get(STEPS_MAX) {
-            let more = amount((cycle.len() - STEPS_MAX) as u64, "more step");
-            steps.push(format!(
-                "{more} from {} to {}",
-                name(link.from),
-                name(by[0])
-            ));
+        Cycle {
+            steps: steps
+                .map(|link| step(txns, versions, cycle, link))
+                .collect(),
+            rest: cycle.get(STEPS_MAX).map(|link| {
+                let more = amount((cycle.len() - STEPS_MAX) as u64, "more step");
+                format!("{more} from {} to {}", name(link.from), name(by[0]))
+            }),
         }
-        steps.join("; ")
     });
     let key = cycle.first().map_or(0, |link| link.key);
     if cycle
         .iter()
-        .all(|link| link.kind == Kind::Wr && link.key == key)
+        .all(|link| link.kind == EdgeKind::Wr && link.key == key)
     {
         report.anomaly("cyclic-versions", txns, Some(key), &by, |names| {
             format!(
@@ -136,6 +133,19 @@ fn explain_cycle(
                 names.join(" and ")
             )
         });
+    }
+}
+
+fn step(txns: &Txns<'_>, versions: &dyn Versions, cycle: &[Link], link: &Link) -> Step {
+    let is_lost = is_lost(txns, versions, cycle, link);
+    let has_key = !matches!(link.kind, EdgeKind::Process | EdgeKind::Realtime);
+    Step {
+        from: txns.operation(link.from).invoked.index,
+        to: txns.operation(link.to).invoked.index,
+        kind: Some(link.kind),
+        key: has_key.then(|| txns.key(link.key)),
+        is_lost,
+        text: describe_link(txns, versions, link) + if is_lost { NEVER_READ_AGAIN } else { "" },
     }
 }
 
@@ -171,7 +181,10 @@ impl<'g> Search<'g> {
         }
         let mut best: Option<Vec<Link>> = None;
         let rank = |cycle: &Vec<Link>| {
-            let reads = cycle.iter().filter(|link| link.kind == Kind::Rw).count();
+            let reads = cycle
+                .iter()
+                .filter(|link| link.kind == EdgeKind::Rw)
+                .count();
             (reads, cycle.len())
         };
         for start in component {
@@ -229,7 +242,7 @@ impl<'g> Search<'g> {
     fn links(&self, path: &[u32]) -> Vec<Link> {
         let mut links = Vec::new();
         // The last transaction and its outgoing dependency, carried across hub and time nodes.
-        let mut left: Option<(u32, Kind, u32)> = None;
+        let mut left: Option<(u32, EdgeKind, u32)> = None;
         for pair in path.windows(2) {
             let to = self.view.node(pair[1]);
             match self.view.node(pair[0]) {
@@ -237,7 +250,7 @@ impl<'g> Search<'g> {
                     let edges = self.view.dependencies(from);
                     let mut edges = edges.filter(|edge| self.view.target(*edge) == pair[1]);
                     let edge = edges.next().map(|edge| (edge.kind(), edge.key()));
-                    let (kind, key) = edge.unwrap_or((Kind::Realtime, 0));
+                    let (kind, key) = edge.unwrap_or((EdgeKind::Realtime, 0));
                     left = Some((from, kind, key));
                 }
                 Node::Hub(_) | Node::Time(_) => {}
@@ -250,7 +263,7 @@ impl<'g> Search<'g> {
                     // Merge consecutive process-order steps.
                     Some(Link {
                         to, kind: before, ..
-                    }) if (*before, kind) == (Kind::Process, Kind::Process) => *to = to_txn,
+                    }) if (*before, kind) == (EdgeKind::Process, EdgeKind::Process) => *to = to_txn,
                     _ => links.push(Link::new(from, to_txn, kind, key)),
                 }
             }
@@ -261,8 +274,11 @@ impl<'g> Search<'g> {
 
 /// Returns the anomaly name for a cycle that violates this model but no weaker one.
 fn kind(demand: Demand, cycle: &[Link]) -> &'static str {
-    let has = |kind: Kind| cycle.iter().any(|link| link.kind == kind);
-    let reads = cycle.iter().filter(|link| link.kind == Kind::Rw).count();
+    let has = |kind: EdgeKind| cycle.iter().any(|link| link.kind == kind);
+    let reads = cycle
+        .iter()
+        .filter(|link| link.kind == EdgeKind::Rw)
+        .count();
     if let Some(guarantee) = demand.guarantee {
         return guarantee.anomaly();
     }
@@ -270,7 +286,7 @@ fn kind(demand: Demand, cycle: &[Link]) -> &'static str {
         (Level::Uncommitted, _) => ["G0", "G0-process", "G0-realtime"],
         (Level::Committed, _) => ["G1c", "G1c-process", "G1c-realtime"],
         // No weaker level is checked with process or real-time order, so G0 and G1c show up here.
-        (Level::Snapshot, 0) if demand.order != Order::Any => match has(Kind::Wr) {
+        (Level::Snapshot, 0) if demand.order != Order::Any => match has(EdgeKind::Wr) {
             true => ["G1c", "G1c-process", "G1c-realtime"],
             false => ["G0", "G0-process", "G0-realtime"],
         },
@@ -287,9 +303,9 @@ fn kind(demand: Demand, cycle: &[Link]) -> &'static str {
 
 /// Returns whether `link` goes back in time to an append that the last read of its list lacks.
 fn is_lost(txns: &Txns<'_>, versions: &dyn Versions, cycle: &[Link], link: &Link) -> bool {
-    let is_time = |link: &Link| matches!(link.kind, Kind::Process | Kind::Realtime);
+    let is_time = |link: &Link| matches!(link.kind, EdgeKind::Process | EdgeKind::Realtime);
     let goes_back = cycle.len() == 2 && cycle.iter().any(is_time);
-    if !goes_back || !matches!(link.kind, Kind::Ww | Kind::Rw) {
+    if !goes_back || !matches!(link.kind, EdgeKind::Ww | EdgeKind::Rw) {
         return false;
     }
     versions.readers(link.key).is_some_and(|readers| {
@@ -324,25 +340,25 @@ fn describe_link(txns: &Txns<'_>, versions: &dyn Versions, link: &Link) -> Strin
     };
     // A third transaction may prove the dependency.
     let third = match link.kind {
-        Kind::Ww => (versions.readers(link.key).map(|readers| readers.longest))
+        EdgeKind::Ww => (versions.readers(link.key).map(|readers| readers.longest))
             .filter(|reader| shows(txns, *reader, link.from, link.key)),
-        Kind::Rw => versions.source(link.from, link.key),
+        EdgeKind::Rw => versions.source(link.from, link.key),
         _ => None,
     };
     match (link.kind, third) {
-        (Kind::Ww, None) => format!("{from} wrote key {} before {}", key(), wrote()),
-        (Kind::Ww, Some(reader)) => {
+        (EdgeKind::Ww, None) => format!("{from} wrote key {} before {}", key(), wrote()),
+        (EdgeKind::Ww, Some(reader)) => {
             let (reader, list) = (name(reader), last_read(reader));
             let (key, wrote) = (key(), wrote());
             format!("{from} wrote key {key} before {wrote}, as {reader} read {list}")
         }
-        (Kind::Rw, None) => format!("{from} read key {} before {}", key(), wrote()),
-        (Kind::Rw, Some(writer)) => {
+        (EdgeKind::Rw, None) => format!("{from} read key {} before {}", key(), wrote()),
+        (EdgeKind::Rw, Some(writer)) => {
             let (writer, value) = (name(writer), first_read(link.from));
             let (key, wrote) = (key(), wrote());
             format!("{from} read {value} of key {key}, which {writer} wrote before {wrote}")
         }
-        (Kind::Wr, _) => {
+        (EdgeKind::Wr, _) => {
             let reads = values(link.to, StepKind::Read);
             let was_read = |value: &Packed| {
                 let mut reads = reads.iter();
@@ -354,14 +370,14 @@ fn describe_link(txns: &Txns<'_>, versions: &dyn Versions, link: &Link) -> Strin
             let value = txns.value(value.unwrap_or(Packed::NIL));
             format!("{to} read {value} of key {}, which {from} wrote", key())
         }
-        (Kind::Found, _) => {
+        (EdgeKind::Found, _) => {
             let value = first_read(link.from);
             format!(
                 "{from} read {value} of key {}, so {to} must have written it later",
                 key()
             )
         }
-        (Kind::Process, _) => format!("{to} came after {from} in the same process"),
-        (Kind::Realtime, _) => format!("{from} ended before {to} began"),
+        (EdgeKind::Process, _) => format!("{to} came after {from} in the same process"),
+        (EdgeKind::Realtime, _) => format!("{from} ended before {to} began"),
     }
 }

@@ -4,27 +4,10 @@ use rustc_hash::FxHashMap;
 
 use super::models::{Demand, Level, Order};
 use super::parse::{NEVER, Txns};
-use crate::components::each_component;
+use crate::engines::components::each_component;
 use crate::groups::Groups;
 use crate::limits::{Budget, Exhausted};
-
-/// Why one transaction precedes another.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, PartialOrd, Ord)]
-pub(super) enum Kind {
-    /// The second overwrote the first's value.
-    Ww,
-    /// The second read the first's value.
-    Wr,
-    /// The second overwrote a value that the first read.
-    Rw,
-    /// The second came later in the same process.
-    Process,
-    /// The first completed before the second began.
-    Realtime,
-    /// The first read the second's value, so that value is newer than the writes that the first
-    /// must have seen.
-    Found,
-}
+use crate::results::EdgeKind;
 
 /// An outgoing dependency, with its kind and key.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
@@ -35,17 +18,17 @@ pub(super) struct Edge {
 
 const KIND_BITS: u32 = 2;
 /// The kinds that are stored as edges.
-const KINDS: [Kind; 4] = [Kind::Ww, Kind::Wr, Kind::Rw, Kind::Process];
+const KINDS: [EdgeKind; 4] = [EdgeKind::Ww, EdgeKind::Wr, EdgeKind::Rw, EdgeKind::Process];
 
 impl Edge {
-    pub fn new(to: u32, kind: Kind, key: u32) -> Self {
+    pub fn new(to: u32, kind: EdgeKind, key: u32) -> Self {
         Edge {
             to,
             label: key << KIND_BITS | kind as u32,
         }
     }
 
-    pub fn kind(self) -> Kind {
+    pub fn kind(self) -> EdgeKind {
         KINDS[(self.label & 3) as usize]
     }
 
@@ -85,7 +68,7 @@ impl Graph {
                 }
             });
             for (txn, previous) in (0..).zip(&previous).filter(|(_, other)| **other != NEVER) {
-                add(*previous, Edge::new(txn, Kind::Process, 0));
+                add(*previous, Edge::new(txn, EdgeKind::Process, 0));
             }
         });
         Graph {
@@ -226,13 +209,15 @@ impl<'g> View<'g> {
     }
 
     /// Returns whether the view includes this kind of edge from a start node, a commit node, or both.
-    fn counts(&self, kind: Kind, begins: bool, commits: bool) -> bool {
+    fn counts(&self, kind: EdgeKind, begins: bool, commits: bool) -> bool {
         let Demand { level, order, .. } = self.demand;
         match kind {
-            Kind::Ww => commits,
-            Kind::Wr => commits && level >= Level::Committed,
-            Kind::Rw => begins && level >= Level::Snapshot,
-            Kind::Process | Kind::Realtime | Kind::Found => commits && order == Order::Process,
+            EdgeKind::Ww => commits,
+            EdgeKind::Wr => commits && level >= Level::Committed,
+            EdgeKind::Rw => begins && level >= Level::Snapshot,
+            EdgeKind::Process | EdgeKind::Realtime | EdgeKind::Found => {
+                commits && order == Order::Process
+            }
         }
     }
 
@@ -255,7 +240,7 @@ impl<'g> View<'g> {
     /// Returns the node that an edge leads to.
     pub fn target(&self, edge: Edge) -> u32 {
         match edge.kind() {
-            Kind::Rw if edge.to < self.graph.txns => self.commit(edge.to),
+            EdgeKind::Rw if edge.to < self.graph.txns => self.commit(edge.to),
             _ => edge.to,
         }
     }

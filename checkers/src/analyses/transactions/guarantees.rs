@@ -11,7 +11,7 @@ use std::collections::hash_map::Entry;
 use rustc_hash::FxHashMap;
 
 use super::cycles::{Link, Search};
-use super::graph::{Derived, Edge, Graph, Kind, View};
+use super::graph::{Derived, Edge, Graph, View};
 use super::models::{Demand, Guarantee, Level, Order};
 use super::objects::Objects;
 use super::parse::{NEVER, Txn, Txns};
@@ -19,6 +19,7 @@ use super::reads_from::ReadsFrom;
 use super::versions::{ObservedRead, Written};
 use crate::groups::Groups;
 use crate::limits::{Account, Budget, Exhausted};
+use crate::results::EdgeKind;
 
 /// Maximum number of violations explained.
 const SHOWN_MAX: usize = 10;
@@ -111,7 +112,7 @@ pub(super) fn find(
 fn derived(pairs: &Pairs) -> Derived {
     let mut derived = Derived::default();
     for ((from, to), (key, _)) in pairs {
-        let edge = Edge::new(*to, Kind::Ww, *key);
+        let edge = Edge::new(*to, EdgeKind::Ww, *key);
         derived.entry(*from).or_default().push(edge);
     }
     derived
@@ -129,10 +130,10 @@ impl Evidence {
             }
         };
         let expand = |link: Link| match pairs.get(&(link.from, link.to)) {
-            Some(&(key, reader)) if link.kind == Kind::Ww => {
+            Some(&(key, reader)) if link.kind == EdgeKind::Ww => {
                 let mut links = why(link.from, reader);
                 links.extend(
-                    (reader != link.to).then(|| Link::new(reader, link.to, Kind::Found, key)),
+                    (reader != link.to).then(|| Link::new(reader, link.to, EdgeKind::Found, key)),
                 );
                 links
             }
@@ -424,7 +425,7 @@ impl<'s, 'a> Sessions<'s, 'a> {
                 let rows = lane[..lane.partition_point(|row| row.turn < turns)].iter();
                 for row in rows.rev().filter(|row| row.txn != read.txn).take(rows_max) {
                     if row.rank >= read.shown {
-                        let missed = Link::new(read.txn, row.txn, Kind::Rw, read.key);
+                        let missed = Link::new(read.txn, row.txn, EdgeKind::Rw, read.key);
                         return judged.missed.push(missed);
                     }
                     if is_register && row.txn != read.source {

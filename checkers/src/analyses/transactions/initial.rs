@@ -37,12 +37,12 @@ impl<'a> Start<'a> {
 
 impl<'a> Initial<'a> {
     /// # Errors
-    /// Returns a message if the initial value of a list is neither a list nor nil.
+    /// Fails if the initial value of a list is neither a list nor nil.
     pub fn new(
         initial: Option<&'a Value>,
         objects: Objects,
         events: &Events,
-    ) -> Result<Self, String> {
+    ) -> basics::Result<Self> {
         let (all, entries) = match initial {
             Some(Value::Map(entries)) => (&NIL, &entries[..]),
             Some(value) => (value, &[][..]),
@@ -53,9 +53,9 @@ impl<'a> Initial<'a> {
         };
         let mut values = entries.iter().map(|(_, value)| value).chain([all]);
         if let Some(value) = values.find(|value| !is_valid(value)) {
-            return Err(format!(
+            return Err(basics::Error::usage(format!(
                 "a list cannot be {value} at the start (hint: --initial with a list, or none)"
-            ));
+            )));
         }
         let of_key = |(key, value)| Some((events.find(key)?, Start::new(value, events)));
         Ok(Initial {

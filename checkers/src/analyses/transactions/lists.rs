@@ -7,13 +7,14 @@ use std::cmp::max_by_key;
 
 use histories::List;
 
-use super::graph::{Edge, Kind};
+use super::graph::Edge;
 use super::initial::Initial;
 use super::parse::{NEVER, Txns};
 use super::report::Report;
 use super::versions::{Accesses, ObservedRead, Open, Readers, Versions, Written};
 use super::writes::Writes;
 use crate::groups::Groups;
+use crate::results::EdgeKind;
 use judge::{Judge, MORE, UNKNOWN};
 use reads::{Own, each_found};
 
@@ -219,11 +220,11 @@ impl Lists {
                 continue;
             };
             let last = self.before[places.start + places.count - 1];
-            let rw = |to: u32| Edge::new(to, Kind::Rw, key);
+            let rw = |to: u32| Edge::new(to, EdgeKind::Rw, key);
             add(hub, rw(hub + 1));
             for txn in self.unread.get(key) {
                 if last != NEVER {
-                    add(last, Edge::new(*txn, Kind::Ww, key));
+                    add(last, Edge::new(*txn, EdgeKind::Ww, key));
                 }
                 let updates = updates.binary_search(&(key, *txn)).is_ok();
                 add(if updates { hub } else { hub + 1 }, rw(*txn));
@@ -256,7 +257,7 @@ impl Versions for Lists {
             for place in places.start..places.start + places.count {
                 let pair = (self.before[place], self.after[place]);
                 if pair.0 != NEVER && pair.1 != NEVER && pair != last {
-                    add(pair.0, Edge::new(pair.1, Kind::Ww, key));
+                    add(pair.0, Edge::new(pair.1, EdgeKind::Ww, key));
                 }
                 last = pair;
             }
@@ -270,14 +271,14 @@ impl Versions for Lists {
                 place -= 1;
             }
             if self.before[place] != NEVER {
-                add(self.before[place], Edge::new(txn, Kind::Wr, key));
+                add(self.before[place], Edge::new(txn, EdgeKind::Wr, key));
             }
             let is_unread = || self.unread.get(key).binary_search(&txn).is_ok();
             match (self.after[self.place(read)], self.keys[key as usize].hub) {
                 _ if !read.is_first => {}
                 (NEVER, None) => {}
                 (NEVER, _) if read.updates && is_unread() => updates.push((key, txn)),
-                (NEVER, Some(next)) | (next, _) => add(txn, Edge::new(next, Kind::Rw, key)),
+                (NEVER, Some(next)) | (next, _) => add(txn, Edge::new(next, EdgeKind::Rw, key)),
             }
         }
         updates.sort_unstable();

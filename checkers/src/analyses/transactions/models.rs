@@ -1,12 +1,25 @@
 //! The transactional consistency models and the implications between them.
 
-use std::fmt;
 use std::str::FromStr;
 
 use crate::limits::Exhausted;
+use crate::registry::known;
 
 /// A consistency model for transactions.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(
+    Debug,
+    Clone,
+    Copy,
+    Default,
+    PartialEq,
+    Eq,
+    PartialOrd,
+    Ord,
+    strum::Display,
+    strum::IntoStaticStr,
+    strum::VariantArray,
+)]
+#[strum(serialize_all = "kebab-case")]
 pub enum Consistency {
     /// Writes of transactions do not interleave.
     ReadUncommitted,
@@ -204,11 +217,17 @@ pub(super) enum Standing {
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error(
     "no consistency model of transactions is named {name:?} (known: {})",
-    Consistency::ALL.map(Consistency::as_str).join(", ")
+    known::<Consistency>()
 )]
 pub struct UnknownConsistency {
     /// The name asked for.
     pub name: String,
+}
+
+impl From<UnknownConsistency> for basics::Error {
+    fn from(error: UnknownConsistency) -> Self {
+        basics::Error::usage(error)
+    }
 }
 
 impl Consistency {
@@ -234,24 +253,7 @@ impl Consistency {
 
     /// Returns the model's name.
     pub fn as_str(self) -> &'static str {
-        match self {
-            ReadUncommitted => "read-uncommitted",
-            ReadCommitted => "read-committed",
-            SnapshotIsolation => "snapshot-isolation",
-            RepeatableRead => "repeatable-read",
-            Serializable => "serializable",
-            StrictSerializable => "strict-serializable",
-            StrongSessionSerializable => "strong-session-serializable",
-            StrongSessionSnapshotIsolation => "strong-session-snapshot-isolation",
-            StrongSnapshotIsolation => "strong-snapshot-isolation",
-            ReadAtomic => "read-atomic",
-            Causal => "causal",
-            Pram => "pram",
-            MonotonicReads => "monotonic-reads",
-            MonotonicWrites => "monotonic-writes",
-            ReadYourWrites => "read-your-writes",
-            WritesFollowReads => "writes-follow-reads",
-        }
+        self.into()
     }
 
     /// Returns the model's requirements.
@@ -286,17 +288,8 @@ impl FromStr for Consistency {
     type Err = UnknownConsistency;
 
     fn from_str(name: &str) -> Result<Self, UnknownConsistency> {
-        let found = Consistency::ALL
-            .into_iter()
-            .find(|one| one.as_str() == name);
-        found.ok_or_else(|| UnknownConsistency {
+        basics::Named::named(name).ok_or_else(|| UnknownConsistency {
             name: name.to_owned(),
         })
-    }
-}
-
-impl fmt::Display for Consistency {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.pad(self.as_str())
     }
 }

@@ -11,13 +11,14 @@ use std::collections::hash_map::Entry;
 use rustc_hash::FxHashMap;
 
 use super::cycles::Link;
-use super::graph::{Derived, Graph, Kind, View};
+use super::graph::{Derived, Graph, View};
 use super::models::{Demand, Level, Order};
 use super::objects::Objects;
 use super::parse::NEVER;
 use super::versions::{Accesses, ObservedRead, Written};
 use crate::groups::Groups;
 use crate::limits::{Budget, Exhausted};
+use crate::results::EdgeKind;
 
 pub(super) struct ReadsFrom {
     accesses: Accesses,
@@ -146,7 +147,7 @@ impl ReadsFrom {
         let mut next: FxHashMap<u32, Link> = FxHashMap::default();
         let mut left = VecDeque::from([to]);
         while let Some(txn) = left.pop_front().filter(|txn| *txn != from) {
-            let mut step = |before: u32, kind: Kind, key: u32| match next.entry(before) {
+            let mut step = |before: u32, kind: EdgeKind, key: u32| match next.entry(before) {
                 Entry::Vacant(entry) if before != to && self.position(before) >= horizon => {
                     entry.insert(Link::new(before, txn, kind, key));
                     left.push_back(before);
@@ -156,11 +157,11 @@ impl ReadsFrom {
             };
             for read in self.reads().get(txn) {
                 for writer in self.found(read, horizon) {
-                    step(writer, Kind::Wr, read.key);
+                    step(writer, EdgeKind::Wr, read.key);
                 }
             }
             let mut before = graph.previous(txn);
-            while before != NEVER && step(before, Kind::Process, 0) {
+            while before != NEVER && step(before, EdgeKind::Process, 0) {
                 before = graph.previous(before);
             }
         }

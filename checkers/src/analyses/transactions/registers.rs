@@ -3,13 +3,14 @@
 
 use histories::Packed;
 
-use super::graph::{Edge, Kind};
+use super::graph::Edge;
 use super::initial::Initial;
 use super::parse::{NEVER, StepKind, Txns};
 use super::report::Report;
 use super::versions::{Accesses, ObservedRead, Open, Read, Versions, Written};
 use super::writes::{Writer, Writes};
 use crate::groups::Groups;
+use crate::results::EdgeKind;
 
 /// Stands for the writer of the initial values.
 const START: u32 = NEVER;
@@ -171,10 +172,10 @@ impl Versions for Registers {
 
     fn each_edge(&self, add: &mut dyn FnMut(u32, Edge)) {
         for read in self.reads.iter().filter(|read| read.source != START) {
-            add(read.source, Edge::new(read.txn, Kind::Wr, read.key));
+            add(read.source, Edge::new(read.txn, EdgeKind::Wr, read.key));
         }
         for (key, source, reads) in self.versions() {
-            let rw = |to: u32| Edge::new(to, Kind::Rw, key);
+            let rw = |to: u32| Edge::new(to, EdgeKind::Rw, key);
             let mut updates = reads.clone().filter(|read| read.updates);
             let (first, second) = (updates.next(), updates.next());
             for read in reads.clone() {

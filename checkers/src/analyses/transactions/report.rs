@@ -4,11 +4,12 @@ use histories::{Operation, Packed, Value};
 
 use super::models::{Consistency, Demand, Standing};
 use super::parse::Txns;
+use crate::analyses::descriptor::Descriptor;
 use crate::analyses::name_of;
-use crate::analyses::tally::Tally;
+use crate::analyses::tally::{KEPT_MAX, Tally};
 use crate::limits::Exhausted;
+use crate::results::{Check, Cycle};
 use crate::words::amount;
-use crate::{Anomaly, Check};
 
 const COUNTS: [&str; 6] = [
     "transactions",
@@ -19,8 +20,6 @@ const COUNTS: [&str; 6] = [
     "strange",
 ];
 
-/// Maximum number of anomalies described per kind. All are counted.
-const KEPT_MAX: u64 = 20;
 /// Maximum number of operations named per anomaly.
 const NAMED_MAX: usize = 10;
 
@@ -33,9 +32,9 @@ pub(super) struct Report {
 }
 
 impl Report {
-    pub fn new(name: &'static str, wanted: &[Consistency]) -> Self {
+    pub fn new(analysis: &Descriptor, wanted: &[Consistency]) -> Self {
         Report {
-            tally: Tally::new(name, &COUNTS),
+            tally: Tally::of(analysis, &COUNTS),
             wanted: match wanted {
                 [] => vec![Consistency::default()],
                 models => models.to_vec(),
@@ -57,22 +56,45 @@ impl Report {
         by: &[u32],
         text: impl FnOnce(&[String]) -> String,
     ) {
+        let Some(operations) = self.note(kind, txns, by) else {
+            return;
+        };
+        let names: Vec<String> = operations.iter().map(name_of).collect();
+        let key = key.map_or(Value::Nil, |key| txns.key(key));
+        let (is_violation, shown_by) = (self.is_forbidden(kind), Vec::from_iter(&operations));
+        self.tally
+            .anomaly(kind, is_violation, &key, || text(&names), &shown_by);
+    }
+
+    /// Adds a cycle of the transactions `by`.
+    pub fn cycle(
+        &mut self,
+        kind: &'static str,
+        txns: &Txns<'_>,
+        by: &[u32],
+        cycle: impl FnOnce() -> Cycle,
+    ) {
+        if let Some(operations) = self.note(kind, txns, by) {
+            let (is_violation, shown_by) = (self.is_forbidden(kind), Vec::from_iter(&operations));
+            self.tally.cycle(kind, is_violation, cycle(), &shown_by);
+        }
+    }
+
+    /// Returns the operations to name for an anomaly. After too many of its kind, only counts it.
+    fn note(&mut self, kind: &'static str, txns: &Txns<'_>, by: &[u32]) -> Option<Vec<Operation>> {
         if !self.shown.contains(&kind) {
             self.shown.push(kind);
         }
         if self.tally.count(kind) >= KEPT_MAX {
             self.tally.add(kind, 1);
-            return;
+            return None;
         }
         let by = by.iter().take(NAMED_MAX);
-        let operations: Vec<Operation> = by.map(|number| txns.operation(*number)).collect();
-        let names: Vec<String> = operations.iter().map(name_of).collect();
-        let shown_by: Vec<&Operation> = operations.iter().collect();
-        let key = key.map_or(Value::Nil, |key| txns.key(key));
-        let is_violation = self.wanted.iter().any(|model| model.forbids(kind));
-        let text = || text(&names);
-        self.tally
-            .anomaly(kind, is_violation, &key, text, &shown_by);
+        Some(by.map(|number| txns.operation(*number)).collect())
+    }
+
+    fn is_forbidden(&self, kind: &str) -> bool {
+        self.wanted.iter().any(|model| model.forbids(kind))
     }
 
     /// Reports a read of a value that no transaction wrote.
@@ -161,10 +183,7 @@ impl Report {
         let mut check = self.tally.finish();
         // The names of the literature mean little to most readers, so the pattern comes first.
         let first = check.findings.as_ref().and_then(|it| it.anomalies.first());
-        if let Some(pattern) = first
-            .filter(|it| it.is_violation)
-            .and_then(Anomaly::pattern)
-        {
+        if let Some(pattern) = first.filter(|it| it.is_violation).and_then(|it| it.pattern) {
             check.reason = check.reason.map(|reason| format!("{pattern}: {reason}"));
         }
         let held_against = format!("held against {}", list(&self.wanted));

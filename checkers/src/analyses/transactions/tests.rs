@@ -3,7 +3,9 @@ use std::collections::BTreeMap;
 use histories::{History, Operation, Point, Value};
 
 use super::*;
-use crate::{Cancel, Limits, Verdict};
+use crate::limits::{Cancel, Limits};
+use crate::results::Verdict;
+use crate::results::tests::assert_facts_are_typed;
 
 mod explanations;
 mod guarantees;
@@ -83,7 +85,9 @@ fn int(word: &str) -> Value {
 }
 
 fn judge(row: &str, objects: Objects, wanted: &[Consistency]) -> Check {
-    judge_history(&History::from_operations(&operations(row)), objects, wanted)
+    let check = judge_history(&History::from_operations(&operations(row)), objects, wanted);
+    assert_facts_are_typed(&check, None);
+    check
 }
 
 fn judge_history(history: &History, objects: Objects, wanted: &[Consistency]) -> Check {

@@ -5,10 +5,11 @@ use std::sync::Arc;
 use rayon::prelude::*;
 
 use super::*;
-use crate::models::Counter;
-use crate::oracle::{self, Interval};
+use crate::engines::oracle;
+use crate::limits::{Cancel, Limits};
+use crate::model::{Interval, NilReads};
+use crate::models::{Counter, CounterOp, Kv, KvOp};
 use crate::testing::{chance, problem, random_intervals};
-use crate::{Cancel, CounterOp, Kv, KvOp, Limits, NilReads};
 
 /// Finds the last return of the shortest non-linearizable prefix with the oracle.
 fn by_oracle<M: Model>(problem: &Problem<'_, M>) -> Option<usize> {

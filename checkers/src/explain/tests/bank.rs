@@ -1,8 +1,11 @@
 //! Tests counterexamples of banks, where many transfers may have taken effect.
 
 use super::indexes;
+use crate::judge::linearizability;
+use crate::limits::{Cancel, Limits};
+use crate::models::{ModelKind, ModelOptions};
+use crate::results::{Counterexample, Pattern};
 use crate::testing::history_of;
-use crate::{Cancel, Counterexample, Limits, ModelKind, ModelOptions, Pattern, linearizability};
 
 /// Checks a long history: reads of the initial balances, an `unknown` transfer of 1 for each pair of
 /// accounts given, and from event 1,000 on the `operations`, one after the other.
@@ -56,7 +59,7 @@ fn transfers_that_may_have_happened_are_context() {
     assert!(many.core.iter().all(|it| it.is_bounded()), "{many:#?}");
     assert!(indexes(&many).contains(&1_000), "{many:#?}");
     assert_eq!(indexes(&many)[many.culprit], 1_002);
-    assert_eq!(many.pattern(), Some(Pattern::LostWrite));
+    assert_eq!(many.pattern, Some(Pattern::LostWrite));
     let last = many.explanation.last().unwrap();
     let expected = "not listed: 6 other operations that may have taken effect by then (6 of \
                     unknown outcome); the contradiction remains whichever of them did: 70";
@@ -79,7 +82,7 @@ fn old_balances_are_a_stale_read_and_invented_ones_are_not() {
     let pattern = |last| {
         let moved = [done('a', 'b', 10), done('a', 'b', 20), done('a', 'b', 40)];
         let reads = [read([30, 170, 100, 100]), read(last)];
-        shown(&[], &[moved.as_slice(), &reads].concat()).pattern()
+        shown(&[], &[moved.as_slice(), &reads].concat()).pattern
     };
     assert_eq!(pattern([70, 130, 100, 100]), Some(Pattern::StaleRead));
     assert_ne!(pattern([71, 129, 100, 100]), Some(Pattern::StaleRead));
@@ -104,5 +107,5 @@ fn balances_from_long_ago_are_a_stale_read() {
     let mut all = [10, 20, 40].map(|amount| done('a', 'b', amount)).to_vec();
     all.extend(vec![read([30, 170, 100, 100]); 1_100]);
     all.push(read([70, 130, 100, 100]));
-    assert_eq!(shown(&[], &all).pattern(), Some(Pattern::StaleRead));
+    assert_eq!(shown(&[], &all).pattern, Some(Pattern::StaleRead));
 }

@@ -1,10 +1,11 @@
 //! Tests that a contradiction remains whichever of the unlisted calls took effect.
 
+use crate::engines::oracle;
 use crate::explain::context::is_violated;
 use crate::limits::Budget;
-use crate::models::Counter;
+use crate::model::NilReads;
+use crate::models::{Counter, CounterOp};
 use crate::testing::{chance, problem, random_intervals};
-use crate::{CounterOp, NilReads, oracle};
 
 /// Goal: calls are context only if no choice among them gives a linearization. Method: ask the
 /// oracle about every choice. Five additions can have more sums than the model keeps apart.

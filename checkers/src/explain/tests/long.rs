@@ -1,7 +1,8 @@
 //! Tests that long histories get small counterexamples and only accurate pattern names.
 
 use super::{indexes, judged};
-use crate::{ModelKind, Pattern};
+use crate::models::ModelKind;
+use crate::results::Pattern;
 
 /// Builds a row in which the operations run sequentially.
 fn in_turn(operations: impl IntoIterator<Item = String>) -> String {
@@ -15,7 +16,7 @@ fn in_turn(operations: impl IntoIterator<Item = String>) -> String {
 fn shown(kind: ModelKind, row: &str) -> (usize, Option<Pattern>) {
     let found = judged(kind, row).counterexample.expect("a counterexample");
     assert!(found.confirmed, "{found:#?}");
-    (found.core.len(), found.pattern())
+    (found.core.len(), found.pattern)
 }
 
 #[test]
@@ -147,7 +148,7 @@ fn updates_that_matter_only_by_their_end_are_not_listed() {
     let row = in_turn(all.into_iter().map(str::to_owned));
     let found = judged(ModelKind::Set, &row).counterexample.unwrap();
     assert_eq!(indexes(&found), [2, 4, 86, 88], "{found:#?}");
-    assert_eq!(found.pattern(), Some(Pattern::StaleRead), "{found:#?}");
+    assert_eq!(found.pattern, Some(Pattern::StaleRead), "{found:#?}");
     let last = found.explanation.last().unwrap();
     assert!(last.contains("(1 of unknown outcome)"), "{last}");
 }
@@ -162,7 +163,7 @@ fn a_large_core_from_the_initial_state_names_the_newer_operation() {
     let row = in_turn(all.into_iter().map(str::to_owned));
     let found = judged(ModelKind::Set, &row).counterexample.unwrap();
     assert!(!found.any_start, "{found:#?}");
-    assert_eq!(found.pattern(), Some(Pattern::StaleRead), "{found:#?}");
+    assert_eq!(found.pattern, Some(Pattern::StaleRead), "{found:#?}");
     let why = &found.explanation[0];
     assert!(why.contains("older than the removal of 1"), "{why}");
 }

@@ -1,10 +1,13 @@
 //! Tests that similar anomalies are told apart, and that sums are listed briefly.
 
 use super::indexes;
-use crate::ModelKind::{self, AppendList, Bank, Counter, FifoQueue, Kv, Mutex, Set, Stack};
-use crate::Pattern::{self, AppliedTwice, LostWrite, OutOfNowhere, StaleRead, TwoHolders};
+use crate::judge::linearizability;
+use crate::limits::{Cancel, Limits};
+use crate::models::ModelKind::{self, AppendList, Bank, Counter, FifoQueue, Kv, Mutex, Set, Stack};
+use crate::models::ModelOptions;
+use crate::results::Counterexample;
+use crate::results::Pattern::{self, AppliedTwice, LostWrite, OutOfNowhere, StaleRead, TwoHolders};
 use crate::testing::history_of;
-use crate::{Cancel, Counterexample, Limits, ModelOptions, linearizability};
 
 const PAY: &str = "transfer {:from a, :to b, :amount 5}";
 
@@ -28,7 +31,7 @@ fn shown(kind: ModelKind, row: &str) -> Counterexample {
 #[track_caller]
 fn all_are(pattern: Pattern, rows: &[(ModelKind, &str)]) {
     let wrong = rows.iter().map(|(kind, row)| (row, shown(*kind, row)));
-    let wrong = wrong.filter(|(_, found)| found.pattern() != Some(pattern));
+    let wrong = wrong.filter(|(_, found)| found.pattern != Some(pattern));
     let wrong: Vec<_> = wrong.map(|(row, it)| (row, it.explanation)).collect();
     assert!(wrong.is_empty(), "{wrong:#?}");
 }
@@ -137,7 +140,7 @@ fn a_count_that_is_too_high_is_not_a_stale_read() {
     }
     let found = super::judged(Counter, &row).counterexample.unwrap();
     // Finding the repeated addition has a time limit, so only the wrong names are ruled out.
-    let is_too_low = matches!(found.pattern(), Some(StaleRead | LostWrite));
+    let is_too_low = matches!(found.pattern, Some(StaleRead | LostWrite));
     assert!(!is_too_low, "{found:#?}");
 }
 
@@ -147,7 +150,7 @@ fn the_terms_of_a_sum_are_counted_and_not_listed() {
         let row = "add 2;".repeat(adds) + &format!("read nil -> {}", 2 * adds - 2);
         let found = shown(Counter, &row);
         assert_eq!((indexes(&found), found.culprit), (vec![last], 0));
-        assert_eq!(found.pattern(), Some(LostWrite), "{found:#?}");
+        assert_eq!(found.pattern, Some(LostWrite), "{found:#?}");
         let sum = format!("{adds} updates with a sum of {last}");
         assert!(found.explanation[1].contains(&sum), "{found:#?}");
     }

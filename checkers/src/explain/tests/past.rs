@@ -7,13 +7,13 @@ use rayon::prelude::*;
 use seeds::Stream;
 
 use super::has_order;
-use crate::columns::register_parts;
-use crate::models::{Counter, Set};
-use crate::oracle::{self, Interval};
-use crate::search::Problem;
-use crate::subject::Subject;
+use crate::engines::columns::register_parts;
+use crate::engines::oracle;
+use crate::engines::search::Problem;
+use crate::engines::subject::Subject;
+use crate::model::{Interval, Model, ModelError, NilReads};
+use crate::models::{Counter, CounterOp, Element, Kv, KvOp, Register, Set, SetOp};
 use crate::testing::{chance, operations, problem, random_intervals};
-use crate::{CounterOp, Element, Kv, KvOp, Model, ModelError, NilReads, Register, SetOp};
 
 /// Selects the states to omit, given the remaining operations.
 type Forgets<M> = fn(&<M as Model>::State, &[&<M as Model>::Op]) -> bool;

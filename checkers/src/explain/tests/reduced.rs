@@ -1,7 +1,8 @@
 //! Tests that projections and round trips leave out what does not matter.
 
 use super::{counterexample, indexes, judged};
-use crate::{ModelKind, Pattern};
+use crate::models::ModelKind;
+use crate::results::Pattern;
 
 /// Goal: a lost set element is explained by one operation that shows it and the read that misses
 /// it. Method: add many elements, lose one, and check the text.
@@ -138,5 +139,5 @@ fn two_holders_are_shown_without_earlier_ones() {
     let rows: Vec<String> = turns.chain(last).collect();
     let found = counterexample(ModelKind::Mutex, &rows.join("; "));
     assert_eq!(found.core.len(), 2, "{found:#?}");
-    assert_eq!(found.pattern(), Some(Pattern::TwoHolders));
+    assert_eq!(found.pattern, Some(Pattern::TwoHolders));
 }

@@ -3,7 +3,9 @@
 use histories::Outcome;
 
 use super::{counterexample, judged};
-use crate::{ModelKind, Pattern, lanes};
+use crate::models::ModelKind;
+use crate::results::Pattern;
+use crate::results::lanes;
 
 /// Goal: an impossible take gets its own explanation instead of a description of the start state.
 #[test]
@@ -128,7 +130,7 @@ fn each_pattern_is_named() {
     ];
     for (kind, row, expected) in rows {
         let found = counterexample(kind, row);
-        assert_eq!(found.pattern(), Some(expected), "{row}: {found:#?}");
+        assert_eq!(found.pattern, Some(expected), "{row}: {found:#?}");
     }
     let rows = [
         (
@@ -156,7 +158,7 @@ fn each_pattern_is_named() {
     for (kind, row, expected) in rows {
         let judged = judged(kind, row);
         let found = judged.counterexample.expect("a counterexample");
-        assert_eq!(found.pattern(), Some(expected), "{row}: {found:#?}");
+        assert_eq!(found.pattern, Some(expected), "{row}: {found:#?}");
         let reason = judged.check.reason.expect("a reason");
         assert!(reason.contains(&format!("{expected}: ")), "{reason}");
     }

@@ -7,14 +7,13 @@ use histories::{Operation, Outcome, Value};
 use rayon::prelude::*;
 
 use super::vocabulary;
+use crate::engines::oracle;
 use crate::laws::{Effort, Law, LawViolation, Report, check};
-use crate::models::{ModelKind, MultiRegister, Transaction};
-use crate::oracle::{self, Interval};
-use crate::testing::samples;
-use crate::{
-    Access, Marks, Model, ModelError, Monitored, NilReads, Register, RegisterOp, RegisterView,
-    Touches,
+use crate::model::{
+    Access, Interval, Marks, Model, ModelError, Monitored, NilReads, RegisterView, Touches,
 };
+use crate::models::{ModelKind, MultiRegister, Register, RegisterOp, Transaction};
+use crate::testing::samples;
 
 use RegisterOp::{Cas, Mismatch, Read, Write};
 

@@ -88,7 +88,7 @@ impl Bound {
         }
     }
 
-    /// See [`Model::term`](crate::Model::term).
+    /// See [`Model::term`](crate::model::Model::term).
     pub(super) fn term(&self, initial: &Balances) -> (i128, Option<i128>) {
         let start = i128::from(self.accounts.balance(initial));
         match self.does {

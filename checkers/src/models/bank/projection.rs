@@ -15,8 +15,7 @@ use histories::Value;
 use super::balances::{Balances, account};
 use super::bound::{Accounts, Bound, Does, Side};
 use super::op::{BankOp, Transfer};
-use crate::Monitored;
-use crate::oracle::Interval;
+use crate::model::{Interval, Monitored};
 
 /// How many pairs of accounts are proposed.
 const PAIRS_MAX: usize = 16;

@@ -3,9 +3,11 @@
 use histories::Value;
 
 use super::{Counter, CounterOp};
-use crate::monitors::compare::{every, without_unobserved};
+use crate::model::{Model, NilReads};
+use crate::models::monitors::compare::{every, without_unobserved};
+use crate::models::{ModelKind, ModelOptions};
+use crate::results::Verdict;
 use crate::testing::{judge_rows, samples};
-use crate::{Model, ModelKind, ModelOptions, NilReads, Verdict};
 
 fn counter() -> Counter {
     Counter::new(None, NilReads::Observe).unwrap()

@@ -3,8 +3,12 @@
 use histories::{History, Operation, Outcome, Point, Value};
 
 use super::{FifoQueue, FifoQueueOp};
-use crate::monitors::compare::{every, in_order, without_unobserved};
-use crate::{Cancel, Limits, Model, ModelKind, ModelOptions, Verdict, linearizability};
+use crate::judge::linearizability;
+use crate::limits::{Cancel, Limits};
+use crate::model::Model;
+use crate::models::monitors::compare::{every, in_order, without_unobserved};
+use crate::models::{ModelKind, ModelOptions};
+use crate::results::Verdict;
 
 fn operation(f: &str, input: Value, output: Value, outcome: Outcome) -> Operation {
     let point = |index| Point {

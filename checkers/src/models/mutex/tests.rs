@@ -3,11 +3,12 @@
 use histories::Value;
 
 use super::{Mutex, MutexOp};
-use crate::models::Owner;
-use crate::monitors::compare::{Comparison, every, without_unobserved_from};
-use crate::oracle::{self, Interval};
+use crate::engines::oracle;
+use crate::model::{Interval, Model};
+use crate::models::monitors::compare::{Comparison, every, without_unobserved_from};
+use crate::models::{ModelKind, ModelOptions, Owner};
+use crate::results::Verdict;
 use crate::testing::{judge_rows, samples};
-use crate::{Model, ModelKind, ModelOptions, Verdict};
 
 fn mutex() -> Mutex {
     Mutex::new(None).unwrap()

@@ -3,10 +3,11 @@
 use histories::Value;
 
 use super::{Element, Set, SetOp};
-use crate::monitors::compare::{every, without_unobserved};
-use crate::oracle::Interval;
+use crate::model::{Interval, Model, NilReads};
+use crate::models::monitors::compare::{every, without_unobserved};
+use crate::models::{ModelKind, ModelOptions};
+use crate::results::Verdict;
 use crate::testing::{judge_rows, samples};
-use crate::{Model, ModelKind, ModelOptions, NilReads, Verdict};
 
 fn set() -> Set {
     Set::new(None, NilReads::Observe).unwrap()
@@ -151,7 +152,7 @@ fn dropping_unobserved_operations_keeps_the_verdict() {
 /// Goal: an element behaves like its register view. Method: every step from every state.
 #[test]
 fn an_element_is_a_register() {
-    use crate::Access;
+    use crate::model::Access;
     let element_ops = &ops()[..6];
     let set = set();
     let out = set.initial(None);

@@ -3,11 +3,13 @@
 use seeds::Stream;
 
 use super::*;
-use crate::monitors::compare::{Comparison, compare, without_unobserved_from};
+use crate::engines::normalise;
+use crate::judge::linearizability;
+use crate::limits::{Cancel, Limits};
+use crate::models::monitors::compare::{Comparison, compare, without_unobserved_from};
+use crate::models::{ModelKind, ModelOptions};
+use crate::results::{Pattern, Verdict};
 use crate::testing::{chance, each_history, history_of, judge_rows, random_intervals, samples};
-use crate::{
-    Cancel, Limits, ModelKind, ModelOptions, Pattern, Verdict, linearizability, normalise,
-};
 use Verdict::{Invalid, Valid};
 
 fn register() -> VersionedRegister {
@@ -119,7 +121,7 @@ fn a_fault_after_many_open_writes_has_a_short_counterexample() {
         let judged = linearizability(&history.operations(), &options, &limits, &cancel);
         let found = judged.unwrap().counterexample.unwrap();
         let culprit = found.core[found.culprit].operation.invoked.index;
-        assert_eq!((found.pattern(), culprit), (pattern, 200), "{found:#?}");
+        assert_eq!((found.pattern, culprit), (pattern, 200), "{found:#?}");
         assert!(found.core.len() <= 6, "{found:#?}");
     }
 }

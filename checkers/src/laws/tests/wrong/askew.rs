@@ -4,8 +4,8 @@ use histories::{Operation, Value};
 
 use super::{try_laws, vocabulary};
 use crate::laws::Law;
+use crate::model::{Model, ModelError, NilReads};
 use crate::models::{ModelKind, Set, SetOp};
-use crate::{Model, ModelError, NilReads};
 
 type Projection = fn(&SetOp, &Value) -> Option<SetOp>;
 

@@ -4,8 +4,8 @@ use histories::{Operation, Value};
 
 use super::{try_laws, vocabulary};
 use crate::laws::Law;
+use crate::model::{Model, ModelError, NilReads};
 use crate::models::{Counter, CounterOp, ModelKind};
-use crate::{Model, ModelError, NilReads};
 
 type Term = (i128, Option<i128>);
 

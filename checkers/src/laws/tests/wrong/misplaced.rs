@@ -4,8 +4,8 @@ use histories::{Operation, Value};
 
 use super::{try_laws, vocabulary};
 use crate::laws::Law;
+use crate::model::{Model, ModelError, Moves};
 use crate::models::{FifoQueue, FifoQueueOp, ModelKind};
-use crate::{Model, ModelError, Moves};
 
 type MovesHint = fn(&FifoQueueOp) -> Option<Moves>;
 

@@ -1,10 +1,11 @@
 //! Tests the projection onto one account against the oracle.
 
 use super::*;
-use crate::monitors::compare::{Comparison, compare, random, without_unobserved};
-use crate::oracle;
+use crate::engines::oracle;
+use crate::model::{Model, NilReads};
+use crate::models::Bank;
+use crate::models::monitors::compare::{Comparison, compare, random, without_unobserved};
 use crate::testing::{chance, random_intervals};
-use crate::{Bank, Model, NilReads};
 
 const NODES_MAX: u64 = 1_000_000;
 

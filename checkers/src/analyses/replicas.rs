@@ -1,0 +1,121 @@
+//! Checks that all replicas hold the same state after updates have stopped.
+//!
+//! At the end of a run, every key is read through several nodes. If the system supports it, each
+//! node also reports a digest of its whole state. The nemesis event `replicas` marks the point
+//! after which nothing changed. Its value has `{keys, nodes}`, plus
+//! `{digests, unasked, positions, advancing, quiet_ms}` if digests were requested.
+//!
+//! An update with an unknown outcome may take effect between two of these reads. So differing reads
+//! of its key are a violation only if the digests differ too.
+
+mod digests;
+mod durability;
+mod explain;
+mod keys;
+#[cfg(test)]
+mod tests;
+
+use std::collections::BTreeSet;
+
+use histories::{Event, FaultSpan, Operations, Process, Value};
+
+use crate::results::{Check, Concern, Findings, Verdict};
+use crate::words::{amount, listed};
+use digests::{Difference, Digests};
+pub use durability::durability;
+use keys::{Key, compared_at_rest};
+
+const NAME: &str = "replicas";
+/// The count of nodes that differ only because they have not caught up.
+pub(crate) const BEHIND: &str = "behind";
+/// Maximum number of differing keys described individually.
+const ANOMALIES_MAX: usize = 10;
+
+/// Compares the final states of the nodes. Returns `None` if there is nothing to compare, as in
+/// histories from other tools.
+pub fn replicas(
+    operations: &Operations<'_>,
+    nemesis: &[Event],
+    faults: &[FaultSpan],
+) -> Option<Check> {
+    let rest = rest(nemesis)?;
+    let digests = Digests::of(&rest.value);
+    let compared = compared_at_rest(operations, rest.index);
+    if compared.is_empty() && digests.reported.len() + digests.unasked.len() < 2 {
+        return None;
+    }
+    let difference = digests.difference();
+    let is_certain = |key: &&Key| match &difference {
+        Some(Difference::Advancing(_)) => false,
+        Some(_) => key.differs(),
+        None => key.differs() && !key.is_open,
+    };
+    let differing: Vec<&Key> = compared.iter().filter(is_certain).collect();
+    let reads = compared.iter().flat_map(|key| &key.reads);
+    let nodes = Vec::from_iter(reads.map(|read| &*read.node).collect::<BTreeSet<_>>());
+    let keys_count = rest.value.get("keys").and_then(Value::as_u64).unwrap_or(0);
+    let laggards = difference.as_ref().map_or(0, Difference::laggards);
+    let findings = Findings {
+        counts: vec![
+            ("keys", keys_count),
+            ("compared", compared.len() as u64),
+            ("nodes", nodes.len() as u64),
+            ("differing", differing.len() as u64),
+            (BEHIND, laggards),
+        ],
+        latencies: Vec::new(),
+        anomalies: (differing.iter().take(ANOMALIES_MAX))
+            .map(|key| explain::difference(key, operations, faults))
+            .collect(),
+    };
+    let first = findings.anomalies.first().map(|first| first.text.clone());
+    let has_digests = digests.reported.len() > 1;
+    let check = match (&difference, first) {
+        (Some(found @ Difference::Advancing(_)), _) => {
+            Check::unknown(NAME, digests.describe(found))
+                .with_hint("lower --rate, or raise `settle_ms` under [replicas] in the definition")
+        }
+        (Some(found), Some(first)) => {
+            Check::invalid(NAME, format!("{}: {first}", digests.describe(found)))
+        }
+        (Some(found), None) => Check::invalid(NAME, digests.describe(found)),
+        (None, Some(first)) => Check::invalid(NAME, first),
+        (None, None) if compared.is_empty() && !has_digests => Check::unknown(
+            NAME,
+            "fewer than two nodes reported a digest of their state, and no key was read through two",
+        ),
+        (None, None) => Check::valid(NAME),
+    };
+    let check = match difference {
+        Some(Difference::Unplaced) => check.with_hint(
+            "a node that is stuck behind looks the same; a position tells them apart: \
+             `commit` under [roles], or a group `position` in the digest's pattern",
+        ),
+        _ => check,
+    };
+    let check = match (laggards, check.verdict) {
+        (1.., _) => check.with_concern(Concern::Liveness),
+        (0, Verdict::Invalid) => check.with_concern(Concern::NodeState),
+        (0, _) => check,
+    };
+    let means = match (has_digests, !compared.is_empty()) {
+        (true, true) => "compared by digests and by reads",
+        (true, false) => "compared by digests only",
+        (false, true) => "compared by reads only",
+        (false, false) => "not compared",
+    };
+    let through = match nodes.len() {
+        0 => "more than one node".to_owned(),
+        _ => listed(&nodes),
+    };
+    let (count, keys) = (compared.len(), amount(keys_count, "key"));
+    let mut details = vec![format!("{means}: {count} of {keys} read through {through}")];
+    details.extend(digests.lines());
+    Some(check.with_details(details).with_findings(findings))
+}
+
+/// Returns the event that marks the end of all updates.
+fn rest(nemesis: &[Event]) -> Option<&Event> {
+    let is_rest = |event: &&Event| event.process == Process::Nemesis && &*event.f == NAME;
+    nemesis.iter().rfind(is_rest)
+}

@@ -1,0 +1,118 @@
+//! Describes how two nodes differ on a key, and since when.
+
+use histories::{FaultSpan, Operation, Operations, Outcome, Value};
+use rustc_hash::FxHashSet;
+
+use super::keys::{Key, Read};
+use crate::model::show;
+use crate::results::{Anomaly, Witness};
+use crate::words::listed;
+
+/// Maximum number of missing or extra elements named.
+const ELEMENTS_MAX: usize = 3;
+
+/// Describes a difference, with the reads that show it and the update that a node lacks.
+pub(super) fn difference(key: &Key, operations: &Operations<'_>, faults: &[FaultSpan]) -> Anomaly {
+    let groups = groups(&key.reads);
+    let (most, other) = (&groups[0], &groups[1]);
+    let [on, not_on] =
+        [other, most].map(|group| listed(&Vec::from_iter(group.iter().map(|read| &*read.node))));
+    let (what, lacking) = match (&most[0].state, &other[0].state) {
+        (Value::List(known), Value::List(found)) => {
+            let (what, lacking) = compare_lists(known, found);
+            (format!("{what} on {on}, not on {not_on}"), lacking)
+        }
+        (known, found) => {
+            let (is, was) = (show(found), show(known));
+            (
+                format!("is {is} on {on}, but {was} on {not_on}"),
+                Some(known),
+            )
+        }
+    };
+    let mut text = match key.key.is_nil() {
+        true => format!("the state {what}"),
+        false => format!("key {} {what}", key.key),
+    };
+    let change = lacking.and_then(|lacking| change_of(key, lacking, operations));
+    text.extend(change.iter().map(|change| since(change, faults)));
+    let reads = [most[0], other[0]].map(|read| Witness::from(&read.operation));
+    Anomaly {
+        key: Some(key.key.clone()).filter(|key| !key.is_nil()),
+        operations: change.iter().map(Witness::from).chain(reads).collect(),
+        ..Anomaly::violation("differing", text)
+    }
+}
+
+/// Groups the reads by value, largest group first.
+fn groups(reads: &[Read]) -> Vec<Vec<&Read>> {
+    let mut groups: Vec<Vec<&Read>> = Vec::new();
+    for read in reads {
+        match groups.iter_mut().find(|group| group[0].state == read.state) {
+            Some(group) => group.push(read),
+            None => groups.push(vec![read]),
+        }
+    }
+    groups.sort_by_key(|group| std::cmp::Reverse(group.len()));
+    groups
+}
+
+/// Describes the missing or extra elements of `found`, and returns one of them if there are any.
+fn compare_lists<'a>(known: &'a [Value], found: &'a [Value]) -> (String, Option<&'a Value>) {
+    for (verb, from, all) in [("lacks", known, found), ("has", found, known)] {
+        let all: FxHashSet<&Value> = all.iter().collect();
+        let values: Vec<&Value> = from.iter().filter(|one| !all.contains(one)).collect();
+        let mut named = Vec::from_iter(values.iter().take(ELEMENTS_MAX).map(ToString::to_string));
+        if values.len() > ELEMENTS_MAX {
+            named.push(format!("{} more", values.len() - ELEMENTS_MAX));
+        }
+        if let Some(first) = values.first() {
+            return (format!("{verb} {}", listed(&named)), Some(first));
+        }
+    }
+    ("has its elements in another order".to_owned(), None)
+}
+
+/// Returns the value that an update writes or adds. A compare-and-set has it last.
+fn written(update: &Operation) -> Option<&Value> {
+    update
+        .input
+        .as_list()
+        .map_or(Some(&update.input), <[_]>::last)
+}
+
+/// Finds the last update that could have written this value or added it to a list.
+fn change_of(key: &Key, value: &Value, operations: &Operations<'_>) -> Option<Operation> {
+    let read = key.reads.first()?;
+    let of_key = operations.events().find(&key.key)?;
+    (0..operations.len())
+        .filter(|number| operations.packed(*number).key == of_key)
+        .map(|number| operations.get(number))
+        .filter(|one| one.outcome != Outcome::Fail && one.f != read.operation.f)
+        .rfind(|one| written(one) == Some(value))
+}
+
+/// Formats `, since the add of 5 at 12.30 s, 0.20 s after the kill of n2 had ended`.
+fn since(change: &Operation, faults: &[FaultSpan]) -> String {
+    let seconds = |time_ns: u64| time_ns as f64 / 1e9;
+    let (invoked, ended) = (change.invoked, change.ended.unwrap_or(change.invoked));
+    let (f, value) = (&change.f, show(written(change).unwrap_or(&Value::Nil)));
+    let text = format!(
+        ", since the {f} of {value} at {:.2} s",
+        seconds(invoked.time_ns)
+    );
+    let begun = |fault: &&FaultSpan| fault.inject.is_some_and(|at| at.index < ended.index);
+    // A fault may outlast one that began later.
+    let until = |fault: &&FaultSpan| fault.heal.map_or(u64::MAX, |heal| heal.index);
+    let Some(fault) = faults.iter().filter(begun).max_by_key(until) else {
+        return text;
+    };
+    let name = format!("the {} of {}", fault.kind, listed(&fault.targets));
+    match fault.heal.filter(|heal| heal.index < invoked.index) {
+        Some(heal) => {
+            let after = seconds(invoked.time_ns.saturating_sub(heal.time_ns));
+            format!("{text}, {after:.2} s after {name} had ended")
+        }
+        None => format!("{text}, during {name}"),
+    }
+}

@@ -1,0 +1,144 @@
+//! Runs the engines to find the orders of a certificate.
+
+use std::sync::atomic::{AtomicBool, Ordering};
+
+use histories::Operations;
+
+use super::format::PartOrder;
+use crate::engines::normalise::{self, Part};
+use crate::engines::repair::repair_order;
+use crate::engines::replay::{Replayed, replay};
+use crate::engines::witness::{self, Log};
+use crate::engines::{registers, search};
+use crate::explain::words::name_of;
+use crate::judge::JudgeError;
+use crate::limits::{Budget, Cancel, Exhausted, Limits};
+use crate::model::{Model, ModelError, Monitored};
+
+/// Why there is no certificate.
+#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+pub enum CertifyError {
+    /// The model cannot interpret an operation or the initial value.
+    #[error(transparent)]
+    Judge(#[from] JudgeError),
+    /// No order was found before a limit was reached.
+    #[error("{part}{limit} was reached before an order of its {operations} operations was found")]
+    Limit {
+        /// The part's name, formatted as a message prefix.
+        part: String,
+        /// The limit that was reached.
+        limit: &'static str,
+        /// How many operations the part has.
+        operations: usize,
+    },
+    /// The history is not linearizable.
+    #[error("{part}no order explains the operations")]
+    NotLinearizable {
+        /// The part's name, formatted as a message prefix.
+        part: String,
+    },
+}
+
+impl From<ModelError> for CertifyError {
+    fn from(error: ModelError) -> Self {
+        CertifyError::Judge(error.into())
+    }
+}
+
+/// Like [`certify`](super::certify), but takes any model and returns only the orders.
+///
+/// # Errors
+///
+/// Fails if the model cannot interpret an operation, a limit is reached, or the history is not
+/// linearizable.
+pub fn certify_of<M: Model>(
+    model: &M,
+    operations: &Operations<'_>,
+    limits: &Limits,
+    cancel: &Cancel,
+) -> Result<Vec<PartOrder>, CertifyError> {
+    let parts = normalise::parts(model, operations)?;
+    let budget = Budget::new(limits, cancel);
+    let log = Log::of(operations);
+    // After a failure, no further part is begun.
+    let has_failed = AtomicBool::new(false);
+    let certify = |part: &Part<M::Op>| {
+        (!has_failed.load(Ordering::Relaxed)).then(|| {
+            let order = certify_part(model, operations, &log, part, &budget);
+            order.inspect_err(|_| has_failed.store(true, Ordering::Relaxed))
+        })
+    };
+    let orders = limits.in_parallel(&parts, |part| part.members.len(), certify);
+    orders.into_iter().flatten().collect()
+}
+
+fn certify_part<M: Model>(
+    model: &M,
+    operations: &Operations<'_>,
+    log: &Log,
+    part: &Part<M::Op>,
+    budget: &Budget,
+) -> Result<PartOrder, CertifyError> {
+    let name = || name_of(part.key.as_ref());
+    match order_of_part(model, operations, log, part, budget) {
+        Ok(Some(order)) => {
+            let index = |&source: &u32| operations.packed(source as usize).invoked.index;
+            Ok(PartOrder {
+                part: part.key.as_ref().map(ToString::to_string),
+                order: order.iter().map(index).collect(),
+            })
+        }
+        Ok(None) => Err(CertifyError::NotLinearizable { part: name() }),
+        Err(limit) => Err(CertifyError::Limit {
+            part: name(),
+            limit: match limit {
+                Exhausted::Time => "the time limit",
+                Exhausted::Memory => "the memory limit",
+                Exhausted::Nodes | Exhausted::Cancelled => "the limit of work",
+            },
+            operations: part.members.len(),
+        }),
+    }
+}
+
+/// Returns a linearization of the part as indexes into the caller's list, or `None` if none exists.
+/// It contains all completed operations, and those with unknown outcomes that it needs.
+///
+/// Tries the system's log and the register engines first. The order is verified later, so a bug in
+/// an engine can at worst cause a certificate to be refused.
+fn order_of_part<M: Model>(
+    model: &M,
+    operations: &Operations<'_>,
+    log: &Log,
+    part: &Part<M::Op>,
+    budget: &Budget,
+) -> Result<Option<Vec<u32>>, Exhausted> {
+    let source = |member: usize| part.members[member].source;
+    if let Ok(order) = witness::order(model, operations, log, part, budget) {
+        return Ok(Some(order.into_iter().map(source).collect()));
+    }
+    budget.check()?;
+    let initial = model.initial(part.key.as_ref());
+    let history = part.intervals();
+    let order = model.register_view(&initial, &history).and_then(|view| {
+        let registers = part.registers(&view);
+        match view.allows_more {
+            true => repair_order(model, &initial, &history, &registers, budget),
+            false => registers::order(&registers, budget),
+        }
+    });
+    if let Some(order) = order {
+        return Ok(Some(order.iter().map(|&it| source(it as usize)).collect()));
+    }
+    // Use the order from the model's monitor if replaying it succeeds.
+    let is_late = || budget.check().is_err();
+    if let Some(Monitored::Ordered(order)) = model.monitor_until(&initial, &history, &is_late)
+        && replay(model, &initial, &history, &order) == Replayed::Explains
+    {
+        return Ok(Some(order.into_iter().map(source).collect()));
+    }
+    let problem = part.problem(model, true);
+    let source = |call: u32| problem.calls[call as usize].source;
+    let order = search::order(&problem, budget)?;
+    Ok(order.map(|order| order.into_iter().map(source).collect()))
+}

@@ -1,0 +1,296 @@
+//! The linearizability check. It splits a history into parts, dispatches each to the engines,
+//! combines the results and explains a violation.
+
+use std::time::Instant;
+
+use basics::Named;
+use histories::Operations;
+use rustc_hash::FxHashSet;
+
+use crate::engines::dispatch::{self, Finding};
+use crate::engines::subject::Subject;
+use crate::engines::witness::{self, Log, Witness};
+use crate::engines::{columns, normalise};
+use crate::explain;
+use crate::explain::weaker;
+use crate::explain::words::{NAME, disagreement, name_of};
+use crate::limits::{Budget, Cancel, Exhausted, Limits};
+use crate::model::erased::Erased;
+use crate::model::{Model, ModelError};
+use crate::models::descriptor::FEWER_CLIENTS;
+use crate::models::{InitialError, ModelKind, ModelOptions};
+use crate::results::{Check, Counterexample};
+use crate::words::amount;
+
+/// How many undecided keys are named.
+const UNDECIDED_SHOWN_MAX: usize = 10;
+/// The weaker guarantees get what the explanation leaves of the first time, but at least the second.
+const AFTER_VERDICT_MS: u64 = 1_800;
+const GUARANTEES_MS_MIN: u64 = 360;
+
+/// The result of a linearizability check.
+#[derive(Debug, Clone, PartialEq)]
+#[non_exhaustive]
+pub struct Judgement {
+    /// The verdict, with its reason.
+    pub check: Check,
+    /// How many operations there were, failed ones included.
+    pub operations: u64,
+    /// The number of parts (keys) that were checked independently.
+    pub keys: u64,
+    /// The operations that contradict each other, if any.
+    pub counterexample: Option<Counterexample>,
+}
+
+/// Why a history cannot be judged by a model.
+#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+pub enum JudgeError {
+    /// The model cannot interpret an operation.
+    #[error(transparent)]
+    Model(#[from] ModelError),
+    /// The model cannot interpret the initial value.
+    #[error(transparent)]
+    Initial(#[from] InitialError),
+}
+
+impl From<JudgeError> for basics::Error {
+    fn from(error: JudgeError) -> Self {
+        match error {
+            JudgeError::Model(error) => error.into(),
+            JudgeError::Initial(error) => error.into(),
+        }
+    }
+}
+
+/// Checks whether a history is linearizable (Herlihy and Wing, 1990).
+///
+/// It is if each operation can take effect at one instant between its invocation and its
+/// completion, in an order that explains every result.
+///
+/// `Fail` operations never took effect. `Info` operations may take effect at any time after their
+/// invocation, or never. An empty history is linearizable, so use [`crate::analyses::assumptions`] to check
+/// that a history is meaningful.
+///
+/// # Errors
+///
+/// Fails if the model cannot interpret an operation or the initial value.
+pub fn linearizability(
+    operations: &Operations<'_>,
+    options: &ModelOptions,
+    limits: &Limits,
+    cancel: &Cancel,
+) -> Result<Judgement, JudgeError> {
+    if let Some(register) = options.plain_register()
+        && let Some(parts) = columns::register_parts(operations, &register)
+    {
+        let model = Erased::new(register);
+        let subjects = parts.into_iter().map(Subject::Register).collect();
+        return Ok(judge(&model, operations, subjects, limits, cancel));
+    }
+    let model = options.model()?;
+    Ok(linearizability_of(&model, operations, limits, cancel)?)
+}
+
+/// Checks whether a history is linearizable with respect to any given model.
+///
+/// # Errors
+///
+/// Fails if the model cannot interpret an operation.
+pub fn linearizability_of<M: Model>(
+    model: &M,
+    operations: &Operations<'_>,
+    limits: &Limits,
+    cancel: &Cancel,
+) -> Result<Judgement, ModelError> {
+    let parts = normalise::parts(model, operations)?;
+    let subjects = parts.into_iter().map(Subject::Part).collect();
+    Ok(judge(model, operations, subjects, limits, cancel))
+}
+
+/// Decides every part and combines the results.
+fn judge<M: Model>(
+    model: &M,
+    operations: &Operations<'_>,
+    parts: Vec<Subject<M::Op>>,
+    limits: &Limits,
+    cancel: &Cancel,
+) -> Judgement {
+    let begin = Instant::now();
+    let budget = Budget::new(limits, cancel);
+    let decided = decide_all(model, operations, &parts, limits, &budget);
+    let mut judgement = Judgement {
+        check: Check::valid(NAME),
+        operations: operations.len() as u64,
+        keys: parts.len() as u64,
+        counterexample: None,
+    };
+    let mut violated = decided.iter().filter_map(|decided| match &decided.finding {
+        Finding::Violated(violation) => Some((decided.part, violation)),
+        _ => None,
+    });
+    let disputed = decided.iter().find_map(|decided| match decided.finding {
+        Finding::Disagreement(who) => Some((name_of(decided.part.key()), who)),
+        _ => None,
+    });
+    if let Some((key, who)) = disputed {
+        judgement.check = disagreement(format!("{key}{who} contradict each other"));
+    } else if let Some((part, violation)) = violated.next() {
+        let verdict_at = Instant::now();
+        let left = limits.after_verdict(begin, limits.time_ms / 10);
+        (judgement.check, judgement.counterexample) =
+            explain::explain(model, operations, part, violation, &left, cancel);
+        if let Some(found) = &mut judgement.counterexample {
+            let mut left = limits.after_verdict(begin, 0);
+            let own_ms = AFTER_VERDICT_MS.saturating_sub(verdict_at.elapsed().as_millis() as u64);
+            left.time_ms = left.time_ms.min(own_ms.max(GUARANTEES_MS_MIN));
+            found.guarantees = weaker::guarantees(model, operations, part, &left, cancel);
+        }
+        // The other violated keys get no counterexample.
+        let others = violated.map(|(part, _)| name_of(part.key()) + "not linearizable either");
+        judgement.check.details.extend(others);
+    } else if let Some(check) = undecided(model.name(), operations, &decided) {
+        judgement.check = check;
+    }
+    judgement.check.details.extend(misfit(&decided));
+    judgement
+}
+
+/// The result for one part.
+struct Decided<'p, Op> {
+    part: &'p Subject<Op>,
+    finding: Finding,
+    /// The result of trying the order of the system's log.
+    witness: Witness,
+}
+
+/// Decides the parts in parallel, largest first. Stops at the first violation unless `limits.all`
+/// is set. The results are in the order of the parts.
+fn decide_all<'p, M: Model>(
+    model: &M,
+    operations: &Operations<'_>,
+    parts: &'p [Subject<M::Op>],
+    limits: &Limits,
+    budget: &Budget,
+) -> Vec<Decided<'p, M::Op>> {
+    let alone = parts.len() == 1 && limits.threads != 1;
+    let log = Log::of(operations);
+    let has_positions = operations.events().log_positions().next().is_some();
+    let decide = |subject: &Subject<M::Op>| {
+        if let Err(limit) = budget.check() {
+            return (Finding::Undecided { limit, event: 0 }, Witness::Absent);
+        }
+        // The order of the system's log spares the engines their search.
+        let part = has_positions.then(|| subject.part(model, operations));
+        let witness = part.map(|part| witness::of(model, operations, &log, &part, budget));
+        let finding = match witness {
+            Some(Witness::Explains) => Finding::Linearizable,
+            _ => dispatch::decide(model, operations, subject, budget, alone),
+        };
+        if let Finding::Violated(_) = finding {
+            budget.cancel.note_violation();
+            if !limits.all {
+                budget.stop();
+            }
+        }
+        (finding, witness.unwrap_or(Witness::Absent))
+    };
+    let found = limits.in_parallel(parts, Subject::operations, decide);
+    let decided = |(part, (finding, witness))| Decided {
+        part,
+        finding,
+        witness,
+    };
+    parts.iter().zip(found).map(decided).collect()
+}
+
+/// Returns a note about parts where the log order did not fit but no violation was found.
+fn misfit<Op: Clone + Eq + std::hash::Hash>(decided: &[Decided<'_, Op>]) -> Option<String> {
+    let mut misfits = decided.iter().filter(|decided| {
+        let is_violated = matches!(decided.finding, Finding::Violated(_));
+        decided.witness == Witness::DoesNotFit && !is_violated
+    });
+    let first = name_of(misfits.next()?.part.key());
+    let keys = match misfits.count() {
+        0 => String::new(),
+        more => format!(", nor for {}", amount(more as u64, "other key")),
+    };
+    Some(format!(
+        "{first}no order was found from the positions in the system's log{keys}; judged without them"
+    ))
+}
+
+/// Returns an `Unknown` check if any part is undecided.
+fn undecided<Op: Clone + Eq + std::hash::Hash>(
+    model: &str,
+    operations: &Operations<'_>,
+    decided: &[Decided<'_, Op>],
+) -> Option<Check> {
+    let stuck = decided.iter().filter_map(|decided| match decided.finding {
+        Finding::Undecided { limit, event } => Some((decided.part, limit, event)),
+        _ => None,
+    });
+    let (_, limit, _) = stuck.clone().next()?;
+    let shown = stuck.clone().take(UNDECIDED_SHOWN_MAX);
+    let details = shown.map(|(part, _, event)| progress(operations, part, event));
+    let of = match decided.len() {
+        1 => String::new(),
+        keys => format!(" with {} of {keys} keys undecided", stuck.count()),
+    };
+    // An unfinished search may need many times more time or memory, so suggest easier input too.
+    let easier = ModelKind::named(model).map_or(FEWER_CLIENTS, |it| it.descriptor().easier);
+    let (reason, hint) = match limit {
+        Exhausted::Time => (
+            format!("the time limit was reached{of}"),
+            format!("try a longer --check-time, or record a history with {easier}"),
+        ),
+        Exhausted::Memory => (
+            format!("the memory limit was reached{of}"),
+            format!("try a higher --check-memory, or record a history with {easier}"),
+        ),
+        Exhausted::Nodes | Exhausted::Cancelled => (
+            format!("the check was cancelled{of}"),
+            "check the recorded history again".to_owned(),
+        ),
+    };
+    let check = Check::unknown(NAME, reason).with_hint(hint);
+    Some(check.with_details(details.collect()))
+}
+
+/// Describes how far the search of one part got.
+fn progress<Op: Clone + Eq + std::hash::Hash>(
+    operations: &Operations<'_>,
+    part: &Subject<Op>,
+    event: usize,
+) -> String {
+    let key = name_of(part.key());
+    let total = part.operations();
+    let (before, after) = part.moments().split_at(event.min(part.moments().len()));
+    if before.is_empty() {
+        return format!("{key}not begun ({})", amount(total as u64, "operation"));
+    }
+    let returned = before.iter().filter(|moment| *moment & 1 == 1).count();
+    let begun: FxHashSet<u32> = before.iter().map(|moment| moment >> 1).collect();
+    let returns = after.iter().filter(|moment| *moment & 1 == 1);
+    let under_way = returns
+        .filter(|moment| begun.contains(&(*moment >> 1)))
+        .count();
+    let unknown = before.len() - 2 * returned - under_way;
+    let stuck = after.first().map(|moment| {
+        let source = part.source(moment >> 1);
+        let operation = operations.packed(source as usize);
+        format!(
+            "; stuck where operation {} of process {} {}, with {under_way} under way and {unknown} of \
+             unknown outcome",
+            operation.invoked.index,
+            operation.process,
+            if moment & 1 == 1 { "ends" } else { "begins" },
+        )
+    });
+    format!(
+        "{key}linearizable as far as {returned} of {total} operations have ended{}",
+        stuck.unwrap_or_default()
+    )
+}
+
+#[cfg(test)]
+mod tests;

@@ -1,0 +1,72 @@
+//! Work that a verdict does not need stays within the limits, and cannot lose the verdict.
+
+use super::*;
+use crate::limits::Account;
+use crate::results::Pattern;
+
+/// Builds concurrent swaps from 0 to 1, 1 to 2 and so on, which end in another order. The last one
+/// replaces the same value as the one before it.
+fn swaps(count: u64, swap: fn(u64, u64) -> String) -> Vec<Operation> {
+    let entry = |n: u64| {
+        let old = if n == count { n - 2 } else { n - 1 };
+        let ends = count + 1 + n * 7 % count;
+        format!("{n} {} @{n} {ends};", swap(old, n))
+    };
+    samples(&(1..=count).map(entry).collect::<String>())
+}
+
+/// Goal: a lost update is named, however many other swaps are under way. Method: leave too little
+/// memory for any search of them.
+#[test]
+fn two_swaps_of_one_value_are_explained_among_many() {
+    let cas: fn(u64, u64) -> String = |old, new| format!("cas [{old} {new}] -> true");
+    let txn: fn(u64, u64) -> String = |old, new| {
+        let steps = format!("[[:r x {old}] [:w x {new}]]");
+        format!("txn {steps} -> {steps}")
+    };
+    for (kind, initial, swap) in [
+        (ModelKind::CasRegister, "0", cas),
+        (ModelKind::MultiRegister, "{x 0}", txn),
+    ] {
+        let options = ModelOptions {
+            initial: histories::edn::parse_value(initial).ok(),
+            ..ModelOptions::new(kind)
+        };
+        let limits = Limits {
+            memory_bytes: 4 << 20,
+            ..Limits::default()
+        };
+        let cancel = Cancel::new();
+        let judgement = judge_within(&options, &swaps(1_200, swap), &limits, &cancel).unwrap();
+        assert!(cancel.has_violation(), "{kind}");
+        let found = judgement.counterexample.unwrap();
+        assert_eq!(found.core.len(), 2, "{kind}");
+        assert_eq!(found.pattern, Some(Pattern::LostUpdate), "{kind}");
+    }
+}
+
+#[test]
+fn only_a_violation_is_noted() {
+    let limits = Limits {
+        memory_bytes: 1 << 20,
+        ..Limits::default()
+    };
+    for (row, is_noted) in [
+        ("0 w 1 0 1; 1 r 1 2 3", false),
+        (&hard("k"), false),
+        ("0 w 1 0 1; 1 r 2 2 3", true),
+    ] {
+        let (options, cancel) = (ModelOptions::new(ModelKind::Kv), Cancel::new());
+        judge_within(&options, &operations(row), &limits, &cancel).unwrap();
+        assert_eq!(cancel.has_violation(), is_noted, "{row}");
+    }
+}
+
+#[test]
+fn a_cross_check_stops_before_the_memory_is_used_up() {
+    let budget = Budget::of_memory(1_000);
+    let mut account = Account::new(&budget);
+    account.set(500);
+    assert_eq!(budget.check(), Ok(()));
+    assert_eq!(budget.for_cross_check().check(), Err(Exhausted::Memory));
+}

@@ -1,0 +1,92 @@
+//! The operations that contradict each other, as data for reports.
+
+use histories::{Operation, Outcome, Value};
+use serde::ser::SerializeMap;
+use serde::{Serialize, Serializer};
+
+use super::json::{self, Json};
+use crate::results::guarantees::Guarantees;
+use crate::results::pattern::Pattern;
+
+/// Why a history is not linearizable: a few of its operations that contradict each other.
+#[derive(Debug, Clone, PartialEq, Serialize)]
+#[non_exhaustive]
+pub struct Counterexample {
+    /// The common anomaly that the operations show, if any.
+    pub pattern: Option<Pattern>,
+    /// The key of the operations, if the history has keys.
+    #[serde(serialize_with = "json::key")]
+    pub key: Option<Value>,
+    /// The operations, in order of invocation. By themselves they are not linearizable.
+    ///
+    /// If there would be more than six, those that merely may have taken effect are not listed, and
+    /// the last sentence of `explanation` names them. The contradiction remains whichever of them
+    /// took effect. `confirmed` and `minimal` take them into account.
+    #[serde(rename = "operations")]
+    pub core: Vec<CoreOperation>,
+    /// Whether the contradiction also needs operations that `explanation` only counts. Of a sum of
+    /// more than six terms, as in a counter or a bank, only up to three reads are listed.
+    #[serde(rename = "abridged")]
+    pub is_abridged: bool,
+    /// The index in `core` of the operation that cannot be linearized by the time it returns.
+    pub culprit: usize,
+    /// Whether the earlier history is omitted. If so, the operations are not linearizable from
+    /// any value that had been written by the time they begin.
+    pub any_start: bool,
+    /// The length, in events on this key, of the prefix that is not linearizable.
+    pub prefix_events: u64,
+    /// Whether an independent exhaustive search confirmed that `core` is not linearizable. That
+    /// search runs only on small cores.
+    pub confirmed: bool,
+    /// Whether every further weakening of `core` was tried and made it linearizable.
+    pub minimal: bool,
+    /// The explanation in plain sentences. It names and describes the anomaly if it is a known
+    /// pattern. Otherwise it says why no order of the operations fits.
+    pub explanation: Vec<String>,
+    /// The weaker guarantees that still hold for the key, or `None` if they were not checked.
+    pub guarantees: Option<Guarantees>,
+}
+
+/// One operation of a counterexample.
+#[derive(Debug, Clone, PartialEq)]
+pub struct CoreOperation {
+    /// The operation as recorded.
+    pub operation: Operation,
+    /// Whether the contradiction remains even if this operation, which completed, is allowed to
+    /// take effect at any later time or never: only its invocation counts.
+    pub weakened: bool,
+}
+
+impl CoreOperation {
+    /// Returns whether the operation completed and the contradiction relies on its completion.
+    pub fn is_bounded(&self) -> bool {
+        self.operation.outcome == Outcome::Ok && !self.weakened
+    }
+}
+
+impl Serialize for CoreOperation {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        let operation = &self.operation;
+        let outcome = match operation.outcome {
+            Outcome::Ok => "ok",
+            Outcome::Fail => "fail",
+            Outcome::Info => "info",
+        };
+        let mut map = serializer.serialize_map(None)?;
+        map.serialize_entry("index", &operation.invoked.index)?;
+        map.serialize_entry("end_index", &operation.ended.map(|end| end.index))?;
+        map.serialize_entry("process", &operation.process)?;
+        map.serialize_entry("f", &*operation.f)?;
+        map.serialize_entry("key", &operation.key.as_ref().map(Json))?;
+        map.serialize_entry("input", &Json(&operation.input))?;
+        map.serialize_entry("output", &Json(&operation.output))?;
+        map.serialize_entry("outcome", outcome)?;
+        map.serialize_entry("invoked_ns", &operation.invoked.time_ns)?;
+        map.serialize_entry("ended_ns", &operation.ended.map(|end| end.time_ns))?;
+        map.serialize_entry("node", &operation.node.as_deref())?;
+        map.serialize_entry("error", &operation.error.as_deref())?;
+        map.serialize_entry("line", &operation.line)?;
+        map.serialize_entry("weakened", &self.weakened)?;
+        map.end()
+    }
+}
