@@ -1,11 +1,17 @@
 //! Target selection: a fault acts on the nodes of a role or on links.
 
-use histories::Value;
+mod links;
+mod role;
+mod shape;
 
-use crate::kind::Prepared;
-use crate::packets::{Scope, links_value};
-use crate::standing::Standing;
-use crate::{Link, Name, Partition, Role};
+use serde::Serialize;
+
+pub use links::Peers;
+pub(crate) use links::{Cut, Scope};
+pub use role::Role;
+pub use shape::{Direction, Shape};
+
+use crate::target::{Link, Name};
 
 /// The targets of a fault, as its parameters specify them.
 #[derive(Debug, Clone, Copy)]
@@ -14,8 +20,33 @@ pub(crate) enum Aim<'a> {
     Nodes(Role),
     /// The packets of some links.
     Packets(Scope<'a>),
-    /// The links that this partition cuts.
-    Cut(&'a Partition),
+    /// The links that a partition cuts.
+    Cut(Cut),
+}
+
+/// The resolved targets of a fault that is about to be injected.
+#[derive(Debug, Clone, Default)]
+pub(crate) struct Prepared {
+    /// The nodes it acts on; none when there is nothing to do.
+    pub targets: Vec<Name>,
+    /// The links it acts on.
+    pub links: Vec<Link>,
+    pub choices: Choices,
+}
+
+/// What the history records after the fault's parameters.
+#[derive(Debug, Clone, Default, Serialize)]
+pub(crate) struct Choices {
+    /// The leader, if the targets depended on it. `Some(None)` means that no leader was known, and
+    /// the first node in the plan's order was used instead.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub leader: Option<Option<Name>>,
+    /// The links of a packet fault.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    on: Option<Vec<(Name, Name)>>,
+    /// The links of a partition.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    cut: Option<Vec<(Name, Name)>>,
 }
 
 impl Aim<'_> {
@@ -24,7 +55,7 @@ impl Aim<'_> {
         match self {
             Aim::Nodes(role) => ("target", role.to_string()),
             Aim::Packets(scope) => scope.choice(),
-            Aim::Cut(partition) => ("shape", partition.shape.to_string()),
+            Aim::Cut(cut) => ("shape", cut.shape.to_string()),
         }
     }
 
@@ -33,63 +64,36 @@ impl Aim<'_> {
         matches!(self, Aim::Nodes(role) if role.is_majority())
     }
 
-    /// Returns the order in which to choose nodes. Running nodes come first, because a node that is
-    /// down has no processes or packets to affect. A partition keeps the plan's order: it isolates
-    /// nodes in any state.
-    pub fn preferred(&self, order: &[Name], standing: &Standing) -> Vec<Name> {
-        match self {
-            Aim::Nodes(_) | Aim::Packets(_) => standing.running_first(order),
-            Aim::Cut(_) => order.to_vec(),
-        }
-    }
-
     /// Resolves the targets from the order of preference and the current leader. The result has no
     /// targets if the cluster is too small for the fault.
     pub fn resolve(&self, order: &[Name], leader: Option<&str>) -> Prepared {
-        match self {
-            Aim::Nodes(role) => Prepared {
-                targets: role.resolve(order, leader),
-                choices: leader_choice(role.is_about_leader(), leader),
-                ..Prepared::default()
-            },
+        let mut prepared = Prepared::default();
+        let is_about_leader = match self {
+            Aim::Nodes(role) => {
+                prepared.targets = role.resolve(order, leader);
+                role.is_about_leader()
+            }
             Aim::Packets(scope) => {
-                let (targets, links) = scope.resolve(order, leader);
-                let about_leader = leader_choice(scope.is_about_leader(), leader);
-                on_links(targets, links, about_leader, "on")
+                (prepared.targets, prepared.links) = scope.resolve(order, leader);
+                prepared.choices.on = Some(ends(&prepared.links));
+                scope.is_about_leader()
             }
-            Aim::Cut(partition) => {
-                let links = partition.links(order, leader);
-                if links.is_empty() {
-                    return Prepared::default();
+            Aim::Cut(cut) => {
+                prepared.links = cut.links(order, leader);
+                if prepared.links.is_empty() {
+                    return prepared;
                 }
-                let targets = partition.shape.targets(order, leader);
-                let about_leader = leader_choice(partition.shape.is_about_leader(), leader);
-                on_links(targets, links, about_leader, "cut")
+                prepared.targets = cut.shape.targets(order, leader);
+                prepared.choices.cut = Some(ends(&prepared.links));
+                cut.shape.is_about_leader()
             }
-        }
+        };
+        prepared.choices.leader = is_about_leader.then(|| leader.map(Name::from));
+        prepared
     }
 }
 
-/// Prepares a link fault. The history records the links under `name`, after the leader.
-fn on_links(
-    targets: Vec<Name>,
-    links: Vec<Link>,
-    mut choices: Vec<(Value, Value)>,
-    name: &str,
-) -> Prepared {
-    choices.push((name.into(), links_value(&links)));
-    Prepared {
-        targets,
-        links,
-        choices,
-    }
-}
-
-/// Returns the history entry for the current leader, if the choice of targets depended on it. `nil`
-/// means that no leader was known and the first node in the plan's order was used instead.
-pub(crate) fn leader_choice(about_leader: bool, leader: Option<&str>) -> Vec<(Value, Value)> {
-    match about_leader {
-        true => vec![("leader".into(), leader.map_or(Value::Nil, Value::from))],
-        false => Vec::new(),
-    }
+fn ends(links: &[Link]) -> Vec<(Name, Name)> {
+    let ends = |link: &Link| (link.from.clone(), link.to.clone());
+    links.iter().map(ends).collect()
 }

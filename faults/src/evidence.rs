@@ -10,7 +10,8 @@ use serde::Deserialize;
 
 pub use losses::{Losses, NameChange};
 
-use crate::{DiskOperation, Name, Shape};
+use crate::aim::Shape;
+use crate::target::{DiskOperation, Name};
 
 /// The recorded parameters of a fault, with the choices that were made when it began.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Deserialize)]

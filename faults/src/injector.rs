@@ -1,17 +1,23 @@
 //! The injector runs the lifecycle of each planned fault and returns an event for each phase.
 
-use histories::{Fault, FaultPhase, Value};
+mod ledger;
 
-use crate::kind::{Effect, Prepared, parameters};
-use crate::standing::Standing;
-use crate::{Action, Kind, Ledger, Name, Planned, Target};
+use histories::{Fault, FaultPhase, Value, to_value};
+
+pub use ledger::{Ledger, LedgerError, open_undos};
+
+use crate::aim::Prepared;
+use crate::kinds::common::{Effect, FaultKind, Holds, Site};
+use crate::kinds::{Action, Kind};
+use crate::schedule::Planned;
+use crate::target::{Name, Target};
 
 /// Tracks the active faults. The controller's walker calls [`begin`](Injector::begin),
 /// [`inject`](Injector::inject) and later [`heal`](Injector::heal), and records the event that each
 /// returns. It calls [`heal_all`](Injector::heal_all) at the end of every run.
 pub struct Injector {
     ledger: Ledger,
-    standing: Standing,
+    holds: Holds,
     active: Vec<Active>,
 }
 
@@ -27,6 +33,35 @@ struct Active {
 }
 
 impl Active {
+    /// Returns the fault's parameters in the order of their names, and then its choices.
+    fn parameters(&self) -> Value {
+        let fields = |of: Value| match of {
+            Value::Map(fields) => fields,
+            _ => Vec::new(),
+        };
+        let mut all = fields(to_value(&self.action));
+        all.retain(|(name, _)| name.as_text() != Some("fault"));
+        all.sort();
+        all.extend(fields(to_value(&self.prepared.choices)));
+        Value::Map(all)
+    }
+
+    /// Runs one step of the fault. A step can block for long, so both its ends are traced.
+    fn run(
+        &self,
+        step: &str,
+        target: &dyn Target,
+        holds: &mut Holds,
+        act: impl FnOnce(&dyn FaultKind, &mut Site<'_>) -> Effect,
+    ) -> Effect {
+        let (id, kind) = (self.id, self.action.kind());
+        tracing::debug!(id, %kind, targets = ?self.prepared.targets, "{step} begins");
+        let mut site = Site::new(id, &self.prepared, target, holds);
+        let effect = act(self.action.fault(), &mut site);
+        tracing::debug!(id, %kind, effect.effective, ?effect.errors, "{step} ended");
+        effect
+    }
+
     fn event(&self, phase: FaultPhase, effect: &Effect) -> Fault {
         let failed = !effect.errors.is_empty();
         Fault {
@@ -34,7 +69,7 @@ impl Active {
             kind: self.action.kind().name().into(),
             phase: if failed { FaultPhase::Error } else { phase },
             targets: self.prepared.targets.clone(),
-            parameters: parameters(&self.action, &self.prepared),
+            parameters: self.parameters(),
             evidence: if failed {
                 error_evidence(effect)
             } else {
@@ -50,7 +85,7 @@ impl Injector {
     pub fn new(ledger: Ledger) -> Self {
         Injector {
             ledger,
-            standing: Standing::default(),
+            holds: Holds::default(),
             active: Vec::new(),
         }
     }
@@ -65,10 +100,10 @@ impl Injector {
             planned
                 .order
                 .iter()
-                .any(|node| &**node == *leader && !self.standing.down.is_held(node))
+                .any(|node| &**node == *leader && !self.holds.down.is_held(node))
         });
         let fault = planned.action.fault();
-        let order = fault.preferred(&planned.order, &self.standing);
+        let order = fault.preferred(&planned.order, &self.holds);
         let prepared = fault.prepare(&order, leader);
         let undo = fault.undo(&prepared);
         let active = Active {
@@ -111,8 +146,9 @@ impl Injector {
             .active
             .iter_mut()
             .find(|active| active.id == id && active.injected.is_none())?;
-        let fault = active.action.fault();
-        let effect = fault.inject(id, &active.prepared, target, &mut self.standing);
+        let effect = active.run("inject", target, &mut self.holds, |fault, site| {
+            fault.inject(site)
+        });
         let event = active.event(FaultPhase::Inject, &effect);
         active.injected = Some(effect);
         Some(event)
@@ -126,9 +162,9 @@ impl Injector {
             .active
             .iter_mut()
             .find(|active| active.id == id && active.injected.is_some())?;
-        let fault = active.action.fault();
-        let standing = &mut self.standing;
-        let effect = fault.beat(id, active.beats, &active.prepared, target, standing);
+        let effect = active.run("beat", target, &mut self.holds, |fault, site| {
+            fault.beat(active.beats, site)
+        });
         active.beats += 1;
         if let (Some(true), Some(injected)) = (effect.effective, &mut active.injected) {
             injected.effective = Some(true);
@@ -144,8 +180,9 @@ impl Injector {
     pub fn heal(&mut self, id: u64, target: &dyn Target) -> Option<Fault> {
         let place = self.active.iter().position(|active| active.id == id)?;
         let active = &self.active[place];
-        let fault = active.action.fault();
-        let mut effect = fault.heal(id, &active.prepared, target, &mut self.standing);
+        let mut effect = active.run("heal", target, &mut self.holds, |fault, site| {
+            fault.heal(site)
+        });
         effect.effective = match &active.injected {
             Some(injected) => effect.effective.or(injected.effective),
             None => Some(false),

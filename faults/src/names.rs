@@ -2,7 +2,7 @@
 
 /// The error for an unrecognized name.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-#[error("unknown {what} {name:?} (hint: {}known: {})", nearest(name, known), known.join(", "))]
+#[error("{}", basics::Error::from(self.clone()))]
 pub struct UnknownName {
     /// The category of the name, such as `fault`, `target` or `shape`.
     pub what: &'static str,
@@ -12,47 +12,25 @@ pub struct UnknownName {
     pub known: Vec<&'static str>,
 }
 
-/// The maximum edit distance for a "did you mean" suggestion.
-const EDITS_MAX: usize = 3;
-
-fn nearest(name: &str, known: &[&'static str]) -> String {
-    known
-        .iter()
-        // The distance takes memory for the product of the lengths.
-        .filter(|candidate| name.len() <= 8 * candidate.len())
-        .map(|candidate| (strsim::damerau_levenshtein(name, candidate), candidate))
-        .filter(|(edits, candidate)| *edits <= EDITS_MAX.min(candidate.len() / 2))
-        .min()
-        .map_or_else(String::new, |(_, candidate)| {
-            format!("did you mean {candidate}? ")
-        })
+impl From<UnknownName> for basics::Error {
+    fn from(UnknownName { what, name, known }: UnknownName) -> Self {
+        let near = basics::nearest(&name, known.iter().copied());
+        let near = near.map_or_else(String::new, |near| format!("did you mean {near}? "));
+        basics::Error::usage(format!("unknown {what} {name:?}"))
+            .with_hint(format!("{near}known: {}", known.join(", ")))
+    }
 }
 
-/// Declares an enum whose variants have names: in plans, on command lines and in histories.
-macro_rules! named {
-    (
-        $(#[$about:meta])*
-        $type:ident, $what:literal {
-            $($(#[$variant_about:meta])* $variant:ident = $name:literal),+ $(,)?
-        }
-    ) => {
-        $(#[$about])*
-        #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, PartialOrd, Ord)]
-        #[derive(serde::Serialize, serde::Deserialize)]
-        #[serde(try_from = "String", into = "String")]
-        pub enum $type {
-            $($(#[$variant_about])* $variant),+
-        }
-
+/// Makes an enum that is [`basics::Named`] print, parse and serialize as its name.
+macro_rules! by_name {
+    ($type:ident, $what:literal) => {
         impl $type {
             /// All variants.
-            pub const ALL: &[$type] = &[$($type::$variant),+];
+            pub const ALL: &[$type] = <$type as strum::VariantArray>::VARIANTS;
 
             /// Returns the variant's name.
             pub fn name(self) -> &'static str {
-                match self {
-                    $($type::$variant => $name),+
-                }
+                self.into()
             }
         }
 
@@ -63,21 +41,19 @@ macro_rules! named {
         }
 
         impl std::str::FromStr for $type {
-            type Err = $crate::UnknownName;
+            type Err = $crate::names::UnknownName;
 
             fn from_str(name: &str) -> Result<Self, Self::Err> {
-                $type::ALL.iter().copied().find(|known| known.name() == name).ok_or_else(|| {
-                    $crate::UnknownName {
-                        what: $what,
-                        name: name.to_owned(),
-                        known: $type::ALL.iter().map(|known| known.name()).collect(),
-                    }
+                basics::Named::named(name).ok_or_else(|| $crate::names::UnknownName {
+                    what: $what,
+                    name: name.to_owned(),
+                    known: <$type as basics::Named>::names().collect(),
                 })
             }
         }
 
         impl TryFrom<String> for $type {
-            type Error = $crate::UnknownName;
+            type Error = $crate::names::UnknownName;
 
             fn try_from(name: String) -> Result<Self, Self::Error> {
                 name.parse()
@@ -89,6 +65,19 @@ macro_rules! named {
                 named.name().to_owned()
             }
         }
+
+        impl serde::Serialize for $type {
+            fn serialize<S: serde::Serializer>(&self, to: S) -> Result<S::Ok, S::Error> {
+                to.serialize_str(self.name())
+            }
+        }
+
+        impl<'de> serde::Deserialize<'de> for $type {
+            fn deserialize<D: serde::Deserializer<'de>>(from: D) -> Result<Self, D::Error> {
+                let name = <String as serde::Deserialize>::deserialize(from)?;
+                name.parse().map_err(serde::de::Error::custom)
+            }
+        }
     };
 }
-pub(crate) use named;
+pub(crate) use by_name;

@@ -17,12 +17,14 @@ use std::collections::BTreeMap;
 use std::ops::RangeInclusive;
 
 use serde::{Deserialize, Serialize};
+use strum::{IntoStaticStr, VariantArray};
 
 pub use draw::{Scene, Staging};
 use script::Script;
 
-use crate::Kind::{self, *};
-use crate::names::named;
+use crate::kinds::Kind;
+use crate::kinds::Kind::*;
+use crate::names::by_name;
 
 /// How fast a system is. Scenarios take all their times from it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
@@ -53,12 +55,14 @@ const ANY: usize = usize::MAX;
 macro_rules! scenarios {
     ($($(#[$about:meta])* $scenario:ident = $name:literal, $write:path,
         with $with:tt and $needs:tt, nodes $nodes:expr, weight $weight:literal;)+) => {
-        named! {
-            /// A sequence of faults with open parameters.
-            Scenario, "scenario" {
-                $($(#[$about])* $scenario = $name),+
-            }
+        /// A sequence of faults with open parameters.
+        #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, PartialOrd, Ord)]
+        #[derive(VariantArray, IntoStaticStr)]
+        #[non_exhaustive]
+        pub enum Scenario {
+            $($(#[$about])* #[strum(serialize = $name)] $scenario),+
         }
+        by_name!(Scenario, "scenario");
 
         impl Scenario {
             fn pattern(self) -> Pattern {
@@ -76,6 +80,7 @@ macro_rules! scenarios {
     };
 }
 
+// A seed's schedule depends on this order, so a new scenario comes last.
 scenarios! {
     /// A few drawn faults that overlap.
     SingleFaults = "single-faults", moves::single_faults,
@@ -178,12 +183,6 @@ impl Scenario {
 
     fn is_played_with(self, kind: Kind) -> bool {
         let kinds = self.pattern().with_one_of;
-        kinds.contains(&kind) || kinds.is_empty() && !is_lasting(kind)
+        kinds.contains(&kind) || kinds.is_empty() && !kind.damage_lasts()
     }
-}
-
-/// Whether a fault's effect stays after it is healed. A correct node may refuse to start on damaged files, so a run
-/// damages a minority once, at its end.
-fn is_lasting(kind: Kind) -> bool {
-    kind == BitFlip
 }

@@ -5,6 +5,8 @@
 //! A replay therefore needs no randomness.
 
 mod agenda;
+mod alias;
+mod condition;
 mod draw;
 mod entry;
 mod failover;
@@ -19,16 +21,20 @@ use seeds::{Purpose, Stream};
 use serde::{Deserialize, Serialize};
 
 pub use agenda::{Agenda, Next};
+pub(crate) use alias::Alias;
+pub use condition::{Condition, Observed, UnknownCondition};
+pub(crate) use condition::{Progress, Waiting};
 pub(crate) use draw::FAULTS_MAX;
 pub use draw::{Draw, DrawError, Rhythm};
 use entry::Entry;
 
-use crate::cast::Alias;
-use crate::{Action, Condition, Name};
+use crate::kinds::Action;
+use crate::target::Name;
 
 /// The faults of a run. In a plan file: an array of tables, `[[schedule]]`.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(transparent)]
+#[non_exhaustive]
 pub struct Schedule {
     /// The faults. A drawn schedule is sorted by start time. A handwritten one need not be.
     pub faults: Vec<Planned>,
@@ -37,6 +43,7 @@ pub struct Schedule {
 /// One fault of a schedule.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(try_from = "Entry", into = "Entry")]
+#[non_exhaustive]
 pub struct Planned {
     /// The ID that the fault's events carry in the history. If the plan omits it, it is 0 until
     /// [`complete`](Schedule::complete) assigns one.
@@ -86,7 +93,18 @@ pub struct Problem {
     pub why: String,
 }
 
+impl From<ScheduleError> for basics::Error {
+    fn from(error: ScheduleError) -> Self {
+        basics::Error::usage(error)
+    }
+}
+
 impl Schedule {
+    /// Creates a schedule of these faults.
+    pub fn new(faults: Vec<Planned>) -> Self {
+        Schedule { faults }
+    }
+
     /// Completes a handwritten schedule. Assigns missing IDs by position, and appends the nodes
     /// that an entry omits in a seeded random order. Existing values are kept.
     pub fn complete(&mut self, seed: u64, nodes: &[Name]) {
@@ -163,6 +181,20 @@ impl Schedule {
 }
 
 impl Planned {
+    /// Creates a fault that begins and ends by the clock alone.
+    pub fn new(id: u64, at_ms: u64, for_ms: u64, action: Action, order: Vec<Name>) -> Self {
+        Planned {
+            id,
+            at_ms,
+            after: Vec::new(),
+            delay_ms: 0,
+            for_ms,
+            until: Vec::new(),
+            action,
+            order,
+        }
+    }
+
     fn check_times(&self, duration_ms: u64, problem: &mut impl FnMut(&'static str, String)) {
         if self.for_ms == 0 {
             problem("for_ms", "a fault must last at least 1 ms".to_owned());

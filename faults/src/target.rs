@@ -1,13 +1,24 @@
 //! The interface between faults and the cluster. The cluster implements these traits.
 
+mod disks;
+#[cfg(test)]
+pub(crate) mod fake;
+mod network;
+mod versions;
+
 use std::sync::Arc;
 
 use histories::Value;
 use serde::{Deserialize, Serialize};
+use strum::{IntoStaticStr, VariantArray};
 
-use crate::names::named;
-use crate::versions::no_versions;
-use crate::{Disks, Network, Versions};
+pub use disks::{Crash, Damage, DiskOperation, DiskRule, Disks, Spot};
+pub use network::{
+    Checksums, Delays, Distribution, Link, Network, NetworkAbility, Rule, RuleCounts, Treatment,
+};
+pub use versions::{Versions, no_versions};
+
+use crate::names::by_name;
 
 /// The name of a node, or of another port of the network such as [`CLIENTS`].
 pub type Name = Arc<str>;
@@ -123,22 +134,19 @@ pub trait Commands {
     fn run(&self, node: &str, command: &str) -> Result<Value, TargetError>;
 }
 
-named! {
-    /// A class of clocks of a process.
-    Clock, "clock" {
-        /// The time of day: `CLOCK_REALTIME` and its relatives, `gettimeofday`, `time`.
-        Realtime = "realtime",
-        /// Elapsed time: `CLOCK_MONOTONIC` and its relatives, `CLOCK_BOOTTIME` among them.
-        Monotonic = "monotonic",
-    }
+/// A class of clocks of a process.
+#[derive(
+    Debug, Clone, Copy, Default, PartialEq, Eq, Hash, PartialOrd, Ord, VariantArray, IntoStaticStr,
+)]
+#[strum(serialize_all = "kebab-case")]
+pub enum Clock {
+    /// The time of day: `CLOCK_REALTIME` and its relatives, `gettimeofday`, `time`.
+    #[default]
+    Realtime,
+    /// Elapsed time: `CLOCK_MONOTONIC` and its relatives, `CLOCK_BOOTTIME` among them.
+    Monotonic,
 }
-
-impl Default for Clock {
-    /// The clock that time servers and administrators change in practice.
-    fn default() -> Self {
-        Clock::Realtime
-    }
-}
+by_name!(Clock, "clock");
 
 /// One way in which a clock is wrong. Several at once add up.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Serialize, Deserialize)]
@@ -245,4 +253,22 @@ pub struct Unavailable {
     pub cause: String,
     /// How to meet the requirement.
     pub remedy: String,
+}
+
+impl From<Unavailable> for TargetError {
+    fn from(why: Unavailable) -> Self {
+        TargetError(why.to_string())
+    }
+}
+
+impl From<Unavailable> for basics::Error {
+    fn from(why: Unavailable) -> Self {
+        basics::Error::failed(why.cause).with_hint(why.remedy)
+    }
+}
+
+impl From<TargetError> for basics::Error {
+    fn from(error: TargetError) -> Self {
+        basics::Error::failed(error)
+    }
 }

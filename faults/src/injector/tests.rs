@@ -3,8 +3,10 @@
 use histories::FaultPhase::{Begin, Error, Heal, Inject};
 
 use super::*;
-use crate::fake::{Fake, NodeState};
-use crate::{Kill, Partition, Pause, Resource, Role, Shape};
+use crate::aim::{Role, Shape};
+use crate::kinds::{Command, Kill, Partition, Pause};
+use crate::target::Resource;
+use crate::target::fake::{Fake, NodeState};
 
 mod disks;
 mod network;
@@ -218,7 +220,7 @@ fn a_command_fault_runs_the_named_command_or_rotates() {
     let cluster = Fake::new(3);
     let mut injector = injector(&cluster);
     let command = |name: &str| {
-        Action::Command(crate::Command {
+        Action::Command(Command {
             target: Role::One,
             name: name.to_owned(),
         })

@@ -1,9 +1,9 @@
 //! Scenarios about what disks keep.
 
 use super::script::Script;
-use crate::{
-    Action, BitFlip, Direction, DiskOperation, IoError, Kind, Role, Shape, SlowFsync, TornWrite,
-};
+use crate::aim::{Direction, Role, Shape};
+use crate::kinds::{Action, BitFlip, IoError, Kind, SlowFsync, TornWrite};
+use crate::target::DiskOperation;
 
 pub(super) fn slow_disks(script: &mut Script<'_>, _: Kind) {
     let nodes = script.aliases();

@@ -6,27 +6,17 @@ use seeds::{Purpose, Stream};
 use serde::{Deserialize, Serialize};
 
 use super::script::Script;
-use super::{Scenario, Timing, is_lasting};
-use crate::draws::Draws;
-use crate::schedule::FAULTS_MAX;
-use crate::{Draw, DrawError, Kind, Schedule};
+use super::{Scenario, Timing};
+use crate::kinds::Kind;
+use crate::kinds::common::Draws;
+use crate::schedule::{Draw, DrawError, FAULTS_MAX, Schedule};
 
-/// One in this many scenarios runs under a fault from [`BACKGROUND`].
+/// One in this many scenarios runs under a fault that leaves the cluster available.
 const BACKGROUND_ONE_IN: u64 = 5;
-/// Faults that leave the cluster available, so that the scenario can still progress.
-const BACKGROUND: [Kind; 8] = [
-    Kind::Loss,
-    Kind::Duplicate,
-    Kind::Reorder,
-    Kind::RateLimit,
-    Kind::ClockJump,
-    Kind::ClockDrift,
-    Kind::ClockStrobe,
-    Kind::Command,
-];
 
 /// What a schedule of scenarios is drawn from, besides a [`Draw`].
 #[derive(Debug, Clone, Copy)]
+#[non_exhaustive]
 pub struct Staging<'a> {
     /// The scenarios to draw from. Those that do not [fit](Scenario::fits) are left out.
     pub scenarios: &'a BTreeSet<Scenario>,
@@ -36,9 +26,21 @@ pub struct Staging<'a> {
     pub every_kind: bool,
 }
 
+impl<'a> Staging<'a> {
+    /// Collects the inputs that every draw of scenarios needs.
+    pub fn new(scenarios: &'a BTreeSet<Scenario>, timing: Timing, every_kind: bool) -> Self {
+        Staging {
+            scenarios,
+            timing,
+            every_kind,
+        }
+    }
+}
+
 /// A scenario in a schedule.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
+#[non_exhaustive]
 pub struct Scene {
     /// The scenario.
     pub scenario: Scenario,
@@ -67,7 +69,7 @@ impl Schedule {
                 .with_one_of
                 .iter()
                 .copied()
-                .any(is_lasting)
+                .any(Kind::damage_lasts)
         });
         let mut scenes = Vec::new();
         script.serve();
@@ -82,14 +84,15 @@ impl Schedule {
             }
             scenes.push(play(&mut script, scenario, kind));
         }
+        // A correct node may refuse to start on damaged files, so that comes once, at the end.
         let mut kinds: Vec<Kind> = draw.kinds.keys().copied().collect();
-        kinds.sort_by_key(|kind| is_lasting(*kind));
+        kinds.sort_by_key(|kind| kind.damage_lasts());
         for kind in kinds {
             let occurs = script
                 .faults
                 .iter()
                 .any(|fault| fault.action.kind() == kind);
-            if !occurs && (staging.every_kind || is_lasting(kind)) {
+            if !occurs && (staging.every_kind || kind.damage_lasts()) {
                 let mut own = fitting.clone();
                 own.retain(|scenario| scenario.pattern().with_one_of.contains(&kind));
                 let own = script.draws.stream.pick(&own).copied();
@@ -100,19 +103,14 @@ impl Schedule {
                 ));
             }
         }
-        Ok((
-            Schedule {
-                faults: script.faults,
-            },
-            scenes,
-        ))
+        Ok((Schedule::new(script.faults), scenes))
     }
 }
 
 fn play(script: &mut Script<'_>, scenario: Scenario, kind: Kind) -> Scene {
     let first_fault = script.next_id();
     if script.one_in(BACKGROUND_ONE_IN)
-        && let Some(background) = script.kind(|kind| BACKGROUND.contains(&kind))
+        && let Some(background) = script.kind(|kind| kind.about().is_background)
     {
         script.any(background);
     }

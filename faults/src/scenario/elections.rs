@@ -1,7 +1,8 @@
 //! Scenarios about elections, terms and votes.
 
 use super::script::Script;
-use crate::{Action, Direction, Kind, Loss, Reorder, Role, Shape};
+use crate::aim::{Direction, Role, Shape};
+use crate::kinds::{Action, Kind, Loss, Reorder};
 
 pub(super) fn failover(script: &mut Script<'_>, by: Kind) {
     for _ in 0..script.number(2..=3) {

@@ -3,7 +3,8 @@
 use std::slice;
 
 use super::script::Script;
-use crate::{Action, Direction, Kind, Peers, RateLimit, Role, Shape};
+use crate::aim::{Direction, Peers, Role, Shape};
+use crate::kinds::{Action, Kind, RateLimit};
 
 pub(super) fn deposed_leader(script: &mut Script<'_>, _: Kind) {
     let nodes = script.aliases();

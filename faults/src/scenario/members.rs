@@ -3,7 +3,9 @@
 use std::slice;
 
 use super::script::Script;
-use crate::{Action, Kind, MemberChange, Name, Role, Shape};
+use crate::aim::{Role, Shape};
+use crate::kinds::{Action, Kind, MemberChange};
+use crate::target::Name;
 
 /// Removes or demotes a voter, and waits up to `timeouts` election timeouts for the commit.
 fn remove_voter(script: &mut Script<'_>, node: &Name, learner: bool, timeouts: f64) {

@@ -2,12 +2,10 @@
 
 use std::slice;
 
-use super::is_lasting;
 use super::script::{Begun, Script};
-use crate::{
-    Action, Delay, Direction, Duplicate, Kill, Kind, Name, Partition, Pause, Peers, PowerLoss,
-    Role, Shape,
-};
+use crate::aim::{Direction, Peers, Role, Shape};
+use crate::kinds::{Action, Delay, Duplicate, Kill, Kind, Partition, Pause, PowerLoss};
+use crate::target::Name;
 
 /// How long a power loss waits for unsynced data. The steps after it wait too.
 const POWER_WAIT_MS: u64 = 50;
@@ -112,7 +110,7 @@ impl Script<'_> {
         self.sleep(0.3..=1.5);
     }
 
-    /// Holds the packets between these nodes and the others.
+    /// Holders the packets between these nodes and the others.
     pub fn delay(
         &mut self,
         target: Role,
@@ -154,10 +152,10 @@ pub(super) fn single_faults(script: &mut Script<'_>, kind: Kind) {
     script.sleep(1.0..=2.5);
     for _ in 0..script.number(0..=2) {
         // A membership change needs an available cluster.
-        let next = script.kind(|next| !is_lasting(next) && next != Kind::MemberChange);
+        let next = script.kind(|next| !next.damage_lasts() && !next.needs_membership());
         let newer = next.and_then(|next| script.any(next));
         script.sleep(0.1..=1.5);
-        if kind != Kind::MemberChange
+        if !kind.needs_membership()
             && let Some(older) = std::mem::replace(&mut older, newer)
         {
             script.end(older);

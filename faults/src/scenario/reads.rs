@@ -1,9 +1,9 @@
 //! Scenarios about what clients are told: reads, leases and retries.
 
 use super::script::Script;
-use crate::{
-    Action, Clock, ClockDrift, ClockFreeze, ClockJump, Direction, Kind, Peers, Role, Shape,
-};
+use crate::aim::{Direction, Peers, Role, Shape};
+use crate::kinds::{Action, ClockDrift, ClockFreeze, ClockJump, Kind};
+use crate::target::Clock;
 
 const HOUR_MS: i64 = 3_600_000;
 

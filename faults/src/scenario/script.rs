@@ -6,9 +6,10 @@ use std::collections::BTreeMap;
 use std::ops::RangeInclusive;
 
 use super::Timing;
-use crate::cast::Alias;
-use crate::draws::Draws;
-use crate::{Action, Condition, Kind, Name, Planned};
+use crate::kinds::common::{Draws, cards};
+use crate::kinds::{Action, Kind};
+use crate::schedule::{Alias, Condition, Planned};
+use crate::target::Name;
 
 /// Time for a step itself, such as a change of members. It only keeps `for` from ending a fault early.
 const STEP_LIMIT_MS: u64 = 5_000;
@@ -66,16 +67,8 @@ impl<'a> Script<'a> {
         self.draws.stream.shuffle(&mut nodes);
         self.open.insert(place, self.limit_ms);
         let after = self.step(Condition::Began(id));
-        self.faults.push(Planned {
-            id,
-            at_ms: 0,
-            after,
-            delay_ms: 0,
-            for_ms: 0,
-            until: Vec::new(),
-            action,
-            order: [first, &nodes].concat(),
-        });
+        let planned = Planned::new(id, 0, 0, action, [first, &nodes].concat());
+        self.faults.push(Planned { after, ..planned });
         Begun(place)
     }
 
@@ -95,7 +88,7 @@ impl<'a> Script<'a> {
 
     /// Ends every fault in force. Changes of members end last, since that takes a cluster that serves.
     pub fn end_all(&mut self) {
-        let is_member = |place: &usize| self.faults[*place].action.kind() == Kind::MemberChange;
+        let is_member = |place: &usize| self.faults[*place].action.kind().needs_membership();
         let (members, others): (Vec<_>, Vec<_>) = self.open.keys().copied().partition(is_member);
         for place in others {
             self.end(Begun(place));
@@ -131,7 +124,7 @@ impl<'a> Script<'a> {
     /// One of the run's kinds that passes the test, by weight.
     pub fn kind(&mut self, test: impl Fn(Kind) -> bool) -> Option<Kind> {
         let kinds = self.kinds.iter().filter(|(kind, _)| test(**kind));
-        let cards: Vec<Kind> = kinds.flat_map(crate::draws::cards).collect();
+        let cards: Vec<Kind> = kinds.flat_map(cards).collect();
         self.draws.stream.pick(&cards).copied()
     }
 

@@ -3,11 +3,12 @@ use std::collections::BTreeSet;
 use histories::FaultPhase;
 
 use super::*;
-use crate::fake::Fake;
-use crate::{
-    Agenda, Condition, Draw, Injector, Ledger, Name, Next, Observed, Profile, Rhythm, Schedule,
-    Target,
-};
+use crate::injector::{Injector, Ledger};
+use crate::kinds::Profile;
+use crate::schedule::{Agenda, Condition, Draw, Next, Observed, Rhythm, Schedule};
+use crate::target::Name;
+use crate::target::Target;
+use crate::target::fake::Fake;
 
 const TIMING: Timing = Timing {
     election_ms: 200,
@@ -16,7 +17,7 @@ const TIMING: Timing = Timing {
 };
 
 fn all_kinds() -> BTreeMap<Kind, u32> {
-    let mut kinds = Profile::Explore.kinds();
+    let mut kinds = Kind::of_profile(Profile::Explore);
     kinds.insert(BitFlip, 1);
     kinds
 }
@@ -45,7 +46,7 @@ fn drawn(
 }
 
 /// Walks a schedule without any cluster events, and returns its steps.
-fn walk<'a>(schedule: &'a Schedule, kinds: &[Kind]) -> Vec<Next<'a>> {
+fn walk(schedule: &Schedule, kinds: &[Kind]) -> Vec<Next> {
     let (mut agenda, mut steps) = (Agenda::new(schedule, kinds), Vec::new());
     for now_ms in (0..3_600_000).step_by(50) {
         loop {
@@ -136,13 +137,13 @@ fn steps_keep_their_order_when_a_kind_is_unavailable() {
     let (schedule, _) = drawn(
         2,
         &[Scenario::PausedLeader],
-        &Profile::Default.kinds(),
+        &Kind::of_profile(Profile::Default),
         &Fake::new(5).nodes(),
         TIMING,
     );
     let mut all = walk(&schedule, Kind::ALL);
     all.retain(
-        |step| matches!(step, Next::Inject(it) | Next::Heal(it) if it.action.kind() == Pause),
+        |step| matches!(step, Next::Inject(it) | Next::Heal(it) if schedule.faults[*it].action.kind() == Pause),
     );
     assert!(all.len() >= 4);
     assert_eq!(walk(&schedule, &[Pause]), all);
@@ -150,7 +151,7 @@ fn steps_keep_their_order_when_a_kind_is_unavailable() {
 
 #[test]
 fn a_seed_gives_one_schedule_and_times_follow_the_election_timeout() {
-    let (kinds, nodes) = (Profile::Default.kinds(), Fake::new(5).nodes());
+    let (kinds, nodes) = (Kind::of_profile(Profile::Default), Fake::new(5).nodes());
     let of = |seed, election_ms| {
         drawn(
             seed,
@@ -189,8 +190,11 @@ fn the_old_leader_is_favoured_whichever_node_that_was() {
                 leader: Some(leader.into()),
                 ..Observed::default()
             };
-            if let Next::Inject(planned) = agenda.next(now_ms, &observed) {
-                let begun = injector.begin(&agenda.cast(planned), Some(leader));
+            if let Next::Inject(index) = agenda.next(now_ms, &observed) {
+                let begun = injector.begin(
+                    &agenda.resolve_aliases(&schedule.faults[index]),
+                    Some(leader),
+                );
                 assert_eq!(begun.phase, FaultPhase::Begin);
                 hit.push(begun.targets.join(" "));
             }
@@ -225,7 +229,7 @@ fn an_alias_must_exist_and_be_bound() {
     let (schedule, _) = drawn(
         2,
         &[Scenario::LongerLog],
-        &Profile::Default.kinds(),
+        &Kind::of_profile(Profile::Default),
         &nodes,
         TIMING,
     );

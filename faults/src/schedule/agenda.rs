@@ -2,30 +2,31 @@
 
 use std::collections::BTreeSet;
 
-use super::{Planned, Schedule};
-use crate::condition::Progress;
-use crate::{Condition, Kind, Observed, Waiting};
+use super::{Condition, Observed, Planned, Progress, Schedule, Waiting};
+use crate::kinds::Kind;
 
 /// The execution state of a schedule. The caller repeatedly calls [`next`](Agenda::next) and
 /// performs the returned step.
 #[derive(Debug)]
-pub struct Agenda<'a> {
-    waiting: Vec<(&'a Planned, Waiting<'a>)>,
+pub struct Agenda {
+    /// The schedule's faults. The other fields name them by index.
+    faults: Vec<Planned>,
+    waiting: Vec<(usize, Waiting)>,
     /// Faults whose conditions are met, with their start times.
-    due: Vec<(u64, &'a Planned)>,
-    open: Vec<Open<'a>>,
+    due: Vec<(u64, usize)>,
+    open: Vec<Open>,
     kinds: Vec<Kind>,
     progress: Progress,
 }
 
 /// An active fault.
 #[derive(Debug)]
-struct Open<'a> {
-    planned: &'a Planned,
+struct Open {
+    index: usize,
     /// When it ends at the latest.
     ends_ms: u64,
     /// The conditions that end it early.
-    until: Waiting<'a>,
+    until: Waiting,
     beats: u64,
     /// When its next beat is due.
     beat_ms: Option<u64>,
@@ -33,11 +34,10 @@ struct Open<'a> {
     is_timed: bool,
 }
 
-impl Open<'_> {
+impl Open {
     /// Moves the end time to now if the `until` conditions are met.
-    fn update(&mut self, observed: &Observed, progress: &Progress) {
-        let has_end = !self.planned.until.is_empty();
-        if has_end && self.until.advance(observed, progress) {
+    fn update(&mut self, until: &[Condition], observed: &Observed, progress: &Progress) {
+        if !until.is_empty() && self.until.advance(until, observed, progress) {
             self.ends_ms = self.ends_ms.min(progress.now_ms);
         }
     }
@@ -49,15 +49,16 @@ impl Open<'_> {
     }
 }
 
-/// The next step of a schedule.
+/// The next step of a schedule. A fault is named by its index in [`Schedule::faults`].
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Next<'a> {
+#[non_exhaustive]
+pub enum Next {
     /// Begin and inject this fault, now.
-    Inject(&'a Planned),
+    Inject(usize),
     /// Heal this fault, now.
-    Heal(&'a Planned),
+    Heal(usize),
     /// Run the next step of this repeating fault now.
-    Beat(&'a Planned),
+    Beat(usize),
     /// Wait until this time, in milliseconds after the start.
     At(u64),
     /// Wait until a condition is met.
@@ -66,10 +67,11 @@ pub enum Next<'a> {
     Over,
 }
 
-impl<'a> Agenda<'a> {
+impl Agenda {
     /// Creates an agenda for the faults of these kinds. Other faults are skipped.
-    pub fn new(schedule: &'a Schedule, kinds: &[Kind]) -> Self {
+    pub fn new(schedule: &Schedule, kinds: &[Kind]) -> Self {
         let mut agenda = Agenda {
+            faults: schedule.faults.clone(),
             waiting: Vec::new(),
             due: Vec::new(),
             open: Vec::new(),
@@ -87,10 +89,9 @@ impl<'a> Agenda<'a> {
         });
         let turns = turns.filter(|it| matches!(it, Condition::Began(_) | Condition::Ended(_)));
         let awaited: BTreeSet<u64> = turns.filter_map(Condition::fault).collect();
-        for planned in &schedule.faults {
+        for (index, planned) in schedule.faults.iter().enumerate() {
             if kinds.contains(&planned.action.kind()) || awaited.contains(&planned.id) {
-                let waiting = Waiting::new(&planned.after);
-                agenda.waiting.push((planned, waiting));
+                agenda.waiting.push((index, Waiting::default()));
             }
         }
         agenda.update(0, &Observed::default());
@@ -99,11 +100,11 @@ impl<'a> Agenda<'a> {
 
     /// Returns the next step, given the observations at `now_ms` (milliseconds after the start). A
     /// heal comes before an injection that is due at the same time.
-    pub fn next(&mut self, now_ms: u64, observed: &Observed) -> Next<'a> {
+    pub fn next(&mut self, now_ms: u64, observed: &Observed) -> Next {
         loop {
             match self.next_of_any_kind(now_ms, observed) {
-                Next::Inject(planned) | Next::Heal(planned) | Next::Beat(planned)
-                    if !self.kinds.contains(&planned.action.kind()) => {}
+                Next::Inject(index) | Next::Heal(index) | Next::Beat(index)
+                    if !self.kinds.contains(&self.faults[index].action.kind()) => {}
                 next => return next,
             }
         }
@@ -115,18 +116,18 @@ impl<'a> Agenda<'a> {
     }
 
     /// Returns the fault to inject, with aliases such as `leader@old` resolved to nodes.
-    pub fn cast(&self, planned: &Planned) -> Planned {
+    pub fn resolve_aliases(&self, planned: &Planned) -> Planned {
         Planned {
             order: self.progress.aliases.resolve(&planned.order),
             ..planned.clone()
         }
     }
 
-    fn next_of_any_kind(&mut self, now_ms: u64, observed: &Observed) -> Next<'a> {
+    fn next_of_any_kind(&mut self, now_ms: u64, observed: &Observed) -> Next {
         self.progress.now_ms = now_ms;
         self.update(now_ms, observed);
         for open in &mut self.open {
-            open.update(observed, &self.progress);
+            open.update(&self.faults[open.index].until, observed, &self.progress);
         }
         self.time_beats(now_ms);
         let open_at = soonest(self.open.iter().map(Open::next_ms));
@@ -142,43 +143,47 @@ impl<'a> Agenda<'a> {
                 if at_ms > now_ms {
                     return Next::At(at_ms);
                 }
-                let (_, planned) = self.due.remove(place);
+                let (_, index) = self.due.remove(place);
+                let planned = &self.faults[index];
                 self.progress.began.insert(planned.id);
                 self.progress
                     .aliases
                     .bind(&planned.order, observed.leader.as_ref());
                 self.open.push(Open {
-                    planned,
+                    index,
                     // A fault that another fault delayed still gets its full duration.
                     ends_ms: now_ms.saturating_add(planned.for_ms),
-                    until: Waiting::from(&planned.until, now_ms, observed),
+                    until: Waiting::since(now_ms, observed),
                     beats: 0,
                     beat_ms: None,
                     is_timed: false,
                 });
-                Next::Inject(planned)
+                Next::Inject(index)
             }
             _ if self.waiting.is_empty() => Next::Over,
             _ => Next::Look,
         }
     }
 
-    fn end_or_beat(&mut self, place: usize, now_ms: u64) -> Next<'a> {
+    fn end_or_beat(&mut self, place: usize, now_ms: u64) -> Next {
         let open = &mut self.open[place];
         if open.ends_ms <= now_ms {
-            self.progress.ended.insert(open.planned.id);
-            return Next::Heal(self.open.remove(place).planned);
+            self.progress.ended.insert(self.faults[open.index].id);
+            return Next::Heal(self.open.remove(place).index);
         }
         open.beats += 1;
         (open.beat_ms, open.is_timed) = (None, false);
-        Next::Beat(open.planned)
+        Next::Beat(open.index)
     }
 
     /// Schedules the next beats relative to now, when the previous step has finished. A late or
     /// slow beat therefore does not make later beats pile up.
     fn time_beats(&mut self, now_ms: u64) {
         for open in self.open.iter_mut().filter(|open| !open.is_timed) {
-            let wait_ms = open.planned.action.fault().next_beat_ms(open.beats);
+            let wait_ms = self.faults[open.index]
+                .action
+                .fault()
+                .next_beat_ms(open.beats);
             open.beat_ms = wait_ms.map(|wait_ms| now_ms.saturating_add(wait_ms.max(1)));
             open.is_timed = true;
         }
@@ -187,26 +192,27 @@ impl<'a> Agenda<'a> {
     /// Returns whether a condition is pending. If so, the caller should poll again before the next
     /// scheduled time.
     pub fn is_waiting(&self) -> bool {
-        !self.waiting.is_empty() || self.open.iter().any(|open| !open.until.is_over())
+        let may_end_early = |open: &Open| open.until.met < self.faults[open.index].until.len();
+        !self.waiting.is_empty() || self.open.iter().any(may_end_early)
     }
 
-    /// Returns the faults that are still waiting to begin, each with its first unmet condition.
-    pub fn never_begun(&self) -> impl Iterator<Item = (&'a Planned, &'a Condition)> {
-        let next =
-            |(planned, waiting): &(&'a Planned, Waiting<'a>)| Some((*planned, waiting.next()?));
-        self.waiting.iter().filter_map(next)
+    /// Returns the index of each fault that is still waiting to begin, and of its first unmet
+    /// condition in `after`.
+    pub fn never_begun(&self) -> impl Iterator<Item = (usize, usize)> {
+        self.waiting.iter().map(|(index, it)| (*index, it.met))
     }
 
     fn update(&mut self, now_ms: u64, observed: &Observed) {
         let due = &mut self.due;
-        self.waiting.retain_mut(|(planned, waiting)| {
-            let is_ready = waiting.advance(observed, &self.progress);
+        self.waiting.retain_mut(|(index, waiting)| {
+            let planned = &self.faults[*index];
+            let is_ready = waiting.advance(&planned.after, observed, &self.progress);
             if is_ready {
                 // A fault without conditions is ready at time zero.
                 let from_ms = planned
                     .at_ms
                     .max(now_ms * u64::from(!planned.after.is_empty()));
-                due.push((from_ms.saturating_add(planned.delay_ms), *planned));
+                due.push((from_ms.saturating_add(planned.delay_ms), *index));
             }
             !is_ready
         });
@@ -222,7 +228,7 @@ fn soonest(times: impl Iterator<Item = u64>) -> Option<(u64, usize)> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::{Action, CrashLoop, Kill};
+    use crate::kinds::{Action, CrashLoop, Kill};
 
     fn planned(id: u64, at_ms: u64, after: &[&str], delay_ms: u64, for_ms: u64) -> Planned {
         Planned {
@@ -246,25 +252,28 @@ mod tests {
         let schedule = Schedule { faults };
         let mut agenda = Agenda::new(&schedule, Kind::ALL);
         let (mut log, mut observed, mut now_ms) = (Vec::new(), Observed::default(), 0);
+        let id = |index: usize| schedule.faults[index].id;
         while now_ms <= end_ms {
             observed.leaders = leaders_ms.iter().filter(|at| **at <= now_ms).count() as u64;
             match agenda.next(now_ms, &observed) {
-                Next::Inject(planned) => {
-                    observed.injected.insert(planned.id);
-                    log.push(format!("{now_ms}i{}", planned.id));
+                Next::Inject(index) => {
+                    observed.injected.insert(id(index));
+                    log.push(format!("{now_ms}i{}", id(index)));
                 }
-                Next::Heal(planned) => {
-                    observed.healed.insert(planned.id);
-                    log.push(format!("{now_ms}h{}", planned.id));
+                Next::Heal(index) => {
+                    observed.healed.insert(id(index));
+                    log.push(format!("{now_ms}h{}", id(index)));
                 }
-                Next::Beat(planned) => log.push(format!("{now_ms}b{}", planned.id)),
+                Next::Beat(index) => log.push(format!("{now_ms}b{}", id(index))),
                 Next::At(at) => now_ms = if agenda.is_waiting() { now_ms + 1 } else { at },
                 Next::Look => now_ms += 1,
                 Next::Over => break,
             }
         }
         let never = agenda.never_begun();
-        log.extend(never.map(|(planned, condition)| format!("{} never: {condition}", planned.id)));
+        log.extend(never.map(|(index, met)| {
+            format!("{} never: {}", id(index), schedule.faults[index].after[met])
+        }));
         log.join(" ")
     }
 

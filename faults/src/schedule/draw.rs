@@ -5,11 +5,13 @@ use std::collections::BTreeMap;
 use seeds::{Purpose, Stream};
 
 use super::{Planned, Schedule};
-use crate::draws::{Draws, cards};
-use crate::{Action, Kind, Name};
+use crate::kinds::common::{Draws, cards};
+use crate::kinds::{Action, Kind, Profile};
+use crate::target::Name;
 
 /// The inputs for drawing a schedule.
 #[derive(Debug, Clone)]
+#[non_exhaustive]
 pub struct Draw<'a> {
     /// The run's seed.
     pub seed: u64,
@@ -22,6 +24,25 @@ pub struct Draw<'a> {
     pub duration_ms: u64,
     /// The timing and overlap of faults.
     pub rhythm: Rhythm,
+}
+
+impl<'a> Draw<'a> {
+    /// Collects the inputs that every draw needs.
+    pub fn new(
+        seed: u64,
+        kinds: &'a BTreeMap<Kind, u32>,
+        nodes: &'a [Name],
+        duration_ms: u64,
+        rhythm: Rhythm,
+    ) -> Self {
+        Draw {
+            seed,
+            kinds,
+            nodes,
+            duration_ms,
+            rhythm,
+        }
+    }
 }
 
 /// The timing and overlap of faults in a random schedule.
@@ -56,13 +77,40 @@ impl Default for Rhythm {
     }
 }
 
+impl Profile {
+    /// Returns the timing of the profile's faults.
+    pub fn rhythm(self) -> Rhythm {
+        match self {
+            Profile::Gentle => Rhythm {
+                mean_interval_ms: 5_000,
+                mean_duration_ms: 1_200,
+                overlap_max: 1,
+                ..Rhythm::default()
+            },
+            Profile::Default | Profile::Disk | Profile::Explore => Rhythm::default(),
+            Profile::Clock => Rhythm {
+                mean_interval_ms: 1_000,
+                mean_duration_ms: 2_000,
+                overlap_max: 3,
+                ..Rhythm::default()
+            },
+            Profile::Hostile => Rhythm {
+                mean_interval_ms: 700,
+                mean_duration_ms: 1_500,
+                overlap_max: 4,
+                quiet_start_ms: 1_000,
+                ..Rhythm::default()
+            },
+        }
+    }
+}
+
 /// Why no schedule can be drawn.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+#[error("{}", basics::Error::from(self.clone()))]
+#[non_exhaustive]
 pub enum DrawError {
     /// The cluster has too few nodes for a kind of fault.
-    #[error(
-        "a {kind} is not possible with a node count of {nodes} (hint: add nodes, or name the kinds without it: --faults)"
-    )]
     Impossible {
         /// The kind.
         kind: Kind,
@@ -70,11 +118,25 @@ pub enum DrawError {
         nodes: usize,
     },
     /// The schedule would have too many faults.
-    #[error("more than {FAULTS_MAX} faults in a run of {duration_ms} ms (hint: a longer interval)")]
     TooMany {
         /// How long the run is.
         duration_ms: u64,
     },
+}
+
+impl From<DrawError> for basics::Error {
+    fn from(error: DrawError) -> Self {
+        match error {
+            DrawError::Impossible { kind, nodes } => {
+                let why = format!("a {kind} is not possible with a node count of {nodes}");
+                Self::usage(why).with_hint("add nodes, or name the kinds without it: --faults")
+            }
+            DrawError::TooMany { duration_ms } => {
+                let why = format!("more than {FAULTS_MAX} faults in a run of {duration_ms} ms");
+                Self::usage(why).with_hint("a longer interval")
+            }
+        }
+    }
 }
 
 /// The maximum number of faults in a schedule.
@@ -116,16 +178,8 @@ impl Schedule {
             dealer.occupy(&action, at_ms, for_ms);
             let mut order = draw.nodes.to_vec();
             dealer.draws.stream.shuffle(&mut order);
-            faults.push(Planned {
-                id: faults.len() as u64 + 1,
-                at_ms,
-                after: Vec::new(),
-                delay_ms: 0,
-                for_ms,
-                until: Vec::new(),
-                action,
-                order,
-            });
+            let id = faults.len() as u64 + 1;
+            faults.push(Planned::new(id, at_ms, for_ms, action, order));
         }
         Ok(Schedule { faults })
     }

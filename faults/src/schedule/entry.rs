@@ -1,9 +1,11 @@
 //! The plan file syntax of a fault. Times are numbers of milliseconds or strings with a unit.
 
+use basics::{Error, Result};
 use serde::{Deserialize, Serialize};
 
-use super::Planned;
-use crate::{Action, Condition, Name};
+use super::{Condition, Planned};
+use crate::kinds::Action;
+use crate::target::Name;
 
 /// One `[[schedule]]` table. The fault's own parameters are flattened into it.
 #[derive(Debug, Clone, Serialize, Deserialize)]
@@ -48,26 +50,26 @@ impl OneOrMore {
         (!texts.is_empty()).then_some(OneOrMore::More(texts))
     }
 
-    fn conditions(self) -> Result<Vec<Condition>, String> {
+    fn conditions(self) -> Result<Vec<Condition>> {
         let texts = match self {
             OneOrMore::One(text) => vec![text],
             OneOrMore::More(texts) => texts,
         };
-        let read = |text: String| text.parse::<Condition>().map_err(|error| error.to_string());
+        let read = |text: String| text.parse().map_err(Error::usage);
         texts.into_iter().map(read).collect()
     }
 }
 
 impl TryFrom<Entry> for Planned {
-    type Error = String;
+    type Error = Error;
 
-    fn try_from(entry: Entry) -> Result<Self, String> {
+    fn try_from(entry: Entry) -> Result<Self> {
         let kind = entry.action.kind();
         let name = match entry.id {
             0 => format!("a {kind}"),
             id => format!("fault {id}, a {kind}"),
         };
-        let with_context = |why: String| format!("{name}: {why}");
+        let with_context = |error: Error| error.within(&name);
         let at_ms = parse_time(("at_ms", entry.at_ms), ("at", entry.at)).map_err(with_context)?;
         let delay_ms = parse_time(("delay_ms", entry.delay_ms), ("delay", entry.delay))
             .map_err(with_context)?;
@@ -78,13 +80,11 @@ impl TryFrom<Entry> for Planned {
             after.extend(conditions.conditions().map_err(with_context)?);
         }
         if at_ms.is_none() && after.is_empty() {
-            return Err(with_context(
-                "the start is missing (hint: `at = \"3s\"` or `when = \"leader elected\"`)"
-                    .to_owned(),
-            ));
+            return Err(with_context(Error::usage("the start is missing"))
+                .with_hint("`at = \"3s\"` or `when = \"leader elected\"`"));
         }
         let for_ms = for_ms.ok_or_else(|| {
-            with_context("the duration is missing (hint: `for = \"2s\"`)".to_owned())
+            with_context(Error::usage("the duration is missing")).with_hint("`for = \"2s\"`")
         })?;
         let until = entry.until.map_or(Ok(Vec::new()), OneOrMore::conditions);
         Ok(Planned {
@@ -104,19 +104,22 @@ impl TryFrom<Entry> for Planned {
 fn parse_time(
     (name_ms, number_ms): (&str, Option<u64>),
     (name, text): (&str, Option<String>),
-) -> Result<Option<u64>, String> {
+) -> Result<Option<u64>> {
     match (number_ms, text) {
-        (Some(_), Some(_)) => Err(format!("give only one of `{name_ms}` and `{name}`")),
+        (Some(_), Some(_)) => Err(Error::usage(format!(
+            "give only one of `{name_ms}` and `{name}`"
+        ))),
         (Some(number_ms), None) => Ok(Some(number_ms)),
         (None, None) => Ok(None),
         (None, Some(text)) => {
             let time = humantime::parse_duration(&text).map_err(|error| {
-                format!("`{name}` is {text:?}: {error} (hint: e.g. \"3s\", \"1500ms\")")
+                Error::usage(format!("`{name}` is {text:?}: {error}"))
+                    .with_hint("e.g. \"3s\", \"1500ms\"")
             })?;
             let time_ms = u64::try_from(time.as_millis());
             time_ms
                 .map(Some)
-                .map_err(|_| format!("`{name}` is {text:?}: too long"))
+                .map_err(|_| Error::usage(format!("`{name}` is {text:?}: too long")))
         }
     }
 }

@@ -1,7 +1,8 @@
 //! A schedule that is sure to take the leader away, for systems whose failover outlasts most faults.
 
 use super::{Draw, DrawError, Planned, Schedule};
-use crate::{Action, Kill, Kind, Partition, Pause, Role, Shape};
+use crate::aim::{Role, Shape};
+use crate::kinds::{Action, Kill, Kind, Partition, Pause};
 
 impl Schedule {
     /// Draws a schedule that begins with one long fault on the leader, of the first of `ways` that
@@ -27,23 +28,12 @@ impl Schedule {
             duration_ms: draw.duration_ms.saturating_sub(at_ms + for_ms),
             ..draw.clone()
         })?;
-        let first = Planned {
-            id: 1,
-            at_ms,
-            after: Vec::new(),
-            delay_ms: 0,
-            for_ms,
-            until: Vec::new(),
-            action,
-            order: draw.nodes.to_vec(),
-        };
+        let first = Planned::new(1, at_ms, for_ms, action, draw.nodes.to_vec());
         let later = rest.faults.into_iter().map(|planned| Planned {
             id: planned.id + 1,
             at_ms: planned.at_ms + at_ms + for_ms,
             ..planned
         });
-        Ok(Schedule {
-            faults: [first].into_iter().chain(later).collect(),
-        })
+        Ok(Schedule::new([first].into_iter().chain(later).collect()))
     }
 }

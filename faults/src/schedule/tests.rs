@@ -5,7 +5,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use proptest::prelude::*;
 
 use super::*;
-use crate::{Kill, Kind, Partition, Pause, Role, Shape};
+use crate::aim::{Role, Shape};
+use crate::kinds::{Kill, Kind, Partition, Pause};
 
 fn nodes(count: usize) -> Vec<Name> {
     (1..=count).map(|i| format!("n{i}").into()).collect()
@@ -441,12 +442,12 @@ fn a_schedule_with_too_many_faults_is_rejected() {
 /// Returns the total time during which less than a majority of the nodes is running.
 fn majority_down_ms(schedule: &Schedule, count: usize) -> u64 {
     let mut lost_ms = 0;
-    let mut down: Vec<(u64, BTreeSet<Name>)> = Vec::new();
+    let mut down: Vec<(usize, BTreeSet<Name>)> = Vec::new();
     let mut last_ms = 0;
     let mut agenda = Agenda::new(schedule, Kind::ALL);
     let mut at_ms = 0;
     loop {
-        let step = match agenda.next(at_ms, &crate::Observed::default()) {
+        let step = match agenda.next(at_ms, &Observed::default()) {
             Next::At(next_ms) => {
                 at_ms = next_ms;
                 continue;
@@ -460,11 +461,14 @@ fn majority_down_ms(schedule: &Schedule, count: usize) -> u64 {
         }
         last_ms = at_ms;
         match step {
-            Next::Heal(planned) => down.retain(|(id, _)| *id != planned.id),
-            Next::Inject(planned) => match planned.action {
+            Next::Heal(index) => down.retain(|(it, _)| *it != index),
+            Next::Inject(index) => match schedule.faults[index].action {
                 Action::Kill(Kill { target }) | Action::Pause(Pause { target }) => {
-                    let hit = target.resolve(&planned.order, None).into_iter().collect();
-                    down.push((planned.id, hit));
+                    let hit = target
+                        .resolve(&schedule.faults[index].order, None)
+                        .into_iter()
+                        .collect();
+                    down.push((index, hit));
                 }
                 _ => {}
             },

@@ -2,9 +2,9 @@
 
 use seeds::{Purpose, Stream};
 
-use super::{Draw, Planned, Schedule};
-use crate::draws::Draws;
-use crate::{DrawError, Kind};
+use super::{Draw, DrawError, Planned, Schedule};
+use crate::kinds::Kind;
+use crate::kinds::common::Draws;
 
 /// Upgrades use their own random stream, so they do not change the other faults.
 const STREAM: u32 = u32::MAX;
@@ -30,16 +30,10 @@ impl Schedule {
             let action = action.ok_or(DrawError::Impossible { kind, nodes })?;
             let mut order = draw.nodes.to_vec();
             draws.stream.shuffle(&mut order);
-            self.faults.push(Planned {
-                id: 0,
-                at_ms: begin_ms + number * part_ms,
-                after: Vec::new(),
-                delay_ms: 0,
-                for_ms: (part_ms * draws.between(50, 80) / 100).max(1),
-                until: Vec::new(),
-                action,
-                order,
-            });
+            let at_ms = begin_ms + number * part_ms;
+            let for_ms = (part_ms * draws.between(50, 80) / 100).max(1);
+            self.faults
+                .push(Planned::new(0, at_ms, for_ms, action, order));
         }
         self.faults.sort_by_key(|planned| planned.at_ms);
         for (number, planned) in (1..).zip(&mut self.faults) {

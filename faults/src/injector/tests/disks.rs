@@ -1,7 +1,7 @@
 //! Tests of disk faults.
 
 use super::*;
-use crate::{CrashPoint, PowerLoss};
+use crate::kinds::{CrashPoint, PowerLoss};
 
 /// All targets are armed before the first is killed. Only the first gets time to trigger.
 #[test]

@@ -1,7 +1,8 @@
 //! Tests of network faults.
 
 use super::*;
-use crate::{
+use crate::aim::Direction;
+use crate::kinds::{
     Corrupt, Delay, Duplicate, Loss, RateLimit, RefuseConnections, Reorder, ResetConnections,
 };
 
@@ -33,7 +34,7 @@ fn partitions_add_up_and_healing_one_leaves_the_other() {
     let healed = heal(&mut injector, 1, &cluster);
     assert_eq!(healed.effective, Some(true));
     assert_eq!(healed.evidence.get("dropped_packets"), Some(&Value::Int(8)));
-    let mut left = Shape::Halves.cuts(crate::Direction::Both, &cluster.nodes(), None);
+    let mut left = Shape::Halves.cuts(Direction::Both, &cluster.nodes(), None);
     left.sort();
     assert_eq!(cluster.cuts(), left);
     assert_eq!(heal(&mut injector, 2, &cluster).effective, Some(true));
@@ -134,8 +135,8 @@ fn a_reset_is_over_at_once() {
 #[test]
 fn without_a_network_a_partition_is_an_error_that_says_why() {
     let cluster = Fake::without_network(3);
-    assert!(crate::Kind::Partition.available(&cluster).is_err());
-    assert!(crate::Kind::Kill.available(&cluster).is_ok());
+    assert!(Kind::Partition.available(&cluster).is_err());
+    assert!(Kind::Kill.available(&cluster).is_ok());
     let mut injector = injector(&cluster);
     let alone = Action::Partition(Partition {
         shape: Shape::One,

@@ -3,8 +3,8 @@
 use proptest::prelude::*;
 
 use super::*;
-use crate::{
-    CpuQuota, CrashLoop, FdLimit, KillAtStart, MemoryLimit, Reboot, Resource, Restart, SlowStart,
+use crate::kinds::{
+    CpuQuota, CrashLoop, FdLimit, KillAtStart, MemoryLimit, Reboot, Restart, SlowStart,
 };
 
 const N1: Role = Role::One;

@@ -1,7 +1,7 @@
 //! Tests of upgrades and rollbacks, alone and with other faults on the same node.
 
 use super::*;
-use crate::{Rollback, Upgrade};
+use crate::kinds::{Rollback, Upgrade};
 
 const KILL_1: Action = KILL_ONE;
 

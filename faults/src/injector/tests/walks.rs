@@ -4,7 +4,8 @@ use proptest::prelude::*;
 
 use super::network::packet_faults;
 use super::*;
-use crate::{CrashPoint, PowerLoss, Undo, open_undos};
+use crate::kinds::{CrashPoint, PowerLoss, Undo};
+use crate::target::Link;
 
 /// One step of a random walk.
 #[derive(Debug, Clone)]
@@ -76,7 +77,7 @@ fn any_walk() -> impl Strategy<Value = (usize, Vec<Move>)> {
 }
 
 /// Returns the links that the ledger's open undos name.
-fn links_of_open(injector: &Injector) -> Vec<crate::Link> {
+fn links_of_open(injector: &Injector) -> Vec<Link> {
     let mut links: Vec<_> = injector
         .ledger()
         .open()

@@ -1,0 +1,94 @@
+//! The released kinds of faults.
+
+use std::collections::BTreeMap;
+
+use basics::released;
+use serde::{Deserialize, Serialize};
+use strum::{IntoStaticStr, VariantArray};
+
+use super::newer;
+use crate::kinds::{self, Profile};
+use crate::names::by_name;
+use crate::target::{Link, Name, Target, Unavailable};
+
+macro_rules! released_kinds {
+    ($($kind:ident),+) => {
+        released! {
+            /// The released kinds of [`kinds::Kind`].
+            #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, PartialOrd, Ord)]
+            #[derive(VariantArray, IntoStaticStr)]
+            #[strum(serialize_all = "kebab-case")]
+            pub enum Kind => kinds::Kind { $($kind),+ }
+        }
+        released! {
+            /// The released faults of [`kinds::Action`].
+            #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+            #[serde(try_from = "kinds::Action", into = "kinds::Action")]
+            pub enum Action => kinds::Action { $($kind(fault: kinds::$kind)),+ }
+        }
+    };
+}
+released_kinds! {
+    Kill, Pause, Partition, Delay, Loss, Duplicate, Reorder, Corrupt, RateLimit,
+    RefuseConnections, ResetConnections, ClockJump, ClockDrift, ClockFreeze, ClockStrobe, Restart,
+    CrashLoop, KillAtStart, Reboot, CpuQuota, SlowStart, MemoryLimit, FdLimit, PowerLoss,
+    CrashPoint, TornWrite, BitFlip, IoError, DiskFull, SlowFsync, LyingFsync, MemberChange,
+    Command, Upgrade, Rollback
+}
+by_name!(Kind, "fault");
+
+released! {
+    /// The released variants of [`kinds::Undo`].
+    #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+    #[serde(try_from = "kinds::Undo", into = "kinds::Undo")]
+    pub enum Undo => kinds::Undo {
+        Start(nodes: Vec<Name>), Resume(nodes: Vec<Name>), Rejoin(links: Vec<Link>),
+        TrueTime(nodes: Vec<Name>), Clear(links: Vec<Link>), Nothing, Mend(nodes: Vec<Name>),
+        Readmit(nodes: Vec<Name>), Lift(kind: Kind as _, nodes: Vec<Name>), FinishUpgrade,
+        UpgradeAgain(nodes: Vec<Name>),
+    }
+}
+
+impl Kind {
+    pub const OF_SOUND_DISKS: [Kind; 6] = {
+        use Kind::*;
+        [
+            PowerLoss, CrashPoint, TornWrite, IoError, DiskFull, SlowFsync,
+        ]
+    };
+
+    pub fn available(self, target: &dyn Target) -> Result<(), Unavailable> {
+        newer(&self).available(target)
+    }
+
+    pub fn ends_nodes(self) -> bool {
+        newer(&self).ends_nodes()
+    }
+
+    pub fn may_end_nodes(self) -> bool {
+        newer(&self).may_end_nodes()
+    }
+
+    pub fn needs_versions(self) -> bool {
+        newer(&self).needs_versions()
+    }
+
+    pub fn needs_disk(self) -> bool {
+        newer(&self).needs_disk()
+    }
+}
+
+impl Action {
+    pub fn kind(&self) -> Kind {
+        super::older(newer(self).kind())
+    }
+}
+
+impl Profile {
+    /// Returns the released kinds of [`kinds::Kind::of_profile`].
+    pub fn kinds(self) -> BTreeMap<Kind, u32> {
+        let all = kinds::Kind::of_profile(self).into_iter();
+        all.filter_map(|(kind, weight)| Some((kind.try_into().ok()?, weight)))
+            .collect()
+    }
+}

@@ -1,0 +1,25 @@
+//! What the kinds of faults are made of. The public modules each serve one family.
+
+mod about;
+mod draws;
+mod effect;
+mod fault;
+mod holds;
+mod profile;
+mod undo;
+
+pub mod clocks;
+pub mod disks;
+pub mod limits;
+pub mod packets;
+pub mod processes;
+pub mod versions;
+
+pub(crate) use about::{About, Data, Needs};
+pub use about::{Family, Processes};
+pub(crate) use draws::{Draws, cards};
+pub(crate) use effect::{Effect, leaf_values};
+pub(crate) use fault::{FaultKind, Site};
+pub(crate) use holds::{Holders, Holds};
+pub use profile::Profile;
+pub use undo::Undo;

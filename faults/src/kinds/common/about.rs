@@ -1,0 +1,198 @@
+//! The properties that each kind of fault states, and what follows from them.
+
+use std::collections::BTreeMap;
+
+use super::Profile;
+use crate::kinds::Kind;
+use crate::target::{NetworkAbility, Target, Treatment, Unavailable};
+
+/// All that the schedule, the judge and the reports know about a kind. Nothing has a default.
+pub(crate) struct About {
+    pub family: Family,
+    pub needs: Needs,
+    pub processes: Processes,
+    pub data: Data,
+    /// Whether the cluster stays available, so that a whole scenario can be played under it.
+    pub is_background: bool,
+    /// The profiles that draw it, and how often compared with their other kinds.
+    pub weights: &'static [(Profile, u32)],
+}
+
+/// What a fault acts on.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Family {
+    /// The processes of nodes.
+    Process,
+    /// The links between nodes and clients.
+    Network,
+    /// The time that nodes see.
+    Clock,
+    /// The processor time, memory or descriptors of nodes.
+    Resource,
+    /// The files of nodes.
+    Disk,
+    /// The system's members, versions and commands.
+    Administration,
+}
+
+/// What a fault needs of the [`Target`].
+pub(crate) enum Needs {
+    /// Only what every target can do to processes.
+    Nothing,
+    Cuts,
+    /// A treatment like this one, which also makes sense for whole messages.
+    Messages(fn() -> Treatment),
+    /// A treatment like this one, which only makes sense for real packets.
+    Packets(fn() -> Treatment),
+    Resets,
+    Clocks,
+    Boots,
+    Limits,
+    Disks,
+    Membership,
+    Commands,
+    Versions,
+}
+
+/// What becomes of the processes of a fault's targets.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Processes {
+    /// They keep running, and an exit is the system's failure.
+    Untouched,
+    /// They keep running, but a correct node may give up and exit.
+    MayExit,
+    /// They are stopped until healing.
+    Paused,
+    /// They are ended without warning, and stay down until healing.
+    Killed,
+    /// They are asked to exit, so a leader can hand over first. They stay down until healing.
+    ShutDown,
+    /// They are ended at some moment, but run for a part of the fault.
+    Interrupted,
+}
+
+/// What a fault does to the files of its targets, beyond what a kill does.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Data {
+    /// What was written stays, unless the node was told of an error.
+    Kept,
+    /// The power fails, and what was not synced is lost.
+    UnsyncedLost,
+    /// The power fails, and a part of a write survives.
+    Torn,
+    /// A later power failure loses what was synced.
+    SyncedAtRisk,
+    /// What was synced changes, and healing does not restore it.
+    Corrupted,
+}
+
+impl Kind {
+    /// Checks that the cluster supports this kind of fault.
+    ///
+    /// # Errors
+    /// Returns the missing requirement and a remedy.
+    pub fn available(self, target: &dyn Target) -> Result<(), Unavailable> {
+        match self.about().needs {
+            Needs::Nothing => Ok(()),
+            Needs::Cuts => target.network()?.can(NetworkAbility::Cut),
+            Needs::Messages(like) | Needs::Packets(like) => target.network()?.can_treat(like()),
+            Needs::Resets => target.network()?.can(NetworkAbility::ResetConnections),
+            Needs::Clocks => target.clocks().map(drop),
+            Needs::Boots => target.boots().map(drop),
+            Needs::Limits => target.limits().map(drop),
+            Needs::Disks => target.disks().map(drop),
+            Needs::Membership => target.membership().map(drop),
+            Needs::Commands => target.commands().map(drop),
+            Needs::Versions => target.versions().map(drop),
+        }
+    }
+
+    /// Returns the kinds that a profile draws, with their weights.
+    pub fn of_profile(profile: Profile) -> BTreeMap<Kind, u32> {
+        let weight = |kind: &Kind| {
+            let (_, weight) = kind.about().weights.iter().find(|it| it.0 == profile)?;
+            Some((*kind, *weight))
+        };
+        Kind::ALL.iter().filter_map(weight).collect()
+    }
+
+    /// Returns what the fault acts on.
+    pub fn family(self) -> Family {
+        self.about().family
+    }
+
+    /// Returns what becomes of the processes of its targets.
+    pub fn processes(self) -> Processes {
+        self.about().processes
+    }
+
+    /// Returns whether the fault ends the processes of its targets when it takes effect.
+    pub fn ends_nodes(self) -> bool {
+        use Processes::{Interrupted, Killed, ShutDown};
+        matches!(self.processes(), Killed | ShutDown | Interrupted)
+    }
+
+    /// Returns whether a correct node may exit under this fault. A node should exit if it cannot
+    /// write or its data is corrupt. It may have to if it runs out of memory or descriptors.
+    pub fn may_end_nodes(self) -> bool {
+        self.processes() == Processes::MayExit
+    }
+
+    /// Returns whether its targets fall silent without warning, and stay so until healing.
+    pub fn silences_nodes(self) -> bool {
+        matches!(self.processes(), Processes::Killed | Processes::Paused)
+    }
+
+    /// Returns whether the fault can cut the power of its targets.
+    pub fn cuts_power(self) -> bool {
+        matches!(self.about().data, Data::UnsyncedLost | Data::Torn)
+    }
+
+    /// Returns whether the fault leaves files in a state that the node never wrote.
+    pub fn damages_files(self) -> bool {
+        matches!(self.about().data, Data::Torn | Data::Corrupted)
+    }
+
+    /// Returns whether its damage stays after healing. A correct node may then refuse to start.
+    pub fn damage_lasts(self) -> bool {
+        self.about().data == Data::Corrupted
+    }
+
+    /// Returns whether even a correct node can lose what it has synced.
+    pub fn loses_synced_data(self) -> bool {
+        matches!(self.about().data, Data::SyncedAtRisk | Data::Corrupted)
+    }
+
+    /// Returns whether this is a fault of disks that a correct system must tolerate.
+    pub fn is_sound_on_disks(self) -> bool {
+        self.needs_disk() && !self.loses_synced_data()
+    }
+
+    /// Returns whether the fault needs a fault-injecting file system on each node's data directory.
+    pub fn needs_disk(self) -> bool {
+        matches!(self.about().needs, Needs::Disks)
+    }
+
+    /// Returns whether the fault needs several versions of the nodes' program.
+    pub fn needs_versions(self) -> bool {
+        matches!(self.about().needs, Needs::Versions)
+    }
+
+    /// Returns whether the fault changes the members through the system's own interface.
+    pub fn needs_membership(self) -> bool {
+        matches!(self.about().needs, Needs::Membership)
+    }
+
+    /// Returns whether the fault needs commands in the system's definition.
+    pub fn needs_commands(self) -> bool {
+        matches!(self.about().needs, Needs::Commands)
+    }
+
+    /// Returns whether processes that exchange messages are enough, as in a Maelstrom run.
+    pub fn needs_only_messages(self) -> bool {
+        let needs = &self.about().needs;
+        matches!(needs, Needs::Nothing | Needs::Cuts | Needs::Messages(_))
+    }
+}

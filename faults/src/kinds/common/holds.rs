@@ -1,0 +1,83 @@
+//! Tracks the state that each active fault holds, so overlapping faults can heal independently.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use histories::Value;
+
+use super::limits::Limited;
+use super::versions::VersionState;
+use crate::target::{Clock, Distortion, Name, Resource, Rule};
+
+/// The combined state of all active faults.
+#[derive(Debug, Default)]
+pub(crate) struct Holds {
+    /// Nodes held down by kills.
+    pub down: Holders<Name>,
+    /// Nodes held stopped by pauses; a node that is killed is not stopped any more.
+    pub stopped: Holders<Name>,
+    /// The distortions of each clock with their fault IDs, in injection order.
+    pub clocks: BTreeMap<(Name, Clock), Vec<(u64, Distortion)>>,
+    /// The network rules, by fault ID.
+    pub rules: BTreeMap<u64, Rule>,
+    /// Nodes kept out of the cluster, or without a vote in it.
+    pub without_vote: Holders<Name>,
+    /// For each crash loop, the evidence of every kill so far, by node.
+    pub crashes: BTreeMap<u64, BTreeMap<Name, Vec<Value>>>,
+    /// For each fault that kills nodes while they start, the evidence of that second kill.
+    pub killed_again: BTreeMap<u64, Value>,
+    /// The limits that faults request, by resource and node.
+    pub limits: BTreeMap<(Resource, Name), Vec<Limited>>,
+    /// Which version of its program each node is meant to run.
+    pub versions: VersionState,
+}
+
+impl Holds {
+    /// Returns `order` with killed and paused nodes moved to the end. Another process fault would
+    /// have no effect on them.
+    pub fn running_first(&self, order: &[Name]) -> Vec<Name> {
+        let mut order = order.to_vec();
+        // Stable, so that the others keep their order.
+        order.sort_by_key(|node| self.down.is_held(node) || self.stopped.is_held(node));
+        order
+    }
+}
+
+/// Maps each item to the faults that hold it in some state.
+#[derive(Debug)]
+pub(crate) struct Holders<T>(BTreeMap<T, BTreeSet<u64>>);
+
+impl<T> Default for Holders<T> {
+    fn default() -> Self {
+        Holders(BTreeMap::new())
+    }
+}
+
+impl<T: Ord + Clone> Holders<T> {
+    /// Adds this fault's hold on the item.
+    pub fn hold(&mut self, item: &T, fault: u64) {
+        self.0.entry(item.clone()).or_default().insert(fault);
+    }
+
+    /// Removes this fault's hold. Returns whether the item is now free.
+    pub fn release(&mut self, item: &T, fault: u64) -> bool {
+        let Some(holders) = self.0.get_mut(item) else {
+            return true;
+        };
+        holders.remove(&fault);
+        let free = holders.is_empty();
+        if free {
+            self.0.remove(item);
+        }
+        free
+    }
+
+    /// Removes all holds on the item.
+    pub fn release_all(&mut self, item: &T) {
+        self.0.remove(item);
+    }
+
+    /// Returns whether any fault holds the item.
+    pub fn is_held(&self, item: &T) -> bool {
+        self.0.contains_key(item)
+    }
+}

@@ -1,0 +1,61 @@
+//! Kill: SIGKILL to every process of a node; healed by a restart on the data left behind.
+
+use serde::{Deserialize, Serialize};
+
+use super::common::processes::brief_length_ms;
+use super::common::{
+    About, Data, Draws, Effect, Family, FaultKind, Needs, Processes, Profile, Site, Undo,
+};
+use crate::aim::{Aim, Prepared, Role};
+
+pub(super) const ABOUT: About = About {
+    family: Family::Process,
+    needs: Needs::Nothing,
+    processes: Processes::Killed,
+    data: Data::Kept,
+    is_background: false,
+    weights: &[
+        (Profile::Gentle, 1),
+        (Profile::Default, 1),
+        (Profile::Hostile, 1),
+        (Profile::Disk, 1),
+        (Profile::Explore, 3),
+    ],
+};
+
+/// Kills nodes and starts them again.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[serde(default, deny_unknown_fields)]
+pub struct Kill {
+    /// The target nodes.
+    pub target: Role,
+}
+
+impl FaultKind for Kill {
+    fn draw(draws: &mut Draws<'_>) -> Option<Self> {
+        let target = draws.target("kill")?;
+        Some(Kill { target })
+    }
+
+    fn aim(&self) -> Aim<'_> {
+        Aim::Nodes(self.target)
+    }
+
+    /// One kill in three is healed almost immediately. A restart within the same election exposes
+    /// state that the node failed to persist.
+    fn own_length_ms(&self, draws: &mut Draws<'_>) -> Option<u64> {
+        brief_length_ms(draws)
+    }
+
+    fn undo(&self, prepared: &Prepared) -> Undo {
+        Undo::Start(prepared.targets.clone())
+    }
+
+    fn inject(&self, site: &mut Site<'_>) -> Effect {
+        site.kill()
+    }
+
+    fn heal(&self, site: &mut Site<'_>) -> Effect {
+        site.start()
+    }
+}

@@ -1,0 +1,193 @@
+//! Member change: nodes are removed or demoted to learners through the system's own interface.
+//! Healing makes them voters again.
+
+use histories::{Value, from_value};
+use serde::{Deserialize, Serialize};
+
+use super::common::{
+    About, Data, Draws, Effect, Family, FaultKind, Holds, Needs, Processes, Profile, Site, Undo,
+};
+use crate::aim::{Aim, Prepared, Role};
+use crate::evidence::entries;
+use crate::target::{Name, Part};
+
+pub(super) const ABOUT: About = About {
+    family: Family::Administration,
+    needs: Needs::Membership,
+    processes: Processes::Untouched,
+    data: Data::Kept,
+    is_background: false,
+    weights: &[(Profile::Explore, 1)],
+};
+
+/// The timeout for each change during healing.
+const HEAL_WAIT_MS: u64 = 3_000;
+/// The maximum value of `wait_ms`.
+const WAIT_MS_MAX: u64 = 60_000;
+
+/// Temporarily removes or demotes cluster members. Their processes keep running.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[serde(default, deny_unknown_fields)]
+pub struct MemberChange {
+    /// The target nodes, changed one at a time.
+    pub target: Role,
+    /// Whether the nodes stay as learners, which receive all data but do not vote.
+    pub learner: bool,
+    /// How long to wait for the cluster to agree to each change, in milliseconds. A change may
+    /// still take effect after the timeout.
+    pub wait_ms: u64,
+}
+
+impl Default for MemberChange {
+    fn default() -> Self {
+        MemberChange {
+            target: Role::Follower,
+            learner: false,
+            wait_ms: 2_000,
+        }
+    }
+}
+
+impl MemberChange {
+    fn part(&self) -> Part {
+        match self.learner {
+            true => Part::Learner,
+            false => Part::Outside,
+        }
+    }
+}
+
+impl FaultKind for MemberChange {
+    fn draw(draws: &mut Draws<'_>) -> Option<Self> {
+        let roles = [Role::Follower, Role::Leader, Role::One];
+        let target = draws.target_among("member-change", &roles)?;
+        let learner = draws.deal("member-change-learner", &[false, false, true])?;
+        Some(MemberChange {
+            target,
+            learner,
+            ..MemberChange::default()
+        })
+    }
+
+    fn problem(&self) -> Option<(&'static str, String)> {
+        let range = 1..=WAIT_MS_MAX;
+        (!range.contains(&self.wait_ms)).then(|| {
+            let why = format!("{} ms, expected 1 to {WAIT_MS_MAX}", self.wait_ms);
+            ("wait_ms", why)
+        })
+    }
+
+    fn aim(&self) -> Aim<'_> {
+        Aim::Nodes(self.target)
+    }
+
+    /// Keeps the plan's order, because a node that is down is still a member.
+    fn preferred(&self, order: &[Name], _: &Holds) -> Vec<Name> {
+        order.to_vec()
+    }
+
+    fn prepare(&self, order: &[Name], leader: Option<&str>) -> Prepared {
+        let mut prepared = self.aim().resolve(order, leader);
+        // The request goes to the leader, regardless of the target.
+        prepared.choices.leader = Some(leader.map(Name::from));
+        prepared
+    }
+
+    fn undo(&self, prepared: &Prepared) -> Undo {
+        Undo::Readmit(prepared.targets.clone())
+    }
+
+    fn inject(&self, site: &mut Site<'_>) -> Effect {
+        let leader = site.prepared.choices.leader.clone().flatten();
+        let mut effect = Effect::on_each(site.nodes(), |node| {
+            // Held even if the call fails: the change may still take effect.
+            site.holds.without_vote.hold(node, site.id);
+            let members = site.target.membership()?;
+            members.change(node, self.part(), leader.as_deref(), self.wait_ms)
+        });
+        let shown = entries(&effect.evidence).any(|(node, report)| {
+            from_value(report).is_some_and(|report: Reported| report.part_of(node) == self.part())
+        });
+        effect.effective = Some(shown);
+        effect
+    }
+
+    fn heal(&self, site: &mut Site<'_>) -> Effect {
+        Effect::on_each(site.nodes(), |node| {
+            if !site.holds.without_vote.release(node, site.id) {
+                return Ok("kept without a vote by another change".into());
+            }
+            let members = site.target.membership()?;
+            members.change(node, Part::Voter, None, HEAL_WAIT_MS)
+        })
+    }
+}
+
+/// One node's evidence: the membership that the leader reports after the change.
+#[derive(Deserialize)]
+struct Reported {
+    members: Vec<Value>,
+    learners: Vec<Value>,
+}
+
+impl Reported {
+    fn part_of(&self, node: &str) -> Part {
+        let node = node.into();
+        match (self.members.contains(&node), self.learners.contains(&node)) {
+            (_, true) => Part::Learner,
+            (true, false) => Part::Voter,
+            (false, false) => Part::Outside,
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::target::Target;
+    use crate::target::fake::Fake;
+
+    fn inject(fake: &Fake, change: MemberChange, holds: &mut Holds, id: u64) -> Effect {
+        let order = fake.nodes();
+        let prepared = change.prepare(&order, Some("n1"));
+        change.inject(&mut Site::new(id, &prepared, fake, holds))
+    }
+
+    #[test]
+    fn a_node_leaves_and_comes_back_with_its_vote() {
+        let fake = Fake::new(3);
+        let mut holds = Holds::default();
+        let leave = MemberChange::default();
+        assert_eq!(inject(&fake, leave, &mut holds, 1).effective, Some(true));
+        assert_eq!(fake.part_of("n2"), Part::Outside);
+        let prepared = leave.prepare(&fake.nodes(), Some("n1"));
+        leave.heal(&mut Site::new(1, &prepared, &fake, &mut holds));
+        leave.heal(&mut Site::new(1, &prepared, &fake, &mut holds));
+        assert_eq!(fake.part_of("n2"), Part::Voter);
+    }
+
+    #[test]
+    fn a_node_is_readmitted_after_the_last_change_heals() {
+        let fake = Fake::new(3);
+        let mut holds = Holds::default();
+        let learner = MemberChange {
+            learner: true,
+            ..MemberChange::default()
+        };
+        inject(&fake, learner, &mut holds, 1);
+        inject(&fake, learner, &mut holds, 2);
+        let prepared = learner.prepare(&fake.nodes(), Some("n1"));
+        learner.heal(&mut Site::new(1, &prepared, &fake, &mut holds));
+        assert_eq!(fake.part_of("n2"), Part::Learner);
+        learner.heal(&mut Site::new(2, &prepared, &fake, &mut holds));
+        assert_eq!(fake.part_of("n2"), Part::Voter);
+    }
+
+    #[test]
+    fn a_change_that_was_not_made_has_no_effect() {
+        let fake = Fake::new(3);
+        fake.fail_after(Some(0));
+        let effect = inject(&fake, MemberChange::default(), &mut Holds::default(), 1);
+        assert_eq!((effect.effective, effect.errors.len()), (Some(false), 1));
+    }
+}

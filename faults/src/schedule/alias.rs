@@ -1,0 +1,110 @@
+//! Aliases that name nodes by their role at one moment, such as the leader that was cut off.
+
+use std::collections::BTreeMap;
+
+use crate::target::Name;
+
+/// `leader@LABEL` or `followerN@LABEL`. All aliases of a label are bound when the first fault that
+/// uses one of them begins. The bindings never change.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) struct Alias<'a> {
+    /// 0 for the leader, then the followers.
+    pub place: usize,
+    pub label: &'a str,
+}
+
+impl<'a> Alias<'a> {
+    pub fn parse(name: &'a str) -> Option<Self> {
+        let (role, label) = name.split_once('@')?;
+        let place = match role {
+            "leader" => 0,
+            _ => role
+                .strip_prefix("follower")?
+                .parse()
+                .ok()
+                .filter(|place| *place > 0)?,
+        };
+        (!label.is_empty()).then_some(Alias { place, label })
+    }
+
+    pub fn name(self) -> Name {
+        match self.place {
+            0 => format!("leader@{}", self.label).into(),
+            place => format!("follower{place}@{}", self.label).into(),
+        }
+    }
+}
+
+/// The nodes of each label, the leader first.
+#[derive(Debug, Default)]
+pub(crate) struct AliasBindings(BTreeMap<String, Vec<Name>>);
+
+impl AliasBindings {
+    /// Binds the aliases of each new label in `order`. Followers are numbered in that order.
+    pub fn bind(&mut self, order: &[Name], leader: Option<&Name>) {
+        for alias in order.iter().filter_map(|name| Alias::parse(name)) {
+            self.0.entry(alias.label.to_owned()).or_insert_with(|| {
+                let mut nodes = order.to_vec();
+                nodes.retain(|name| Alias::parse(name).is_none());
+                nodes.sort_by_key(|node| Some(node) != leader);
+                nodes
+            });
+        }
+    }
+
+    /// Resolves a name to a node. Returns `None` for an alias that is not bound yet.
+    pub fn node<'a>(&'a self, name: &'a Name) -> Option<&'a Name> {
+        match Alias::parse(name) {
+            Some(alias) => self.0.get(alias.label)?.get(alias.place),
+            None => Some(name),
+        }
+    }
+
+    /// Returns `order` with aliases resolved and duplicates removed.
+    pub fn resolve(&self, order: &[Name]) -> Vec<Name> {
+        let mut nodes = Vec::new();
+        for node in order.iter().filter_map(|name| self.node(name)) {
+            if !nodes.contains(node) {
+                nodes.push(node.clone());
+            }
+        }
+        nodes
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn names(text: &str) -> Vec<Name> {
+        text.split(' ').map(Name::from).collect()
+    }
+
+    #[test]
+    fn an_alias_stays_bound_when_the_leader_changes() {
+        let mut aliases = AliasBindings::default();
+        aliases.bind(&names("leader@old n3 n1 n2"), Some(&"n2".into()));
+        let later = names("follower2@old leader@old leader@new n1 n2 n3");
+        aliases.bind(&later, Some(&"n3".into()));
+        assert_eq!(aliases.resolve(&later), names("n1 n2 n3"));
+        assert_eq!(aliases.node(&"leader@new".into()), Some(&"n3".into()));
+        assert_eq!(aliases.node(&"leader@never".into()), None);
+    }
+
+    #[test]
+    fn only_leaders_and_numbered_followers_are_aliases() {
+        for name in ["leader@a", "follower12@7"] {
+            assert_eq!(Alias::parse(name).map(Alias::name), Some(name.into()));
+        }
+        for name in [
+            "n1",
+            "leader",
+            "leader@",
+            "follower@a",
+            "follower0@a",
+            "n1@a",
+        ] {
+            assert_eq!(Alias::parse(name), None, "{name}");
+        }
+    }
+}

@@ -1,0 +1,381 @@
+//! Conditions that a fault can wait for during a run.
+
+use std::collections::BTreeSet;
+use std::fmt;
+use std::str::FromStr;
+
+use serde::{Deserialize, Serialize};
+
+use super::alias::AliasBindings;
+use crate::target::Name;
+
+/// An event or state to wait for.
+///
+/// Plan syntax: `"leader elected"`, `"3 leaders elected"`, `"n1 leads"`, `"2 nodes lead"`,
+/// `"1000 ok writes"`, `"500 ok reads"`, `"2000 ok operations"`, `"fault 2 injected"`,
+/// `"fault 2 healed"`, `"fault 2 began"`, `"fault 2 ended"`, `"all nodes follow"`, `"300ms"`,
+/// `"leader elected or 2s"`.
+#[derive(Debug, Clone, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[serde(try_from = "String", into = "String")]
+#[non_exhaustive]
+pub enum Condition {
+    /// This many leader changes were observed.
+    Leaders(u64),
+    /// This node is the newest leader known.
+    Leads(Name),
+    /// This many nodes claim leadership at the same time.
+    Leading(u64),
+    /// This many updates took effect.
+    Writes(u64),
+    /// This many reads succeeded.
+    Reads(u64),
+    /// This many operations of any kind succeeded.
+    Operations(u64),
+    /// The fault with this ID was injected.
+    Injected(u64),
+    /// The fault with this ID was injected and healed.
+    Healed(u64),
+    /// The schedule reached the start of this fault, even if it could not be injected.
+    Began(u64),
+    /// The schedule reached the end of this fault, even if it could not be injected or healed.
+    Ended(u64),
+    /// Every node answers, and all agree on one leader.
+    AllFollow,
+    /// This many milliseconds have passed.
+    Time(u64),
+    /// The inner condition was met, or this many milliseconds have passed.
+    Within(Box<Condition>, u64),
+}
+
+impl Condition {
+    /// Returns the ID of the fault that the condition refers to, if any.
+    pub fn fault(&self) -> Option<u64> {
+        match self {
+            Condition::Injected(id)
+            | Condition::Healed(id)
+            | Condition::Began(id)
+            | Condition::Ended(id) => Some(*id),
+            Condition::Within(condition, _) => condition.fault(),
+            _ => None,
+        }
+    }
+
+    /// Returns the node that the condition refers to, if any.
+    pub fn node(&self) -> Option<&Name> {
+        match self {
+            Condition::Leads(node) => Some(node),
+            Condition::Within(condition, _) => condition.node(),
+            _ => None,
+        }
+    }
+}
+
+/// The error for a string that is not a valid [`Condition`].
+#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+#[error(
+    "{0:?} is not a condition (hint: known: \"leader elected\", \"3 leaders elected\", \"n1 \
+     leads\", \"2 nodes lead\", \"1000 ok writes\", \"1000 ok reads\", \"1000 ok operations\", \
+     \"fault 2 injected\", \"fault 2 healed\", \"fault 2 began\", \"fault 2 ended\", \"all nodes \
+     follow\", \"300ms\", \"leader elected or 2s\")"
+)]
+pub struct UnknownCondition(pub(crate) String);
+
+impl FromStr for Condition {
+    type Err = UnknownCondition;
+
+    fn from_str(text: &str) -> Result<Self, UnknownCondition> {
+        let words: Vec<&str> = text.split_whitespace().collect();
+        let number = |word: &str| word.parse::<u64>().ok().filter(|number| *number > 0);
+        let time_ms = |word| u64::try_from(humantime::parse_duration(word).ok()?.as_millis()).ok();
+        let condition = match words[..] {
+            [time] => time_ms(time).map(Condition::Time),
+            [ref first @ .., "or", time] if !first.contains(&"or") => {
+                let both = first.join(" ").parse().ok().zip(time_ms(time));
+                both.map(|(first, limit_ms)| Condition::Within(Box::new(first), limit_ms))
+            }
+            ["all", "nodes", "follow"] => Some(Condition::AllFollow),
+            ["fault", id, "began"] => number(id).map(Condition::Began),
+            ["fault", id, "ended"] => number(id).map(Condition::Ended),
+            ["leader", "elected"] => Some(Condition::Leaders(1)),
+            [count, "leader" | "leaders", "elected"] => number(count).map(Condition::Leaders),
+            [node, "leads"] => Some(Condition::Leads(node.into())),
+            [count, "nodes", "lead"] => number(count).map(Condition::Leading),
+            [count, "ok", "write" | "writes"] => number(count).map(Condition::Writes),
+            [count, "ok", "read" | "reads"] => number(count).map(Condition::Reads),
+            [count, "ok", "operation" | "operations"] => number(count).map(Condition::Operations),
+            ["fault", id, "injected"] => number(id).map(Condition::Injected),
+            ["fault", id, "healed"] => number(id).map(Condition::Healed),
+            _ => None,
+        };
+        condition.ok_or_else(|| UnknownCondition(text.to_owned()))
+    }
+}
+
+impl fmt::Display for Condition {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Condition::Leaders(1) => f.write_str("leader elected"),
+            Condition::Leaders(count) => write!(f, "{count} leaders elected"),
+            Condition::Leads(node) => write!(f, "{node} leads"),
+            Condition::Leading(count) => write!(f, "{count} nodes lead"),
+            Condition::Writes(count) => write!(f, "{count} ok writes"),
+            Condition::Reads(count) => write!(f, "{count} ok reads"),
+            Condition::Operations(count) => write!(f, "{count} ok operations"),
+            Condition::Injected(id) => write!(f, "fault {id} injected"),
+            Condition::Healed(id) => write!(f, "fault {id} healed"),
+            Condition::Began(id) => write!(f, "fault {id} began"),
+            Condition::Ended(id) => write!(f, "fault {id} ended"),
+            Condition::AllFollow => f.write_str("all nodes follow"),
+            Condition::Time(time_ms) => write!(f, "{time_ms}ms"),
+            Condition::Within(condition, limit_ms) => write!(f, "{condition} or {limit_ms}ms"),
+        }
+    }
+}
+
+impl TryFrom<String> for Condition {
+    type Error = UnknownCondition;
+
+    fn try_from(text: String) -> Result<Self, UnknownCondition> {
+        text.parse()
+    }
+}
+
+impl From<Condition> for String {
+    fn from(condition: Condition) -> String {
+        condition.to_string()
+    }
+}
+
+/// The observations of a run so far.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Observed {
+    /// Leader changes since the start. The initial leader does not count.
+    pub leaders: u64,
+    /// The newest leader known.
+    pub leader: Option<Name>,
+    /// The number of nodes that claim leadership.
+    pub leading: u64,
+    /// Updates that took effect.
+    pub ok_writes: u64,
+    /// Reads that were answered.
+    pub ok_reads: u64,
+    /// The faults injected so far.
+    pub injected: BTreeSet<u64>,
+    /// The faults healed so far.
+    pub healed: BTreeSet<u64>,
+}
+
+/// Agenda state that conditions need in addition to [`Observed`].
+#[derive(Debug, Default)]
+pub(crate) struct Progress {
+    pub now_ms: u64,
+    pub began: BTreeSet<u64>,
+    pub ended: BTreeSet<u64>,
+    pub aliases: AliasBindings,
+    pub all_follow: bool,
+}
+
+/// The counts that a condition starts from.
+#[derive(Debug, Clone, Copy, Default)]
+struct Baseline {
+    at_ms: u64,
+    leaders: u64,
+    ok_writes: u64,
+    ok_reads: u64,
+}
+
+impl Baseline {
+    fn new(at_ms: u64, seen: &Observed) -> Self {
+        Baseline {
+            at_ms,
+            leaders: seen.leaders,
+            ok_writes: seen.ok_writes,
+            ok_reads: seen.ok_reads,
+        }
+    }
+
+    fn has_met(&self, condition: &Condition, now: &Observed, progress: &Progress) -> bool {
+        let reads = now.ok_reads.saturating_sub(self.ok_reads);
+        let writes = now.ok_writes.saturating_sub(self.ok_writes);
+        let passed_ms = progress.now_ms.saturating_sub(self.at_ms);
+        match condition {
+            Condition::Leaders(count) => now.leaders.saturating_sub(self.leaders) >= *count,
+            Condition::Leads(node) => {
+                now.leader.is_some() && now.leader.as_ref() == progress.aliases.node(node)
+            }
+            Condition::Leading(count) => now.leading >= *count,
+            Condition::Writes(count) => writes >= *count,
+            Condition::Reads(count) => reads >= *count,
+            Condition::Operations(count) => reads.saturating_add(writes) >= *count,
+            Condition::Injected(id) => now.injected.contains(id),
+            Condition::Healed(id) => now.healed.contains(id),
+            Condition::Began(id) => progress.began.contains(id),
+            Condition::Ended(id) => progress.ended.contains(id),
+            Condition::AllFollow => progress.all_follow,
+            Condition::Time(time_ms) => passed_ms >= *time_ms,
+            Condition::Within(first, limit_ms) => {
+                passed_ms >= *limit_ms || self.has_met(first, now, progress)
+            }
+        }
+    }
+}
+
+/// The way through a sequence of conditions, which every call must pass again. The first counts
+/// from the start, and each later one from the moment its predecessor was met.
+#[derive(Debug, Clone, Default)]
+pub(crate) struct Waiting {
+    /// How many of the conditions are met.
+    pub met: usize,
+    since: Baseline,
+}
+
+impl Waiting {
+    /// Counts from this moment, not from the start of the run.
+    pub fn since(at_ms: u64, seen: &Observed) -> Self {
+        let since = Baseline::new(at_ms, seen);
+        Waiting { met: 0, since }
+    }
+
+    /// Advances with the latest observations, and returns whether all conditions are met.
+    pub fn advance(&mut self, all: &[Condition], now: &Observed, progress: &Progress) -> bool {
+        while let Some(next) = all.get(self.met) {
+            if !self.since.has_met(next, now, progress) {
+                return false;
+            }
+            self.met += 1;
+            self.since = Baseline::new(progress.now_ms, now);
+        }
+        true
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn conditions_round_trip_and_invalid_ones_are_rejected() {
+        for text in [
+            "leader elected",
+            "2 leaders elected",
+            "n1 leads",
+            "2 nodes lead",
+            "1000 ok writes",
+            "1 ok reads",
+            "7 ok operations",
+            "fault 3 injected",
+            "fault 3 healed",
+            "fault 3 began",
+            "fault 3 ended",
+            "all nodes follow",
+            "300ms",
+            "leader@old leads or 1500ms",
+        ] {
+            let condition: Condition = text.parse().expect(text);
+            assert_eq!(condition.to_string(), text);
+        }
+        for wrong in [
+            "",
+            "leader",
+            "0 ok writes",
+            "ok writes",
+            "fault healed",
+            "x ok reads",
+            "leads",
+            "0 nodes lead",
+            "300",
+            "or 1s",
+            "leader elected or n1 leads",
+            "leader elected or 1s or 2s",
+        ] {
+            let error = wrong.parse::<Condition>().expect_err(wrong);
+            assert!(
+                error
+                    .to_string()
+                    .contains("hint: known: \"leader elected\"")
+            );
+        }
+    }
+
+    /// Feeds in `seen` step by step and checks that the conditions are met at step `met_at`.
+    fn check(conditions: &[&str], seen: &[(u64, u64, u64, &[u64])], met_at: Option<usize>) {
+        let conditions: Vec<Condition> = conditions
+            .iter()
+            .map(|text| text.parse().expect("a condition"))
+            .collect();
+        let mut waiting = Waiting::default();
+        let found = seen.iter().position(|(leaders, writes, reads, healed)| {
+            waiting.advance(
+                &conditions,
+                &Observed {
+                    leaders: *leaders,
+                    leader: Some(format!("n{leaders}").into()),
+                    leading: *reads,
+                    ok_writes: *writes,
+                    ok_reads: *reads,
+                    injected: BTreeSet::new(),
+                    healed: healed.iter().copied().collect(),
+                },
+                &Progress::default(),
+            )
+        });
+        assert_eq!(found, met_at, "{conditions:?}");
+    }
+
+    #[test]
+    fn each_condition_counts_from_the_one_before() {
+        check(&[], &[(0, 0, 0, &[])], Some(0));
+        check(
+            &["10 ok writes"],
+            &[(0, 9, 99, &[]), (0, 10, 99, &[])],
+            Some(1),
+        );
+        check(
+            &["10 ok reads"],
+            &[(0, 99, 9, &[]), (0, 99, 11, &[])],
+            Some(1),
+        );
+        check(
+            &["10 ok operations"],
+            &[(0, 5, 4, &[]), (0, 5, 5, &[])],
+            Some(1),
+        );
+        check(
+            &["leader elected", "10 ok writes"],
+            &[
+                (0, 50, 0, &[]),
+                (1, 60, 0, &[]),
+                (1, 69, 0, &[]),
+                (1, 70, 0, &[]),
+            ],
+            Some(3),
+        );
+        // Only the current leader matters, not when it was elected.
+        check(
+            &["10 ok writes", "n2 leads"],
+            &[(2, 9, 0, &[]), (1, 10, 0, &[]), (2, 10, 0, &[])],
+            Some(2),
+        );
+        check(
+            &["10 ok writes", "n2 leads"],
+            &[(2, 9, 0, &[]), (2, 10, 0, &[])],
+            Some(1),
+        );
+        check(
+            &["10 ok writes", "2 nodes lead"],
+            &[(0, 9, 2, &[]), (0, 10, 1, &[]), (0, 10, 2, &[])],
+            Some(2),
+        );
+        check(
+            &["fault 2 healed", "leader elected"],
+            &[(3, 0, 0, &[]), (3, 0, 0, &[2]), (4, 0, 0, &[2])],
+            Some(2),
+        );
+        check(
+            &["leader elected", "leader elected"],
+            &[(1, 0, 0, &[]), (1, 0, 0, &[])],
+            None,
+        );
+    }
+}
