@@ -10,7 +10,7 @@ use crate::aim::Prepared;
 use crate::kinds::common::{Effect, FaultKind, Holds, Site};
 use crate::kinds::{Action, Kind};
 use crate::schedule::Planned;
-use crate::target::{Name, Target};
+use crate::target::{Name, Target, TargetError};
 
 /// Tracks the active faults. The controller's walker calls [`begin`](Injector::begin),
 /// [`inject`](Injector::inject) and later [`heal`](Injector::heal), and records the event that each
@@ -129,11 +129,14 @@ impl Injector {
                 self.active.push(active);
                 event
             }
-            Err(why) => Fault {
-                evidence: Value::Map(vec![("errors".into(), Value::List(vec![why.into()]))]),
-                effective: Some(false),
-                ..active.event(FaultPhase::Error, &Effect::default())
-            },
+            Err(why) => {
+                let refused = Effect {
+                    effective: Some(false),
+                    errors: vec![TargetError(why)],
+                    ..Effect::default()
+                };
+                active.event(FaultPhase::Error, &refused)
+            }
         }
     }
 

@@ -1,6 +1,6 @@
 //! Scenarios: sequences of faults that are known to break consensus systems, with parameters drawn from the seed.
 //!
-//! A scenario is a function that writes a [`Script`], and one line here.
+//! A scenario is a function that writes a `Script`, and one line here.
 
 mod disks;
 mod draw;

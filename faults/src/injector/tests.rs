@@ -4,9 +4,10 @@ use histories::FaultPhase::{Begin, Error, Heal, Inject};
 
 use super::*;
 use crate::aim::{Role, Shape};
-use crate::kinds::{Command, Kill, Partition, Pause};
-use crate::target::Resource;
+use crate::evidence::Parameters;
+use crate::kinds::{Command, IoError, Kill, Partition, Pause};
 use crate::target::fake::{Fake, NodeState};
+use crate::target::{DiskOperation, Resource};
 
 mod disks;
 mod network;
@@ -67,6 +68,35 @@ fn the_undo_is_written_before_anything_is_done() {
     let rest = ["kill n1", "start n1", r#"{"note":"done","id":7}"#];
     assert_eq!(cluster.log.lines()[1..], rest);
     assert!(injector.ledger().open().is_empty());
+}
+
+#[test]
+fn recorded_parameters_are_read_back_as_types() {
+    let cluster = Fake::new(2);
+    let mut injector = injector(&cluster);
+    let partition = Action::Partition(Partition {
+        flap_period_ms: 40,
+        ..Partition::default()
+    });
+    let event = begin_and_inject(&mut injector, 1, partition, &cluster);
+    let read = Parameters::of(&event.parameters);
+    assert_eq!((read.shape, read.flap_period_ms), (Some(Shape::One), 40));
+    assert_eq!(
+        read.cut,
+        [("n1".into(), "n2".into()), ("n2".into(), "n1".into())]
+    );
+
+    let event = begin_and_inject(
+        &mut injector,
+        2,
+        Action::IoError(IoError::default()),
+        &cluster,
+    );
+    let read = Parameters::of(&event.parameters);
+    assert_eq!(
+        (read.shape, read.operation),
+        (None, Some(DiskOperation::Fsync))
+    );
 }
 
 #[test]

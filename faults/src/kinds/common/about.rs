@@ -88,6 +88,7 @@ pub(crate) enum Data {
     Corrupted,
 }
 
+#[doc(hidden)]
 impl Kind {
     /// Checks that the cluster supports this kind of fault.
     ///
@@ -194,5 +195,30 @@ impl Kind {
     pub fn needs_only_messages(self) -> bool {
         let needs = &self.about().needs;
         matches!(needs, Needs::Nothing | Needs::Cuts | Needs::Messages(_))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn all_that(property: fn(Kind) -> bool) -> String {
+        let kinds = Kind::ALL.iter().filter(|kind| property(**kind));
+        Vec::from_iter(kinds.map(|kind| kind.name())).join(" ")
+    }
+
+    /// A fault that is wrongly among these hides a failure, or invents one.
+    #[test]
+    fn only_these_faults_change_a_verdict() {
+        assert_eq!(
+            all_that(Kind::may_end_nodes),
+            "memory-limit fd-limit bit-flip io-error disk-full"
+        );
+        assert_eq!(all_that(Kind::damage_lasts), "bit-flip");
+        assert_eq!(all_that(Kind::loses_synced_data), "bit-flip lying-fsync");
+        assert_eq!(
+            all_that(Kind::silences_nodes),
+            "kill pause reboot power-loss"
+        );
     }
 }
