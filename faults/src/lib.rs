@@ -32,7 +32,8 @@ pub mod schedule;
 #[doc(hidden)]
 pub mod target;
 
-#[doc(hidden)]
+// Rustdoc would inline what a glob takes from a private module, even if it is hidden.
+#[doc(hidden, no_inline)]
 pub use compat::*;
 #[doc(hidden)]
 pub use names::UnknownName;
