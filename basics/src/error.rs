@@ -72,6 +72,11 @@ impl Error {
         self.kind
     }
 
+    /// Returns what failed, without the source and the hint.
+    pub fn message(&self) -> &str {
+        &self.message
+    }
+
     /// Returns what the user can do, if that is known.
     pub fn hint(&self) -> Option<&str> {
         self.hint.as_deref()
