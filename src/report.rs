@@ -12,6 +12,8 @@ pub(crate) mod messages;
 pub(crate) mod operations;
 pub(crate) mod progress;
 pub(crate) mod serve;
+#[cfg(test)]
+pub(crate) mod tests;
 pub(crate) mod text;
 pub(crate) mod transactions;
 
