@@ -1,11 +1,10 @@
-//! Renders a verdict as text, JSON, JUnit XML or HTML. Each report is a pure function of the run
+//! Renders a verdict as text, JSON or HTML. Each report is a pure function of the run
 //! folder's contents.
 
 pub(crate) mod colour;
 pub(crate) mod context;
 pub(crate) mod html;
 pub(crate) mod json;
-pub(crate) mod junit;
 pub(crate) mod lamport;
 pub(crate) mod markdown;
 pub(crate) mod messages;

@@ -1,5 +1,6 @@
 //! Released names of reports.
 
+pub use super::search::junit;
 pub use crate::report::write;
 
 pub mod context {
@@ -14,10 +15,6 @@ pub mod html {
 
 pub mod json {
     pub use crate::report::json::{Document, RunDocument, to_text};
-}
-
-pub mod junit {
-    pub use crate::report::junit::{render, render_campaign, render_known, render_zoo};
 }
 
 pub mod lamport {
