@@ -1,19 +1,18 @@
 //! The client interface to a system under test.
 
 use std::pin::Pin;
-use std::sync::Arc;
 
-use histories::{Position, Value};
+use histories::Position;
 
-use crate::Invocation;
+use crate::operation::{Completion, Invocation};
 
 /// A client with one connection, one operation in flight and no hidden retries.
 ///
 /// # Contract
-/// - Return [`Outcome::Fail`] only if the operation did not take effect and never will. Any
+/// - Return [`Fail`](crate::Outcome::Fail) only if the operation did not take effect and never will. Any
 ///   uncertain case, such as a timeout, a connection reset or an unrecognized response, is
-///   [`Outcome::Info`].
-/// - A negative response (different value, missing key) is an observation: [`Outcome::Ok`].
+///   [`Info`](crate::Outcome::Info).
+/// - A negative response (different value, missing key) is an observation: [`Ok`](crate::Outcome::Ok).
 /// - List every node tried in the completion's path.
 /// - Enforce a timeout on every operation.
 pub trait Client: Send {
@@ -56,28 +55,4 @@ pub trait Client: Send {
     fn keep_to(&mut self, _node: Option<&str>, _stale: bool) -> bool {
         false
     }
-}
-
-/// The outcome of an operation and the nodes it went to.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Completion {
-    /// The outcome.
-    pub outcome: Outcome,
-    /// The last node contacted.
-    pub node: Option<Arc<str>>,
-    /// Every node tried, in order, including redirects and retries. Empty after a single attempt.
-    pub path: Vec<Arc<str>>,
-    /// The reason for a failed or unknown outcome.
-    pub error: Option<Arc<str>>,
-}
-
-/// The outcome of an operation.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub enum Outcome {
-    /// It took effect, with this result.
-    Ok(Value),
-    /// It did not and never will take effect.
-    Fail,
-    /// Unknown.
-    Info,
 }

@@ -1,16 +1,16 @@
-//! The workload and generator traits, and the list of workloads.
+//! What the driver of a run asks of a workload and its generators.
 
 use std::sync::Arc;
 
 use histories::Value;
 
-use crate::{
-    APPEND, BANK, BROADCAST, COUNTER, FENCED_LOCK, KeyRing, Kv, LEADER_ELECTION, LIST_APPEND, LOCK,
-    Mix, Options, Outcome, QUEUE, RW_REGISTER, Register, SET, TransactionOptions, UNIQUE_IDS,
-    Watch,
-};
+use crate::keys::KeyRing;
+use crate::operation::{Invocation, Outcome};
+use crate::options::{Mix, Options, TransactionOptions};
 
 /// A mix of operations, and the model that checks their results.
+///
+/// [`WorkloadKind`](crate::kinds::WorkloadKind) implements it, and so do Maelstrom's challenges.
 pub trait Workload: Sync + std::fmt::Debug {
     /// Its name.
     fn name(&self) -> &'static str;
@@ -118,7 +118,8 @@ pub trait Generator: Send {
         None
     }
 
-    /// Switches to this mix, if the workload [has one](Workload::has_mix).
+    /// Switches to this mix, if the workload has one.
+    #[doc(hidden)]
     fn set_mix(&mut self, _mix: Mix) {}
 }
 
@@ -131,79 +132,4 @@ pub struct Context {
     pub clients: u32,
     /// The keys in use, shared by all clients of the run.
     pub keys: Arc<KeyRing>,
-}
-
-/// An operation to invoke, as recorded in the history's `invoke` event.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Invocation {
-    /// The operation's name.
-    pub f: Arc<str>,
-    /// The key it acts on.
-    pub key: Option<Value>,
-    /// Its argument.
-    pub value: Value,
-}
-
-impl Invocation {
-    /// Whether it is a transaction whose steps all read.
-    pub fn is_read_only_txn(&self) -> bool {
-        &*self.f == "txn" && self.value.as_list().is_some_and(crate::txn::is_read_only)
-    }
-}
-
-/// Every workload.
-pub const ALL: [&dyn Workload; 15] = [
-    &Register,
-    &Kv,
-    &SET,
-    &APPEND,
-    &QUEUE,
-    &LOCK,
-    &FENCED_LOCK,
-    &LEADER_ELECTION,
-    &COUNTER,
-    &UNIQUE_IDS,
-    &BROADCAST,
-    &Watch,
-    &BANK,
-    &LIST_APPEND,
-    &RW_REGISTER,
-];
-
-/// The error for an unknown workload name.
-#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-#[error("unknown workload {name:?} (known: {})", ALL.map(Workload::name).join(", "))]
-pub struct UnknownWorkload {
-    /// The name as it was given.
-    pub name: String,
-}
-
-/// Looks up a workload by name.
-///
-/// # Errors
-/// Fails if the name is unknown.
-pub fn by_name(name: &str) -> Result<&'static dyn Workload, UnknownWorkload> {
-    let found = ALL.into_iter().find(|workload| workload.name() == name);
-    found.ok_or_else(|| UnknownWorkload {
-        name: name.to_owned(),
-    })
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn lookup_finds_every_workload_and_rejects_unknown_names() {
-        for workload in ALL {
-            let found = by_name(workload.name()).expect("it is in the list");
-            assert_eq!(
-                (found.name(), found.model()),
-                (workload.name(), workload.model())
-            );
-        }
-        let error = by_name("regiser").expect_err("an unknown name").to_string();
-        let expected = "unknown workload \"regiser\" (known: register, kv, set, append,";
-        assert!(error.starts_with(expected), "{error}");
-    }
 }

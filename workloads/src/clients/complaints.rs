@@ -1,6 +1,9 @@
 //! Client errors that are not outcomes of operations.
 
-use std::sync::{Arc, Mutex, PoisonError};
+use std::panic::{RefUnwindSafe, UnwindSafe};
+use std::sync::Arc;
+
+use parking_lot::Mutex;
 
 /// Errors in the clients themselves, such as a program that fails to start or violates the
 /// protocol. A run with broken clients says nothing about the system. All clients of a run share
@@ -17,13 +20,17 @@ impl PartialEq for Complaints {
 
 impl Eq for Complaints {}
 
+// A panic cannot leave the list half changed.
+impl UnwindSafe for Complaints {}
+impl RefUnwindSafe for Complaints {}
+
 /// Later complaints are dropped: the first few explain the problem.
 const COMPLAINTS_MAX: usize = 20;
 
 impl Complaints {
     /// Adds a complaint, unless it is a duplicate or the list is full.
     pub fn add(&self, complaint: String) {
-        let mut complaints = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut complaints = self.0.lock();
         if complaints.len() < COMPLAINTS_MAX && !complaints.contains(&complaint) {
             complaints.push(complaint);
         }
@@ -31,7 +38,6 @@ impl Complaints {
 
     /// Returns the first complaint, if any.
     pub fn first(&self) -> Option<String> {
-        let complaints = self.0.lock().unwrap_or_else(PoisonError::into_inner);
-        complaints.first().cloned()
+        self.0.lock().first().cloned()
     }
 }

@@ -38,15 +38,18 @@ use std::pin::Pin;
 use std::sync::Arc;
 use std::time::Duration;
 
+use checkers::Consistency;
 use histories::{Position, Value};
 use serde::{Deserialize, Serialize};
 use serde_json::Value as Json;
 use tokio::time::Instant;
 
-use crate::clients::data::{element_text, elements_in, number_in, text_of};
 use crate::clients::http::Line;
+use crate::clients::protocol::{Protocol, Setting};
 use crate::clients::route::{FAIL_PAUSE_MS, Route};
-use crate::clients::{Class, Data, Node};
+use crate::clients::text::{element_text, elements_in, number_in, text_of};
+use crate::clients::{Data, Effect, Node};
+use crate::kinds::WorkloadKind;
 use crate::{Client, Completion, Invocation};
 use keeper::LeaseRenewer;
 use request::Condition;
@@ -89,14 +92,50 @@ impl Default for EtcdOptions {
     }
 }
 
-impl EtcdOptions {
-    /// Returns the checkers' name for the isolation level that etcd documents. A node's local state
-    /// may be stale, but it is always a state that once existed.
-    pub fn promise(&self) -> &'static str {
-        match self.serializable {
-            true => "serializable",
-            false => "strict-serializable",
-        }
+impl Protocol for EtcdOptions {
+    fn name() -> &'static str {
+        "etcd"
+    }
+
+    fn performs(&self, workload: &WorkloadKind, _f: &str) -> bool {
+        use Data::*;
+        matches!(
+            workload.data,
+            Some(
+                Register
+                    | Kv
+                    | Set
+                    | List
+                    | Counter
+                    | Lock
+                    | FencedLock
+                    | Watch
+                    | Lists
+                    | Registers
+            )
+        )
+    }
+
+    /// A node's local state may be stale, but it is always a state that once existed.
+    fn promise(&self) -> Option<Consistency> {
+        Some(match self.serializable {
+            true => Consistency::Serializable,
+            false => Consistency::StrictSerializable,
+        })
+    }
+
+    fn client(&self, number: u32, setting: &Setting) -> Box<dyn Client> {
+        let options = EtcdOptions {
+            data: setting.data(),
+            timeout_ms: setting.timeout_ms,
+            ..self.clone()
+        };
+        Box::new(Etcd::new(
+            setting.seed,
+            number,
+            setting.nodes.clone(),
+            options,
+        ))
     }
 }
 
@@ -117,7 +156,7 @@ pub struct Etcd {
 }
 
 /// The result of one step. An error is the outcome of the whole operation.
-type Step<T> = Result<T, Class>;
+type Step<T> = Result<T, Effect>;
 
 impl Etcd {
     /// Creates client number `client` for a run with this seed and these nodes.
@@ -166,10 +205,10 @@ impl Etcd {
             }
         };
         let lost_conflict = call.lost_conflict;
-        let class = done.map_or_else(|class| class, Class::Done);
+        let effect = done.map_or_else(|effect| effect, Effect::Done);
         match lost_conflict {
-            true => self.route.complete_without_pause(place, class),
-            false => self.route.complete(place, class).await,
+            true => self.route.complete_without_pause(place, effect),
+            false => self.route.complete(place, effect).await,
         }
     }
 
@@ -242,7 +281,7 @@ impl Call<'_> {
 
     /// Like `send`, for a request without side effects. A missing response is a definite failure.
     async fn send_read(&mut self, path: &str, body: &Json) -> Step<Json> {
-        self.send(path, body).await.map_err(Class::for_read)
+        self.send(path, body).await.map_err(Effect::for_read)
     }
 
     async fn read(&mut self, key: &str, serializable: bool) -> Step<Option<answer::Found>> {
@@ -303,14 +342,14 @@ impl Call<'_> {
                 Some(found) => (Some(found.text()?), found.revision),
                 None => (None, 0),
             };
-            let new = change(text).map_err(Class::NotDone)?;
+            let new = change(text).map_err(Effect::NotDone)?;
             let condition = Condition::Revision(key, revision);
             if self.put_if(&condition, request::put(key, &new, 0)).await?.0 {
                 return Ok(());
             }
         }
         let why = format!("it was changed concurrently in all {ATTEMPTS_MAX} attempts");
-        Err(Class::NotDone(why))
+        Err(Effect::NotDone(why))
     }
 }
 
@@ -324,7 +363,7 @@ async fn follow(
     let from = match &invocation.value {
         Value::Nil => None,
         Value::Int(from @ 1..) => Some(*from),
-        other => return Err(Class::NotDone(format!("a watch from {other} on"))),
+        other => return Err(Effect::NotDone(format!("a watch from {other} on"))),
     };
     let key = key_of(invocation)?;
     watches.piece(call, key, from, place).await
@@ -333,7 +372,7 @@ async fn follow(
 fn key_of(invocation: &Invocation) -> Step<&str> {
     let key = invocation.key.as_ref().and_then(Value::as_text);
     key.filter(|key| !key.is_empty())
-        .ok_or_else(|| Class::NotDone("the key is not a string".to_owned()))
+        .ok_or_else(|| Effect::NotDone("the key is not a string".to_owned()))
 }
 
 async fn perform(
@@ -344,7 +383,7 @@ async fn perform(
 ) -> Step<Value> {
     let Invocation { f, value, .. } = invocation;
     let key = key_of(invocation)?;
-    let refusal = || Class::NotDone(format!("a {f} of the value {value}"));
+    let refusal = || Effect::NotDone(format!("a {f} of the value {value}"));
     let text = |value: &Value| text_of(value).ok_or_else(refusal);
     let serializable = options.serializable;
     match (options.data, &**f) {
@@ -436,7 +475,7 @@ async fn perform(
             let workload = data.workload();
             let why =
                 format!("the client of etcd has no operation {f} for the workload {workload}");
-            Err(Class::NotDone(why))
+            Err(Effect::NotDone(why))
         }
     }
 }
@@ -519,6 +558,6 @@ async fn release(call: &mut Call<'_>, key: &str, held: &mut Vec<Held>) -> Step<V
 }
 
 /// Returns the outcome for a stored value that no client of this run could have written.
-fn odd(text: &str) -> Class {
-    Class::Unknown(format!("unexpected value {}", answer::quoted(text)))
+fn odd(text: &str) -> Effect {
+    Effect::Unknown(format!("unexpected value {}", answer::quoted(text)))
 }

@@ -11,6 +11,7 @@ mod steps;
 mod stream;
 #[cfg(test)]
 mod tests;
+mod validate;
 
 pub use client::Http;
 pub use line::{Line, Reply, Request};

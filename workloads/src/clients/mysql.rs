@@ -16,12 +16,15 @@ mod tests;
 use std::pin::Pin;
 use std::sync::Arc;
 
+use checkers::Consistency;
 use histories::Position;
 use serde::{Deserialize, Serialize};
 
 use super::route::{FAIL_PAUSE_MS, Route};
 use super::sql::{Dialect, Isolation, Pool, Routing, Script, Shape, Syntax};
 use super::{Data, Node};
+use crate::clients::protocol::{Protocol, Setting};
+use crate::kinds::WorkloadKind;
 use crate::{Client, Completion, Invocation};
 use session::Session;
 
@@ -65,9 +68,44 @@ impl Default for MysqlOptions {
 
 impl MysqlOptions {
     /// Returns the SQL for transactions on this data type.
-    pub(crate) fn script(&self, data: Data) -> Script {
+    fn sql(&self, data: Data) -> Script {
         let levels = [self.isolation, self.isolation.of_reads(self.read_replicas)];
         Script::new(Syntax::Mysql, &self.shape, data, levels)
+    }
+}
+
+impl Protocol for MysqlOptions {
+    fn name() -> &'static str {
+        "mysql"
+    }
+
+    fn performs(&self, workload: &WorkloadKind, f: &str) -> bool {
+        match workload.data {
+            Some(Data::Register) => matches!(f, "read" | "write" | "cas"),
+            Some(Data::Lists | Data::Registers) => f == "txn",
+            _ => false,
+        }
+    }
+
+    fn promise(&self) -> Option<Consistency> {
+        let level = self.isolation.of_reads(self.read_replicas);
+        Some(self.dialect.promise(Syntax::Mysql, level))
+    }
+
+    fn script(&self, data: Data) -> Option<Script> {
+        Some(self.sql(data))
+    }
+
+    fn client(&self, number: u32, setting: &Setting) -> Box<dyn Client> {
+        let (nodes, data) = (setting.nodes.clone(), setting.data());
+        Box::new(Mysql::new(
+            setting.seed,
+            number,
+            nodes,
+            data,
+            setting.timeout_ms,
+            self.clone(),
+        ))
     }
 }
 
@@ -92,7 +130,7 @@ impl Mysql {
         let route = Route::new(seed, client, nodes, options.fail_pause_ms);
         let routing = Routing::new(options.dialect.any_node_writes, options.read_replicas);
         Mysql {
-            pool: Pool::new(route, routing, data, options.script(data)),
+            pool: Pool::new(route, routing, data, options.sql(data)),
             timeout_ms,
             options,
         }

@@ -12,18 +12,10 @@
 //!   the operation's interval.
 //! - An operation has the position of its last request, which decided it.
 //!
-//! | workload | text |
-//! |---|---|
-//! | `set`, `append`, `broadcast`, `queue` | the elements, each followed by a space |
-//! | `lock`, `fenced-lock` | the last token, and the holder if it is held |
-//! | `counter` | the number |
-//! | `unique-ids` | the count of ids issued from this key; a process uses one of [`NUMBERS`] keys |
-//! | `bank` | the balances |
-//! | `leader-election` | the term and its leader |
+//! Each workload's own file says how it is kept as a string.
 
 #[cfg(test)]
 mod tests;
-mod texts;
 
 use std::pin::Pin;
 use std::sync::Arc;
@@ -31,38 +23,27 @@ use std::sync::Arc;
 use histories::{Position, Value};
 
 use crate::clients::Factory;
+#[doc(hidden)]
+pub use crate::compat::over_kv::*;
+use crate::kinds::WorkloadKind;
+use crate::kinds::over_kv::{Change, Plan, Step};
 use crate::{Client, Completion, Invocation, Outcome};
-use texts::{Change, Plan, Step, plan};
 
 /// The maximum number of read-and-swap attempts per operation.
 pub const ATTEMPTS_MAX: u32 = 20;
 
-/// The number of keys that issue ids. They issue disjoint ids, and spread the contention.
-pub const NUMBERS: u64 = 4;
+/// The operations of the workload `kv` that the store must perform.
+pub(super) const NEEDED: [&str; 3] = ["get", "append", "cas"];
 
-/// The workloads that this adapter supports.
-pub const WORKLOADS: [&str; 10] = [
-    "set",
-    "append",
-    "broadcast",
-    "queue",
-    "lock",
-    "fenced-lock",
-    "counter",
-    "unique-ids",
-    "bank",
-    "leader-election",
-];
-
-/// Adapts key-value clients to this workload. They must support `get`, `append` and `cas` as in the
-/// workload `kv`. Returns `None` if the workload is not in [`WORKLOADS`].
-pub fn factory(workload: &str, stores: Box<dyn Factory>) -> Option<Box<dyn Factory>> {
-    let workload = WORKLOADS.into_iter().find(|known| *known == workload)?;
-    let adapted = move |number| adapt(workload, stores.client(number));
-    Some(Box::new(adapted))
+/// Adapts key-value clients to this workload.
+pub(crate) fn adapt_all(
+    workload: &'static WorkloadKind,
+    stores: Box<dyn Factory>,
+) -> Box<dyn Factory> {
+    Box::new(move |number| adapt(workload, stores.client(number)))
 }
 
-fn adapt(workload: &'static str, store: Box<dyn Client>) -> Box<dyn Client> {
+fn adapt(workload: &'static WorkloadKind, store: Box<dyn Client>) -> Box<dyn Client> {
     Box::new(OverKv {
         workload,
         store,
@@ -73,7 +54,7 @@ fn adapt(workload: &'static str, store: Box<dyn Client>) -> Box<dyn Client> {
 
 /// A client that implements a data structure on a key-value client.
 struct OverKv {
-    workload: &'static str,
+    workload: &'static WorkloadKind,
     store: Box<dyn Client>,
     process: u64,
     position: Position,
@@ -119,15 +100,15 @@ impl Client for OverKv {
 impl OverKv {
     async fn operate(&mut self, invocation: &Invocation) -> Completion {
         let mut trail = Trail::default();
-        let key = invocation.key.clone();
-        // `generate` has no key. Its ids come from a few counters.
-        let key = key.unwrap_or_else(|| texts::numbers_key(self.process));
-        match plan(self.workload, invocation, self.process) {
-            Ok(Plan::Append(text)) => {
+        let Invocation { f, key, value } = invocation;
+        let key = key.clone().unwrap_or_default();
+        let planner = self.workload.over_kv;
+        match planner.and_then(|plan| plan(f, value, self.process)) {
+            Some(Plan::Append(text)) => {
                 let completion = self.call("append", &key, text.into(), &mut trail).await;
                 trail.finish(completion.outcome, completion.error)
             }
-            Ok(Plan::Read(read)) => {
+            Some(Plan::Read(read)) => {
                 let completion = self.call("get", &key, Value::Nil, &mut trail).await;
                 let Outcome::Ok(found) = &completion.outcome else {
                     return trail.finish(completion.outcome, completion.error);
@@ -137,8 +118,16 @@ impl OverKv {
                     None => trail.malformed_value(found),
                 }
             }
-            Ok(Plan::Change(change)) => self.change(&key, &change, trail).await,
-            Err(why) => trail.finish(Outcome::Fail, Some(why.into())),
+            Some(Plan::Change { key: own, change }) => {
+                self.change(&own.unwrap_or(key), &change, trail).await
+            }
+            None => {
+                let why = match self.workload.required().any(|known| known == &**f) {
+                    true => format!("{f} of {value} cannot be kept as text"),
+                    false => format!("the workload {} has no operation {f}", self.workload.name),
+                };
+                trail.finish(Outcome::Fail, Some(why.into()))
+            }
         }
     }
 

@@ -32,13 +32,16 @@ mod tests;
 use std::pin::Pin;
 use std::sync::Arc;
 
+use checkers::Consistency;
 use histories::{Position, Value};
 use serde::{Deserialize, Serialize};
 
+use crate::clients::protocol::{Invalid, Protocol, Setting};
 use crate::clients::route::{FAIL_PAUSE_MS, Route};
 pub use crate::clients::sql::Isolation;
 use crate::clients::sql::{Dialect, Pool, Routing, Script, Shape, Syntax};
 use crate::clients::{Data, Node};
+use crate::kinds::WorkloadKind;
 use crate::{Client, Completion, Invocation};
 use session::Session;
 
@@ -90,9 +93,54 @@ impl Default for PostgresOptions {
 
 impl PostgresOptions {
     /// Returns the SQL for transactions on this data type.
-    pub(crate) fn script(&self, data: Data) -> Script {
+    fn sql(&self, data: Data) -> Script {
         let levels = [self.isolation, self.isolation.of_reads(self.read_replicas)];
         Script::new(Syntax::Postgres, &self.shape, data, levels)
+    }
+}
+
+impl Protocol for PostgresOptions {
+    fn name() -> &'static str {
+        "postgres"
+    }
+
+    fn performs(&self, workload: &WorkloadKind, _f: &str) -> bool {
+        use Data::*;
+        matches!(
+            workload.data,
+            Some(Register | Kv | Set | List | Counter | Bank | Lists | Registers)
+        )
+    }
+
+    fn promise(&self) -> Option<Consistency> {
+        let level = self.isolation.of_reads(self.read_replicas);
+        Some(self.dialect.promise(Syntax::Postgres, level))
+    }
+
+    fn validate(&self) -> Result<(), Invalid> {
+        if self.read_replicas && self.shape.for_update {
+            let invalid = Invalid::new("shape.for_update", "a standby cannot lock rows");
+            return Err(invalid.with_hint("leave out this or read_replicas"));
+        }
+        Ok(())
+    }
+
+    fn script(&self, data: Data) -> Option<Script> {
+        Some(self.sql(data))
+    }
+
+    fn client(&self, number: u32, setting: &Setting) -> Box<dyn Client> {
+        let options = PostgresOptions {
+            data: setting.data(),
+            timeout_ms: setting.timeout_ms,
+            ..self.clone()
+        };
+        Box::new(Postgres::new(
+            setting.seed,
+            number,
+            setting.nodes.clone(),
+            options,
+        ))
     }
 }
 
@@ -109,7 +157,7 @@ impl Postgres {
         let route = Route::new(seed, client, nodes, options.fail_pause_ms);
         let routing = Routing::new(options.dialect.any_node_writes, options.read_replicas);
         Postgres {
-            pool: Pool::new(route, routing, options.data, options.script(options.data)),
+            pool: Pool::new(route, routing, options.data, options.sql(options.data)),
             options,
         }
     }

@@ -34,12 +34,15 @@ use std::path::PathBuf;
 use std::pin::Pin;
 use std::sync::Arc;
 
+use checkers::Consistency;
 use histories::Position;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 
+use crate::clients::protocol::{Invalid, Protocol, Setting};
 use crate::clients::route::{FAIL_PAUSE_MS, pause_if_failed};
 use crate::clients::{Complaints, Node, log_position, transaction};
+use crate::kinds::{self, WorkloadKind};
 use crate::{Client, Completion, Invocation, Outcome};
 use answer::{Ability, Answer, Kind};
 use running::{RequestError, Running};
@@ -83,6 +86,48 @@ impl Default for ProgramOptions {
             fail_pause_ms: FAIL_PAUSE_MS,
             complaints: Complaints::default(),
         }
+    }
+}
+
+impl Protocol for ProgramOptions {
+    fn name() -> &'static str {
+        "program"
+    }
+
+    fn performs(&self, _workload: &WorkloadKind, _f: &str) -> bool {
+        true
+    }
+
+    fn promise(&self) -> Option<Consistency> {
+        None
+    }
+
+    fn validate(&self) -> Result<(), Invalid> {
+        if self.command.is_empty() {
+            let invalid = Invalid::new("command", "it is empty");
+            return Err(invalid.with_hint("the program and its arguments"));
+        }
+        Ok(())
+    }
+
+    fn command(&self) -> Option<&[String]> {
+        Some(&self.command)
+    }
+
+    fn client(&self, number: u32, setting: &Setting) -> Box<dyn Client> {
+        let options = ProgramOptions {
+            timeout_ms: setting.timeout_ms,
+            workload: setting.workload.clone(),
+            complaints: setting.complaints.clone(),
+            log: Some(setting.log_folder.join(format!("client-{number}.log"))),
+            ..self.clone()
+        };
+        Box::new(Program::new(
+            setting.seed,
+            number,
+            setting.nodes.clone(),
+            options,
+        ))
     }
 }
 
@@ -223,7 +268,8 @@ impl Program {
             Kind::Ok => match answer.value {
                 Some(value) => {
                     if f == "txn" {
-                        let data = self.options.workload.parse().unwrap_or_default();
+                        let workload = kinds::find(&self.options.workload);
+                        let data = workload.and_then(|it| it.data).unwrap_or_default();
                         let checked = transaction::check_answer(data, &invocation.value, &value);
                         checked.map_err(|why| {
                             RequestError::Invalid(format!("an ok txn with {why}"))

@@ -33,13 +33,16 @@ use std::pin::Pin;
 use std::sync::Arc;
 use std::time::Duration;
 
+use checkers::Consistency;
 use histories::Position;
 use serde::{Deserialize, Serialize};
 use tokio::time::{Instant, sleep_until};
 
 use crate::clients::http::Line;
+use crate::clients::protocol::{Protocol, Setting};
 use crate::clients::route::{FAIL_PAUSE_MS, Route, pause_if_failed};
-use crate::clients::{Class, Node};
+use crate::clients::{Data, Effect, Node};
+use crate::kinds::WorkloadKind;
 use crate::{Client, Completion, Invocation, Outcome};
 use answer::{Request, Session, Verdict};
 
@@ -79,6 +82,34 @@ impl Default for RaftKvOptions {
             sessions: true,
             fail_pause_ms: FAIL_PAUSE_MS,
         }
+    }
+}
+
+impl Protocol for RaftKvOptions {
+    fn name() -> &'static str {
+        "raft-kv"
+    }
+
+    fn performs(&self, workload: &WorkloadKind, _f: &str) -> bool {
+        use Data::*;
+        matches!(workload.data, Some(Register | Kv | Lists | Registers))
+    }
+
+    fn promise(&self) -> Option<Consistency> {
+        None
+    }
+
+    fn client(&self, number: u32, setting: &Setting) -> Box<dyn Client> {
+        let options = RaftKvOptions {
+            timeout_ms: setting.timeout_ms,
+            ..self.clone()
+        };
+        Box::new(RaftKv::new(
+            setting.seed,
+            number,
+            setting.nodes.clone(),
+            options,
+        ))
     }
 }
 
@@ -145,19 +176,19 @@ impl RaftKv {
                 .await
             {
                 // The session remembers this, so that no other attempt takes effect either.
-                Class::Done(value) if request.is_aborted(&value) => {
+                Effect::Done(value) if request.is_aborted(&value) => {
                     let why = "aborted: a key was changed before it could commit";
                     return trail.complete(Outcome::Fail, Some(why.to_owned()));
                 }
-                Class::Done(value) => {
+                Effect::Done(value) => {
                     let stale = self.route.is_stale() && request.is_read();
                     self.position = answer::position(|name| self.line.header(name), stale);
                     return trail.complete(Outcome::Ok(value), None);
                 }
-                Class::NotDone(why) if errors.is_empty() => {
+                Effect::NotDone(why) if errors.is_empty() => {
                     return self.refuse(trail, why).await;
                 }
-                Class::NotDone(why) | Class::Unknown(why) => errors.push(why),
+                Effect::NotDone(why) | Effect::Unknown(why) => errors.push(why),
             }
         }
         errors.dedup();
@@ -179,37 +210,37 @@ impl RaftKv {
         first: usize,
         until: Instant,
         trail: &mut Trail,
-    ) -> Class {
+    ) -> Effect {
         let message = request.message(session);
         let mut place = first;
         for _ in 0..=REDIRECTS_MAX {
             let node = self.route.nodes()[place].clone();
             trail.0.push(node.name.clone());
             let reply = self.line.exchange(node.address, &message, until).await;
-            let class = match answer::classify(request, &reply) {
+            let effect = match answer::classify(request, &reply) {
                 Verdict::Redirect(address) => {
                     let mut nodes = self.route.nodes().iter();
                     match nodes.position(|node| node.address == address) {
                         Some(_) if self.route.is_pinned() => {
-                            Class::NotDone(format!("not the leader, which is at {address}"))
+                            Effect::NotDone(format!("not the leader, which is at {address}"))
                         }
                         Some(next) => {
                             place = next;
                             continue;
                         }
                         None => {
-                            Class::NotDone(format!("redirected to {address}, which is not a node"))
+                            Effect::NotDone(format!("redirected to {address}, which is not a node"))
                         }
                     }
                 }
-                Verdict::Final(class) => class,
+                Verdict::Final(effect) => effect,
             };
             self.route
-                .record_result(place, matches!(class, Class::Done(_)));
-            return class.at_node(&node.name);
+                .record_result(place, matches!(effect, Effect::Done(_)));
+            return effect.at_node(&node.name);
         }
         self.route.record_result(place, false);
-        Class::NotDone(format!("redirected more than {REDIRECTS_MAX} times"))
+        Effect::NotDone(format!("redirected more than {REDIRECTS_MAX} times"))
     }
 
     /// Assigns the session's next request number to a write. Reads have no effect and need none.

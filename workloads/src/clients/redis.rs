@@ -32,14 +32,17 @@ use std::pin::Pin;
 use std::sync::Arc;
 use std::time::Duration;
 
+use checkers::Consistency;
 use histories::Position;
 use serde::{Deserialize, Serialize};
 use tokio::time::Instant;
 
+use crate::clients::protocol::{Protocol, Setting};
 use crate::clients::route::{FAIL_PAUSE_MS, Route};
 use crate::clients::tcp::Wire;
 use crate::clients::transaction::{Transaction, conflict_error};
-use crate::clients::{Class, Data, Node};
+use crate::clients::{Data, Effect, Node};
+use crate::kinds::WorkloadKind;
 use crate::{Client, Completion, Invocation};
 use answer::Request;
 use resp::Resp;
@@ -85,12 +88,45 @@ impl Default for RedisOptions {
     }
 }
 
-/// The checkers' name for the isolation level that Redis documents. A single master runs
-/// transactions serially.
-pub(super) const PROMISE: &str = "strict-serializable";
-/// The condition under which `PROMISE` holds.
-pub(super) const PROMISED_WHILE: &str = "Redis promises that while one node stays the master: a failover may lose \
-                                         acknowledged writes, as its documentation of Sentinel says";
+impl Protocol for RedisOptions {
+    fn name() -> &'static str {
+        "redis"
+    }
+
+    fn performs(&self, workload: &WorkloadKind, _f: &str) -> bool {
+        use Data::*;
+        matches!(
+            workload.data,
+            Some(Register | Kv | Set | List | Queue | Counter | Lock | Lists | Registers)
+        )
+    }
+
+    /// A single master runs transactions serially.
+    fn promise(&self) -> Option<Consistency> {
+        Some(Consistency::StrictSerializable)
+    }
+
+    fn promised_while(&self) -> Option<&'static str> {
+        Some(
+            "Redis promises that while one node stays the master: a failover may lose \
+             acknowledged writes, as its documentation of Sentinel says",
+        )
+    }
+
+    fn client(&self, number: u32, setting: &Setting) -> Box<dyn Client> {
+        let options = RedisOptions {
+            data: setting.data(),
+            timeout_ms: setting.timeout_ms,
+            ..self.clone()
+        };
+        Box::new(Redis::new(
+            setting.seed,
+            number,
+            setting.nodes.clone(),
+            options,
+        ))
+    }
+}
 
 /// The timeout for a query to one Sentinel.
 const SENTINEL_TIMEOUT_MS: u64 = 300;
@@ -163,16 +199,16 @@ impl Redis {
             Ok(place) => place,
             Err(why) => return self.route.refuse(why).await,
         };
-        let mut class = self.request(place, &operation, until).await;
+        let mut effect = self.request(place, &operation, until).await;
         if operation.is_read() {
-            class = class.for_read();
+            effect = effect.for_read();
         }
-        match class {
-            Class::Done(_) => self.position.stale = self.route.is_stale() && operation.is_read(),
-            _ if self.lost_conflict => return self.route.complete_without_pause(place, class),
+        match effect {
+            Effect::Done(_) => self.position.stale = self.route.is_stale() && operation.is_read(),
+            _ if self.lost_conflict => return self.route.complete_without_pause(place, effect),
             _ => self.master = None,
         }
-        self.route.complete(place, class).await
+        self.route.complete(place, effect).await
     }
 
     /// Returns the index of the node for the next request.
@@ -242,7 +278,7 @@ impl Redis {
 
     /// Sends the operation to the node at index `place`. The connection is reused only after a
     /// complete response, and only if no transaction is left unfinished.
-    async fn request(&mut self, place: usize, operation: &Operation<'_>, until: Instant) -> Class {
+    async fn request(&mut self, place: usize, operation: &Operation<'_>, until: Instant) -> Effect {
         let address = self.route.nodes()[place].address;
         let kept = self.wire.take();
         let kept = kept.filter(|wire| wire.address == address && wire.is_idle());
@@ -250,40 +286,40 @@ impl Redis {
             Some(wire) => wire,
             None => match self.connect(address, until).await {
                 Ok(wire) => wire,
-                Err(why) => return Class::NotDone(why),
+                Err(why) => return Effect::NotDone(why),
             },
         };
-        let mut class = match operation {
+        let mut effect = match operation {
             Operation::Command(request) => {
                 let parts: Vec<&str> = request.parts.iter().map(String::as_str).collect();
                 match exchange(&mut wire, &parts, until).await {
                     Ok(answer) => request.classify(&answer),
-                    Err(why) => return Class::Unknown(why),
+                    Err(why) => return Effect::Unknown(why),
                 }
             }
             Operation::Transaction(txn) => {
                 match transaction::perform(&mut wire, txn, until).await {
-                    Ok(Some(result)) => Class::Done(result),
+                    Ok(Some(result)) => Effect::Done(result),
                     Ok(None) => {
                         self.lost_conflict = true;
                         conflict_error()
                     }
-                    Err(class) => return class,
+                    Err(effect) => return effect,
                 }
             }
         };
         let wanted = self.options.wait_replicas;
-        if wanted > 0 && !operation.is_read() && matches!(class, Class::Done(_)) {
+        if wanted > 0 && !operation.is_read() && matches!(effect, Effect::Done(_)) {
             let rest_ms = until.saturating_duration_since(Instant::now()).as_millis();
             // A timeout of 0 would wait forever.
             let (wanted_text, rest) = (wanted.to_string(), rest_ms.max(1).to_string());
             match exchange(&mut wire, &["WAIT", &wanted_text, &rest], until).await {
-                Ok(answer) => class = answer::waited(class, &answer, wanted),
-                Err(why) => return Class::Unknown(format!("done by the master, then: {why}")),
+                Ok(answer) => effect = answer::waited(effect, &answer, wanted),
+                Err(why) => return Effect::Unknown(format!("done by the master, then: {why}")),
             }
         }
         self.wire = Some(wire);
-        class
+        effect
     }
 }
 

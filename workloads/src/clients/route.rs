@@ -6,7 +6,7 @@ use std::time::Duration;
 use seeds::{Purpose, Stream};
 use tokio::time::sleep;
 
-use crate::clients::{Class, Node};
+use crate::clients::{Effect, Node};
 use crate::{Completion, Outcome};
 
 /// One in this many operations goes to the home node instead of the one that last responded.
@@ -102,22 +102,22 @@ impl Route {
     }
 
     /// Completes an operation on the node at index `place`, after a delay if it failed.
-    pub async fn complete(&mut self, place: usize, class: Class) -> Completion {
-        let completion = self.complete_without_pause(place, class);
+    pub async fn complete(&mut self, place: usize, effect: Effect) -> Completion {
+        let completion = self.complete_without_pause(place, effect);
         pause_if_failed(completion, self.fail_pause_ms).await
     }
 
     /// Like `complete`, without the delay. Use it when a healthy node rejected one operation.
-    pub fn complete_without_pause(&mut self, place: usize, class: Class) -> Completion {
-        self.record_result(place, matches!(class, Class::Done(_)));
+    pub fn complete_without_pause(&mut self, place: usize, effect: Effect) -> Completion {
+        self.record_result(place, matches!(effect, Effect::Done(_)));
         let node = self.nodes.get(place).map(|node| node.name.clone());
-        let class = class.at_node(node.as_deref().unwrap_or_default());
-        class.complete(node)
+        let effect = effect.at_node(node.as_deref().unwrap_or_default());
+        effect.complete(node)
     }
 
     /// Fails an operation that was not sent to any node.
     pub async fn refuse(&mut self, why: String) -> Completion {
-        pause_if_failed(Class::NotDone(why).complete(None), self.fail_pause_ms).await
+        pause_if_failed(Effect::NotDone(why).complete(None), self.fail_pause_ms).await
     }
 }
 

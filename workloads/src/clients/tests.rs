@@ -7,9 +7,12 @@ use std::pin::Pin;
 use histories::{Position, Value};
 use serde_json::json;
 
+use super::options::ClientOptions;
+use super::protocol::Setting;
 use super::testing::wire::{Server, Step, reply};
 use super::testing::{NEVER_MS, invocation, nodes, refusing, short};
-use super::{Class, ClientOptions, Complaints, Setting, log_position, over_kv};
+use super::{Complaints, Effect, log_position, over_kv};
+use crate::kinds::counter::COUNTER;
 use crate::{Client, Completion, Invocation, Outcome};
 
 /// Long enough for a request to reach a server on a busy machine, short enough to wait for.
@@ -71,7 +74,7 @@ fn client_of(
         complaints: Complaints::default(),
         log_folder: Default::default(),
     };
-    let factory = options.factory(setting).expect("a client of one node");
+    let factory = options.clients(setting).expect("a client of one node");
     let mut client = factory.client(0);
     client.open(0);
     client
@@ -247,7 +250,7 @@ impl Client for Numbered {
             "cas" => self.calls.is_multiple_of(4).into(),
             _ => Value::Nil,
         };
-        Box::pin(async move { Class::Done(value).complete(None) })
+        Box::pin(async move { Effect::Done(value).complete(None) })
     }
 
     fn position(&self) -> Position {
@@ -263,7 +266,7 @@ impl Client for Numbered {
 #[tokio::test]
 async fn over_kv_reports_the_position_of_its_last_request() {
     let stores = |_| -> Box<dyn Client> { Box::new(Numbered::default()) };
-    let counters = over_kv::factory("counter", Box::new(stores)).expect("a known workload");
+    let counters = over_kv::adapt_all(&COUNTER, Box::new(stores));
     let mut counter = counters.client(0);
     // Four calls: get, failed cas, get, cas.
     counter.invoke(&invocation("add", 1)).await;

@@ -8,8 +8,8 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use histories::Value;
 
-use super::data::{element_in, element_text, number_in};
-use super::{Class, Data};
+use super::text::{element_in, element_text, number_in};
+use super::{Data, Effect};
 
 /// A transaction of the workload `list-append` or `rw-register`.
 #[derive(Debug)]
@@ -37,7 +37,7 @@ enum Act {
 
 /// The result and writes of a transaction.
 #[derive(Debug, PartialEq, Eq)]
-pub(crate) struct Effect<'a> {
+pub(crate) struct Applied<'a> {
     /// The steps with the read results filled in.
     pub result: Value,
     /// The new value of each written key.
@@ -98,13 +98,13 @@ impl<'a> Transaction<'a> {
     ///
     /// # Errors
     /// Returns a definite failure if a key has a value that no client of this run writes.
-    pub fn on(&self, held: BTreeMap<&'a str, String>) -> Result<Effect<'a>, Class> {
+    pub fn on(&self, held: BTreeMap<&'a str, String>) -> Result<Applied<'a>, Effect> {
         let mut texts = held;
         let mut written = BTreeSet::new();
         let mut result = Vec::with_capacity(self.steps.len());
         for Step { key, act, asked } in &self.steps {
             let held = texts.get(key);
-            let odd = || Class::NotDone(format!("unexpected value {held:?} of the key {key:?}"));
+            let odd = || Effect::NotDone(format!("unexpected value {held:?} of the key {key:?}"));
             let found = match (act, held) {
                 (Act::ReadList | Act::ReadNumber, None) => Some(Value::Nil),
                 (Act::ReadList, Some(text)) => {
@@ -132,7 +132,7 @@ impl<'a> Transaction<'a> {
             });
         }
         texts.retain(|key, _| written.contains(key));
-        Ok(Effect {
+        Ok(Applied {
             result: Value::List(result),
             writes: texts,
         })
@@ -172,8 +172,8 @@ pub(crate) fn check_answer(data: Data, asked: &Value, answer: &Value) -> Result<
 }
 
 /// Returns the outcome of a transaction that lost a conflict.
-pub(crate) fn conflict_error() -> Class {
-    Class::NotDone("others have changed a key that it depends on".to_owned())
+pub(crate) fn conflict_error() -> Effect {
+    Effect::NotDone("others have changed a key that it depends on".to_owned())
 }
 
 #[cfg(test)]
@@ -264,7 +264,7 @@ mod tests {
         for (data, held) in [(Data::Lists, "01\n"), (Data::Registers, "1\n")] {
             let transaction = Transaction::new(data, &asked).expect("a valid transaction");
             let found = transaction.on([("a", held.to_owned())].into());
-            assert!(matches!(found, Err(Class::NotDone(_))), "{found:?}");
+            assert!(matches!(found, Err(Effect::NotDone(_))), "{found:?}");
         }
     }
 }

@@ -32,13 +32,16 @@ use std::pin::Pin;
 use std::sync::Arc;
 use std::time::Duration;
 
+use checkers::Consistency;
 use histories::{Position, Value};
 use serde::{Deserialize, Serialize};
 use tokio::time::Instant;
 
-use crate::clients::data::{element_text, elements_in, number_in, text_of};
+use crate::clients::protocol::{Protocol, Setting};
 use crate::clients::route::{FAIL_PAUSE_MS, Route};
-use crate::clients::{Class, Data, Node, log_position};
+use crate::clients::text::{element_text, elements_in, number_in, text_of};
+use crate::clients::{Data, Effect, Node, log_position};
+use crate::kinds::WorkloadKind;
 use crate::{Client, Completion, Invocation};
 use jute::{Reader, Writer};
 use session::{BAD_VERSION, Kind, NO_NODE, NODE_EXISTS, Reply, RequestError, Session};
@@ -73,6 +76,38 @@ impl Default for ZookeeperOptions {
     }
 }
 
+impl Protocol for ZookeeperOptions {
+    fn name() -> &'static str {
+        "zookeeper"
+    }
+
+    fn performs(&self, workload: &WorkloadKind, f: &str) -> bool {
+        use Data::*;
+        match workload.data {
+            Some(FencedLock) => f != "write",
+            data => matches!(data, Some(Register | Kv | Set | List | Lock)),
+        }
+    }
+
+    fn promise(&self) -> Option<Consistency> {
+        None
+    }
+
+    fn client(&self, number: u32, setting: &Setting) -> Box<dyn Client> {
+        let options = ZookeeperOptions {
+            data: setting.data(),
+            timeout_ms: setting.timeout_ms,
+            ..self.clone()
+        };
+        Box::new(Zookeeper::new(
+            setting.seed,
+            number,
+            setting.nodes.clone(),
+            options,
+        ))
+    }
+}
+
 /// The maximum number of attempts at a read-modify-write. If all of them conflict, the operation
 /// fails without effect.
 const ATTEMPTS_MAX: u32 = 5;
@@ -96,7 +131,7 @@ pub struct Zookeeper {
 }
 
 /// The result of one step. An error is the outcome of the whole operation.
-type Step<T> = Result<T, Class>;
+type Step<T> = Result<T, Effect>;
 
 impl Zookeeper {
     /// Creates client number `client` for a run with this seed and these nodes.
@@ -131,8 +166,8 @@ impl Zookeeper {
         if done.is_ok() {
             self.position = call.position;
         }
-        let class = done.map_or_else(|class| class, Class::Done);
-        self.route.complete(place, class).await
+        let effect = done.map_or_else(|effect| effect, Effect::Done);
+        self.route.complete(place, effect).await
     }
 }
 
@@ -207,7 +242,7 @@ impl Call<'_> {
     async fn sync(&mut self, path: &str) -> Step<()> {
         let synced = self.ask(Kind::Sync, |writer| writer.text(path)).await;
         // A sync has no side effects.
-        synced.map(drop).map_err(|why| Class::from(why).for_read())
+        synced.map(drop).map_err(|why| Effect::from(why).for_read())
     }
 
     /// Waits until the server has all earlier commits. A `sync` does not guarantee this while two
@@ -215,7 +250,7 @@ impl Call<'_> {
     async fn catch_up(&mut self, path: &str) -> Step<()> {
         match self.set(path, "", i32::MAX).await {
             Ok(()) | Err(RequestError::Error(NO_NODE | BAD_VERSION)) => Ok(()),
-            Err(failure) => Err(Class::from(failure).for_read()),
+            Err(failure) => Err(Effect::from(failure).for_read()),
         }
     }
 
@@ -231,7 +266,7 @@ impl Call<'_> {
                 self.position = log_position(None, None, !sync);
                 return Ok(None);
             }
-            Err(failure) => return Err(Class::from(failure).for_read()),
+            Err(failure) => return Err(Effect::from(failure).for_read()),
         };
         let mut reader = Reader(&reply.body);
         let value = reader.text().map(str::to_owned);
@@ -241,7 +276,7 @@ impl Call<'_> {
         self.position = log_position(written.and_then(natural), natural(reply.zxid), !sync);
         let found = value.zip(version);
         found.map(Some).ok_or_else(|| {
-            Class::NotDone("an unexpected answer: no text and its version".to_owned())
+            Effect::NotDone("an unexpected answer: no text and its version".to_owned())
         })
     }
 
@@ -256,7 +291,7 @@ impl Call<'_> {
                 self.position = log_position(None, None, !sync);
                 return Ok(Vec::new());
             }
-            Err(failure) => return Err(Class::from(failure).for_read()),
+            Err(failure) => return Err(Effect::from(failure).for_read()),
         };
         // The children result from many writes, so no single `zxid` wrote them.
         self.position = log_position(None, natural(reply.zxid), !sync);
@@ -266,7 +301,7 @@ impl Call<'_> {
         let names: Option<Vec<String>> = names.collect();
         names
             .filter(|_| count >= 0)
-            .ok_or_else(|| Class::NotDone("an unexpected answer: no list of names".to_owned()))
+            .ok_or_else(|| Effect::NotDone("an unexpected answer: no list of names".to_owned()))
     }
 
     /// Creates a znode and returns the `zxid`.
@@ -308,11 +343,11 @@ impl Call<'_> {
         for _ in 0..ATTEMPTS_MAX {
             match self.set(path, value, ANY_VERSION).await {
                 Err(RequestError::Error(NO_NODE)) => {}
-                done => return done.map_err(Class::from),
+                done => return done.map_err(Effect::from),
             }
             match self.create(path, value, PERSISTENT).await {
                 Err(RequestError::Error(NODE_EXISTS)) => {}
-                done => return done.map(drop).map_err(Class::from),
+                done => return done.map(drop).map_err(Effect::from),
             }
         }
         Err(conflict_error())
@@ -340,7 +375,7 @@ impl Call<'_> {
             };
             match done {
                 Err(RequestError::Error(NO_NODE | BAD_VERSION | NODE_EXISTS)) => {}
-                done => return done.map(|()| true).map_err(Class::from),
+                done => return done.map(|()| true).map_err(Effect::from),
             }
         }
         Err(conflict_error())
@@ -356,8 +391,8 @@ fn natural(zxid: i64) -> Option<u64> {
     u64::try_from(zxid).ok()
 }
 
-fn conflict_error() -> Class {
-    Class::NotDone(format!(
+fn conflict_error() -> Effect {
+    Effect::NotDone(format!(
         "it was changed concurrently in all {ATTEMPTS_MAX} attempts"
     ))
 }
@@ -372,10 +407,10 @@ async fn perform(
     let key = key.as_ref().and_then(Value::as_text);
     let path = match key {
         Some(key) if !key.is_empty() => format!("/{}", escaped(key)),
-        _ => return Err(Class::NotDone("the key is not a string".to_owned())),
+        _ => return Err(Effect::NotDone("the key is not a string".to_owned())),
     };
     let path = path.as_str();
-    let refusal = || Class::NotDone(format!("a {f} of the value {value}"));
+    let refusal = || Effect::NotDone(format!("a {f} of the value {value}"));
     let text = |value: &Value| text_of(value).ok_or_else(refusal);
     let element = || element_text(value).ok_or_else(refusal);
     match (options.data, &**f) {
@@ -448,7 +483,7 @@ async fn perform(
             let workload = data.workload();
             let why =
                 format!("the client of ZooKeeper has no operation {f} for the workload {workload}");
-            Err(Class::NotDone(why))
+            Err(Effect::NotDone(why))
         }
     }
 }
@@ -500,10 +535,10 @@ async fn add(call: &mut Call<'_>, path: &str, child: &str) -> Step<()> {
         match call.create(path, "", PERSISTENT).await {
             Ok(_) | Err(RequestError::Error(NODE_EXISTS)) => {}
             // The set has the same elements whether or not the parent was created.
-            Err(failure) => return Err(Class::from(failure).for_read()),
+            Err(failure) => return Err(Effect::from(failure).for_read()),
         }
     }
-    Err(Class::NotDone("the set is missing and there".to_owned()))
+    Err(Effect::NotDone("the set is missing and there".to_owned()))
 }
 
 /// Percent-encodes `text` as one path segment.

@@ -6,7 +6,7 @@ use serde_json::Value as Json;
 
 use super::request::decode;
 use crate::clients::http::Reply;
-use crate::clients::{Class, log_position};
+use crate::clients::{Effect, log_position};
 
 /// The errors which guarantee that a request did not take effect and never will.
 ///
@@ -36,10 +36,10 @@ const DEFINITE_ERRORS: [&str; 14] = [
 const DEFINITE_CODES: [u64; 2] = [3, 12];
 
 /// Returns the body of a successful response, or else the request's outcome.
-pub(super) fn classify(reply: Reply) -> Result<Json, Class> {
+pub(super) fn classify(reply: Reply) -> Result<Json, Effect> {
     let (status, body) = match reply {
-        Reply::NotSent(why) => return Err(Class::NotDone(why)),
-        Reply::Lost(why) => return Err(Class::Unknown(why)),
+        Reply::NotSent(why) => return Err(Effect::NotDone(why)),
+        Reply::Lost(why) => return Err(Effect::Unknown(why)),
         Reply::Answer { status, body, .. } => (status, body),
     };
     let json = serde_json::from_slice::<Json>(&body)
@@ -48,7 +48,7 @@ pub(super) fn classify(reply: Reply) -> Result<Json, Class> {
     let Some(json) = json else {
         let text = String::from_utf8_lossy(&body);
         let why = format!("unexpected answer {status}: {}", quoted(&text));
-        return Err(Class::Unknown(why));
+        return Err(Effect::Unknown(why));
     };
     // Newer versions send only `message`. Older ones send both fields.
     let message = json.get("message").or(json.get("error"));
@@ -60,8 +60,8 @@ pub(super) fn classify(reply: Reply) -> Result<Json, Class> {
             let is_definite = DEFINITE_ERRORS.contains(&message)
                 || code.is_some_and(|code| DEFINITE_CODES.contains(&code));
             Err(match is_definite {
-                true => Class::NotDone(message.to_owned()),
-                false => Class::Unknown(message.to_owned()),
+                true => Effect::NotDone(message.to_owned()),
+                false => Effect::Unknown(message.to_owned()),
             })
         }
     }
@@ -78,23 +78,23 @@ pub(super) struct Found {
 
 impl Found {
     /// Its value.
-    pub fn text(&self) -> Result<&str, Class> {
+    pub fn text(&self) -> Result<&str, Effect> {
         std::str::from_utf8(&self.value)
-            .map_err(|_| Class::Unknown("a value that is not text".to_owned()))
+            .map_err(|_| Effect::Unknown("a value that is not text".to_owned()))
     }
 
     /// Returns the key without `prefix`.
-    pub fn name_below(&self, prefix: &str) -> Result<&str, Class> {
+    pub fn name_below(&self, prefix: &str) -> Result<&str, Effect> {
         let key = std::str::from_utf8(&self.key).ok();
         key.and_then(|key| key.strip_prefix(prefix)).ok_or_else(|| {
             let key = String::from_utf8_lossy(&self.key);
-            Class::Unknown(format!("the key {} was not asked for", quoted(&key)))
+            Effect::Unknown(format!("the key {} was not asked for", quoted(&key)))
         })
     }
 }
 
 /// Returns the keys in a range response. The gateway omits zero and empty fields.
-pub(super) fn found(answer: &Json) -> Result<Vec<Found>, Class> {
+pub(super) fn found(answer: &Json) -> Result<Vec<Found>, Effect> {
     revision(answer)?;
     let Some(kvs) = answer.get("kvs") else {
         return Ok(Vec::new());
@@ -117,7 +117,7 @@ pub(super) fn found(answer: &Json) -> Result<Vec<Found>, Class> {
 }
 
 /// Returns the results of the `count` reads in a transaction.
-pub(super) fn ranges(answer: &Json, count: usize) -> Result<Vec<Option<Found>>, Class> {
+pub(super) fn ranges(answer: &Json, count: usize) -> Result<Vec<Option<Found>>, Effect> {
     let responses = answer.get("responses").and_then(Json::as_array);
     let responses = responses.filter(|responses| responses.len() == count);
     let responses = responses.ok_or_else(|| unexpected(answer))?;
@@ -133,7 +133,7 @@ pub(super) fn ranges(answer: &Json, count: usize) -> Result<Vec<Option<Found>>, 
 }
 
 /// Whether the condition of a transaction held.
-pub(super) fn succeeded(answer: &Json) -> Result<bool, Class> {
+pub(super) fn succeeded(answer: &Json) -> Result<bool, Effect> {
     match answer.get("succeeded") {
         None => Ok(false),
         Some(Json::Bool(succeeded)) => Ok(*succeeded),
@@ -142,7 +142,7 @@ pub(super) fn succeeded(answer: &Json) -> Result<bool, Class> {
 }
 
 /// How many keys were deleted.
-pub(super) fn deleted(answer: &Json) -> Result<i64, Class> {
+pub(super) fn deleted(answer: &Json) -> Result<i64, Effect> {
     revision(answer)?;
     match answer.get("deleted") {
         None => Ok(0),
@@ -151,7 +151,7 @@ pub(super) fn deleted(answer: &Json) -> Result<i64, Class> {
 }
 
 /// Returns the store's revision when the request was served. Every response has one.
-pub(super) fn revision(answer: &Json) -> Result<i64, Class> {
+pub(super) fn revision(answer: &Json) -> Result<i64, Effect> {
     let revision = answer
         .get("header")
         .and_then(|header| number(header.get("revision")));
@@ -166,14 +166,14 @@ pub(super) fn position(answer: &Json, change: Option<i64>, stale: bool) -> Posit
 }
 
 /// The lease that was granted.
-pub(super) fn lease(answer: &Json) -> Result<i64, Class> {
+pub(super) fn lease(answer: &Json) -> Result<i64, Effect> {
     number(answer.get("ID"))
         .ok_or_else(|| unexpected(answer))
-        .map_err(Class::for_read)
+        .map_err(Effect::for_read)
 }
 
 /// Parses one line of a watch stream into revisions and values. A deletion has the value nil.
-pub(super) fn events(line: &[u8]) -> Result<Vec<(i64, Value)>, Class> {
+pub(super) fn events(line: &[u8]) -> Result<Vec<(i64, Value)>, Effect> {
     let reply = Reply::Answer {
         status: 200,
         location: None,
@@ -186,16 +186,18 @@ pub(super) fn events(line: &[u8]) -> Result<Vec<(i64, Value)>, Class> {
         let why = error.get("message").and_then(Json::as_str);
         return Err(why.map_or_else(
             || unexpected(&line),
-            |why| Class::Unknown(format!("the watch: {why}")),
+            |why| Effect::Unknown(format!("the watch: {why}")),
         ));
     };
     if result
         .get("canceled")
         .is_some_and(|canceled| *canceled == true)
     {
-        return Err(Class::Unknown(
+        return Err(Effect::Unknown(
             match number(result.get("compact_revision")) {
-                Some(revision) => format!("{}{revision}, compacted", crate::watch::COMPACTED),
+                Some(revision) => {
+                    format!("{}{revision}, compacted", crate::kinds::watch::COMPACTED)
+                }
                 None => format!("the watch was canceled: {}", result["cancel_reason"]),
             },
         ));
@@ -229,8 +231,8 @@ fn number(json: Option<&Json>) -> Option<i64> {
     }
 }
 
-fn unexpected(answer: &Json) -> Class {
-    Class::Unknown(format!("unexpected answer {}", quoted(&answer.to_string())))
+fn unexpected(answer: &Json) -> Effect {
+    Effect::Unknown(format!("unexpected answer {}", quoted(&answer.to_string())))
 }
 
 /// How much of an unrecognized response an error message quotes.

@@ -307,12 +307,12 @@ fn only_errors_without_effect_are_definite() {
                 location: None,
                 body: body.into(),
             };
-            let class = answer::classify(reply).expect_err("an error");
+            let effect = answer::classify(reply).expect_err("an error");
             let expected = match is_definite {
-                true => Class::NotDone(message.to_owned()),
-                false => Class::Unknown(message.to_owned()),
+                true => Effect::NotDone(message.to_owned()),
+                false => Effect::Unknown(message.to_owned()),
             };
-            assert_eq!(class, expected);
+            assert_eq!(effect, expected);
         }
     }
 }

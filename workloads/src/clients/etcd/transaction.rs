@@ -6,7 +6,7 @@ use histories::Value;
 
 use super::request::{self, Condition};
 use super::{Call, EtcdOptions, Step, answer};
-use crate::clients::Class;
+use crate::clients::Effect;
 use crate::clients::transaction::{self, Transaction};
 
 /// Reads the transaction's read set atomically, then writes if none of those keys has changed.
@@ -15,18 +15,18 @@ pub(super) async fn perform(
     options: &EtcdOptions,
     steps: &Value,
 ) -> Step<Value> {
-    let transaction = Transaction::new(options.data, steps).map_err(Class::NotDone)?;
+    let transaction = Transaction::new(options.data, steps).map_err(Effect::NotDone)?;
     let keys = transaction.depends_on();
     let (mut held, mut conditions) = (BTreeMap::new(), Vec::new());
     if !keys.is_empty() {
         let ranges = request::ranges(&keys, options.serializable);
         let answer = call.send_read("kv/txn", &ranges).await?;
-        let found = answer::ranges(&answer, keys.len()).map_err(Class::for_read)?;
+        let found = answer::ranges(&answer, keys.len()).map_err(Effect::for_read)?;
         for (key, found) in keys.into_iter().zip(found) {
             let revision = found.as_ref().map_or(0, |found| found.revision);
             conditions.push(Condition::Revision(key, revision));
             if let Some(found) = found {
-                held.insert(key, found.text().map_err(Class::for_read)?.to_owned());
+                held.insert(key, found.text().map_err(Effect::for_read)?.to_owned());
             }
         }
         call.position = answer::position(&answer, None, options.serializable);

@@ -17,7 +17,7 @@ use histories::Value;
 use tokio::time::Instant;
 
 use super::{Call, Step, answer, request};
-use crate::clients::Class;
+use crate::clients::Effect;
 use crate::clients::http::{Next, Stream};
 
 /// The maximum number of streams per client. The least recently used one is dropped.
@@ -76,7 +76,7 @@ impl Watches {
             Ok(false) => {}
             // Events received before the stream ended still count.
             Err(_) if !events.is_empty() => {}
-            Err(class) => return Err(class),
+            Err(effect) => return Err(effect),
         }
         Ok(Value::List(events))
     }
@@ -106,8 +106,8 @@ impl Watch {
                 stream,
             }),
             Err(reply) => Err(match answer::classify(reply) {
-                Ok(answer) => Class::NotDone(format!("no stream: {answer}")),
-                Err(class) => class.for_read(),
+                Ok(answer) => Effect::NotDone(format!("no stream: {answer}")),
+                Err(effect) => effect.for_read(),
             }),
         }
     }
@@ -127,13 +127,13 @@ impl Watch {
         while newest.is_none_or(|newest| self.next <= newest) {
             match self.stream.next(until).await {
                 Next::Line(line) => {
-                    for (revision, value) in answer::events(&line).map_err(Class::for_read)? {
+                    for (revision, value) in answer::events(&line).map_err(Effect::for_read)? {
                         self.next = self.next.max(revision.saturating_add(1));
                         events.push(Value::List(vec![revision.into(), value]));
                     }
                 }
                 Next::Nothing => return Ok(newest.is_none()),
-                Next::Ended(why) => return Err(Class::NotDone(format!("the watch: {why}"))),
+                Next::Ended(why) => return Err(Effect::NotDone(format!("the watch: {why}"))),
             }
         }
         Ok(true)

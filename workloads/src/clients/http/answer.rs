@@ -11,9 +11,9 @@ use super::options::{Answer, Meaning, ResultKind, Source};
 use super::steps;
 use crate::clients::Data;
 
-/// The outcome of a request.
+/// What a response says about its request.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(super) enum Class {
+pub(super) enum Reading {
     /// It took effect, with this result.
     Done(Value),
     /// It did not take effect and never will.
@@ -48,10 +48,10 @@ pub(super) struct Response {
 
 impl Response {
     /// Returns the response, or the request's outcome if none arrived.
-    pub fn of(reply: &Reply) -> Result<Self, Class> {
+    pub fn of(reply: &Reply) -> Result<Self, Reading> {
         match reply {
-            Reply::NotSent(why) => Err(Class::NotDone(why.clone())),
-            Reply::Lost(why) => Err(Class::Unknown(why.clone())),
+            Reply::NotSent(why) => Err(Reading::NotDone(why.clone())),
+            Reply::Lost(why) => Err(Reading::Unknown(why.clone())),
             Reply::Answer {
                 status,
                 location,
@@ -71,21 +71,21 @@ impl Response {
         &self,
         answers: impl Iterator<Item = &'a Answer> + Clone,
         expected: Expected<'_>,
-    ) -> Class {
+    ) -> Reading {
         let mut fitting = answers.clone().filter(|answer| self.fits(answer));
         let Some(answer) = fitting.next() else {
-            return Class::Unknown(self.unexpected(&self.nearest(answers)));
+            return Reading::Unknown(self.unexpected(&self.nearest(answers)));
         };
         match (&answer.ok, answer.is) {
             (Some(source), _) => match self.expected(source, expected) {
-                Ok(value) => Class::Done(value),
+                Ok(value) => Reading::Done(value),
                 Err(why) => {
                     let why = format!("a rule fits, but not its result{why}");
-                    Class::Mismatch(self.unexpected(&why))
+                    Reading::Mismatch(self.unexpected(&why))
                 }
             },
-            (None, Some(Meaning::Fail)) => Class::NotDone(self.summary()),
-            (None, Some(Meaning::Redirect)) => Class::Redirect(match &answer.to {
+            (None, Some(Meaning::Fail)) => Reading::NotDone(self.summary()),
+            (None, Some(Meaning::Redirect)) => Reading::Redirect(match &answer.to {
                 Some(source) => match self.piece(source) {
                     Value::Nil => None,
                     Value::Text(node) => Some(node.to_string()),
@@ -93,7 +93,7 @@ impl Response {
                 },
                 None => self.location.clone(),
             }),
-            (None, Some(Meaning::Info) | None) => Class::Unknown(self.summary()),
+            (None, Some(Meaning::Info) | None) => Reading::Unknown(self.summary()),
         }
     }
 
@@ -237,12 +237,12 @@ mod tests {
         let answers: Vec<Answer> = serde_json::from_value(answers.clone()).expect("answers");
         let response = Response::of(reply);
         let classify = |it: Response| it.classify(answers.iter(), Expected::One(kind));
-        let class = response.map_or_else(|class| class, classify);
-        let found = match class {
-            Class::Done(value) => format!("ok {value}"),
-            Class::NotDone(why) => format!("fail {why}"),
-            Class::Unknown(why) | Class::Mismatch(why) => format!("info {why}"),
-            Class::Redirect(location) => format!("redirect {location:?}"),
+        let reading = response.map_or_else(|reading| reading, classify);
+        let found = match reading {
+            Reading::Done(value) => format!("ok {value}"),
+            Reading::NotDone(why) => format!("fail {why}"),
+            Reading::Unknown(why) | Reading::Mismatch(why) => format!("info {why}"),
+            Reading::Redirect(location) => format!("redirect {location:?}"),
         };
         assert!(
             found.starts_with(expected),

@@ -4,18 +4,44 @@ use std::pin::Pin;
 use std::sync::Arc;
 use std::time::Duration;
 
+use checkers::Consistency;
 use histories::{Position, Value};
 use tokio::time::Instant;
 
-use super::answer::{Class, Expected, Response};
+use super::answer::{Expected, Reading, Response};
 use super::line::{Line, Request};
 use super::options::{HttpOptions, NodeChoice, Operation, ResultKind};
 use super::position::{is_read, position};
 use super::request::request;
 use super::steps;
+use crate::clients::protocol::{Invalid, Protocol, Setting};
 use crate::clients::route::{Route, pause_if_failed};
-use crate::clients::{Complaints, Data, Node, Setting};
+use crate::clients::{Complaints, Data, Node};
+use crate::kinds::WorkloadKind;
 use crate::{Client, Completion, Invocation, Outcome};
+
+impl Protocol for HttpOptions {
+    fn name() -> &'static str {
+        "http"
+    }
+
+    fn performs(&self, workload: &WorkloadKind, f: &str) -> bool {
+        let can_encode = || f != "txn" || self.encodes_transactions_of(workload.data);
+        self.operations.contains_key(f) && can_encode()
+    }
+
+    fn promise(&self) -> Option<Consistency> {
+        None
+    }
+
+    fn validate(&self) -> Result<(), Invalid> {
+        self.check()
+    }
+
+    fn client(&self, number: u32, setting: &Setting) -> Box<dyn Client> {
+        Box::new(Http::of(number, setting, Arc::new(self.clone())))
+    }
+}
 
 /// A generic HTTP client. An operation is one request, optionally preceded by a read. A request is
 /// resent only after a redirect.
@@ -36,7 +62,7 @@ pub struct Http {
 
 impl Http {
     /// Creates client number `client` of a run.
-    pub fn new(client: u32, setting: &Setting, options: Arc<HttpOptions>) -> Self {
+    pub(crate) fn of(client: u32, setting: &Setting, options: Arc<HttpOptions>) -> Self {
         let (seed, nodes) = (setting.seed, setting.nodes.clone());
         Http {
             route: Route::new(seed, client, nodes, options.fail_pause_ms),
@@ -44,7 +70,7 @@ impl Http {
             options,
             complaints: setting.complaints.clone(),
             has_read: false,
-            data: setting.workload.parse().unwrap_or_default(),
+            data: setting.data(),
             timeout: Duration::from_millis(setting.timeout_ms),
             line: Line::default(),
             position: Position::default(),
@@ -124,26 +150,26 @@ impl Http {
             (f, _) => Expected::One(kind.unwrap_or_else(|| default_kind(f))),
         };
         let sent = self.send(operation, (&request, expected), (first, until), &mut tried);
-        let (class, response) = sent.await;
-        if let (Class::Done(result), Some(response)) = (&class, &response) {
+        let (reading, response) = sent.await;
+        if let (Reading::Done(result), Some(response)) = (&reading, &response) {
             let header = |name: &str| self.line.header(name);
             let answered = (response, result);
             self.position = position(&options, operation, invocation, answered, header, is_stale);
         }
         if let Expected::Steps(steps, _) = expected {
-            self.report_format_mismatch(steps, &class);
+            self.report_format_mismatch(steps, &reading);
         }
         let nodes = self.route.nodes();
         let path: Vec<Arc<str>> = tried.iter().map(|&at| nodes[at].name.clone()).collect();
         let last = tried.last().copied().unwrap_or(first);
         let node = nodes[last].name.clone();
         self.route
-            .record_result(last, matches!(class, Class::Done(_)));
-        let (outcome, why) = match class {
-            Class::Done(value) => (Outcome::Ok(value), None),
-            Class::NotDone(why) => (Outcome::Fail, Some(why)),
-            Class::Unknown(why) | Class::Mismatch(why) => (Outcome::Info, Some(why)),
-            Class::Redirect(_) => (Outcome::Fail, Some("redirected too often".to_owned())),
+            .record_result(last, matches!(reading, Reading::Done(_)));
+        let (outcome, why) = match reading {
+            Reading::Done(value) => (Outcome::Ok(value), None),
+            Reading::NotDone(why) => (Outcome::Fail, Some(why)),
+            Reading::Unknown(why) | Reading::Mismatch(why) => (Outcome::Info, Some(why)),
+            Reading::Redirect(_) => (Outcome::Fail, Some("redirected too often".to_owned())),
         };
         // A server that refuses credentials may give its reason in this header alone.
         let challenge = response.as_ref().and(self.line.header("www-authenticate"));
@@ -155,10 +181,10 @@ impl Http {
     }
 
     /// Reports a response format that has never parsed. The definition is at fault, not the system.
-    fn report_format_mismatch(&mut self, steps: &[Value], class: &Class) {
-        match class {
-            Class::Done(_) => self.has_read |= steps.iter().any(steps::is_read),
-            Class::Mismatch(why) if !self.has_read => {
+    fn report_format_mismatch(&mut self, steps: &[Value], reading: &Reading) {
+        match reading {
+            Reading::Done(_) => self.has_read |= steps.iter().any(steps::is_read),
+            Reading::Mismatch(why) if !self.has_read => {
                 let complaint = format!("the definition does not fit the answers to `txn`: {why}");
                 self.complaints.add(complaint);
             }
@@ -174,7 +200,7 @@ impl Http {
         (request, expected): (&Request, Expected<'_>),
         (first, until): (usize, Instant),
         tried: &mut Vec<usize>,
-    ) -> (Class, Option<Response>) {
+    ) -> (Reading, Option<Response>) {
         let options = self.options.clone();
         let mut place = first;
         for _ in 0..=options.redirects_max {
@@ -183,12 +209,12 @@ impl Http {
             let reply = self.line.exchange(address, request, until).await;
             let response = match Response::of(&reply) {
                 Ok(response) => response,
-                Err(class) => return (class, None),
+                Err(reading) => return (reading, None),
             };
             let answers = operation.answers.iter().chain(&options.answers);
-            let class = response.classify(answers, expected);
-            let Class::Redirect(location) = &class else {
-                return (class, Some(response));
+            let reading = response.classify(answers, expected);
+            let Reading::Redirect(location) = &reading else {
+                return (reading, Some(response));
             };
             let location = location.as_deref().unwrap_or("nowhere");
             let why = match self.place_of(location) {
@@ -199,9 +225,9 @@ impl Http {
                 Some(_) => format!("redirected to {location}, which is not to be asked"),
                 None => format!("redirected to {location}, which is not a node"),
             };
-            return (Class::NotDone(why), None);
+            return (Reading::NotDone(why), None);
         }
-        (Class::Redirect(None), None)
+        (Reading::Redirect(None), None)
     }
 
     /// Returns the index of the node that `location` gives by address, name or one-based number.

@@ -5,8 +5,9 @@ use std::collections::BTreeMap;
 use serde::{Deserialize, Serialize};
 use serde_json::Value as Json;
 
-use super::position::{PositionSource, is_read};
+use super::position::PositionSource;
 use crate::Pattern;
+use crate::clients::Data;
 use crate::clients::route::FAIL_PAUSE_MS;
 
 /// Options for the generic HTTP client. Each operation maps to a request.
@@ -210,108 +211,14 @@ fn fail_pause_ms() -> u64 {
 }
 
 impl HttpOptions {
-    /// Validates the options.
-    ///
-    /// # Errors
-    /// Returns the first invalid field under `[client.http]`, and the reason.
-    pub fn validate(&self) -> Result<(), (String, String)> {
-        check_answers("answers", &self.answers)?;
-        check_positions(self.position.as_ref(), self.as_of.as_ref())
-            .map_err(|(field, why)| (field.to_owned(), why))?;
-        for (field, found, max) in [
-            ("redirects_max", u64::from(self.redirects_max), 100),
-            ("fail_pause_ms", self.fail_pause_ms, 60_000),
-        ] {
-            if found > max {
-                return Err((
-                    field.to_owned(),
-                    format!("found {found}, expected at most {max}"),
-                ));
-            }
-        }
-        if self.operations.is_empty() {
-            let hint = "expected at least one (hint: `[client.http.operations.read]`)";
-            return Err(("operations".to_owned(), hint.to_owned()));
-        }
-        for (name, operation) in &self.operations {
-            let field = |field: &str| format!("operations.{name}.{field}");
-            operation
-                .check()
-                .map_err(|(name, why)| (field(name), why))?;
-            check_answers(&field("answers"), &operation.answers)?;
-            if name == "txn" {
-                check_results(&field("answers"), &operation.answers)?;
-            }
-            let answers = operation.answers.iter().chain(&self.answers);
-            if !answers.into_iter().any(|answer| answer.ok.is_some()) {
-                let why =
-                    "no answer is a success (hint: `answers = [{ status = 200, ok = \"nil\" }]`)";
-                return Err((field("answers"), why.to_owned()));
-            }
-            super::request::validate_templates(name, operation)
-                .map_err(|(part, why)| (field(part), why))?;
-            self.check_first(name, operation)
-                .map_err(|why| (field("after"), why))?;
-            if let Some(stale) = operation.in_stale_form() {
-                let field = |part: &str| field(&format!("stale.{part}"));
-                if !is_read(name) {
-                    let why = "only `read` and `get` can be answered from an older state";
-                    return Err((format!("operations.{name}.stale"), why.to_owned()));
-                }
-                stale.check().map_err(|(part, why)| (field(part), why))?;
-                super::request::validate_templates(name, &stale)
-                    .map_err(|(part, why)| (field(part), why))?;
-            }
-        }
-        Ok(())
-    }
-}
-
-impl HttpOptions {
-    /// Returns whether the `txn` template can encode this workload's transactions.
-    pub(crate) fn encodes_transactions_of(&self, workload: &str) -> bool {
+    /// Returns whether the `txn` template can encode transactions on this data type.
+    pub(super) fn encodes_transactions_of(&self, data: Option<Data>) -> bool {
         let template = self.operations.get("txn").and_then(|txn| txn.json.as_ref());
-        template.is_some_and(|template| super::steps::can_encode(template, workload))
-    }
-
-    /// Validates an operation's `after` and `keep` fields.
-    fn check_first(&self, name: &str, operation: &Operation) -> Result<(), String> {
-        let Some(first) = &operation.after else {
-            return match operation.keep.is_empty() {
-                true => Ok(()),
-                false => Err("`keep` needs it: the operation that is done first".to_owned()),
-            };
-        };
-        if name != "cas" {
-            return Err("only a `cas` can be done after a read".to_owned());
-        }
-        match self.operations.contains_key(first) && is_read(first) {
-            true => Ok(()),
-            false => Err(format!(
-                "found {first:?}, expected `read` or `get`, whichever there is"
-            )),
-        }
+        template.is_some_and(|template| super::steps::can_encode(template, data))
     }
 }
 
 impl Operation {
-    fn check(&self) -> Result<(), (&'static str, String)> {
-        if self.method.parse::<hyper::Method>().is_err() {
-            return Err(("method", format!("{:?} is no HTTP method", self.method)));
-        }
-        if !self.path.starts_with('/') {
-            let found = &self.path;
-            return Err((
-                "path",
-                format!("found {found:?}, expected a path that begins with a slash"),
-            ));
-        }
-        if self.json.is_some() && self.body.is_some() {
-            return Err(("body", "expected either `json` or `body`".to_owned()));
-        }
-        check_positions(self.position.as_ref(), self.as_of.as_ref())
-    }
-
     /// Returns the operation with its `stale` overrides applied, if it has any.
     pub(super) fn in_stale_form(&self) -> Option<Operation> {
         let StaleForm {
@@ -330,69 +237,4 @@ impl Operation {
         }
         Some(operation)
     }
-}
-
-fn check_positions(
-    position: Option<&PositionSource>,
-    as_of: Option<&PositionSource>,
-) -> Result<(), (&'static str, String)> {
-    for (field, source) in [("position", position), ("as_of", as_of)] {
-        if let Some(source) = source {
-            source.check().map_err(|why| (field, why))?;
-        }
-    }
-    Ok(())
-}
-
-/// Checks that each success rule of a transaction locates a result for every step.
-fn check_results(field: &str, answers: &[Answer]) -> Result<(), (String, String)> {
-    for (at, answer) in answers.iter().enumerate() {
-        let is_place = match &answer.ok {
-            Some(Source::Pointer(pointer)) => super::steps::split(pointer).is_some(),
-            Some(_) => false,
-            None => true,
-        };
-        if !is_place {
-            let why = "expected the place of each step's result, such as `ok = { pointer = \
-                       \"/results/*\" }`";
-            return Err((format!("{field}.{at}"), why.to_owned()));
-        }
-    }
-    Ok(())
-}
-
-fn check_answers(field: &str, answers: &[Answer]) -> Result<(), (String, String)> {
-    for (at, answer) in answers.iter().enumerate() {
-        let problem = |why: String| Err((format!("{field}.{at}"), why));
-        if answer.ok.is_some() == answer.is.is_some() {
-            return problem(
-                "expected either `ok = …`, a result, or `is = \"fail\"`, `\"info\"` or \
-                 `\"redirect\"`"
-                    .to_owned(),
-            );
-        }
-        if answer.to.is_some() && answer.is != Some(Meaning::Redirect) {
-            return problem("`to` is only for `is = \"redirect\"`".to_owned());
-        }
-        if !(100..=599).contains(&answer.status) {
-            return problem(format!("{} is no HTTP status", answer.status));
-        }
-        let result = match &answer.ok {
-            Some(Source::Pointer(pointer) | Source::Base64(pointer)) => Some(pointer),
-            _ => None,
-        };
-        let to = match &answer.to {
-            Some(Source::Pointer(pointer)) => Some(pointer),
-            _ => None,
-        };
-        let pointers = [result, to, answer.has.as_ref(), answer.lacks.as_ref()];
-        for pointer in pointers.into_iter().flatten() {
-            if !pointer.is_empty() && !pointer.starts_with('/') {
-                return problem(format!(
-                    "found {pointer:?}, expected a JSON pointer such as \"/value\""
-                ));
-            }
-        }
-    }
-    Ok(())
 }

@@ -22,19 +22,6 @@ pub enum PositionSource {
 }
 
 impl PositionSource {
-    /// Rejects an invalid JSON pointer or header name.
-    pub(super) fn check(&self) -> Result<(), String> {
-        match self {
-            PositionSource::Pointer(pointer) if !pointer.starts_with('/') => Err(format!(
-                "found {pointer:?}, expected a JSON pointer such as \"/header/revision\""
-            )),
-            PositionSource::Header(name) if hyper::header::HeaderName::try_from(name).is_err() => {
-                Err(format!("{name:?} is not a header name"))
-            }
-            _ => Ok(()),
-        }
-    }
-
     fn find<'a>(
         &self,
         response: &'a Response,
@@ -101,7 +88,7 @@ mod tests {
         let mut options = common.clone();
         options["operations"] = json!({ f: operation });
         let options: HttpOptions = serde_json::from_value(options).expect("options");
-        assert_eq!(options.validate(), Ok(()));
+        options.check().expect("valid options");
         let reply = Reply::Answer {
             status: 200,
             location: None,
@@ -188,16 +175,5 @@ mod tests {
         check((&common, pattern), read(), "at=6;", [Some(6), as_of]);
         let header = own(json!({ "header": "X-Other" }));
         check((&json!({}), header), write(), at, [None, None]);
-    }
-
-    #[test]
-    fn invalid_position_sources_are_rejected() {
-        for (source, why) in [
-            (PositionSource::Pointer("at".to_owned()), "JSON pointer"),
-            (PositionSource::Header("x index".to_owned()), "header"),
-        ] {
-            let found = source.check().expect_err("it is invalid");
-            assert!(found.contains(why), "{found}");
-        }
     }
 }

@@ -10,6 +10,7 @@ use super::line::Request;
 use super::options::Operation;
 use super::steps;
 use crate::Invocation;
+use crate::clients::protocol::Invalid;
 use crate::template::fill;
 
 /// The placeholder values of an invocation.
@@ -27,21 +28,18 @@ pub(super) fn request(
     placeholders
         .0
         .extend(kept.iter().map(|(name, value)| (name.as_str(), value)));
-    let request = of(operation, &placeholders).map_err(|(_, why)| why)?;
+    let request = of(operation, &placeholders).map_err(|invalid| invalid.error)?;
     let headers = headers.iter().cloned().chain(request.headers).collect();
     Ok(Request { headers, ..request })
 }
 
-/// Checks that all of an operation's templates can be filled in. An error has the field and reason.
-pub(super) fn validate_templates(
-    name: &str,
-    operation: &Operation,
-) -> Result<(), (&'static str, String)> {
+/// Checks that all of an operation's templates can be filled in.
+pub(super) fn validate_templates(name: &str, operation: &Operation) -> Result<(), Invalid> {
     let (key, value) = (Value::from("key"), Value::from(1));
     if name == "txn" {
         let template = operation.json.as_ref();
-        let template = template.ok_or_else(|| ("json", "the steps are said there".to_owned()))?;
-        let samples = steps::samples(template).map_err(|why| ("json", why))?;
+        let template = template.ok_or_else(|| Invalid::new("json", "the steps are said there"))?;
+        let samples = steps::samples(template).map_err(|why| Invalid::new("json", why))?;
         return of(
             operation,
             &Placeholders(vec![("steps", &samples), ("value", &samples)]),
@@ -58,31 +56,30 @@ pub(super) fn validate_templates(
     of(operation, &placeholders).map(drop)
 }
 
-fn of(
-    operation: &Operation,
-    placeholders: &Placeholders<'_>,
-) -> Result<Request, (&'static str, String)> {
+fn of(operation: &Operation, placeholders: &Placeholders<'_>) -> Result<Request, Invalid> {
     let path = fill(&operation.path, |name| {
         placeholders.text(name).map(|text| percent_encoded(&text))
     });
-    let path = path.map_err(|error| ("path", placeholders.problem(&error)))?;
+    let path = path.map_err(|error| Invalid::new("path", placeholders.problem(&error)))?;
     let mut headers: Vec<(String, String)> = operation.headers.clone().into_iter().collect();
     let body: Bytes = match (&operation.json, &operation.body) {
         (Some(json), _) => {
-            let json = placeholders.json(json).map_err(|why| ("json", why))?;
+            let json = placeholders
+                .json(json)
+                .map_err(|why| Invalid::new("json", why))?;
             headers.push(("content-type".to_owned(), "application/json".to_owned()));
             json.to_string().into()
         }
         (None, Some(body)) => {
             let body = fill(body, |name| placeholders.text(name));
-            body.map_err(|error| ("body", placeholders.problem(&error)))?
+            body.map_err(|error| Invalid::new("body", placeholders.problem(&error)))?
                 .into()
         }
         (None, None) => Bytes::new(),
     };
     let method = operation.method.parse();
     Ok(Request {
-        method: method.map_err(|_| ("method", "no HTTP method".to_owned()))?,
+        method: method.map_err(|_| Invalid::new("method", "no HTTP method"))?,
         path,
         headers,
         body,

@@ -13,8 +13,12 @@ use crate::clients::Data;
 /// The placeholder for the steps.
 pub(super) const STEPS: &str = "{steps}";
 
-/// Each step name and the workload that writes with it. Both workloads need `r`.
-const NAMES: [(&str, &str); 3] = [("r", ""), ("append", "list-append"), ("w", "rw-register")];
+/// Each step name and the data type that is written with it. Both need `r`.
+const NAMES: [(&str, Option<Data>); 3] = [
+    ("r", None),
+    ("append", Some(Data::Lists)),
+    ("w", Some(Data::Registers)),
+];
 
 /// Returns the step templates if this is a `{steps}` table.
 pub(super) fn forms(fields: &Map<String, Json>) -> Option<&Map<String, Json>> {
@@ -31,10 +35,9 @@ fn forms_in(template: &Json) -> Option<&Map<String, Json>> {
     }
 }
 
-/// Returns whether a template can encode this workload's transactions.
-pub(super) fn can_encode(template: &Json, workload: &str) -> bool {
-    let is_needed = |of: &str| of.is_empty() || of == workload;
-    let mut needed = NAMES.iter().filter(|(_, of)| is_needed(of));
+/// Returns whether a template can encode transactions on this data type.
+pub(super) fn can_encode(template: &Json, data: Option<Data>) -> bool {
+    let mut needed = NAMES.iter().filter(|(_, of)| of.is_none() || *of == data);
     forms_in(template).is_none_or(|forms| needed.all(|(name, _)| forms.contains_key(*name)))
 }
 
@@ -223,8 +226,9 @@ mod tests {
 
     #[test]
     fn a_template_determines_the_supported_workloads() {
-        let both =
-            |template: &Json| ["list-append", "rw-register"].map(|w| can_encode(template, w));
+        let both = |template: &Json| {
+            [Data::Lists, Data::Registers].map(|it| can_encode(template, Some(it)))
+        };
         let lists = json!({ "do": [{ "{steps}": { "r": "{key}", "append": "{value}" } }] });
         assert_eq!(both(&lists), [true, false]);
         assert_eq!(

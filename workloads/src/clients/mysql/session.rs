@@ -9,10 +9,10 @@ use tokio::time::{Instant, timeout_at};
 
 use super::MysqlOptions;
 use crate::Invocation;
-use crate::clients::data::number_in;
 use crate::clients::sql::{self, Id, Ids, Script, Step};
 use crate::clients::tcp::ANSWER_BYTES_MAX;
-use crate::clients::{Class, Data};
+use crate::clients::text::number_in;
+use crate::clients::{Data, Effect};
 
 /// The table of the workload `register`, and the statement that creates it.
 const REGISTERS: (&str, &str) = (
@@ -52,11 +52,11 @@ impl Session {
                 let is_definite = code.is_some_and(|code| CONFLICTS.contains(&code));
                 self.is_idle = is_definite || code == Some(DEADLOCK);
                 Err(match is_definite {
-                    true => Class::NotDone(describe(&error)),
-                    false => Class::Unknown(describe(&error)),
+                    true => Effect::NotDone(describe(&error)),
+                    false => Effect::Unknown(describe(&error)),
                 })
             }
-            Err(_) => Err(Class::Unknown("no answer in time".to_owned())),
+            Err(_) => Err(Effect::Unknown("no answer in time".to_owned())),
         }
     }
 
@@ -136,7 +136,7 @@ impl sql::Session for Session {
         until: Instant,
     ) -> Step<Value> {
         let Invocation { f, value, .. } = invocation;
-        let refusal = || Class::NotDone(format!("{f} {value} is not an operation of a register"));
+        let refusal = || Effect::NotDone(format!("{f} {value} is not an operation of a register"));
         let statement = of_register(invocation).ok_or_else(refusal)?;
         let rows = self.send(&statement, until).await?;
         Ok(match (&**f, rows.first()) {
@@ -149,12 +149,12 @@ impl sql::Session for Session {
     async fn control(&mut self, statement: &str, until: Instant) -> Step<()> {
         self.delimit(statement, until)
             .await
-            .map_err(Class::for_read)
+            .map_err(Effect::for_read)
     }
 
     async fn read(&mut self, statement: &str, id: Id<'_>, until: Instant) -> Step<Vec<String>> {
         let sent = self.send(&id.fill(statement, None), until).await;
-        sent.map_err(Class::for_read)
+        sent.map_err(Effect::for_read)
     }
 
     async fn write(
@@ -165,7 +165,7 @@ impl sql::Session for Session {
         until: Instant,
     ) -> Step<u64> {
         let sent = self.send(&id.fill(statement, Some(number)), until).await;
-        sent.map_err(Class::for_read)?;
+        sent.map_err(Effect::for_read)?;
         Ok(self.connection.affected_rows())
     }
 

@@ -11,7 +11,7 @@ use histories::{History, Operation, Outcome as Recorded, Point};
 use seeds::{Purpose, Stream};
 
 use super::*;
-use crate::{Context, KeyRing, Options, Workload, by_name};
+use crate::{Context, KeyRing, Options, Workload, kinds};
 
 /// A bug injected into the store.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -114,7 +114,7 @@ const CLIENTS: u32 = 8;
 const OPERATIONS: usize = 24;
 
 /// Runs the workload and returns its history.
-fn run(workload: &'static dyn Workload, seed: u64, bug: Bug, silent: bool) -> History {
+fn run(workload: &'static WorkloadKind, seed: u64, bug: Bug, silent: bool) -> History {
     let options = Options {
         keys: 1,
         ..workload.defaults()
@@ -129,7 +129,7 @@ fn run(workload: &'static dyn Workload, seed: u64, bug: Bug, silent: bool) -> Hi
             bug,
             silent,
         };
-        let mut client = adapt(workload.name(), Box::new(memory));
+        let mut client = adapt(workload, Box::new(memory));
         let context = Context {
             client: number,
             clients: CLIENTS,
@@ -231,7 +231,7 @@ async fn join_all<F: Future<Output = ()>>(futures: Vec<F>) {
 
 /// Yields the verdicts of the workload's own checks, then of its model.
 fn judge(
-    workload: &'static dyn Workload,
+    workload: &'static WorkloadKind,
     history: &History,
 ) -> impl Iterator<Item = (String, Verdict)> {
     let initial = workload.initial();
@@ -267,8 +267,8 @@ fn judge(
 
 #[test]
 fn a_correct_store_gives_valid_histories() {
-    for name in WORKLOADS {
-        let workload = by_name(name).expect("a known workload");
+    for workload in kinds::BUILT_IN.iter().filter(|it| it.over_kv.is_some()) {
+        let name = workload.name;
         for seed in 0..6 {
             for (what, verdict) in judge(workload, &run(workload, seed, Bug::None, false)) {
                 assert_eq!(verdict, Verdict::Valid, "{name}, seed {seed}, {what}");
@@ -279,8 +279,8 @@ fn a_correct_store_gives_valid_histories() {
 
 #[test]
 fn timeouts_and_failures_cause_no_false_violations() {
-    for name in WORKLOADS {
-        let workload = by_name(name).expect("a known workload");
+    for workload in kinds::BUILT_IN.iter().filter(|it| it.over_kv.is_some()) {
+        let name = workload.name;
         let mut valid = 0;
         for seed in 0..6 {
             for (what, verdict) in judge(workload, &run(workload, seed, Bug::None, true)) {
@@ -312,7 +312,7 @@ fn store_bugs_are_detected() {
         ("leader-election", Bug::UncheckedCas),
         ("leader-election", Bug::LostWrites),
     ] {
-        let workload = by_name(name).expect("a known workload");
+        let workload = kinds::find(name).expect("a known workload");
         let is_found = |seed| {
             let history = run(workload, seed, bug, false);
             judge(workload, &history).any(|(_, verdict)| verdict == Verdict::Invalid)

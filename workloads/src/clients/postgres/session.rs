@@ -18,7 +18,7 @@ use super::{PostgresOptions, statements};
 use crate::Invocation;
 use crate::clients::sql::{self, Id, Script, Step};
 use crate::clients::tcp::never_answered;
-use crate::clients::{Class, Data};
+use crate::clients::{Data, Effect};
 
 /// Creates any missing tables for operations other than `txn`.
 const TABLES: &str = "
@@ -328,27 +328,27 @@ impl Refusal {
 
 impl RequestError {
     /// Classifies an error from a statement that commits.
-    pub fn at_commit(self) -> Class {
+    pub fn at_commit(self) -> Effect {
         match self {
-            RequestError::Lost(why) => Class::Unknown(why),
+            RequestError::Lost(why) => Effect::Unknown(why),
             RequestError::Refused(refusal) => {
                 let is_definite = DEFINITE_STATES
                     .iter()
-                    .any(|class| refusal.state.starts_with(class));
+                    .any(|effect| refusal.state.starts_with(effect));
                 // A session terminated while it waits for a replica has already committed.
                 match is_definite && !refusal.is_fatal {
-                    true => Class::NotDone(refusal.summary()),
-                    false => Class::Unknown(refusal.summary()),
+                    true => Effect::NotDone(refusal.summary()),
+                    false => Effect::Unknown(refusal.summary()),
                 }
             }
         }
     }
 
     /// Classifies an error before the commit. Without `COMMIT`, nothing takes effect.
-    pub fn before_commit(self) -> Class {
+    pub fn before_commit(self) -> Effect {
         match self {
-            RequestError::Lost(why) => Class::NotDone(format!("{why} (before the commit)")),
-            RequestError::Refused(refusal) => Class::NotDone(refusal.summary()),
+            RequestError::Lost(why) => Effect::NotDone(format!("{why} (before the commit)")),
+            RequestError::Refused(refusal) => Effect::NotDone(refusal.summary()),
         }
     }
 }
@@ -380,22 +380,22 @@ mod tests {
         for state in [
             "40001", "40P01", "23505", "25006", "42P01", "22003", "55P03",
         ] {
-            let expected = Class::NotDone(format!("no ({state})"));
+            let expected = Effect::NotDone(format!("no ({state})"));
             assert_eq!(refusal(state, false).at_commit(), expected);
-            let expected = Class::Unknown(format!("no ({state})"));
+            let expected = Effect::Unknown(format!("no ({state})"));
             assert_eq!(refusal(state, true).at_commit(), expected);
         }
         for state in [
             "40003", "08007", "08006", "XX000", "58030", "57P01", "57P02", "57014", "53100",
             "40000", "25P03", "P0001", "ZZ999", "",
         ] {
-            let expected = Class::Unknown(format!("no ({state})"));
+            let expected = Effect::Unknown(format!("no ({state})"));
             assert_eq!(refusal(state, false).at_commit(), expected);
-            let expected = Class::NotDone(format!("no ({state})"));
+            let expected = Effect::NotDone(format!("no ({state})"));
             assert_eq!(refusal(state, true).before_commit(), expected);
         }
         let lost = || RequestError::Lost("gone".to_owned());
-        assert_eq!(lost().at_commit(), Class::Unknown("gone".to_owned()));
-        assert!(matches!(lost().before_commit(), Class::NotDone(_)));
+        assert_eq!(lost().at_commit(), Effect::Unknown("gone".to_owned()));
+        assert!(matches!(lost().before_commit(), Effect::NotDone(_)));
     }
 }

@@ -8,9 +8,9 @@ use tokio_postgres::types::FromSql;
 use super::session::{Parameters, Session};
 use super::{ACCOUNTS, BALANCE, balances};
 use crate::Invocation;
-use crate::clients::data::{element_in, element_text, text_of};
 use crate::clients::sql::{Script, Session as _, Step, finish};
-use crate::clients::{Class, Data};
+use crate::clients::text::{element_in, element_text, text_of};
+use crate::clients::{Data, Effect};
 
 /// Performs an operation other than `txn`.
 pub(super) async fn perform(
@@ -25,10 +25,10 @@ pub(super) async fn perform(
         None if data == Data::Bank => "",
         key => match key.as_ref().and_then(Value::as_text) {
             Some(key) => key,
-            None => return Err(Class::NotDone("the key is not a string".to_owned())),
+            None => return Err(Effect::NotDone("the key is not a string".to_owned())),
         },
     };
-    let refusal = || Class::NotDone(format!("a {f} of the value {value}"));
+    let refusal = || Effect::NotDone(format!("a {f} of the value {value}"));
     let number = |value: &Value| value.as_int().ok_or_else(refusal);
     let text = |value: &Value| text_of(value).ok_or_else(refusal);
     let mut on = On {
@@ -105,7 +105,7 @@ pub(super) async fn perform(
             let why = format!(
                 "the client of PostgreSQL has no operation {f} for the workload {workload}"
             );
-            Err(Class::NotDone(why))
+            Err(Effect::NotDone(why))
         }
     }
 }
@@ -156,7 +156,7 @@ impl On<'_> {
     }
 
     async fn cas(&mut self, data: Data, old: &Value, new: &Value) -> Step<Value> {
-        let refusal = || Class::NotDone(format!("a cas of the values {old} and {new}"));
+        let refusal = || Effect::NotDone(format!("a cas of the values {old} and {new}"));
         let key = self.key;
         let table = match data {
             Data::Register => "ww_number",
@@ -205,7 +205,7 @@ impl On<'_> {
         }
         if !ACCOUNTS.contains(&from) || !ACCOUNTS.contains(&to) {
             let why = format!("there is no account {from} or {to}");
-            return Err(Class::NotDone(why));
+            return Err(Effect::NotDone(why));
         }
         let statement = "INSERT INTO ww_account AS held VALUES ($1, $2, $4::bigint + $3::bigint)
                          ON CONFLICT (bank, account) DO UPDATE SET balance = held.balance + $3";
@@ -225,13 +225,13 @@ fn or_nil<T: Into<Value>>(found: Option<T>) -> Value {
 
 pub(super) fn column<T: for<'r> FromSql<'r>>(row: &Row, place: usize) -> Step<T> {
     row.try_get(place)
-        .map_err(|error| Class::NotDone(format!("an unexpected row: {error}")))
+        .map_err(|error| Effect::NotDone(format!("an unexpected row: {error}")))
 }
 
 /// Decodes a list of elements. Only reads call this, so an error is a definite failure.
 fn elements<'a>(texts: impl Iterator<Item = &'a str>) -> Step<Value> {
     let elements = texts.map(|text| {
-        let odd = || Class::NotDone(format!("unexpected element {text:?}"));
+        let odd = || Effect::NotDone(format!("unexpected element {text:?}"));
         element_in(text).ok_or_else(odd)
     });
     elements.collect::<Step<Vec<_>>>().map(Value::List)

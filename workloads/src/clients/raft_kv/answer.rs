@@ -11,7 +11,7 @@ use serde_json::{Value as Json, json};
 use super::transactions;
 use crate::Invocation;
 use crate::clients::http::{self, Reply};
-use crate::clients::{Class, log_position};
+use crate::clients::{Effect, log_position};
 
 /// The HTTP request for an operation.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -181,15 +181,15 @@ pub(super) enum Verdict {
     /// The request had no effect and should go to this node.
     Redirect(SocketAddr),
     /// The outcome of the attempt.
-    Final(Class),
+    Final(Effect),
 }
 
 /// Classifies a reply. A failure is definite only if the request was never sent or the server says
 /// so. An unrecognized response has an unknown outcome.
 pub(super) fn classify(request: &Request, reply: &Reply) -> Verdict {
     let (status, location, body) = match reply {
-        Reply::NotSent(why) => return Verdict::Final(Class::NotDone(why.clone())),
-        Reply::Lost(why) => return Verdict::Final(Class::Unknown(why.clone())),
+        Reply::NotSent(why) => return Verdict::Final(Effect::NotDone(why.clone())),
+        Reply::Lost(why) => return Verdict::Final(Effect::Unknown(why.clone())),
         Reply::Answer {
             status,
             location,
@@ -200,21 +200,21 @@ pub(super) fn classify(request: &Request, reply: &Reply) -> Verdict {
         .ok()
         .filter(Json::is_object);
     let Some(json) = json else {
-        return Verdict::Final(Class::Unknown(unexpected(status, body)));
+        return Verdict::Final(Effect::Unknown(unexpected(status, body)));
     };
     if status == 200 {
         let result = result(&request.expected, &json);
-        let class = result.map_or_else(|| Class::Unknown(unexpected(status, body)), Class::Done);
-        return Verdict::Final(class);
+        let effect = result.map_or_else(|| Effect::Unknown(unexpected(status, body)), Effect::Done);
+        return Verdict::Final(effect);
     }
     let (Some(error), Some(definite)) = (json["error"].as_str(), json["definite"].as_bool()) else {
-        return Verdict::Final(Class::Unknown(unexpected(status, body)));
+        return Verdict::Final(Effect::Unknown(unexpected(status, body)));
     };
     match location.filter(|_| status == 307 && definite).map(address) {
         Some(Some(address)) => Verdict::Redirect(address),
-        Some(None) => Verdict::Final(Class::NotDone(format!("{error} (redirected to nowhere)"))),
-        None if definite => Verdict::Final(Class::NotDone(error.to_owned())),
-        None => Verdict::Final(Class::Unknown(error.to_owned())),
+        Some(None) => Verdict::Final(Effect::NotDone(format!("{error} (redirected to nowhere)"))),
+        None if definite => Verdict::Final(Effect::NotDone(error.to_owned())),
+        None => Verdict::Final(Effect::Unknown(error.to_owned())),
     }
 }
 

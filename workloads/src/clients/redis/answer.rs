@@ -4,8 +4,8 @@ use histories::Value;
 
 use super::resp::Resp;
 use crate::Invocation;
-use crate::clients::data::{element_in, element_text, number_in, text_of};
-use crate::clients::{Class, Data};
+use crate::clients::text::{element_in, element_text, number_in, text_of};
+use crate::clients::{Data, Effect};
 
 /// The errors that Redis returns before a command has any effect.
 const DEFINITE_ERRORS: [&str; 19] = [
@@ -148,12 +148,12 @@ impl Request {
     }
 
     /// Classifies a response.
-    pub fn classify(&self, answer: &Resp) -> Class {
+    pub fn classify(&self, answer: &Resp) -> Effect {
         if let Resp::Error(error) = answer {
             return refused(error);
         }
         let value = self.value(answer);
-        value.map_or_else(|| unexpected(answer), Class::Done)
+        value.map_or_else(|| unexpected(answer), Effect::Done)
     }
 
     fn value(&self, answer: &Resp) -> Option<Value> {
@@ -182,20 +182,20 @@ impl Request {
 }
 
 /// Classifies an error response.
-pub(super) fn refused(error: &str) -> Class {
+pub(super) fn refused(error: &str) -> Effect {
     let code = error.split(' ').next().unwrap_or_default();
     match DEFINITE_ERRORS.contains(&code) {
-        true => Class::NotDone(error.to_owned()),
-        false => Class::Unknown(error.to_owned()),
+        true => Effect::NotDone(error.to_owned()),
+        false => Effect::Unknown(error.to_owned()),
     }
 }
 
 /// Classifies a write by the response to `WAIT`. If too few replicas have it, it may be lost, so
 /// the outcome is unknown.
-pub(super) fn waited(done: Class, answer: &Resp, wanted: u32) -> Class {
+pub(super) fn waited(done: Effect, answer: &Resp, wanted: u32) -> Effect {
     match answer {
         Resp::Int(replicas) if *replicas >= i64::from(wanted) => done,
-        Resp::Int(replicas) => Class::Unknown(format!(
+        Resp::Int(replicas) => Effect::Unknown(format!(
             "done by the master, and acknowledged by {replicas} replicas of {wanted}"
         )),
         other => unexpected(other),
@@ -206,7 +206,7 @@ pub(super) fn utf8(bytes: &[u8]) -> Option<&str> {
     std::str::from_utf8(bytes).ok()
 }
 
-pub(super) fn unexpected(answer: &Resp) -> Class {
+pub(super) fn unexpected(answer: &Resp) -> Effect {
     let text: String = format!("{answer:?}").chars().take(200).collect();
-    Class::Unknown(format!("unexpected answer {text}"))
+    Effect::Unknown(format!("unexpected answer {text}"))
 }

@@ -8,18 +8,18 @@ use tokio::time::Instant;
 use super::answer::{refused, unexpected, utf8};
 use super::resp::{self, Resp};
 use super::{Wire, exchange};
-use crate::clients::Class;
-use crate::clients::transaction::{Effect, Transaction};
+use crate::clients::Effect;
+use crate::clients::transaction::{Applied, Transaction};
 
 /// Runs a transaction. Returns `None` if it lost a conflict and had no effect.
 pub(super) async fn perform(
     wire: &mut Wire,
     transaction: &Transaction<'_>,
     until: Instant,
-) -> Result<Option<Value>, Class> {
+) -> Result<Option<Value>, Effect> {
     // No write has been sent yet, so any error here is a definite failure.
     let effect = read_snapshot(wire, transaction, until).await;
-    let effect = effect.map_err(Class::for_read)?;
+    let effect = effect.map_err(Effect::for_read)?;
     match effect.writes.is_empty() {
         true => Ok(Some(effect.result)),
         false => write(wire, effect, until).await,
@@ -31,7 +31,7 @@ async fn read_snapshot<'a>(
     wire: &mut Wire,
     transaction: &Transaction<'a>,
     until: Instant,
-) -> Result<Effect<'a>, Class> {
+) -> Result<Applied<'a>, Effect> {
     let keys = transaction.depends_on();
     let mut held = BTreeMap::new();
     if !keys.is_empty() {
@@ -60,12 +60,17 @@ async fn read_snapshot<'a>(
     transaction.on(held)
 }
 
-async fn ask(wire: &mut Wire, command: &str, keys: &[&str], until: Instant) -> Result<Resp, Class> {
+async fn ask(
+    wire: &mut Wire,
+    command: &str,
+    keys: &[&str],
+    until: Instant,
+) -> Result<Resp, Effect> {
     let parts = [&[command], keys].concat();
     match exchange(wire, &parts, until).await {
         Ok(Resp::Error(error)) => Err(refused(&error)),
         Ok(answer) => Ok(answer),
-        Err(why) => Err(Class::Unknown(why)),
+        Err(why) => Err(Effect::Unknown(why)),
     }
 }
 
@@ -73,24 +78,24 @@ async fn ask(wire: &mut Wire, command: &str, keys: &[&str], until: Instant) -> R
 /// effect only at `EXEC`.
 async fn write(
     wire: &mut Wire,
-    effect: Effect<'_>,
+    effect: Applied<'_>,
     until: Instant,
-) -> Result<Option<Value>, Class> {
+) -> Result<Option<Value>, Effect> {
     let mut bytes = resp::command(&["MULTI"]);
     for (key, text) in &effect.writes {
         bytes.extend(resp::command(&["SET", key, text]));
     }
     bytes.extend(resp::command(&["EXEC"]));
-    wire.send(&bytes, until).await.map_err(Class::Unknown)?;
+    wire.send(&bytes, until).await.map_err(Effect::Unknown)?;
     let begun = wire
         .receive(until, resp::parse)
         .await
-        .map_err(Class::Unknown)?;
+        .map_err(Effect::Unknown)?;
     let mut last = Resp::Nil;
     // The response to `EXEC` also reports earlier errors.
     for _ in 0..=effect.writes.len() {
         let answer = wire.receive(until, resp::parse).await;
-        last = answer.map_err(Class::Unknown)?;
+        last = answer.map_err(Effect::Unknown)?;
     }
     match &last {
         // If `MULTI` was refused, the writes ran on their own.

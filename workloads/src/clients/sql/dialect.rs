@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use checkers::Consistency;
 use serde::{Deserialize, Serialize};
 
 use super::table::Syntax;
@@ -66,8 +67,8 @@ pub struct Dialect {
 }
 
 impl Dialect {
-    /// Returns the checkers' name for the consistency model promised at this level.
-    pub(crate) fn promise(&self, syntax: Syntax, isolation: Isolation) -> &'static str {
+    /// Returns the consistency model promised at this level.
+    pub(crate) fn promise(&self, syntax: Syntax, isolation: Isolation) -> Consistency {
         let usual = match (isolation, syntax) {
             (Isolation::Serializable, _) => Promise::Serializable,
             (Isolation::RepeatableRead, Syntax::Postgres) => Promise::SnapshotIsolation,
@@ -77,10 +78,10 @@ impl Dialect {
             }
         };
         match self.promises.get(&isolation).unwrap_or(&usual) {
-            Promise::StrictSerializable => "strict-serializable",
-            Promise::Serializable => "serializable",
-            Promise::SnapshotIsolation => "snapshot-isolation",
-            Promise::ReadCommitted => "read-committed",
+            Promise::StrictSerializable => Consistency::StrictSerializable,
+            Promise::Serializable => Consistency::Serializable,
+            Promise::SnapshotIsolation => Consistency::SnapshotIsolation,
+            Promise::ReadCommitted => Consistency::ReadCommitted,
         }
     }
 }

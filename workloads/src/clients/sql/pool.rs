@@ -8,7 +8,7 @@ use tokio::time::{Instant, timeout_at};
 use super::script::Script;
 use super::session::{Session, transact};
 use crate::clients::route::Route;
-use crate::clients::{Class, Data};
+use crate::clients::{Data, Effect};
 use crate::{Completion, Invocation};
 
 /// Which nodes get which operations.
@@ -94,29 +94,34 @@ impl<S: Session> Pool<S> {
                 .await
                 .unwrap_or_else(|_| Err("no session in time".to_owned())),
         };
-        let class = match opened {
-            Err(why) => Class::NotDone(why),
+        let effect = match opened {
+            Err(why) => Effect::NotDone(why),
             // Drop the session, so that the next one detects a promotion.
             Ok(session) if session.is_replica() && !any_node => {
-                Class::NotDone("it is a replica".to_owned())
+                Effect::NotDone("it is a replica".to_owned())
             }
             Ok(mut session) => {
-                let class = self.perform(&mut session, invocation, until).await;
+                let effect = self.perform(&mut session, invocation, until).await;
                 self.sessions[place] = Some(session).filter(S::is_idle);
-                if is_read { class.for_read() } else { class }
+                if is_read { effect.for_read() } else { effect }
             }
         };
         if self.sessions[place].is_some() {
             // The node is healthy, even if this transaction lost a conflict.
-            return self.route.complete_without_pause(place, class);
+            return self.route.complete_without_pause(place, effect);
         }
-        if !any_node && !self.route.is_pinned() && !matches!(class, Class::Done(_)) {
+        if !any_node && !self.route.is_pinned() && !matches!(effect, Effect::Done(_)) {
             self.primary = (place + 1) % self.sessions.len();
         }
-        self.route.complete(place, class).await
+        self.route.complete(place, effect).await
     }
 
-    async fn perform(&mut self, session: &mut S, invocation: &Invocation, until: Instant) -> Class {
+    async fn perform(
+        &mut self,
+        session: &mut S,
+        invocation: &Invocation,
+        until: Instant,
+    ) -> Effect {
         let done = match (&*invocation.f, invocation.value.as_list()) {
             ("txn", Some(steps)) => transact(session, &self.script, steps, until).await,
             _ => {
@@ -126,6 +131,6 @@ impl<S: Session> Pool<S> {
             }
         };
         self.position.stale = done.is_ok() && session.is_replica();
-        done.map_or_else(|class| class, Class::Done)
+        done.map_or_else(|effect| effect, Effect::Done)
     }
 }

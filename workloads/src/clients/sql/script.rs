@@ -7,7 +7,7 @@ use super::dialect::Isolation;
 use super::shape::{Ids, Shape};
 use super::table::{Id, Syntax, Table};
 use crate::clients::Data;
-use crate::txn::is_read_only;
+use crate::operation::is_read_only;
 
 /// All statements of a run's transactions. Clients execute them, and the history stores them once,
 /// so that a report can show the SQL of any transaction.

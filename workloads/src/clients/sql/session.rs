@@ -8,13 +8,13 @@ use tokio::time::Instant;
 use super::script::{Access, Script};
 use super::table::Id;
 use crate::Invocation;
-use crate::clients::data::number_in;
-use crate::clients::{Class, Data};
+use crate::clients::text::number_in;
+use crate::clients::{Data, Effect};
 
 /// The result of one step. An error is the outcome of the whole operation.
-pub(crate) type Step<T> = Result<T, Class>;
+pub(crate) type Step<T> = Result<T, Effect>;
 
-/// A session with one node. An error before the commit is [`Class::NotDone`], because nothing takes
+/// A session with one node. An error before the commit is [`Effect::NotDone`], because nothing takes
 /// effect without `COMMIT`.
 pub(crate) trait Session: Sized {
     type Options;
@@ -99,7 +99,7 @@ async fn take(
     step: &Value,
     until: Instant,
 ) -> Step<Value> {
-    let refusal = || Class::NotDone(format!("{step} is not a step of a transaction"));
+    let refusal = || Effect::NotDone(format!("{step} is not a step of a transaction"));
     let Access {
         key,
         id,
@@ -116,7 +116,7 @@ async fn take(
             return Ok(step.clone());
         }
     }
-    Err(Class::NotDone(format!("{step} changed no row")))
+    Err(Effect::NotDone(format!("{step} changed no row")))
 }
 
 /// Decodes the list or register in these rows. Damaged data is kept as text, so that the check

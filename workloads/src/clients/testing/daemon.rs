@@ -24,7 +24,7 @@ pub fn program(name: &str, package: &str) -> Option<PathBuf> {
         .find(|program| program.is_file());
     if found.is_none() {
         let why = format!("{name} is not installed (hint: apt-get install {package})");
-        assert!(std::env::var_os("CI").is_none(), "{why}");
+        assert!(std::env::var_os("WHITEWATER_NO_SKIPS").is_none(), "{why}");
         eprintln!("left out: {why}");
     }
     found

@@ -6,7 +6,7 @@ use std::time::Duration;
 use tokio::time::Instant;
 
 use super::jute::{self, Reader, Writer};
-use crate::clients::Class;
+use crate::clients::Effect;
 use crate::clients::tcp::Wire;
 
 /// Error codes that mean the request had no effect.
@@ -63,15 +63,15 @@ pub(super) enum RequestError {
     Lost(String),
 }
 
-impl From<RequestError> for Class {
-    fn from(failure: RequestError) -> Class {
+impl From<RequestError> for Effect {
+    fn from(failure: RequestError) -> Effect {
         match failure {
-            RequestError::NotSent(why) => Class::NotDone(why),
-            RequestError::Lost(why) => Class::Unknown(why),
+            RequestError::NotSent(why) => Effect::NotDone(why),
+            RequestError::Lost(why) => Effect::Unknown(why),
             RequestError::Error(code) => match ERRORS.iter().find(|(known, ..)| *known == code) {
-                Some((_, name, true)) => Class::NotDone((*name).to_owned()),
-                Some((_, name, false)) => Class::Unknown((*name).to_owned()),
-                None => Class::Unknown(format!("error {code}")),
+                Some((_, name, true)) => Effect::NotDone((*name).to_owned()),
+                Some((_, name, false)) => Effect::Unknown((*name).to_owned()),
+                None => Effect::Unknown(format!("error {code}")),
             },
         }
     }
@@ -234,9 +234,9 @@ mod tests {
 
     #[test]
     fn only_errors_without_effect_are_definite() {
-        let class = |code| Class::from(RequestError::Error(code));
+        let effect = |code| Effect::from(RequestError::Error(code));
         for code in [-4, -5, -7, -1, -9, -999, -13] {
-            assert!(matches!(class(code), Class::Unknown(_)), "{code}");
+            assert!(matches!(effect(code), Effect::Unknown(_)), "{code}");
         }
         for code in [
             NO_NODE,
@@ -246,8 +246,8 @@ mod tests {
             -118,
             -127,
         ] {
-            assert!(matches!(class(code), Class::NotDone(_)), "{code}");
+            assert!(matches!(effect(code), Effect::NotDone(_)), "{code}");
         }
-        assert_eq!(class(-999), Class::Unknown("error -999".to_owned()));
+        assert_eq!(effect(-999), Effect::Unknown("error -999".to_owned()));
     }
 }

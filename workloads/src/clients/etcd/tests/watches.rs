@@ -134,7 +134,8 @@ async fn a_watch_survives_quorum_loss_but_not_a_silent_node() {
 
 #[tokio::test]
 async fn a_watch_resumes_at_the_revision_of_a_compaction() {
-    use crate::{Context, KeyRing, Workload, watch::Watch};
+    use crate::kinds::watch::WATCH;
+    use crate::{Context, KeyRing, Workload};
 
     let compacted = stream(&[r#"{"result":{"canceled":true,"compact_revision":"7"}}"#]);
     let (found, _) = watch(
@@ -148,7 +149,7 @@ async fn a_watch_resumes_at_the_revision_of_a_compaction() {
         clients: 2,
         keys: KeyRing::new(1, 100).into(),
     };
-    let mut generator = Watch.generator(1, &context, &Watch.defaults());
+    let mut generator = WATCH.generator(1, &context, &WATCH.defaults());
     let first = generator.next(&context);
     generator.observe_error(&first, &found[0]);
     assert_eq!(

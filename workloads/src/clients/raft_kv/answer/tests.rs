@@ -91,9 +91,9 @@ fn check_reply(f: &str, reply: &Reply, expected: &str) {
     let request = Request::new(&invocation(f, value), false).expect("a whole operation");
     let found = match classify(&request, reply) {
         Verdict::Redirect(address) => format!("to {address}"),
-        Verdict::Final(Class::Done(value)) => format!("ok {value}"),
-        Verdict::Final(Class::NotDone(why)) => format!("fail {why}"),
-        Verdict::Final(Class::Unknown(why)) => format!("info {why}"),
+        Verdict::Final(Effect::Done(value)) => format!("ok {value}"),
+        Verdict::Final(Effect::NotDone(why)) => format!("fail {why}"),
+        Verdict::Final(Effect::Unknown(why)) => format!("info {why}"),
     };
     assert_eq!(found, expected, "{f} {reply:?}");
 }
@@ -214,7 +214,7 @@ fn long_answers_are_quoted_in_part() {
     };
     let request = Request::new(&invocation("get", Value::Nil), false).expect("a whole operation");
     match classify(&request, &reply) {
-        Verdict::Final(Class::Unknown(why)) => assert!(why.len() < 300, "{}", why.len()),
+        Verdict::Final(Effect::Unknown(why)) => assert!(why.len() < 300, "{}", why.len()),
         other => panic!("{other:?}"),
     }
 }

@@ -5,26 +5,34 @@
 //! | `broadcast` | a unique message | nil |
 //! | `read` | nil | the list of all messages, in order of delivery |
 
+use checkers::analyses::Analysis;
 use histories::Value;
 
-use crate::drawn::{ByWeight, Mix};
+use super::descriptor::{Draws, Reads, WorkloadKind};
+use super::over_kv::{append_word, read_words};
 
 /// Broadcasts, and reads of all delivered messages.
-pub static BROADCAST: ByWeight = ByWeight {
+pub static BROADCAST: WorkloadKind = WorkloadKind {
     name: "broadcast",
-    model: None,
-    checks: &["log"],
-    read: Some("read"),
-    mix: Mix {
-        operations: &[("broadcast", 50), ("read", 50)],
+    draws: Draws::ByWeight {
+        weights: &[("broadcast", 50), ("read", 50)],
         argument: |f, draw| match f {
             "broadcast" => draw.unique().into(),
             _ => Value::Nil,
         },
         has_keys: true,
     },
+    optional: &[],
+    reads: Reads::Pure("read"),
+    model: None,
+    checks: &[Analysis::Log],
     initial: || None,
-    is_drained: false,
+    data: None,
+    over_kv: Some(|f, value, _| match f {
+        "broadcast" => append_word(value),
+        "read" => Some(read_words()),
+        _ => None,
+    }),
     keys: 3,
     ops_per_key: 150,
 };

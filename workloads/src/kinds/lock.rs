@@ -11,76 +11,55 @@
 
 use std::sync::Arc;
 
+use checkers::analyses::Analysis;
+use checkers::models::ModelKind;
 use histories::Value;
 use seeds::{Purpose, Stream};
 
-use crate::{Context, Generator, Invocation, Options, Outcome, Values, Workload};
-
-/// A workload of locks.
-#[derive(Debug)]
-pub struct Locks {
-    name: &'static str,
-    model: &'static str,
-    has_tokens: bool,
-}
+use super::descriptor::{Draws, Reads, WorkloadKind};
+use super::over_kv::{Plan, Step};
+use crate::data::Data;
+use crate::operation::{Invocation, Outcome};
+use crate::workload::{Context, Generator};
 
 /// Acquires and releases. An acquire returns only whether it succeeded.
-pub static LOCK: Locks = Locks {
+pub static LOCK: WorkloadKind = WorkloadKind {
     name: "lock",
-    model: "mutex",
-    has_tokens: false,
+    draws: Draws::Generator {
+        operations: &["acquire", "release"],
+        new: |seed, context| Box::new(Holder::new(seed, context.client, false)),
+    },
+    optional: &[],
+    reads: Reads::Never,
+    model: Some(ModelKind::Mutex),
+    checks: &[Analysis::Lock],
+    initial: || None,
+    data: Some(Data::Lock),
+    over_kv: Some(|f, _, process| over_kv(f, process, |_| true.into())),
+    keys: 4,
+    ops_per_key: 100,
 };
 
 /// Acquires and releases. An acquire returns a token that is larger than all earlier ones.
-pub static FENCED_LOCK: Locks = Locks {
+pub static FENCED_LOCK: WorkloadKind = WorkloadKind {
     name: "fenced-lock",
-    model: "fenced-lock",
-    has_tokens: true,
+    draws: Draws::Generator {
+        operations: &["acquire", "release", "write"],
+        new: |seed, context| Box::new(Holder::new(seed, context.client, true)),
+    },
+    optional: &["write"],
+    reads: Reads::Never,
+    model: Some(ModelKind::FencedLock),
+    checks: &[Analysis::Lock],
+    initial: || None,
+    data: Some(Data::FencedLock),
+    over_kv: Some(|f, _, process| over_kv(f, process, Value::Int)),
+    keys: 4,
+    ops_per_key: 100,
 };
 
 /// The maximum number of locks that a client holds at once.
 const HELD_MAX: usize = 2;
-
-impl Workload for Locks {
-    fn name(&self) -> &'static str {
-        self.name
-    }
-
-    fn model(&self) -> Option<&'static str> {
-        Some(self.model)
-    }
-
-    fn checks(&self) -> &'static [&'static str] {
-        &["lock"]
-    }
-
-    fn read(&self) -> Option<&'static str> {
-        None
-    }
-
-    fn operations(&self) -> Vec<&'static str> {
-        [&["acquire", "release"], self.optional()].concat()
-    }
-
-    fn optional(&self) -> &'static [&'static str] {
-        match self.has_tokens {
-            true => &["write"],
-            false => &[],
-        }
-    }
-
-    fn defaults(&self) -> Options {
-        Options {
-            keys: 4,
-            ops_per_key: 100,
-            values: Values::Unique,
-        }
-    }
-
-    fn generator(&self, seed: u64, context: &Context, _options: &Options) -> Box<dyn Generator> {
-        Box::new(Holder::new(seed, context.client, self.has_tokens))
-    }
-}
 
 /// Acquires locks, writes to the resources that they protect, and releases them.
 struct Holder {
@@ -153,4 +132,49 @@ impl Generator for Holder {
             _ => {}
         }
     }
+}
+
+/// The text is the last token, and the holder if the lock is held.
+fn over_kv(f: &str, process: u64, granted: fn(i64) -> Value) -> Option<Plan> {
+    match f {
+        "acquire" => Some(Plan::change(move |text| acquire(text, process, granted))),
+        "release" => Some(Plan::change(move |text| release(text, process))),
+        _ => None,
+    }
+}
+
+/// Decodes a lock's last token and its holder.
+fn lock(text: Option<&str>) -> Option<(i64, Option<u64>)> {
+    let Some(text) = text else {
+        return Some((0, None));
+    };
+    let (token, holder) = text.split_once(' ').unwrap_or((text, ""));
+    let holder = match holder {
+        "" => None,
+        holder => Some(holder.parse().ok()?),
+    };
+    Some((token.parse().ok()?, holder))
+}
+
+fn acquire(text: Option<&str>, process: u64, granted: fn(i64) -> Value) -> Option<Step> {
+    let (token, holder) = lock(text)?;
+    let token = token.checked_add(1)?;
+    Some(match holder {
+        Some(_) => Step::Nothing(false.into()),
+        None => Step::Swap {
+            new: format!("{token} {process}"),
+            result: granted(token),
+        },
+    })
+}
+
+fn release(text: Option<&str>, process: u64) -> Option<Step> {
+    let (token, holder) = lock(text)?;
+    Some(match holder == Some(process) {
+        false => Step::Nothing(false.into()),
+        true => Step::Swap {
+            new: token.to_string(),
+            result: true.into(),
+        },
+    })
 }

@@ -5,13 +5,13 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use proptest::prelude::*;
 
-use crate::{
-    Context, Generator, Invocation, KeyRing, Kv, Options, Outcome, Register, Values, Workload,
-};
+use crate::kinds::kv::KV;
+use crate::kinds::register::REGISTER;
+use crate::{Context, Generator, Invocation, KeyRing, Options, Outcome, Values, Workload};
 use histories::Value;
 
 /// The workloads that draw by a recipe.
-const ALL: [&dyn Workload; 2] = [&Register, &Kv];
+const ALL: [&dyn Workload; 2] = [&REGISTER, &KV];
 
 /// A store that answers at once and is always right.
 #[derive(Default)]
@@ -334,7 +334,7 @@ fn a_mix_sets_the_share_of_reads_and_the_size_of_values() {
             clients: 1,
             keys: KeyRing::new(1, u64::MAX).into(),
         };
-        let mut generator = Kv.generator(1, &context, &Kv.defaults());
+        let mut generator = KV.generator(1, &context, &KV.defaults());
         generator.set_mix(crate::Mix {
             read_percent: Some(percent),
             value_bytes: 64,
@@ -343,7 +343,7 @@ fn a_mix_sets_the_share_of_reads_and_the_size_of_values() {
         for _ in 0..1_000 {
             let invocation = generator.next(&context);
             generator.observe(&invocation, &store.answer(&invocation));
-            reads += u32::from(Kv.is_read(&invocation));
+            reads += u32::from(KV.is_read(&invocation));
             if let Value::Text(text) = invocation.value {
                 assert!(text.len() == 64 && text.ends_with(' ') && written.insert(text));
             }

@@ -11,15 +11,29 @@
 //! Values are short words that end in a space, so that appended values can be split again.
 //! `"3.17 "` is value 17 of client 3.
 
-use crate::generator::{Fresh, Mixed, Recipe};
-use crate::{Context, Generator, Options, Values, Workload};
+use checkers::models::ModelKind;
+
+use super::descriptor::{Draws, Reads, WorkloadKind};
+use crate::data::Data;
+use crate::generators::mixed::{Fresh, Recipe};
 
 /// Get, put, append, compare-and-set and delete on strings.
-#[derive(Debug)]
-pub struct Kv;
+pub static KV: WorkloadKind = WorkloadKind {
+    name: "kv",
+    draws: Draws::Mixed(&RECIPE),
+    optional: &["append", "cas", "delete"],
+    reads: Reads::Pure(RECIPE.read),
+    model: Some(ModelKind::Kv),
+    checks: &[],
+    initial: || None,
+    data: Some(Data::Kv),
+    over_kv: None,
+    keys: 5,
+    ops_per_key: 100,
+};
 
 static RECIPE: Recipe = Recipe {
-    mix: &[
+    weights: &[
         ("get", 45),
         ("put", 14),
         ("append", 22),
@@ -27,6 +41,7 @@ static RECIPE: Recipe = Recipe {
         ("delete", 5),
     ],
     read: "get",
+    has_text_values: true,
     value: |fresh| match fresh {
         Fresh::Unique {
             client, counter, ..
@@ -34,45 +49,3 @@ static RECIPE: Recipe = Recipe {
         Fresh::Few(number) => format!("{number} ").into(),
     },
 };
-
-impl Workload for Kv {
-    fn name(&self) -> &'static str {
-        "kv"
-    }
-
-    fn model(&self) -> Option<&'static str> {
-        Some("kv")
-    }
-
-    fn read(&self) -> Option<&'static str> {
-        Some(RECIPE.read)
-    }
-
-    fn operations(&self) -> Vec<&'static str> {
-        RECIPE.operations()
-    }
-
-    fn optional(&self) -> &'static [&'static str] {
-        &["append", "cas", "delete"]
-    }
-
-    fn has_mix(&self) -> bool {
-        true
-    }
-
-    fn has_text_values(&self) -> bool {
-        true
-    }
-
-    fn defaults(&self) -> Options {
-        Options {
-            keys: 5,
-            ops_per_key: 100,
-            values: Values::Unique,
-        }
-    }
-
-    fn generator(&self, seed: u64, context: &Context, options: &Options) -> Box<dyn Generator> {
-        Box::new(Mixed::new(&RECIPE, seed, context.client, options))
-    }
-}

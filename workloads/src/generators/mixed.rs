@@ -6,24 +6,22 @@ use std::sync::Arc;
 use histories::Value;
 use seeds::{Purpose, Stream};
 
-use crate::{Context, Generator, Invocation, Mix, Options, Outcome, Values};
+use super::Weights;
+use crate::operation::{Invocation, Outcome};
+use crate::options::{Mix, Options, Values};
+use crate::workload::{Context, Generator};
 
 /// The operations of a workload.
 #[derive(Debug)]
-pub(crate) struct Recipe {
+pub struct Recipe {
     /// The operations and their relative weights.
-    pub mix: &'static [(&'static str, u64)],
+    pub(crate) weights: &'static [(&'static str, u64)],
     /// The operation that reads a key.
-    pub read: &'static str,
+    pub(crate) read: &'static str,
+    /// Whether the values are strings, which a [`Mix`] can pad.
+    pub(crate) has_text_values: bool,
     /// Converts a new value to the workload's format.
-    pub value: fn(Fresh) -> Value,
-}
-
-impl Recipe {
-    /// Every operation.
-    pub fn operations(&self) -> Vec<&'static str> {
-        self.mix.iter().map(|(name, _)| *name).collect()
-    }
+    pub(crate) value: fn(Fresh) -> Value,
 }
 
 /// A value to write, before conversion to a workload's format.
@@ -46,7 +44,7 @@ pub(crate) enum Fresh {
 /// the draws themselves.
 pub(crate) struct Mixed {
     recipe: &'static Recipe,
-    names: Vec<Arc<str>>,
+    weights: Weights,
     stream: Stream,
     values: Values,
     mix: Mix,
@@ -67,11 +65,7 @@ impl Mixed {
     pub fn new(recipe: &'static Recipe, seed: u64, client: u32, options: &Options) -> Self {
         Mixed {
             recipe,
-            names: recipe
-                .mix
-                .iter()
-                .map(|(name, _)| Arc::from(*name))
-                .collect(),
+            weights: Weights::new(recipe.weights),
             stream: Stream::new(seed, Purpose::Client, client),
             values: options.values,
             mix: Mix::default(),
@@ -109,23 +103,11 @@ impl Mixed {
             .read_percent
             .map(|percent| self.stream.chance(percent, 100));
         loop {
-            let name = self.draw_by_weight();
+            let name = self.weights.draw(&mut self.stream);
             if reads.is_none_or(|reads| reads == (&*name == self.recipe.read)) {
                 return name;
             }
         }
-    }
-
-    fn draw_by_weight(&mut self) -> Arc<str> {
-        let whole = self.recipe.mix.iter().map(|(_, weight)| weight).sum();
-        let mut drawn = self.stream.below(whole);
-        for (name, (_, weight)) in self.names.iter().zip(self.recipe.mix) {
-            if drawn < *weight {
-                return name.clone();
-            }
-            drawn -= weight;
-        }
-        self.recipe.read.into()
     }
 
     /// Builds a compare-and-set on the last key used, or a read if its value is unknown. A value

@@ -11,15 +11,40 @@
 use std::collections::HashMap;
 use std::sync::Arc;
 
+use checkers::analyses::Analysis;
 use histories::Value;
 use seeds::{Purpose, Stream};
 
-use crate::workload::FINAL_READS_MAX;
-use crate::{Context, Generator, Invocation, KeyRing, Options, Outcome, Values, Workload};
+use super::descriptor::{Draws, Reads, WorkloadKind};
+use crate::data::Data;
+use crate::operation::{Invocation, Outcome};
+use crate::workload::{Context, Generator};
 
 /// Puts and watches.
-#[derive(Debug)]
-pub struct Watch;
+pub static WATCH: WorkloadKind = WorkloadKind {
+    name: "watch",
+    draws: Draws::Generator {
+        operations: &["put", "watch"],
+        new: |seed, context| {
+            Box::new(Follower {
+                stream: Stream::new(seed, Purpose::Client, context.client),
+                counter: 0,
+                next: HashMap::new(),
+                put: "put".into(),
+                watch: "watch".into(),
+            })
+        },
+    },
+    optional: &[],
+    reads: Reads::From("watch", FIRST_REVISION),
+    model: None,
+    checks: &[Analysis::Watch],
+    initial: || None,
+    data: Some(Data::Watch),
+    over_kv: None,
+    keys: 2,
+    ops_per_key: 500,
+};
 
 const FIRST_REVISION: i64 = 1;
 
@@ -34,55 +59,6 @@ fn compacted_at(error: &str) -> Option<i64> {
         .next()?
         .parse()
         .ok()
-}
-
-impl Workload for Watch {
-    fn name(&self) -> &'static str {
-        "watch"
-    }
-
-    fn model(&self) -> Option<&'static str> {
-        None
-    }
-
-    fn checks(&self) -> &'static [&'static str] {
-        &["watch"]
-    }
-
-    fn read(&self) -> Option<&'static str> {
-        Some("watch")
-    }
-
-    fn operations(&self) -> Vec<&'static str> {
-        vec!["put", "watch"]
-    }
-
-    fn defaults(&self) -> Options {
-        Options {
-            keys: 2,
-            ops_per_key: 500,
-            values: Values::Unique,
-        }
-    }
-
-    fn generator(&self, seed: u64, context: &Context, _options: &Options) -> Box<dyn Generator> {
-        Box::new(Follower {
-            stream: Stream::new(seed, Purpose::Client, context.client),
-            counter: 0,
-            next: HashMap::new(),
-            put: "put".into(),
-            watch: "watch".into(),
-        })
-    }
-
-    fn final_reads(&self, keys: &KeyRing) -> Vec<Invocation> {
-        let watch = |key| Invocation {
-            f: "watch".into(),
-            key: Some(key),
-            value: FIRST_REVISION.into(),
-        };
-        keys.used(FINAL_READS_MAX).into_iter().map(watch).collect()
-    }
 }
 
 /// Generates puts or watches, depending on the client's number.

@@ -1,4 +1,5 @@
-//! Clients, one for each system under test.
+//! Clients, one for each protocol. [`protocol::Protocol`] describes one, and [`register`] adds
+//! your own.
 //!
 //! # Rules for every client
 //! 1. **One operation is one request**, unless the protocol makes a retry harmless (a read, or a
@@ -19,45 +20,63 @@
 //!    system must give the position of exactly this write, or of the write whose value was read.
 //! 8. **A pinned client contacts only its node.** A redirect is then a `Fail`.
 
-use std::net::SocketAddr;
-use std::sync::Arc;
-
-mod class;
-mod complaints;
-mod data;
+#[doc(hidden)]
 pub mod etcd;
+#[doc(hidden)]
 pub mod http;
+#[doc(hidden)]
 pub mod mysql;
-mod options;
-pub mod over_kv;
+#[doc(hidden)]
 pub mod postgres;
+#[doc(hidden)]
 pub mod program;
+#[doc(hidden)]
 pub mod raft_kv;
+#[doc(hidden)]
 pub mod redis;
+#[doc(hidden)]
+pub mod zookeeper;
+
+registry::built_in![
+    raft_kv::RaftKvOptions,
+    http::HttpOptions,
+    etcd::EtcdOptions,
+    redis::RedisOptions,
+    zookeeper::ZookeeperOptions,
+    postgres::PostgresOptions,
+    program::ProgramOptions,
+    mysql::MysqlOptions,
+];
+
+mod complaints;
+mod effect;
+#[doc(hidden)]
+pub mod options;
+#[doc(hidden)]
+pub mod over_kv;
+mod position;
+pub mod protocol;
+mod registry;
 mod route;
 #[cfg(test)]
 mod scripted;
+#[doc(hidden)]
 pub mod sql;
-mod standing;
 mod tcp;
 #[cfg(test)]
 mod testing;
 #[cfg(test)]
 mod tests;
+mod text;
 mod transaction;
-pub mod zookeeper;
 
-pub(crate) use class::Class;
-pub use complaints::Complaints;
-pub use data::{Data, UnservedWorkload};
-pub use options::{ClientError, ClientOptions, Factory, Setting};
-pub(crate) use standing::log_position;
+use effect::Effect;
+use position::log_position;
+pub use registry::register;
+#[doc(hidden)]
+pub use {complaints::Complaints, options::Factory, protocol::Node};
 
-/// A node and where clients reach it.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Node {
-    /// Its name.
-    pub name: Arc<str>,
-    /// Where clients reach it.
-    pub address: SocketAddr,
-}
+#[doc(hidden)]
+pub use crate::compat::clients::*;
+#[doc(hidden)]
+pub use crate::data::Data;

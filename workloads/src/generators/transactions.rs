@@ -1,119 +1,22 @@
-//! Transactions on several keys, judged by the checks `list-append` and `rw-register`.
-//!
-//! | workload | operation | argument and result |
-//! |---|---|---|
-//! | `list-append` | `txn` | `[["r" "k0-0" nil] ["append" "k1-0" 5]]`; reads return the list |
-//! | `rw-register` | `txn` | `[["r" "k0-0" nil] ["w" "k1-0" 5]]`; reads return the value |
-//!
-//! Elements and values are unique, so a read identifies the transactions that it saw. A key is
-//! replaced after a number of writes, because many bugs need a row that does not exist yet.
+//! Draws transactions of reads and one kind of write.
 
 use std::sync::Arc;
 
 use histories::Value;
 use seeds::{Purpose, Stream};
 
-use crate::workload::FINAL_READS_MAX;
-use crate::{
-    Context, Generator, Invocation, KeyChoice, KeyRing, Options, Outcome, TransactionOptions,
-    Values, Workload,
-};
+use crate::keys::KeyRing;
+use crate::operation::{Invocation, Outcome};
+use crate::options::{KeyChoice, TransactionOptions};
+use crate::workload::{Context, Generator};
 
-/// A workload of transactions with reads and one kind of write.
-#[derive(Debug)]
-pub struct Transactions {
-    name: &'static str,
-    checks: &'static [&'static str],
-    /// The name of a step that writes.
-    write: &'static str,
+/// Returns a transaction that only reads this key.
+pub(crate) fn read_of(key: Value) -> Invocation {
+    transaction(vec![step("r", key, Value::Nil)])
 }
 
-/// Transactions on lists: reads and appends.
-pub static LIST_APPEND: Transactions = Transactions {
-    name: "list-append",
-    checks: &["list-append"],
-    write: "append",
-};
-
-/// Transactions on registers: reads and writes.
-pub static RW_REGISTER: Transactions = Transactions {
-    name: "rw-register",
-    checks: &["rw-register"],
-    write: "w",
-};
-
-impl Workload for Transactions {
-    fn name(&self) -> &'static str {
-        self.name
-    }
-
-    fn model(&self) -> Option<&'static str> {
-        None
-    }
-
-    fn checks(&self) -> &'static [&'static str] {
-        self.checks
-    }
-
-    fn read(&self) -> Option<&'static str> {
-        None
-    }
-
-    fn operations(&self) -> Vec<&'static str> {
-        vec!["txn"]
-    }
-
-    fn defaults(&self) -> Options {
-        Options {
-            keys: 10,
-            ops_per_key: 32,
-            values: Values::Unique,
-        }
-    }
-
-    fn generator(&self, seed: u64, context: &Context, _options: &Options) -> Box<dyn Generator> {
-        self.drawn(seed, context, &TransactionOptions::default())
-    }
-
-    fn transactions(
-        &self,
-        seed: u64,
-        context: &Context,
-        options: &TransactionOptions,
-    ) -> Option<Box<dyn Generator>> {
-        Some(self.drawn(seed, context, options))
-    }
-
-    fn final_reads(&self, keys: &KeyRing) -> Vec<Invocation> {
-        let keys = keys.used(FINAL_READS_MAX).into_iter();
-        keys.map(|key| transaction(vec![step("r", key, Value::Nil)]))
-            .collect()
-    }
-}
-
-impl Transactions {
-    fn drawn(
-        &self,
-        seed: u64,
-        context: &Context,
-        options: &TransactionOptions,
-    ) -> Box<dyn Generator> {
-        Box::new(Drawn {
-            stream: Stream::new(seed, Purpose::Client, context.client),
-            options: options.clone(),
-            write: self.write,
-            written: 0,
-        })
-    }
-}
-
-/// Whether all these steps read.
-pub(crate) fn is_read_only(steps: &[Value]) -> bool {
-    let reads = |step: &Value| matches!(step.as_list(), Some([f, ..]) if f.as_text() == Some("r"));
-    steps.iter().all(reads)
-}
-
-struct Drawn {
+/// One client's transactions.
+pub(crate) struct Transactions {
     stream: Stream,
     options: TransactionOptions,
     write: &'static str,
@@ -121,7 +24,17 @@ struct Drawn {
     written: u64,
 }
 
-impl Drawn {
+impl Transactions {
+    /// `write` is the name of a step that writes.
+    pub fn new(write: &'static str, seed: u64, client: u32, options: TransactionOptions) -> Self {
+        Transactions {
+            stream: Stream::new(seed, Purpose::Client, client),
+            options,
+            write,
+            written: 0,
+        }
+    }
+
     fn slot(&mut self, keys: &KeyRing) -> u64 {
         match self.options.key_choice {
             KeyChoice::Skewed => {
@@ -150,7 +63,7 @@ impl Drawn {
     }
 }
 
-impl Generator for Drawn {
+impl Generator for Transactions {
     fn next(&mut self, context: &Context) -> Invocation {
         let (min, max) = (self.options.steps_min, self.options.steps_max);
         let length = min + self.stream.below(max - min + 1);
@@ -187,6 +100,8 @@ mod tests {
     use std::collections::{BTreeMap, BTreeSet};
 
     use super::*;
+    use crate::kinds::transactions::LIST_APPEND;
+    use crate::workload::{FINAL_READS_MAX, Workload};
 
     #[test]
     fn no_value_is_written_twice_and_keys_are_replaced() {

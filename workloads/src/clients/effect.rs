@@ -1,4 +1,4 @@
-//! Classification of a request's outcome.
+//! Whether a request took effect.
 
 use std::sync::Arc;
 
@@ -6,9 +6,9 @@ use histories::Value;
 
 use crate::{Completion, Outcome};
 
-/// The outcome of a request.
+/// The outcome of a request, with the reason if it did not succeed.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) enum Class {
+pub(crate) enum Effect {
     /// It took effect, with this result.
     Done(Value),
     /// It did not take effect and never will.
@@ -17,20 +17,20 @@ pub(crate) enum Class {
     Unknown(String),
 }
 
-impl Class {
+impl Effect {
     /// Prefixes the error message with the node's name.
-    pub fn at_node(self, node: &str) -> Class {
+    pub fn at_node(self, node: &str) -> Effect {
         match self {
-            Class::Done(value) => Class::Done(value),
-            Class::NotDone(why) => Class::NotDone(format!("{node}: {why}")),
-            Class::Unknown(why) => Class::Unknown(format!("{node}: {why}")),
+            Effect::Done(value) => Effect::Done(value),
+            Effect::NotDone(why) => Effect::NotDone(format!("{node}: {why}")),
+            Effect::Unknown(why) => Effect::Unknown(format!("{node}: {why}")),
         }
     }
 
     /// Turns an unknown outcome into a failure. Only valid for a request without side effects.
-    pub fn for_read(self) -> Class {
+    pub fn for_read(self) -> Effect {
         match self {
-            Class::Unknown(why) => Class::NotDone(why),
+            Effect::Unknown(why) => Effect::NotDone(why),
             known => known,
         }
     }
@@ -38,9 +38,9 @@ impl Class {
     /// Builds the completion of an operation that went only to `node`.
     pub fn complete(self, node: Option<Arc<str>>) -> Completion {
         let (outcome, error) = match self {
-            Class::Done(value) => (Outcome::Ok(value), None),
-            Class::NotDone(why) => (Outcome::Fail, Some(why)),
-            Class::Unknown(why) => (Outcome::Info, Some(why)),
+            Effect::Done(value) => (Outcome::Ok(value), None),
+            Effect::NotDone(why) => (Outcome::Fail, Some(why)),
+            Effect::Unknown(why) => (Outcome::Info, Some(why)),
         };
         Completion {
             outcome,

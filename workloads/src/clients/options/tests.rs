@@ -1,0 +1,66 @@
+use serde_json::json;
+
+use super::*;
+
+/// Lists the workloads that a client runs. A `+` marks one built on keys and values, and a `-` an
+/// operation that is left out.
+fn offered(table: Json) -> String {
+    let client: ClientOptions = serde_json::from_value(table).expect("a client");
+    let entry = |workload: &&WorkloadKind| {
+        let Support {
+            is_over_kv,
+            lacking,
+        } = client.support(workload)?;
+        let mark = if is_over_kv { "+" } else { "" };
+        Some(
+            [&[&*format!("{mark}{}", workload.name)], &lacking[..]]
+                .concat()
+                .join(" -"),
+        )
+    };
+    kinds::BUILT_IN
+        .iter()
+        .filter_map(entry)
+        .collect::<Vec<_>>()
+        .join(" ")
+}
+
+#[test]
+fn each_client_runs_the_workloads_that_the_manual_lists() {
+    let path = json!({ "path": "/" });
+    let operations = json!({ "read": path, "write": path, "acquire": path, "release": path });
+    for (table, expected) in [
+        (
+            json!({ "raft-kv": {} }),
+            "register kv +set +append +queue +lock +fenced-lock -write +leader-election +counter \
+             +unique-ids +broadcast +bank list-append rw-register",
+        ),
+        (
+            json!({ "etcd": {} }),
+            "register kv set append +queue lock fenced-lock +leader-election counter +unique-ids \
+             +broadcast watch +bank list-append rw-register",
+        ),
+        (
+            json!({ "redis": {} }),
+            "register kv set append queue lock +fenced-lock -write +leader-election counter \
+             +unique-ids +broadcast +bank list-append rw-register",
+        ),
+        (
+            json!({ "zookeeper": {} }),
+            "register kv set append +queue lock fenced-lock -write +leader-election +counter \
+             +unique-ids +broadcast +bank",
+        ),
+        (
+            json!({ "postgres": {} }),
+            "register kv set append +queue +lock +fenced-lock -write +leader-election counter \
+             +unique-ids +broadcast bank list-append rw-register",
+        ),
+        (json!({ "mysql": {} }), "register list-append rw-register"),
+        (
+            json!({ "http": { "operations": operations } }),
+            "register -cas lock fenced-lock",
+        ),
+    ] {
+        assert_eq!(offered(table.clone()), expected, "{table}");
+    }
+}

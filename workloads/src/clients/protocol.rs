@@ -1,0 +1,153 @@
+//! What a client states about itself, and what it is told about a run.
+
+use std::any::Any;
+use std::fmt::{Debug, Display};
+use std::net::SocketAddr;
+use std::path::PathBuf;
+use std::sync::Arc;
+
+use basics::Error;
+use checkers::Consistency;
+
+use super::complaints::Complaints;
+use super::sql::Script;
+use crate::client::Client;
+use crate::data::Data;
+use crate::kinds::{self, WorkloadKind};
+
+/// A kind of client. Implement it on the type that holds the `[client.NAME]` table of a system's
+/// definition.
+pub trait Protocol: Any + Debug + Send + Sync {
+    /// Returns the `NAME` of the table.
+    fn name() -> &'static str
+    where
+        Self: Sized;
+
+    /// Returns whether the client itself performs the operation `f` of this workload.
+    ///
+    /// It runs a workload if it performs all operations that are not optional. If it performs
+    /// `get`, `append` and `cas` of the workload `kv`, most others are built on those.
+    fn performs(&self, workload: &WorkloadKind, f: &str) -> bool;
+
+    /// Returns the consistency model that the system documents for this client's transactions.
+    /// With `None`, they are judged as strictly serializable unless the user names a model.
+    fn promise(&self) -> Option<Consistency>;
+
+    /// Describes when the system keeps its promise, for the report of a violation.
+    fn promised_while(&self) -> Option<&'static str> {
+        None
+    }
+
+    /// Checks the options when a definition is read.
+    ///
+    /// # Errors
+    /// Returns the first invalid field.
+    fn validate(&self) -> Result<(), Invalid> {
+        Ok(())
+    }
+
+    /// Returns the SQL for this data type, which the report of a violation quotes.
+    #[doc(hidden)]
+    fn script(&self, _data: Data) -> Option<Script> {
+        None
+    }
+
+    /// Returns the program that the client starts, with its arguments.
+    #[doc(hidden)]
+    fn command(&self) -> Option<&[String]> {
+        None
+    }
+
+    /// Creates the client with this zero-based number. It is called on the thread that the clients
+    /// run on, inside their network.
+    fn client(&self, number: u32, setting: &Setting) -> Box<dyn Client>;
+}
+
+/// The settings that all clients of a run share.
+#[derive(Debug, Clone)]
+#[non_exhaustive]
+pub struct Setting {
+    /// The run's seed.
+    pub seed: u64,
+    /// The nodes and their client addresses, in the plan's order.
+    pub nodes: Arc<[Node]>,
+    /// The name of the workload whose operations the client gets.
+    pub workload: Arc<str>,
+    /// How long an operation may take before its outcome is unknown, in milliseconds.
+    pub timeout_ms: u64,
+    /// Collects errors in the clients themselves.
+    #[doc(hidden)]
+    pub complaints: Complaints,
+    /// The folder for the logs of client programs.
+    #[doc(hidden)]
+    pub log_folder: PathBuf,
+}
+
+impl Setting {
+    /// Creates a setting with an empty list of complaints.
+    #[doc(hidden)]
+    pub fn new(
+        seed: u64,
+        nodes: Arc<[Node]>,
+        workload: &str,
+        timeout_ms: u64,
+        log_folder: PathBuf,
+    ) -> Self {
+        Setting {
+            seed,
+            nodes,
+            workload: workload.into(),
+            timeout_ms,
+            complaints: Complaints::default(),
+            log_folder,
+        }
+    }
+
+    /// Returns the data type of the workload's keys. It is `Kv` if the workload names none.
+    pub fn data(&self) -> Data {
+        let workload = kinds::find(&self.workload);
+        workload.and_then(|it| it.data).unwrap_or(Data::Kv)
+    }
+}
+
+/// A node and where clients reach it.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Node {
+    /// Its name.
+    pub name: Arc<str>,
+    /// Where clients reach it.
+    pub address: SocketAddr,
+}
+
+/// A mistake in a client's table.
+#[derive(Debug, Clone)]
+#[non_exhaustive]
+pub struct Invalid {
+    /// The field's path in the table, such as `shape.for_update`. It gives the line in the file.
+    pub field: String,
+    /// What is wrong with it.
+    pub error: Error,
+}
+
+impl Invalid {
+    /// Refuses the value of a field.
+    pub fn new(field: &str, why: impl Display) -> Self {
+        Invalid {
+            field: field.to_owned(),
+            error: Error::usage(why),
+        }
+    }
+
+    /// Says what the user can do.
+    #[must_use]
+    pub fn with_hint(mut self, hint: impl Display) -> Self {
+        self.error = self.error.with_hint(hint);
+        self
+    }
+
+    /// Puts the path of a nested table before the field.
+    pub(crate) fn in_table(mut self, table: &str) -> Self {
+        self.field = format!("{table}.{}", self.field);
+        self
+    }
+}
