@@ -1,6 +1,8 @@
 //! A cluster: the nodes and their network.
 
 mod disks;
+mod keeper;
+pub(crate) mod versions;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::io::ErrorKind;
@@ -15,17 +17,19 @@ use faults::{
 };
 use histories::Value;
 
-use crate::clock::Keeper;
+use crate::cluster::keeper::Keeper;
 use crate::disk::NodeDisk;
 use crate::doctor;
 use crate::error::ClusterError;
+use crate::exit::{ExitCallback, tail_text};
+use crate::limits::cgroup::TOKEN;
+use crate::limits::janitor::Janitor;
 use crate::mode::Mode;
-use crate::network::{Addresses, CONTROL, Entrance, Network, NetworkSpec};
-use crate::node::limits::cgroup::TOKEN;
-use crate::node::limits::janitor::Janitor;
-use crate::node::{
-    ExitCallback, Node, NodeCommand, NodeSpec, Process, Readiness, evidence, tail_text,
-};
+use crate::network::entrance::Entrance;
+use crate::network::{Addresses, CONTROL, Network, NetworkSpec};
+use crate::node::running::Node;
+use crate::node::spec::{NodeCommand, NodeSpec, Readiness};
+use crate::process::scope::{Process, evidence};
 pub(crate) use disks::no_disks;
 use disks::{check_disks, open_disk, watch_crashes};
 

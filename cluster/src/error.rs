@@ -7,7 +7,7 @@ use std::net::SocketAddr;
 use faults::TargetError;
 use nix::errno::Errno;
 
-use crate::node::NodeExit;
+use crate::exit::NodeExit;
 
 /// Why starting or operating a cluster failed.
 #[derive(Debug, thiserror::Error)]

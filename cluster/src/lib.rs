@@ -1,40 +1,54 @@
 //! Runs real node processes on a real network, in a sandbox that cannot leak.
 //!
-//! * [`sandbox`]: re-executes the calling program inside new namespaces. If any process in that
-//!   chain dies, for any reason, the kernel kills everything inside.
-//! * [`network`]: a network namespace, an address and a virtual cable for each node, for the
-//!   clients, and for the controller's own queries.
-//! * [`switch`]: the packet switch between those cables. On each directed link it can cut, drop,
-//!   delay, duplicate, reorder, corrupt or throttle traffic.
-//! * [`node`]: starts, kills, pauses and watches node processes, and keeps their logs and data.
-//! * [`remote`]: nodes on other hosts, over SSH.
-//! * [`Cluster`]: combines them into a [`faults::Target`].
-//! * [`Program`]: a child driven through standard input and output, killed with its descendants.
-//! * [`doctor`]: tests which features this machine allows. [`Mode::detect`] builds on it.
+//! This crate is a part of Whitewater's engine. Programs use the crate `whitewater`.
 //!
-//! A program that uses this crate must call [`hidden::run`] first in `main`. The crate re-executes
+//! Each module imports only from the rows below its own:
+//!
+//! | module | job |
+//! |---|---|
+//! | `hidden` | runs the hidden stages |
+//! | `remote` | nodes on other hosts and in containers, through agents |
+//! | `cluster` | the nodes and their network, as a `faults::Target` |
+//! | `doctor` | tries which features this machine allows |
+//! | `node`, `sandbox` | one node's processes; the namespaces in which a controller cannot leak |
+//! | `network` | a namespace, an address and a cable for each node |
+//! | `switch`, `clock`, `disk`, `limits` | the faults of packets, time, files and resources |
+//! | `process` | starts, finds, signals and waits for processes |
+//! | `error` | the errors |
+//! | `exit`, `mode`, `programs`, `trace` | what all of these share |
+//!
+//! A program that uses this crate must call `hidden::run` first in `main`. The crate re-executes
 //! the program for the sandbox stages, the node inits and the doctor's trials.
 //!
-//! Other systems than Linux get only [`programs`], [`remote::Host`] and the rules of a link.
+//! Other systems than Linux get only `programs`, `trace`, `remote::Host` and the rules of a link.
 
 // Portable modules have parts that only a run uses.
 #![cfg_attr(not(target_os = "linux"), allow(dead_code))]
 
 #[cfg(target_os = "linux")]
+#[doc(hidden)]
 pub mod doctor;
 #[cfg(target_os = "linux")]
+#[doc(hidden)]
 pub mod hidden;
 #[cfg(target_os = "linux")]
+#[doc(hidden)]
 pub mod network;
 #[cfg(target_os = "linux")]
+#[doc(hidden)]
 pub mod node;
+#[doc(hidden)]
 pub mod programs;
 #[cfg_attr(not(target_os = "linux"), path = "remote/elsewhere.rs")]
+#[doc(hidden)]
 pub mod remote;
 #[cfg(target_os = "linux")]
+#[doc(hidden)]
 pub mod sandbox;
 #[cfg_attr(not(target_os = "linux"), path = "switch/elsewhere.rs")]
+#[doc(hidden)]
 pub mod switch;
+#[doc(hidden)]
 pub mod trace;
 
 #[cfg(target_os = "linux")]
@@ -46,28 +60,24 @@ mod disk;
 #[cfg(target_os = "linux")]
 mod error;
 #[cfg(target_os = "linux")]
-mod init;
+mod exit;
 #[cfg(target_os = "linux")]
-mod lifeline;
+mod limits;
 #[cfg(target_os = "linux")]
 mod mode;
 #[cfg(target_os = "linux")]
-mod program;
-#[cfg(target_os = "linux")]
-mod versions;
-#[cfg(target_os = "linux")]
-mod watched;
+mod process;
 
 #[cfg(target_os = "linux")]
+#[doc(hidden)]
 pub use {
-    cluster::{Cluster, ClusterSpec, Teardown},
+    cluster::{Cluster, ClusterSpec, Teardown, versions::VersionSpec},
     error::{ClusterError, SystemCall},
-    lifeline::end_with_parent,
     mode::Mode,
     network::{Addresses, Backend, Entrance, NetworkSpec},
+    node::piped::{Pipes, Program, ProgramSpec},
     node::{ExitCallback, NodeCommand, NodeExit, NodeSpec, Readiness, StartCallback, User},
-    program::{Pipes, Program, ProgramSpec},
+    process::lifeline::end_with_parent,
     sandbox::{SETUP_FAILED, Sandbox, SandboxChild},
     switch::CaptureSpec,
-    versions::VersionSpec,
 };

@@ -5,7 +5,7 @@ use nix::unistd::Pid;
 
 use super::error::ClockError;
 use super::reading::{Mappings, Reading};
-use super::standing::ClockSettings;
+use super::settings::ClockSettings;
 
 const PROBLEM: &str = "that is only done on x86-64";
 
@@ -20,7 +20,7 @@ pub(super) fn is_current(pid: Pid, settings: &ClockSettings) -> Result<bool, Clo
 /// Always fails.
 pub(super) fn change(
     members: &[Pid],
-    _standing: &mut ClockSettings,
+    _settings: &mut ClockSettings,
     _read: Clock,
     _mappings: &mut Mappings,
 ) -> Result<Option<Reading>, ClockError> {

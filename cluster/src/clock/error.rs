@@ -1,8 +1,14 @@
 //! Why a process's clock could not be changed or read.
 
+use std::time::Duration;
+
 use nix::unistd::Pid;
 
 use crate::error::SystemCall;
+
+/// The time limit for a session to stop a process and work on it. It is generous because a thread
+/// may wait long for a CPU on an overloaded machine.
+pub(super) const LIMIT: Duration = Duration::from_secs(10);
 
 /// Why a process's clock could not be changed or read.
 #[derive(Debug, thiserror::Error)]
@@ -38,7 +44,7 @@ pub(crate) enum ClockError {
 
 impl ClockError {
     pub fn stuck(pid: Pid, what: &'static str) -> Self {
-        let limit_ms = super::LIMIT.as_millis();
+        let limit_ms = LIMIT.as_millis();
         ClockError::Stuck {
             pid,
             what,

@@ -11,8 +11,8 @@ use nix::unistd::Pid;
 use super::error::ClockError;
 use super::process::{change, is_current};
 use super::reading::{Mappings, Reading};
-use super::standing::ClockSettings;
-use crate::node::uptime::Uptime;
+use super::settings::ClockSettings;
+use crate::process::uptime::Uptime;
 
 /// The maximum number of scans for processes that started while we patched others.
 const PASSES_MAX: u32 = 20;

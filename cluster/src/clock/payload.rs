@@ -25,7 +25,7 @@
 
 use std::mem::{offset_of, size_of};
 
-use super::standing::ClockParams;
+use super::settings::ClockParams;
 
 /// The size of a page.
 pub(super) const PAGE_BYTES: u64 = 4096;

@@ -7,11 +7,11 @@ use faults::Clock;
 use nix::unistd::Pid;
 
 use super::error::ClockError;
+use super::injection::Injection;
 use super::payload::{self, MAPPING_BYTES, PAGE_BYTES, PATCH_BYTES, Page};
 use super::reading::{Mappings, Offset, Reading};
-use super::remote::Remote;
 use super::session::{Session, memory, on_own_thread};
-use super::standing::ClockSettings;
+use super::settings::ClockSettings;
 use super::vdso::Vdso;
 
 /// Returns whether a process's clocks match `settings`.
@@ -53,7 +53,7 @@ pub(crate) fn change(
         }
         let worker = session.await_worker()?;
         let known = mappings.get(&pid).copied();
-        let work = |remote: &Remote<'_>| {
+        let work = |remote: &Injection<'_>| {
             let (mapping, page) = match state.payload {
                 Some(found) => found,
                 None => inject_payload(remote, session.memory(), &state, known)?,
@@ -71,7 +71,7 @@ pub(crate) fn change(
             }
             Ok((mapping, before, clocks.offset(read, settings)?))
         };
-        let (mapping, before, after) = Remote::with(&session, worker, state.vdso.syscall, work)?;
+        let (mapping, before, after) = Injection::with(&session, worker, state.vdso.syscall, work)?;
         mappings.insert(pid, mapping);
         Ok(Some(Reading {
             pid,
@@ -128,7 +128,7 @@ fn page_of(memory: &File, mapping: u64) -> Option<Page> {
 
 /// Injects the payload, or reuses an earlier copy. Does not redirect the functions yet.
 fn inject_payload(
-    remote: &Remote<'_>,
+    remote: &Injection<'_>,
     memory: &File,
     state: &PatchState,
     known: Option<u64>,
@@ -153,7 +153,7 @@ fn inject_payload(
 
 /// Redirects the functions to the payload, or restores them if `mapping` is `None`.
 fn redirect(
-    remote: &Remote<'_>,
+    remote: &Injection<'_>,
     state: &PatchState,
     mapping: Option<u64>,
 ) -> Result<(), ClockError> {
@@ -173,7 +173,7 @@ fn redirect(
 
 /// The clocks of a stopped process that has the payload.
 struct Clocks<'a> {
-    remote: &'a Remote<'a>,
+    remote: &'a Injection<'a>,
     memory: &'a File,
     /// The `clock_gettime` that its program calls.
     function: u64,

@@ -13,8 +13,9 @@ use nix::errno::Errno;
 use nix::unistd::Pid;
 
 use super::error::ClockError;
+use super::error::LIMIT;
 use super::ptrace::{self, State};
-use super::{LIMIT, rseq};
+use super::rseq;
 
 /// How long to wait for a stop before checking whether the thread is blocked in the kernel.
 const BLOCKED_CHECK_DELAY: Duration = Duration::from_millis(1);

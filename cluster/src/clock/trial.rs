@@ -5,7 +5,7 @@ use nix::unistd::Pid;
 
 use super::process::{change, is_current};
 use super::reading::Mappings;
-use super::standing::ClockSettings;
+use super::settings::ClockSettings;
 
 /// One hour, far more than the error of any unpatched clock.
 const OFFSET_MS: i64 = 3_600_000;

@@ -9,10 +9,12 @@ use faults::{DiskRule, Spot, TargetError, Unavailable};
 use histories::Value;
 
 use super::{Cluster, gone};
-use crate::disk::{self, Loss, NodeDisk};
+use crate::disk::{Loss, NodeDisk};
+use crate::doctor;
 use crate::error::ClusterError;
 use crate::mode::Mode;
-use crate::node::{Node, NodeSpec};
+use crate::node::running::Node;
+use crate::node::spec::NodeSpec;
 
 impl faults::Disks for Cluster {
     fn arm_power_loss(&self, node: &str) -> Result<(), TargetError> {
@@ -61,7 +63,7 @@ pub(super) fn check_disks(are_wanted: bool, mode: Mode) -> Result<(), Unavailabl
                 .into(),
         });
     }
-    disk::available()
+    doctor::try_disks()
 }
 
 /// Opens a node's disk and adds the receiver of its crash requests to `crashes`.

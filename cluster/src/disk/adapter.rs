@@ -16,14 +16,14 @@ use fuser::{
 use nix::errno::Errno;
 use nix::sys::statvfs::statvfs;
 
-use super::files::Files;
-use super::journal::Ino;
-use super::rules::RuleEffect;
-use super::served::{Shared, State};
-use super::terms::{
+use super::conversions::{
     GENERATION, TTL, attributes, file_type, fuse_errno, owner, reply_empty, reply_entry,
     system_time,
 };
+use super::files::Files;
+use super::gate::{Shared, State};
+use super::journal::Ino;
+use super::rules::RuleEffect;
 use super::tree::{FileKind, ROOT};
 use super::unsynced::Route;
 

@@ -26,6 +26,11 @@ const MOUNT_ATTR_NOSUID: libc::c_uint = 2;
 const MOUNT_ATTR_NODEV: libc::c_uint = 4;
 const MOVE_MOUNT_F_EMPTY_PATH: libc::c_uint = 4;
 
+/// Checks that this process can serve and mount a disk.
+pub(crate) fn try_device() -> Result<(), SystemCall> {
+    make(&open_device()?).map(drop)
+}
+
 /// Opens the device. Each descriptor carries the requests of one file system.
 pub(super) fn open_device() -> Result<OwnedFd, SystemCall> {
     let device = OpenOptions::new().read(true).write(true).open(DEVICE);

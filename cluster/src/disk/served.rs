@@ -9,12 +9,12 @@ use std::io;
 use std::os::fd::OwnedFd;
 use std::path::Path;
 use std::sync::mpsc::{Sender, channel};
-use std::sync::{Arc, Condvar, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Condvar, Mutex, PoisonError};
 use std::thread;
 use std::time::{Duration, Instant};
 
-use faults::{Crash, DiskRule, Spot, Unavailable};
-use fuser::{Config, INodeNo, Notifier, ReplyEmpty, Session, SessionACL};
+use faults::{Crash, DiskRule, Spot};
+use fuser::{Config, INodeNo, Session, SessionACL};
 use histories::Value;
 use nix::errno::Errno;
 use nix::sched::{CloneFlags, unshare};
@@ -22,16 +22,14 @@ use nix::sched::{CloneFlags, unshare};
 use super::adapter::Adapter;
 use super::damage;
 use super::files::Files;
+use super::gate::{CRASH_LIMIT, Crashing, Shared, State};
 use super::journal::Ino;
 use super::loss::Loss;
 use super::mount;
 use super::rules::Rules;
 use super::unsynced::Torn;
 use crate::error::{CallContext, SystemCall};
-use crate::sandbox::namespaces::make_mounts_private;
-
-/// How long a crash may take to complete.
-const CRASH_LIMIT: Duration = Duration::from_secs(15);
+use crate::process::namespaces::make_mounts_private;
 
 /// How long the kernel may take to write back the mapped pages of a dead node.
 const WRITEBACK_LIMIT: Duration = Duration::from_secs(10);
@@ -43,60 +41,6 @@ pub(crate) struct NodeDisk {
     /// Keeps the file system alive after the node's last process. Up to Linux 6.15, an unmount
     /// discards mapped pages that are still being written back.
     mount: Mutex<Option<OwnedFd>>,
-}
-
-/// The state shared by the threads that serve a disk.
-#[derive(Debug)]
-pub(super) struct Shared {
-    state: Mutex<State>,
-    changed: Condvar,
-    /// Requests that the node be killed.
-    crashed: Sender<()>,
-}
-
-#[derive(Debug)]
-pub(super) struct State {
-    pub files: Files,
-    pub rules: Rules,
-    /// Files that the kernel has not released yet. It releases one after its last writeback.
-    pub open_files: u64,
-    /// The number of the node's life; requests of an earlier one are refused.
-    life: u64,
-    /// The crash in progress, if any.
-    crash: Option<Crashing>,
-    /// Whether the power fails as soon as there is an unsynced change.
-    is_armed: bool,
-    /// Whether requests fail instead of blocking during a crash.
-    is_dying: bool,
-    held: Vec<Held>,
-    notifier: Option<Notifier>,
-    is_closed: bool,
-}
-
-#[derive(Debug, Clone, Copy)]
-struct Crashing {
-    what: Crash,
-    /// The fault and the file that triggered the crash.
-    by: Option<(u64, Ino)>,
-}
-
-/// A delayed fsync.
-#[derive(Debug)]
-struct Held {
-    until: Instant,
-    fault: u64,
-    ino: Ino,
-    lies: bool,
-    reply: ReplyEmpty,
-}
-
-/// Checks that this process can serve and mount a disk.
-pub(crate) fn available() -> Result<(), Unavailable> {
-    let made = mount::open_device().and_then(|device| mount::make(&device));
-    made.map(drop).map_err(|error| Unavailable {
-        cause: error.to_string(),
-        remedy: crate::doctor::device_advice(mount::DEVICE),
-    })
 }
 
 /// Creates a trial disk inside `folder` and checks that it loses unsynced changes. This process
@@ -357,154 +301,5 @@ impl Drop for NodeDisk {
         state.is_closed = true;
         state.files.close();
         self.shared.changed.notify_all();
-    }
-}
-
-impl Shared {
-    pub(super) fn lock(&self) -> MutexGuard<'_, State> {
-        // A request that panicked may have left a change half recorded. We can only continue with
-        // that state.
-        self.state.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
-    /// Waits at the gate, then returns the locked state for a request of this life.
-    pub(super) fn enter(&self, life: u64) -> Result<MutexGuard<'_, State>, Errno> {
-        let mut state = self.lock();
-        if state.life == life && state.fire_if_armed() {
-            self.changed.notify_all();
-        }
-        let state = self
-            .changed
-            .wait_while(state, |state| {
-                state.life == life && state.crash.is_some() && !state.is_dying
-            })
-            .unwrap_or_else(PoisonError::into_inner);
-        if state.life == life && state.crash.is_none() {
-            Ok(state)
-        } else {
-            Err(Errno::EIO)
-        }
-    }
-
-    /// Crashes the node for a fault on this file. Closes the gate, requests the kill, and waits
-    /// until the request may fail.
-    pub(super) fn crash(
-        &self,
-        mut state: MutexGuard<'_, State>,
-        life: u64,
-        (fault, what): (u64, Crash),
-        ino: Ino,
-    ) -> Errno {
-        state.crash = Some(Crashing {
-            what,
-            by: Some((fault, ino)),
-        });
-        drop(state);
-        // If the receiver is gone, the cluster is shutting down and kills the node anyway.
-        let _ = self.crashed.send(());
-        self.enter(life).err().unwrap_or(Errno::EIO)
-    }
-
-    /// Handles the kernel's release of an open file.
-    pub(super) fn release(&self, life: u64, ino: Ino) {
-        let mut state = self.lock();
-        if state.is_life(life) {
-            state.files.release(ino);
-            state.open_files = state.open_files.saturating_sub(1);
-            if state.open_files == 0 {
-                self.changed.notify_all();
-            }
-        }
-    }
-
-    /// Replies to delayed fsyncs when they are due. They take effect only then.
-    fn answer_held(&self) {
-        let mut state = self.lock();
-        while !state.is_closed {
-            let now = Instant::now();
-            // Send no replies during a crash.
-            if state.crash.is_none()
-                && let Some(at) = state.held.iter().position(|held| held.until <= now)
-            {
-                let held = state.held.swap_remove(at);
-                match state.sync(held.ino, held.lies) {
-                    Ok(()) => held.reply.ok(),
-                    Err(error) => held.reply.error(fuser::Errno::from_i32(error as i32)),
-                }
-                continue;
-            }
-            let next = state.held.iter().map(|held| held.until).min();
-            let wait = match next.filter(|_| state.crash.is_none()) {
-                Some(next) => next.saturating_duration_since(now),
-                None => CRASH_LIMIT,
-            };
-            (state, _) = self
-                .changed
-                .wait_timeout(state, wait)
-                .unwrap_or_else(PoisonError::into_inner);
-        }
-    }
-
-    /// Answers an fsync later.
-    pub(super) fn hold(
-        &self,
-        mut state: MutexGuard<'_, State>,
-        (delay_ms, fault): (u64, u64),
-        (ino, lies): (Ino, bool),
-        reply: ReplyEmpty,
-    ) {
-        state.held.push(Held {
-            until: Instant::now() + Duration::from_millis(delay_ms),
-            fault,
-            ino,
-            lies,
-            reply,
-        });
-        self.changed.notify_all();
-    }
-}
-
-impl State {
-    /// Makes a file or folder durable. With `lies`, only reports success.
-    pub(super) fn sync(&mut self, ino: Ino, lies: bool) -> Result<(), Errno> {
-        if lies { Ok(()) } else { self.files.sync(ino) }
-    }
-
-    /// Triggers an armed power loss if there are unsynced changes. Returns whether it did.
-    fn fire_if_armed(&mut self) -> bool {
-        let fires = self.is_armed && self.crash.is_none() && self.files.has_unsynced();
-        if fires {
-            self.is_armed = false;
-            self.crash = Some(Crashing {
-                what: Crash::PowerLoss,
-                by: None,
-            });
-        }
-        fires
-    }
-
-    /// Returns whether `life` is the node's current life.
-    pub(super) fn is_life(&self, life: u64) -> bool {
-        self.life == life
-    }
-
-    /// Whether this life of the node still has power, even if a crash point is killing it.
-    pub(super) fn has_power(&self, life: u64) -> bool {
-        self.is_life(life) && self.crash.is_none_or(|crash| crash.what == Crash::Kill)
-    }
-
-    fn begin_life(&mut self) {
-        self.end_life();
-        self.is_dying = false;
-    }
-
-    fn end_life(&mut self) {
-        self.life += 1;
-        self.open_files = 0;
-        self.notifier = None;
-        for held in std::mem::take(&mut self.held) {
-            held.reply.error(fuser::Errno::EIO);
-        }
-        self.files.reset_handles();
     }
 }

@@ -18,7 +18,9 @@ use std::time::{Duration, Instant};
 use faults::{Rule, RuleCounts, TargetError, Treatment, Unavailable};
 
 use crate::error::{CallContext, SystemCall};
-use crate::network::{Entrance, Placed};
+use crate::network::entrance::Entrance;
+use crate::process::bundled;
+use crate::switch::Placed;
 
 /// Marks packets to drop at the end of the chain, in a namespace where only we set marks.
 const DROPPED_MARK: u32 = 0x77;
@@ -136,7 +138,7 @@ pub(crate) struct Nft {
 impl Nft {
     /// Finds the `nft` that we bundled into a container, or else the machine's own.
     pub fn find() -> Result<Self, Unavailable> {
-        let own = crate::remote::bundled("nft");
+        let own = bundled::program("nft");
         let found = own.or_else(|| Some((crate::programs::find("nft")?, Vec::new())));
         let (program, args) = found.ok_or_else(|| Unavailable {
             cause: "there is no program nft, which the network's back end `bridge` is built on"

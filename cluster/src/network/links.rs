@@ -6,6 +6,7 @@ use std::pin::pin;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
+use faults::Name;
 use futures_util::TryStreamExt;
 use nix::errno::Errno;
 use nix::net::if_::if_nametoindex;
@@ -20,7 +21,9 @@ use tokio::task::JoinHandle;
 use tokio::time::sleep;
 
 use crate::error::{CallContext, ClusterError, SystemCall};
-use crate::network::{Entrance, Host, offload};
+use crate::network::entrance::Entrance;
+use crate::network::offload;
+use crate::switch::switch_interface;
 
 /// The name of each host's only interface.
 const HOST_INTERFACE: &str = "eth0";
@@ -48,6 +51,16 @@ const RUNNING_LIMIT: Duration = Duration::from_secs(10);
 
 /// The polling interval while waiting for that.
 const RUNNING_POLL: Duration = Duration::from_micros(500);
+
+/// One port of the network and the namespace behind it.
+#[derive(Debug)]
+pub(crate) struct Host {
+    pub name: Name,
+    /// The last byte of its address on the network and of its hardware address.
+    pub number: u8,
+    pub address: Ipv4Addr,
+    pub namespace: Arc<OwnedFd>,
+}
 
 /// Switches on the loopback interface of the calling thread's network namespace.
 pub(crate) fn bring_loopback_up() -> Result<(), ClusterError> {
@@ -159,11 +172,6 @@ pub(crate) fn fit_to_switch(hosts: &[Host], buffer_bytes: usize) -> Result<(), C
         })??;
     }
     Ok(())
-}
-
-/// Returns the interface name of the switch's end of a host's cable.
-pub(crate) fn switch_interface(number: u8) -> String {
-    format!("port{number}")
 }
 
 /// A netlink socket of one network namespace.

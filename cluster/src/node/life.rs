@@ -10,13 +10,15 @@ use std::time::{Duration, Instant};
 use nix::sys::signal::Signal;
 use nix::unistd::Pid;
 
-use super::limits::{Gate, Governor, NodeLimits};
 use super::log::Logs;
-use super::processes::{Process, Scope};
 use crate::clock::NodeClocks;
 use crate::disk::NodeDisk;
-use crate::lifeline::Lifeline;
-use crate::watched::Watched;
+use crate::limits::NodeLimits;
+use crate::limits::cpu::Governor;
+use crate::limits::gate::Gate;
+use crate::process::lifeline::Lifeline;
+use crate::process::scope::{Process, Scope};
+use crate::process::watched::Watched;
 
 /// How long the processes of a killed node may take to exit.
 const KILL_LIMIT: Duration = Duration::from_secs(10);
@@ -29,6 +31,9 @@ const BEGIN_POLL: Duration = Duration::from_micros(500);
 
 /// How long the watcher thread may take to report an unexpected exit.
 const REPORT_LIMIT: Duration = Duration::from_secs(2);
+
+/// How long a newly started node's program may take to appear.
+pub(super) const PROGRAM_LIMIT: Duration = Duration::from_secs(1);
 
 /// The polling interval while waiting for a new node's program to appear.
 pub(super) const PROGRAM_POLL: Duration = Duration::from_millis(1);

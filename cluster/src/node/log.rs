@@ -70,19 +70,6 @@ impl Log {
     }
 }
 
-/// Formats log lines for appending to an error message.
-pub(crate) fn tail_text(lines: &[String]) -> String {
-    if lines.is_empty() {
-        return "; it wrote nothing".into();
-    }
-    let mut text = String::from("; its last lines:");
-    for line in lines {
-        text.push_str("\n  | ");
-        text.push_str(line);
-    }
-    text
-}
-
 #[cfg(test)]
 mod tests {
     use std::io::Write;

@@ -16,28 +16,28 @@ use nix::sched::{CloneFlags, unshare};
 use nix::sys::signal::Signal;
 use nix::unistd::Pid;
 
-use super::life::Life;
-use super::limits::cgroup::TOKEN;
-use super::limits::{Limited, NodeLimits};
+use super::life::{Life, PROGRAM_LIMIT};
 use super::log::Logs;
-use super::processes::{Process, Scope, is_alive};
-use super::uptime::Uptime;
+use super::spec::{NodeCommand, NodeSpec};
+use super::stage;
 use super::versions::{Running, Versions, make_path_absolute};
-use super::{ExitCallback, NodeCommand, NodeExit, NodeSpec, stage, tail_text};
 use crate::clock::NodeClocks;
 use crate::disk::{Loss, NodeDisk};
 use crate::error::ClusterError;
-use crate::init::{Begin, pid_of};
-use crate::lifeline::Lifeline;
+use crate::exit::{ExitCallback, NodeExit, tail_text};
+use crate::limits::NodeLimits;
+use crate::limits::cgroup::TOKEN;
+use crate::limits::limited::Limited;
 use crate::mode::Mode;
-use crate::network::Entrance;
-use crate::watched::Watched;
+use crate::network::entrance::Entrance;
+use crate::process::init::{Begin, pid_of};
+use crate::process::lifeline::Lifeline;
+use crate::process::scope::{Process, Scope, is_alive};
+use crate::process::uptime::Uptime;
+use crate::process::watched::Watched;
 
 /// How long one command that prepares a node may take.
 pub(crate) const PREPARE_LIMIT: Duration = Duration::from_secs(60);
-
-/// How long a newly started node's program may take to appear.
-pub(super) const PROGRAM_LIMIT: Duration = Duration::from_secs(1);
 
 /// A node that can be repeatedly started, killed, paused and resumed.
 pub(crate) struct Node {

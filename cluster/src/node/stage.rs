@@ -16,17 +16,14 @@ use nix::unistd::{chdir, getcwd, geteuid, getpid, sethostname, setsid, write};
 
 use crate::disk::mount::attach;
 use crate::error::{CallContext, SystemCall};
-use crate::hidden::{StageError, parse_fd, stage_command};
-use crate::init::{self, Begin, Request};
-use crate::lifeline::{ChildEnd, Lifeline, inherit, inherited};
 use crate::mode::Mode;
-use crate::node::processes::Scope;
-use crate::node::uptime::Uptime;
-use crate::node::{NodeCommand, User};
-use crate::sandbox::namespaces::{make_mounts_private, mount_proc};
-
-/// The path that runs this executable as a node's program.
-pub(super) use crate::hidden::OWN_EXECUTABLE;
+use crate::node::spec::{NodeCommand, User};
+use crate::process::init::{self, Begin, Request};
+use crate::process::lifeline::{ChildEnd, Lifeline, inherit, inherited};
+use crate::process::namespaces::{make_mounts_private, mount_proc};
+use crate::process::scope::Scope;
+use crate::process::stage::{StageError, parse_fd, stage_command};
+use crate::process::uptime::Uptime;
 
 /// The exit code for a program that could not be run, as in shells.
 const CANNOT_RUN: u8 = 127;

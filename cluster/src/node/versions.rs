@@ -10,9 +10,8 @@ use std::time::Instant;
 use faults::Name;
 use nix::unistd::Pid;
 
-use super::NodeCommand;
-use super::life::{Life, PROGRAM_POLL};
-use super::running::PROGRAM_LIMIT;
+use super::life::{Life, PROGRAM_LIMIT, PROGRAM_POLL};
+use super::spec::NodeCommand;
 
 /// Called with the node and the version on every start of a node that has versions.
 pub type StartCallback = Arc<dyn Fn(&Name, &str) + Send + Sync>;

@@ -31,16 +31,16 @@ use serde::Serialize;
 use serde_json::Value as Json;
 
 use super::ledger::{self, Ledger, Note, TOKEN};
+use super::wire::PIECE_BYTES_MAX;
+use super::wire::SILENCE_LIMIT;
 use super::wire::{AgentMessage, Ask, Bytes, Examined, Hello, Limited, Request, Tail, to_json};
-use super::{SILENCE_LIMIT, command, docker, duplicates, leftovers, netem};
+use super::{command, duplicates, leftovers, netem};
 use crate::cluster::Cluster;
 use crate::error::CallContext;
-use crate::hidden::{StageError, stage_command};
 use crate::network::connections;
-use crate::{disk, doctor, trace};
-
-/// How much of a log is sent at once.
-pub(super) const PIECE_BYTES_MAX: u64 = 256 << 10;
+use crate::process::bundled::is_bundled;
+use crate::process::stage::{StageError, stage_command};
+use crate::{doctor, trace};
 
 /// The maximum number of concurrent requests. A controller has at most one per thread.
 const REQUESTS_MAX: usize = 64;
@@ -149,7 +149,7 @@ impl Agent {
                 from: address(0),
                 reached: address(2),
             },
-            ssh_port: match docker::is_bundled() {
+            ssh_port: match is_bundled() {
                 true => None,
                 false => words.get(3).and_then(|port| port.parse().ok()).or(Some(22)),
             },
@@ -324,7 +324,7 @@ impl Agent {
             },
             packets: as_root(&netem::available),
             duplicates: as_root(&duplicates::available),
-            disks: as_root(&disk::available),
+            disks: as_root(&doctor::try_disks),
             cuts: as_root(&|| self.try_filter()),
             resets: as_root(&|| {
                 connections::try_reset().map_err(|error| Unavailable {
@@ -414,7 +414,7 @@ fn send_trace(role: &str, filter: &str) -> io::Result<()> {
 /// Returns the source address used to reach each peer. Sends no packets.
 fn sources(peers: &[Ipv4Addr]) -> Result<Vec<Ipv4Addr>, String> {
     let source = |peer: &Ipv4Addr| {
-        super::source_towards(*peer)
+        super::tools::source_towards(*peer)
             .map_err(|error| format!("there is no route to {peer}: {error}"))
     };
     peers.iter().map(source).collect()

@@ -18,11 +18,13 @@ use super::error::RemoteError;
 use super::host::Host;
 use super::launch::{self, HostOptions, RemoteNode, RemoteNodes};
 use super::logs::Logs;
-use super::net::{AddressSet, Map};
+use super::placement::{AddressSet, Map};
 use super::session::{OnExit, Session};
+use super::ssh;
+use super::tools::source_towards;
 use super::wire::{Ask, Examined, Exit, HostRules, from_json};
-use super::{source_towards, ssh};
-use crate::node::{ExitCallback, NodeExit, PREPARE_LIMIT};
+use crate::exit::{ExitCallback, NodeExit};
+use crate::node::running::PREPARE_LIMIT;
 
 /// A set of hosts or containers, each with an agent and, once started, a node. On drop, every agent
 /// undoes its changes and exits.

@@ -8,7 +8,7 @@ use std::time::{Duration, Instant};
 
 use nix::sys::signal::{Signal, killpg};
 
-use crate::init::pid_of;
+use crate::process::init::pid_of;
 use crate::programs;
 
 /// How much of each output stream is read.

@@ -8,7 +8,7 @@ use object::Endianness;
 use object::elf::FileHeader64;
 use object::read::elf::{FileHeader, ProgramHeader};
 
-use crate::hidden::OWN_EXECUTABLE;
+use crate::process::stage::OWN_EXECUTABLE;
 
 /// The stripped bytes, and the hash that names a host's copy.
 pub(super) struct Executable {

@@ -8,11 +8,13 @@ use std::time::{Duration, Instant};
 use faults::Name;
 
 use super::error::RemoteError;
-use super::net::{AddressSet, Map};
+use super::placement::{AddressSet, Map};
 use super::session::Session;
 use super::wire::{self, Ask, Launch};
-use crate::Teardown;
-use crate::node::{ExitCallback, NodeCommand, NodeSpec, PREPARE_LIMIT, Readiness};
+use crate::cluster::Teardown;
+use crate::exit::ExitCallback;
+use crate::node::running::PREPARE_LIMIT;
+use crate::node::spec::{NodeCommand, NodeSpec, Readiness};
 
 /// How long a serving node may take to become reachable from this machine.
 const REACH_LIMIT: Duration = Duration::from_secs(5);

@@ -19,13 +19,15 @@ use nix::sys::signal::{Signal, kill};
 use nix::unistd::{Pid, geteuid};
 use serde::{Deserialize, Serialize};
 
-use super::leftovers::TOKEN_CHARS;
 use super::netem;
 use super::wire::Healed;
 use crate::network::bridge::Nft;
 
 /// The name prefix of every agent's folder.
 pub(super) const PREFIX: &str = "whitewater-";
+
+/// The number of random characters in a token.
+pub(super) const TOKEN_CHARS: usize = 10;
 
 /// The environment variable that marks a node's processes, even orphaned ones. Its value is the
 /// agent's token.
@@ -258,7 +260,7 @@ pub(super) fn began(pid: Pid) -> Option<u64> {
 }
 
 fn is_running(pid: Pid) -> bool {
-    crate::node::is_alive(pid)
+    crate::process::scope::is_alive(pid)
 }
 
 /// Signals a node's init to kill its descendants, as it does when its agent dies.

@@ -7,15 +7,12 @@ use std::path::Path;
 
 use nix::unistd::{Pid, geteuid};
 
-use super::ledger::{self, Note, PREFIX};
+use super::ledger::{self, Note, PREFIX, TOKEN_CHARS};
 use super::netem;
 use super::wire::Healed;
-use crate::hidden::SUBCOMMAND;
+use crate::limits::cgroup;
 use crate::network::bridge::Nft;
-use crate::node::limits::cgroup;
-
-/// The number of random characters in a token.
-pub(super) const TOKEN_CHARS: usize = 10;
+use crate::process::stage::SUBCOMMAND;
 
 /// Returns an undo for each leftover. Runs under way are left alone.
 pub(super) fn find() -> Vec<Note> {

@@ -8,9 +8,9 @@ use std::sync::mpsc::{RecvTimeoutError, Sender, channel};
 use std::thread::{self, JoinHandle};
 use std::time::Duration;
 
-use super::agent::PIECE_BYTES_MAX;
 use super::error::RemoteError;
 use super::session::Session;
+use super::wire::PIECE_BYTES_MAX;
 use super::wire::{Ask, Tail};
 
 /// The interval between log requests.

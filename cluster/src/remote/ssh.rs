@@ -11,7 +11,7 @@ use super::host::{login, no_ssh};
 use super::opening::{Opening, spawn};
 use super::session::{OnExit, Place, Session};
 use super::wire::Hello;
-use crate::hidden::SUBCOMMAND;
+use crate::process::stage::SUBCOMMAND;
 
 /// The time limit for connecting.
 const CONNECT_LIMIT: Duration = Duration::from_secs(30);

@@ -2,13 +2,21 @@
 
 use std::net::Ipv4Addr;
 use std::path::PathBuf;
+use std::time::Duration;
 
 use faults::{Clock, DiskRule, Distortion, Resource, Spot, Treatment, Unavailable};
 use histories::Value;
 use serde::{Deserialize, Serialize};
 use serde_json::Value as Json;
 
-use crate::node::NodeExit;
+use crate::exit::NodeExit;
+
+/// How much of a log is sent at once.
+pub(super) const PIECE_BYTES_MAX: u64 = 256 << 10;
+
+/// An agent assumes that its controller is dead after this long without a request. A live
+/// controller requests logs several times a second.
+pub(super) const SILENCE_LIMIT: Duration = Duration::from_secs(60);
 
 /// A request to an agent. Each is answered once, in order of completion.
 #[derive(Debug, Serialize, Deserialize)]

@@ -8,12 +8,12 @@ use nix::sys::wait::waitpid;
 use nix::unistd::sethostname;
 
 use crate::error::{CallContext, SystemCall};
-use crate::hidden::{StageError, own_command, parse_fd, stage_command};
-use crate::init::{self, Begin};
-use crate::lifeline::{ChildEnd, Lifeline};
 use crate::network::links;
+use crate::process::init::{self, Begin};
+use crate::process::lifeline::{ChildEnd, Lifeline};
+use crate::process::namespaces::{make_mounts_private, mount_proc, unshare_all};
+use crate::process::stage::{StageError, own_command, parse_fd, stage_command};
 use crate::sandbox::SETUP_FAILED;
-use crate::sandbox::namespaces::{make_mounts_private, mount_proc, unshare_all};
 
 /// The first stage. Creates the namespaces, starts their init, and returns its exit code.
 pub(crate) fn unshared(name: &OsStr, args: &[OsString]) -> Result<u8, StageError> {

@@ -9,7 +9,7 @@ use std::io::{BufWriter, Write};
 use std::path::PathBuf;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
-use super::socket::OFFLOAD_HEADER_BYTES;
+use super::frame::OFFLOAD_HEADER_BYTES;
 use crate::error::{CallContext, SystemCall};
 
 /// The size at which capturing stops.

@@ -9,8 +9,8 @@ use nix::sys::eventfd::EventFd;
 use nix::sys::time::TimeSpec;
 use nix::sys::timerfd::{ClockId, Expiration, TimerFd, TimerFlags, TimerSetTimeFlags};
 
-use super::Shared;
-use super::socket::OFFLOAD_HEADER_BYTES;
+use super::frame::OFFLOAD_HEADER_BYTES;
+use super::ports::Shared;
 use crate::error::{CallContext, SystemCall};
 
 /// Special epoll tokens. All other tokens are port indexes.

@@ -6,11 +6,35 @@ use faults::RuleCounts;
 
 use super::frame::Packet;
 use super::rules::{Decision, LinkRule};
-use super::table::LinkCounts;
-use crate::switch::socket::OFFLOAD_HEADER_BYTES;
+use crate::switch::frame::OFFLOAD_HEADER_BYTES;
 
 /// The maximum number of copies of a packet, however many rules duplicate it.
 const COPIES_MAX: usize = 8;
+
+/// The packet counters of one directed link since the switch started.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub struct LinkCounts {
+    /// Forwarded, duplicates included.
+    pub forwarded: u64,
+    /// Dropped because the link was cut.
+    pub cut: u64,
+    /// Answered with a reset instead of forwarded.
+    pub refused: u64,
+    /// Dropped by random loss.
+    pub lost: u64,
+    /// Sent with a bit inverted.
+    pub corrupted: u64,
+    /// Sent once more.
+    pub duplicated: u64,
+    /// Held for a while.
+    pub held: u64,
+    /// Sent after one that had come later.
+    pub reordered: u64,
+    /// Dropped because the queue of a speed limit or of the switch was full.
+    pub queue_full: u64,
+    /// Lost because the receiving end's queue was full, as on any busy network.
+    pub overflowed: u64,
+}
 
 /// Why a packet is not forwarded.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

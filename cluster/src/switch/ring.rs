@@ -6,7 +6,7 @@ use std::sync::atomic::{AtomicU32, Ordering};
 
 use nix::errno::Errno;
 
-use super::socket::{OFFLOAD_HEADER_BYTES, set_option};
+use super::frame::OFFLOAD_HEADER_BYTES;
 
 /// Room for the largest frame and the kernel's headers.
 const SLOT_BYTES: usize = 68 << 10;
@@ -99,4 +99,25 @@ impl Drop for Ring {
         // SAFETY: this is the mapping made in `attach`, and no reference into it is left.
         unsafe { libc::munmap(self.start.cast(), self.blocks * BLOCK_BYTES) };
     }
+}
+
+/// Sets an option of a socket.
+pub(super) fn set_option<T: Copy>(
+    socket: &OwnedFd,
+    level: libc::c_int,
+    option: libc::c_int,
+    value: T,
+) -> nix::Result<()> {
+    // SAFETY: the kernel reads as many bytes as the length says from the address of a value
+    // that lives until the call returns.
+    let outcome = unsafe {
+        libc::setsockopt(
+            socket.as_raw_fd(),
+            level,
+            option,
+            (&raw const value).cast(),
+            size_of_val(&value) as libc::socklen_t,
+        )
+    };
+    Errno::result(outcome).map(drop)
 }

@@ -2,18 +2,15 @@
 
 use std::os::fd::{AsFd, AsRawFd, BorrowedFd, FromRawFd, OwnedFd};
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Mutex, PoisonError};
 
 use nix::errno::Errno;
 use nix::net::if_::if_nametoindex;
 use nix::sys::socket::{getsockopt, sockopt};
 use nix::unistd::{read, write};
 
-pub(super) use super::frame::OFFLOAD_HEADER_BYTES;
-use super::ring::Ring;
+use super::ring::{Ring, set_option};
 use crate::error::{CallContext, SystemCall};
-use crate::network::Entrance;
-use crate::network::links::switch_interface;
 
 /// From linux/if_packet.h.
 const PACKET_STATISTICS: libc::c_int = 6;
@@ -42,16 +39,16 @@ pub(super) struct PortSocket {
     unreadable: AtomicU64,
 }
 
-/// Opens a socket for each port number, in the namespace where the cables end.
-pub(super) fn open_all(namespace: &OwnedFd, numbers: &[u8]) -> Result<Vec<PortSocket>, SystemCall> {
-    let namespace = Arc::new(namespace.try_clone().call("keep the switch's namespace")?);
+/// Returns the interface name of the switch's end of a host's cable.
+pub(crate) fn switch_interface(number: u8) -> String {
+    format!("port{number}")
+}
+
+/// Opens a socket for each port number, in this thread's namespace.
+pub(super) fn open_all(numbers: &[u8]) -> Result<Vec<PortSocket>, SystemCall> {
     let ring_mib = (ALL_RINGS_MIB / numbers.len().max(1)).min(RING_MIB_MAX);
-    Entrance::to(namespace).run(|| {
-        numbers
-            .iter()
-            .map(|number| PortSocket::open(*number, RECEIVE_BUFFER_BYTES, ring_mib))
-            .collect()
-    })?
+    let open = |number: &u8| PortSocket::open(*number, RECEIVE_BUFFER_BYTES, ring_mib);
+    numbers.iter().map(open).collect()
 }
 
 impl PortSocket {
@@ -161,26 +158,6 @@ impl AsFd for PortSocket {
     }
 }
 
-pub(super) fn set_option<T: Copy>(
-    socket: &OwnedFd,
-    level: libc::c_int,
-    option: libc::c_int,
-    value: T,
-) -> nix::Result<()> {
-    // SAFETY: the kernel reads as many bytes as the length says from the address of a value
-    // that lives until the call returns.
-    let outcome = unsafe {
-        libc::setsockopt(
-            socket.as_raw_fd(),
-            level,
-            option,
-            (&raw const value).cast(),
-            size_of_val(&value) as libc::socklen_t,
-        )
-    };
-    Errno::result(outcome).map(drop)
-}
-
 /// Binds to one interface, for frames of every protocol.
 fn bind(socket: &OwnedFd, interface_index: libc::c_uint) -> nix::Result<()> {
     let address = libc::sockaddr_ll {
@@ -210,6 +187,7 @@ mod tests {
     use nix::sched::{CloneFlags, unshare};
 
     use super::*;
+    use crate::switch::frame::OFFLOAD_HEADER_BYTES;
 
     #[test]
     fn a_burst_is_kept_where_the_buffer_is_small() {

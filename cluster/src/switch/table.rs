@@ -7,34 +7,9 @@ use std::collections::BTreeMap;
 
 use faults::RuleCounts;
 
-use super::link::{Departure, Dropped, LinkState};
+use super::link::{Departure, Dropped, LinkCounts, LinkState};
 use super::queue::{Held, Queue};
 use super::rules::LinkRule;
-
-/// The packet counters of one directed link since the switch started.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
-pub struct LinkCounts {
-    /// Forwarded, duplicates included.
-    pub forwarded: u64,
-    /// Dropped because the link was cut.
-    pub cut: u64,
-    /// Answered with a reset instead of forwarded.
-    pub refused: u64,
-    /// Dropped by random loss.
-    pub lost: u64,
-    /// Sent with a bit inverted.
-    pub corrupted: u64,
-    /// Sent once more.
-    pub duplicated: u64,
-    /// Held for a while.
-    pub held: u64,
-    /// Sent after one that had come later.
-    pub reordered: u64,
-    /// Dropped because the queue of a speed limit or of the switch was full.
-    pub queue_full: u64,
-    /// Lost because the receiving end's queue was full, as on any busy network.
-    pub overflowed: u64,
-}
 
 /// Receives the frames that the table forwards or drops.
 pub(super) trait Output {

@@ -6,9 +6,9 @@ use std::sync::Arc;
 use faults::{Rule, RuleCounts, Treatment, Unavailable};
 
 use super::{Agent, lock, send_message};
-use crate::network::Entrance;
 use crate::network::bridge::{Bridge, Nft, Table};
-use crate::remote::docker;
+use crate::network::entrance::Entrance;
+use crate::process::bundled::is_bundled;
 use crate::remote::duplicates::{self, Duplicates};
 use crate::remote::ledger::{self, Note};
 use crate::remote::netem::Netem;
@@ -129,7 +129,7 @@ impl Agent {
     fn start_filter(&self) -> Result<Bridge, Unavailable> {
         let nft = Nft::find().map_err(|_| Unavailable {
             cause: "there is no program nft, by which links are cut".into(),
-            remedy: match docker::is_bundled() {
+            remedy: match is_bundled() {
                 true => "install it here, from where containers get it (package nftables)".into(),
                 false => "install it there (Debian, Ubuntu, Fedora: package nftables)".into(),
             },

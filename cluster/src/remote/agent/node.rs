@@ -13,12 +13,13 @@ use serde_json::Value as Json;
 use super::capture::Capture;
 use super::{Agent, Launched, lock, send_message};
 use crate::cluster::{Cluster, ClusterSpec, Teardown};
+use crate::exit::NodeExit;
 use crate::network::{Addresses, NetworkSpec};
-use crate::node::{NodeCommand, NodeExit, NodeSpec, Readiness, User};
-use crate::remote::docker;
+use crate::node::spec::{NodeCommand, NodeSpec, Readiness, User};
+use crate::process::bundled::is_bundled;
 use crate::remote::ledger::{self, Note, TOKEN};
 use crate::remote::wire::{self, AgentMessage, DiskRequest, Exit, Launch, to_json};
-use crate::{disk, programs};
+use crate::{doctor, programs};
 
 impl Agent {
     pub(super) fn launch(&self, launch: Launch) -> Result<(), String> {
@@ -48,7 +49,7 @@ impl Agent {
         }
         let teardown = Teardown::from([(Arc::clone(&name), commands(launch.teardown)?)]);
         let disks = match launch.disk_faults {
-            true => disk::available(),
+            true => doctor::try_disks(),
             false => Err(crate::cluster::no_disks()),
         };
         // A second launch is refused below.
@@ -169,7 +170,7 @@ fn user_of(user: &str) -> Result<User, String> {
         (Ok(None), None) => return Err(format!("there is no user {user}")),
         (Err(error), None) => return Err(format!("cannot look up the user {user}: {error}")),
     };
-    Ok(match docker::is_bundled() {
+    Ok(match is_bundled() {
         true => User::Real(number, group),
         false => User::Mapped(number),
     })

@@ -11,7 +11,7 @@ use histories::Value;
 
 use super::{Placed, Remote, for_each, lock};
 use crate::remote::wire::{Ask, DiskRequest, Limited, from_json};
-use crate::remote::{duplicates, net, netem};
+use crate::remote::{duplicates, netem, placement};
 
 impl Target for Remote {
     fn nodes(&self) -> Vec<Name> {
@@ -119,7 +119,7 @@ impl faults::Network for Remote {
         } else if is_duplicate || netem::supports(treatment) {
             self.can(NetworkAbility::TreatPackets)
         } else {
-            Err(needs_sandbox(net::UNSUPPORTED))
+            Err(needs_sandbox(placement::UNSUPPORTED))
         }
     }
 

@@ -4,7 +4,6 @@
 //! An image may have a different libc or none. The copied executable is therefore patched to use
 //! the bundled loader, and finds its libraries through its run path, `$ORIGIN` (see `build.rs`).
 
-use std::ffi::OsString;
 use std::fs::{self, File};
 use std::io::{self, Read, Write};
 use std::path::{Path, PathBuf};
@@ -15,38 +14,15 @@ use object::elf::{FileHeader64, PT_INTERP};
 use object::read::elf::{FileHeader, ProgramHeader};
 
 use super::super::error::RemoteError;
-use super::BUNDLE;
-use crate::hidden::OWN_EXECUTABLE;
+use crate::process::bundled::{BUNDLE, LOADER};
+use crate::process::stage::OWN_EXECUTABLE;
 
 /// The names of the bundle's files other than libraries.
 pub(super) const PROGRAM: &str = "whitewater";
-const LOADER: &str = "ld.so";
 const NFT: &str = "nft";
 
 /// How much of an executable is read to parse its headers.
 const HEADER_BYTES: u64 = 64 << 10;
-
-/// Returns the command for a bundled program, if this process runs from a bundle that has it.
-pub(crate) fn bundled(name: &str) -> Option<(PathBuf, Vec<OsString>)> {
-    let own = fs::read_link(OWN_EXECUTABLE).ok()?;
-    let folder = own.parent().filter(|folder| *folder == Path::new(BUNDLE))?;
-    let program = folder.join(name);
-    if !program.exists() {
-        return None;
-    }
-    let loader = folder.join(LOADER);
-    if !loader.exists() {
-        return Some((program, Vec::new()));
-    }
-    let args = ["--library-path".into(), folder.into(), program.into()];
-    Some((loader, args.to_vec()))
-}
-
-/// Whether this process runs in a container, from the bundle there.
-pub(crate) fn is_bundled() -> bool {
-    let own = fs::read_link(OWN_EXECUTABLE);
-    own.is_ok_and(|own| own.parent() == Some(Path::new(BUNDLE)))
-}
 
 /// The contents of the bundle folder.
 pub(super) struct Bundle {

@@ -17,9 +17,15 @@ use super::super::session::{OnExit, Place, Session};
 use super::super::wire::Healed;
 use super::bundle::{Bundle, PROGRAM};
 use super::client::{docker, docker_with_input, no_docker};
-use super::{BUNDLE, CONTROLLER, RUN};
 use crate::error::CallContext;
-use crate::hidden::{SUBCOMMAND, StageError, stage_command};
+use crate::process::bundled::BUNDLE;
+use crate::process::stage::{SUBCOMMAND, StageError, stage_command};
+
+/// The label whose value is a run's token.
+pub(super) const RUN: &str = "whitewater.run";
+
+/// The label that says which process controls a run.
+pub(super) const CONTROLLER: &str = "whitewater.controller";
 
 /// How long an agent may take to start in its container.
 const BEGIN_LIMIT: Duration = Duration::from_secs(120);
@@ -349,7 +355,10 @@ pub(super) fn is_controller_alive(controller: &str) -> Option<bool> {
     }
     let (pid, then) = process.split_once('.')?;
     let (pid, then): (i32, u64) = (pid.parse().ok()?, then.parse().ok()?);
-    Some(began(Pid::from_raw(pid)) == Some(then) && crate::node::is_alive(Pid::from_raw(pid)))
+    Some(
+        began(Pid::from_raw(pid)) == Some(then)
+            && crate::process::scope::is_alive(Pid::from_raw(pid)),
+    )
 }
 
 /// Identifies this PID namespace across boots and machines.

@@ -7,8 +7,7 @@ use super::super::error::RemoteError;
 use super::super::survey::{HostFacts, facts};
 use super::super::wire::{Ask, Examined, Healed};
 use super::client::docker;
-use super::lease::{Lease, is_controller_alive, remove};
-use super::{CONTROLLER, RUN};
+use super::lease::{CONTROLLER, Lease, RUN, is_controller_alive, remove};
 
 /// An engine and its capabilities.
 #[derive(Debug)]

@@ -7,7 +7,8 @@ use std::sync::Arc;
 use faults::{Delays, Distribution};
 
 use super::*;
-use crate::network::{Entrance, namespace};
+use crate::network::entrance::Entrance;
+use crate::network::namespace;
 use crate::remote::duplicates::{self, Duplicates};
 
 const TABLE: &str = "ip test";

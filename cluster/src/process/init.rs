@@ -9,7 +9,7 @@ use nix::sys::signal::{SigSet, SigmaskHow, Signal, kill, sigprocmask};
 use nix::sys::wait::{WaitPidFlag, WaitStatus, waitpid};
 use nix::unistd::Pid;
 
-use crate::clock;
+use crate::process::hold;
 
 /// A request sent to the init by a signal.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -52,13 +52,13 @@ pub(crate) fn run(
         // async-signal-safe; it allocates nothing and takes no lock.
         unsafe { program.pre_exec(unblock) };
         if begin == Begin::Stopped {
-            clock::stop_at_exec(program);
+            hold::stop_at_exec(program);
         }
         let name = program.get_program().display().to_string();
         let cannot_run = |error| io::Error::other(format!("cannot run {name}: {error}"));
         let pid = pid_of(&program.spawn().map_err(cannot_run)?);
         if begin == Begin::Stopped {
-            clock::leave_stopped(pid)?;
+            hold::leave_stopped(pid)?;
         }
         running.push(pid);
     }

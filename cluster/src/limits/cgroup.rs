@@ -19,8 +19,8 @@ use std::time::{Duration, Instant};
 
 use nix::errno::Errno;
 
-use super::super::processes::Process;
 use crate::error::SystemCall;
+use crate::process::scope::Process;
 
 /// The environment variable that gives a sandboxed controller the token for its group names. The
 /// janitor outside uses the token to remove the groups of a killed controller.

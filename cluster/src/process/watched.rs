@@ -15,7 +15,7 @@ use nix::sys::signal::{Signal, kill};
 use nix::sys::wait::{Id, WaitPidFlag, waitid};
 use nix::unistd::Pid;
 
-use crate::init::pid_of;
+use crate::process::init::pid_of;
 
 /// A child process, running or exited.
 #[derive(Debug, Clone)]

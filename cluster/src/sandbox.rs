@@ -18,18 +18,15 @@
 use std::ffi::OsString;
 use std::io;
 use std::process::{ChildStderr, ChildStdout, ExitStatus, Stdio};
-use std::time::Duration;
 
 use nix::sys::signal::Signal;
 
-use crate::doctor::outcome_within;
 use crate::error::SystemCall;
-use crate::hidden::stage_command;
-use crate::lifeline::Lifeline;
-use crate::node::limits::janitor::Janitor;
-use crate::watched::{Watched, with_output};
+use crate::limits::janitor::Janitor;
+use crate::process::lifeline::Lifeline;
+use crate::process::stage::stage_command;
+use crate::process::watched::{Watched, with_output};
 
-pub(crate) mod namespaces;
 pub(crate) mod stages;
 
 /// The exit code when the sandbox could not be made; the reason is on standard error.
@@ -50,7 +47,7 @@ pub struct SandboxChild {
     pub stdout: Option<ChildStdout>,
     /// The controller's standard error, where it was piped.
     pub stderr: Option<ChildStderr>,
-    first: Watched,
+    pub(crate) first: Watched,
     _lifeline: Lifeline,
 }
 
@@ -128,13 +125,6 @@ impl SandboxChild {
     /// Returns the exit status, if the controller has exited.
     pub fn try_wait(&self) -> Option<ExitStatus> {
         self.first.status()
-    }
-
-    /// Waits for the controller. If it fails, returns its piped standard error as the error. Kills
-    /// the sandbox after `limit`.
-    pub(crate) fn outcome_within(mut self, limit: Duration) -> Result<(), String> {
-        let stderr = self.stderr.take();
-        outcome_within(&self.first, stderr, limit)
     }
 
     /// Kills everything inside immediately.

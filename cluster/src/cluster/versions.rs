@@ -7,7 +7,7 @@ use histories::Value;
 
 use crate::cluster::Cluster;
 use crate::error::ClusterError;
-use crate::node::NodeCommand;
+use crate::node::spec::NodeCommand;
 use crate::node::versions::{Running, StartCallback, Version};
 
 /// A version of the programs that nodes run.

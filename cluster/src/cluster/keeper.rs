@@ -5,7 +5,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::thread::{self, JoinHandle};
 use std::time::Duration;
 
-use crate::node::Node;
+use crate::node::running::Node;
 
 /// The interval between scans for new processes and execs.
 const POLL: Duration = Duration::from_millis(20);

@@ -10,7 +10,7 @@ use nix::errno::Errno;
 use nix::sys::resource::Resource;
 use nix::unistd::Pid;
 
-use super::{Limited, number};
+use super::limited::{Limited, number};
 
 /// The limit on rounds. Each round catches processes started during the previous one.
 const ROUNDS_MAX: u32 = 10;

@@ -14,8 +14,8 @@ use std::time::Instant;
 use nix::errno::Errno;
 use nix::unistd::Pid;
 
-use super::LIMIT;
 use super::error::ClockError;
+use super::error::LIMIT;
 use super::payload;
 use super::ptrace::{self, Registers, State};
 use super::session::Session;
@@ -24,7 +24,7 @@ use super::session::Session;
 const CALLS_MAX: u32 = 64;
 
 /// A stopped thread that runs injected calls.
-pub(super) struct Remote<'a> {
+pub(super) struct Injection<'a> {
     session: &'a Session,
     thread: Pid,
     saved: Registers,
@@ -32,7 +32,7 @@ pub(super) struct Remote<'a> {
     instruction: u64,
 }
 
-impl<'a> Remote<'a> {
+impl<'a> Injection<'a> {
     /// Runs `act` with this stopped thread, then restores the thread even if `act` failed.
     pub fn with<T>(
         session: &'a Session,
@@ -44,7 +44,7 @@ impl<'a> Remote<'a> {
         let saved = ptrace::registers(thread).map_err(failed)?;
         let mask = ptrace::signal_mask(thread).map_err(failed)?;
         ptrace::set_signal_mask(thread, u64::MAX).map_err(failed)?;
-        let remote = Remote {
+        let remote = Injection {
             session,
             thread,
             saved,

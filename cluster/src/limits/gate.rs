@@ -3,7 +3,7 @@
 use std::io;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
-use super::super::processes::{Process, Scope};
+use crate::process::scope::{Process, Scope};
 
 /// Tracks whether a pause or the governor has stopped the processes of one life of a node.
 #[derive(Debug, Default)]

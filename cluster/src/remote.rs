@@ -22,11 +22,6 @@ pub use launch::{HostOptions, RemoteNode, RemoteNodes};
 pub use survey::{HostFacts, examine, heal, heal_here};
 pub use wire::Healed;
 
-pub(crate) use docker::bundled;
-
-use std::net::{Ipv4Addr, UdpSocket};
-use std::time::Duration;
-
 pub(crate) mod agent;
 mod cluster;
 mod command;
@@ -39,28 +34,11 @@ mod launch;
 mod ledger;
 mod leftovers;
 mod logs;
-mod net;
 mod netem;
 mod opening;
+mod placement;
 mod session;
 mod ssh;
 mod survey;
 mod tools;
 mod wire;
-
-/// An agent assumes that its controller is dead after this long without a request. A live
-/// controller requests logs several times a second.
-const SILENCE_LIMIT: Duration = Duration::from_secs(60);
-
-/// Returns the local source address used to reach `peer`. Sends no packets.
-fn source_towards(peer: Ipv4Addr) -> std::io::Result<Ipv4Addr> {
-    // Connecting a UDP socket picks its address from the routing table. Any port will do.
-    let socket = UdpSocket::bind((Ipv4Addr::UNSPECIFIED, 0))?;
-    socket.connect((peer, 9))?;
-    match socket.local_addr()? {
-        std::net::SocketAddr::V4(address) => Ok(*address.ip()),
-        std::net::SocketAddr::V6(address) => Err(std::io::Error::other(format!(
-            "packets to {peer} come from {address}"
-        ))),
-    }
-}

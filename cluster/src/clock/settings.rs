@@ -3,7 +3,7 @@
 use faults::{Clock, Distortion};
 use nix::time::ClockId;
 
-use crate::node::uptime::{Uptime, now_ns};
+use crate::process::uptime::{Uptime, now_ns};
 
 const NS_PER_MS: i64 = 1_000_000;
 const NS_PER_US: i64 = 1_000;

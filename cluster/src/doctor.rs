@@ -4,15 +4,17 @@
 //! Trials change nothing on the machine and print nothing.
 
 use std::io::Read;
-use std::process::Stdio;
+use std::process::{ChildStderr, Stdio};
 use std::time::Duration;
 
 use faults::Unavailable;
 use serde::Serialize;
 
-use crate::hidden::{SUBCOMMAND, own_name, stage_command};
+use crate::disk;
+use crate::mode::Mode;
+use crate::process::stage::{SUBCOMMAND, own_name, stage_command};
+use crate::process::watched::{Watched, with_output};
 use crate::sandbox::Sandbox;
-use crate::watched::{Watched, with_output};
 use advice::{Facts, Topic};
 
 mod advice;
@@ -134,8 +136,18 @@ pub fn examine() -> Vec<Ability> {
     abilities
 }
 
+impl Mode {
+    /// Tries to create a sandbox. If that fails, returns the plain mode and the reason.
+    pub fn detect() -> (Mode, Option<Unavailable>) {
+        match try_sandbox() {
+            Ok(()) => (Mode::Sandbox, None),
+            Err(why) => (Mode::Plain, Some(why)),
+        }
+    }
+}
+
 /// Tries the whole sandbox, with a network and a packet through its switch.
-pub(crate) fn try_sandbox() -> Result<(), Unavailable> {
+fn try_sandbox() -> Result<(), Unavailable> {
     in_sandbox(&SANDBOX_TRIAL).map_err(|cause| Unavailable {
         remedy: SANDBOX_TRIAL.topic.advice(&Facts::of_this_machine()),
         cause,
@@ -169,9 +181,12 @@ pub(crate) fn try_cgroups() -> Result<(), Unavailable> {
     })
 }
 
-/// Returns the remedy for a device that cannot be opened.
-pub(crate) fn device_advice(path: &'static str) -> String {
-    Topic::Device(path).advice(&Facts::of_this_machine())
+/// Tries to serve and mount a disk.
+pub(crate) fn try_disks() -> Result<(), Unavailable> {
+    disk::mount::try_device().map_err(|error| Unavailable {
+        cause: error.to_string(),
+        remedy: Topic::Device(disk::mount::DEVICE).advice(&Facts::of_this_machine()),
+    })
 }
 
 impl Trial {
@@ -195,7 +210,7 @@ fn in_sandbox(trial: &Trial) -> Result<(), String> {
         .stderr(Stdio::piped())
         .enter()
         .map_err(|error| error.to_string())?;
-    child.outcome_within(TRIAL_LIMIT)
+    outcome(&child.first, child.stderr)
 }
 
 /// Runs a trial in its own process. The error is the trial's message.
@@ -210,19 +225,15 @@ fn in_own_process(trial: &Trial) -> Result<(), String> {
     let name = format!("trial {}", trial.id);
     let (process, (_, stderr)) = Watched::spawn(name, || with_output(command), |_| {})
         .map_err(|error| format!("cannot start the trial: {error}"))?;
-    outcome_within(&process, stderr, TRIAL_LIMIT)
+    outcome(&process, stderr)
 }
 
 /// Waits for a trial to exit. If it failed, returns its standard error as the error.
-pub(crate) fn outcome_within(
-    process: &Watched,
-    stderr: Option<impl Read>,
-    limit: Duration,
-) -> Result<(), String> {
-    let Some(status) = process.wait_within(limit) else {
+fn outcome(process: &Watched, stderr: Option<ChildStderr>) -> Result<(), String> {
+    let Some(status) = process.wait_within(TRIAL_LIMIT) else {
         // The signal fails harmlessly if the trial has just exited.
         let _ = process.signal(nix::sys::signal::Signal::SIGKILL);
-        return Err(format!("no answer within {limit:?}"));
+        return Err(format!("no answer within {TRIAL_LIMIT:?}"));
     };
     if status.success() {
         return Ok(());

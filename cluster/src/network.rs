@@ -5,7 +5,6 @@
 //! therefore silent, like a real one, and never reports "no route to host". The cables (veth pairs)
 //! end in the switch's own namespace. We hold namespaces only by file descriptors.
 
-use std::net::Ipv4Addr;
 use std::os::fd::OwnedFd;
 use std::sync::{Arc, Mutex, PoisonError};
 
@@ -15,8 +14,9 @@ use nix::errno::Errno;
 use serde::{Deserialize, Serialize};
 
 use crate::error::{ClusterError, SystemCall};
-use crate::switch::{CaptureSpec, LinkCounts, Switch};
+use crate::switch::{CaptureSpec, LinkCounts, Placed, Switch};
 use bridge::Bridge;
+use links::Host;
 
 pub use addresses::{Addresses, CONTROL, NODES_MAX};
 pub use entrance::Entrance;
@@ -24,7 +24,7 @@ pub use entrance::Entrance;
 mod addresses;
 pub(crate) mod bridge;
 pub(crate) mod connections;
-mod entrance;
+pub(crate) mod entrance;
 pub(crate) mod links;
 pub(crate) mod namespace;
 mod offload;
@@ -69,19 +69,6 @@ enum Fabric {
     Bridge(Bridge),
 }
 
-/// A rule with its links resolved to a back end's port identifiers.
-pub(crate) type Placed<T> = (Arc<Rule>, Vec<(T, T)>);
-
-/// One port of the network and the namespace behind it.
-#[derive(Debug)]
-pub(crate) struct Host {
-    pub name: Name,
-    /// The last byte of its address on the network and of its hardware address.
-    pub number: u8,
-    pub address: Ipv4Addr,
-    pub namespace: Arc<OwnedFd>,
-}
-
 impl Network {
     /// Builds the namespaces, cables and back end. Requires root capabilities over this process's
     /// network namespace, but does not change it.
@@ -97,19 +84,19 @@ impl Network {
             });
         }
         links::lay_cables(&switch_namespace, &hosts)?;
+        let entrance = Entrance::to(Arc::clone(&switch_namespace));
         let fabric = match spec.backend {
             Backend::Switch => {
                 let ports = hosts.iter().map(|host| (&*host.name, host.number));
                 let ports: Vec<(&str, u8)> = ports.collect();
                 let capture = spec.capture.as_ref();
-                let switch = Switch::start(&switch_namespace, &ports, spec.seed, capture)?;
+                let switch = entrance.run(|| Switch::start(&ports, spec.seed, capture))??;
                 links::fit_to_switch(&hosts, switch.buffer_bytes())?;
                 Fabric::Switch(switch)
             }
             Backend::Bridge => {
                 let nft = bridge::Nft::find().map_err(ClusterError::Unavailable)?;
                 links::bridge_cables(&switch_namespace, &hosts)?;
-                let entrance = Entrance::to(Arc::clone(&switch_namespace));
                 Fabric::Bridge(Bridge::start(nft, entrance)?)
             }
         };

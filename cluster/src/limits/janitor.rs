@@ -15,7 +15,7 @@ use nix::unistd::setsid;
 
 use super::cgroup::{self, TOKEN};
 use crate::error::CallContext;
-use crate::hidden::{StageError, stage_command};
+use crate::process::stage::{StageError, stage_command};
 
 /// The interval between scans for remaining groups.
 const POLL: Duration = Duration::from_millis(20);

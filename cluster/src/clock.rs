@@ -14,24 +14,20 @@
     allow(dead_code, reason = "clocks are changed only on x86-64")
 )]
 
-use std::time::Duration;
-
 mod error;
-mod hold;
-mod keeper;
 mod node;
 mod reading;
-mod standing;
+mod settings;
 mod trial;
 
+#[cfg(target_arch = "x86_64")]
+mod injection;
 #[cfg(target_arch = "x86_64")]
 mod payload;
 #[cfg(target_arch = "x86_64")]
 mod process;
 #[cfg(target_arch = "x86_64")]
 mod ptrace;
-#[cfg(target_arch = "x86_64")]
-mod remote;
 #[cfg(target_arch = "x86_64")]
 mod rseq;
 #[cfg(target_arch = "x86_64")]
@@ -40,14 +36,8 @@ mod session;
 mod vdso;
 
 #[cfg(not(target_arch = "x86_64"))]
-#[path = "elsewhere.rs"]
+#[path = "clock/elsewhere.rs"]
 mod process;
 
-pub(crate) use hold::{leave_stopped, stop_at_exec};
-pub(crate) use keeper::Keeper;
 pub(crate) use node::NodeClocks;
 pub(crate) use trial::attempt;
-
-/// The time limit for a session to stop a process and work on it. It is generous because a thread
-/// may wait long for a CPU on an overloaded machine.
-const LIMIT: Duration = Duration::from_secs(10);

@@ -15,13 +15,15 @@ use histories::Value;
 use nix::sys::signal::Signal;
 
 use crate::error::ClusterError;
-use crate::init::{Begin, pid_of};
-use crate::lifeline::Lifeline;
 use crate::mode::Mode;
-use crate::node::processes::{Process, Scope, is_alive};
-use crate::node::uptime::Uptime;
-use crate::node::{NodeCommand, evidence, stage};
-use crate::watched::Watched;
+use crate::node::spec::NodeCommand;
+use crate::node::stage;
+use crate::process::init::{Begin, pid_of};
+use crate::process::lifeline::Lifeline;
+use crate::process::scope::evidence;
+use crate::process::scope::{Process, Scope, is_alive};
+use crate::process::uptime::Uptime;
+use crate::process::watched::Watched;
 
 /// How long a killed program's processes may take to exit.
 const KILL_LIMIT: Duration = Duration::from_secs(10);

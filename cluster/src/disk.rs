@@ -6,6 +6,7 @@
 //! * [`files`], [`content`], [`loss`]: apply those three to a real folder, without FUSE.
 //! * [`rules`]: the active faults.
 //! * [`damage`]: bit flips.
+//! * [`gate`]: holds requests back during a crash.
 //! * [`served`]: a node's disk across restarts and crashes.
 //! * [`adapter`]: the FUSE request handlers.
 //! * [`mount`]: mounts the disk.
@@ -29,20 +30,21 @@
 
 mod adapter;
 mod content;
+mod conversions;
 mod damage;
 mod files;
+mod gate;
 mod journal;
 mod loss;
 pub(crate) mod mount;
 mod pattern;
 mod rules;
 mod served;
-mod terms;
 mod tree;
 mod unsynced;
 
 pub(crate) use loss::Loss;
-pub(crate) use served::{NodeDisk, available, try_in, use_in_trial};
+pub(crate) use served::{NodeDisk, try_in, use_in_trial};
 
 #[cfg(test)]
 mod tests;

@@ -9,9 +9,8 @@
 //! checksums, as between two virtual machines. Such a frame counts as one packet. For any treatment
 //! other than a cut, the hosts switch to software segmentation (`links::segment_on_hosts`).
 
-use std::os::fd::OwnedFd;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex};
 use std::thread::{self, JoinHandle};
 use std::time::Instant;
 
@@ -19,16 +18,16 @@ use faults::{Rule, RuleCounts};
 use nix::sys::eventfd::{EfdFlags, EventFd};
 
 use crate::error::{CallContext, SystemCall};
-use crate::network::Placed;
-use capture::{Capture, Interface};
+use capture::Capture;
 use forwarder::Forwarder;
-use link::Dropped;
+use ports::{Shared, State};
 use socket::PortSocket;
-use table::{Output, Table};
+use table::Table;
 
 pub use capture::CaptureSpec;
+pub use link::LinkCounts;
 pub use rules::{Decision, LinkRule};
-pub use table::LinkCounts;
+pub(crate) use socket::switch_interface;
 pub(crate) use table::add_counts;
 
 mod capture;
@@ -36,11 +35,15 @@ mod chance;
 mod forwarder;
 mod frame;
 mod link;
+mod ports;
 mod queue;
 mod ring;
 mod rules;
 mod socket;
 mod table;
+
+/// A rule with its links resolved to a back end's port identifiers.
+pub(crate) type Placed<T> = (Arc<Rule>, Vec<(T, T)>);
 
 /// A running switch. Dropping it stops it.
 #[derive(Debug)]
@@ -52,26 +55,10 @@ pub struct Switch {
     thread: Option<JoinHandle<()>>,
 }
 
-/// State shared between the forwarding thread and the callers that set rules and read counters.
-#[derive(Debug)]
-struct Shared {
-    sockets: Box<[PortSocket]>,
-    names: Box<[String]>,
-    zero: Instant,
-    state: Mutex<State>,
-}
-
-#[derive(Debug)]
-struct State {
-    table: Table,
-    capture: Option<Capture>,
-}
-
 impl Switch {
-    /// Starts a switch between the cables that end in this namespace. `ports` has the name and
-    /// number for each. All links forward at first. `seed` determines all random decisions.
+    /// Starts a switch between the cables that end in this thread's namespace. `ports` has the name
+    /// and number for each. All links forward at first. `seed` determines all random decisions.
     pub(crate) fn start(
-        namespace: &OwnedFd,
         ports: &[(&str, u8)],
         seed: u64,
         capture: Option<&CaptureSpec>,
@@ -80,7 +67,7 @@ impl Switch {
         // The capture's clock and the switch's start together.
         let capture = capture.map(Capture::create).transpose()?;
         let shared = Arc::new(Shared {
-            sockets: socket::open_all(namespace, &numbers)?.into(),
+            sockets: socket::open_all(&numbers)?.into(),
             names: ports.iter().map(|(name, _)| (*name).to_owned()).collect(),
             zero: Instant::now(),
             state: Mutex::new(State {
@@ -161,71 +148,6 @@ impl Drop for Switch {
             && let Some(thread) = self.thread.take()
         {
             let _ = thread.join();
-        }
-    }
-}
-
-impl Shared {
-    /// Ignores poisoning: a panic can at worst have lost a packet.
-    fn lock(&self) -> MutexGuard<'_, State> {
-        self.state.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
-    /// Runs `work` with the table locked, so that no other thread forwards packets.
-    fn with_output<T>(&self, work: impl FnOnce(&mut Table, u64, &mut Sending) -> T) -> T {
-        let mut state = self.lock();
-        let State { table, capture } = &mut *state;
-        // Read under the lock, so that it never goes back.
-        let now_ns = self.zero.elapsed().as_nanos() as u64;
-        let mut sending = Sending {
-            shared: self,
-            capture: capture.as_mut(),
-            now_ns,
-        };
-        work(table, now_ns, &mut sending)
-    }
-
-    /// Handles a frame that arrived on a link.
-    fn offer(&self, link: (usize, usize), frame: &[u8]) {
-        self.with_output(|table, now_ns, out| table.offer(link, frame, now_ns, out));
-    }
-
-    fn release_due(&self) {
-        self.with_output(|table, now_ns, out| table.release_due(now_ns, out));
-    }
-
-    /// Flushes the capture. Returns the next release time and the current time.
-    fn finish_turn(&self) -> (Option<u64>, u64) {
-        self.with_output(|table, now_ns, out| {
-            if let Some(capture) = &mut out.capture {
-                capture.flush();
-            }
-            (table.next_release_ns(), now_ns)
-        })
-    }
-}
-
-/// Sends frames to the cables, and to the capture if there is one.
-struct Sending<'a> {
-    shared: &'a Shared,
-    capture: Option<&'a mut Capture>,
-    now_ns: u64,
-}
-
-impl Output for Sending<'_> {
-    fn send(&mut self, _from: usize, to: usize, frame: &[u8]) -> bool {
-        let found_room = self.shared.sockets[to].send(frame);
-        if found_room && let Some(capture) = &mut self.capture {
-            capture.add(Interface::Forwarded, self.now_ns, frame, "");
-        }
-        found_room
-    }
-
-    fn dropped(&mut self, from: usize, to: usize, frame: &[u8], why: Dropped) {
-        if let Some(capture) = &mut self.capture {
-            let names = &self.shared.names;
-            let comment = format!("{} {} to {}", why.name(), names[from], names[to]);
-            capture.add(Interface::Dropped, self.now_ns, frame, &comment);
         }
     }
 }

@@ -18,7 +18,7 @@ use faults::Unavailable;
 
 use super::session::Session;
 use super::wire::Ask;
-use crate::hidden::StageError;
+use crate::process::stage::StageError;
 
 mod bundle;
 mod client;
@@ -28,26 +28,15 @@ mod survey;
 pub(super) use lease::Lease;
 pub use survey::{EngineFacts, examine, heal};
 
-/// The folder in a container that holds this program and its dependencies.
-const BUNDLE: &str = "/.whitewater";
-
 /// The time limit for reaching a container at its address.
 const REACH_LIMIT: Duration = Duration::from_secs(5);
 
 /// An upper bound on the length of an agent's token.
 const TOKEN_BYTES_MAX: u64 = 256;
 
-/// The label whose value is a run's token.
-const RUN: &str = "whitewater.run";
-
-/// The label that says which process controls a run.
-const CONTROLLER: &str = "whitewater.controller";
-
 /// The hint for when clients cannot reach containers.
 pub(super) const NOT_REACHED: &str = "the engine must run on this machine, not in a virtual machine of its own \
      (Docker Desktop) and not rootless, so that the addresses of containers are reached from here";
-
-pub(crate) use bundle::{bundled, is_bundled};
 
 /// Checks that this session's agent answers at its container's address. If the engine is remote, an
 /// unrelated machine may have that address here.

@@ -1,28 +1,14 @@
-//! Node processes: their configuration and their exits.
+//! What a node runs, and when it is ready.
 
 use std::ffi::OsString;
 use std::fmt;
 use std::net::Ipv4Addr;
-use std::os::unix::process::ExitStatusExt;
 use std::path::PathBuf;
-use std::process::ExitStatus;
 use std::sync::Arc;
 
 use faults::Name;
 
-pub(crate) use log::tail_text;
-pub(crate) use processes::{Process, evidence, is_alive};
-pub(crate) use running::{Node, PREPARE_LIMIT};
-pub use versions::StartCallback;
-
-mod life;
-pub(crate) mod limits;
-mod log;
-pub(crate) mod processes;
-mod running;
-pub(crate) mod stage;
-pub(crate) mod uptime;
-pub(crate) mod versions;
+use crate::process::stage::OWN_EXECUTABLE;
 
 /// A node's commands, folders and readiness check.
 #[derive(Clone, Debug)]
@@ -81,26 +67,11 @@ pub enum Readiness {
 /// Checks whether the node at an address is ready. The error says why not.
 pub type Check = Arc<dyn Fn(Ipv4Addr) -> Result<(), String> + Send + Sync>;
 
-/// An unexpected exit of a node.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub struct NodeExit {
-    /// The node's name.
-    pub node: Name,
-    /// The program's exit status. Death by a signal is reported as 128 + the signal's number.
-    pub status: ExitStatus,
-    /// The last lines it wrote since it was started: on standard error, or if it wrote nothing
-    /// there, on standard output.
-    pub last_lines: Vec<String>,
-}
-
-/// Called immediately on every unexpected exit of a node, on that node's watcher thread.
-pub type ExitCallback = Arc<dyn Fn(NodeExit) + Send + Sync>;
-
 impl NodeCommand {
     /// Runs the current executable with these arguments, even if its file has been replaced.
     pub fn own(args: impl IntoIterator<Item = OsString>) -> Self {
         Self {
-            program: PathBuf::from(stage::OWN_EXECUTABLE),
+            program: PathBuf::from(OWN_EXECUTABLE),
             args: args.into_iter().collect(),
             env: Vec::new(),
             user: None,
@@ -123,20 +94,5 @@ impl fmt::Debug for Readiness {
             Readiness::TcpPort(port) => write!(f, "TcpPort({port})"),
             Readiness::Answer(port, _) => write!(f, "Answer({port}, ..)"),
         }
-    }
-}
-
-impl fmt::Display for NodeExit {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "node {} ended unexpectedly with ", self.node)?;
-        match (self.status.code(), self.status.signal()) {
-            (Some(code), _) if code > 128 => {
-                write!(f, "exit status {code} (signal {})", code - 128)?;
-            }
-            (Some(code), _) => write!(f, "exit status {code}")?,
-            (None, Some(signal)) => write!(f, "signal {signal} to its init")?,
-            (None, None) => write!(f, "{}", self.status)?,
-        }
-        write!(f, "{}", tail_text(&self.last_lines))
     }
 }

@@ -8,28 +8,25 @@
 use std::io;
 use std::process::Command;
 use std::sync::Arc;
-use std::time::Instant;
 
 use faults::{LimitShown, Resource};
 use histories::Value;
 
-use super::processes::{Process, Scope};
 use cgroup::{Controller, Group};
 use cpu::CpuLimit;
+use limited::{Limited, number};
 use soft::{Soft, SoftLimit};
 
 pub(crate) mod cgroup;
-mod cpu;
-mod gate;
+pub(crate) mod cpu;
+pub(crate) mod gate;
 pub(crate) mod janitor;
+pub(crate) mod limited;
 mod soft;
-
-pub(super) use cpu::Governor;
-pub(super) use gate::Gate;
 
 /// A node's active limits. This state outlives the node's processes.
 #[derive(Debug, Default)]
-pub(super) struct NodeLimits {
+pub(crate) struct NodeLimits {
     /// The token for cgroup names. Without it no cgroups are created.
     token: Option<Arc<str>>,
     cpu: Option<CpuLimit>,
@@ -50,33 +47,6 @@ struct MemoryLimit {
 enum MemoryMechanism {
     Group(Group),
     Soft(Soft),
-}
-
-/// The node that a limit applies to.
-pub(super) struct Limited<'a> {
-    pub name: &'a str,
-    /// The token for cgroup names. Without it no cgroups are created.
-    pub token: Option<&'a str>,
-    /// Its processes, while it runs.
-    pub scope: Option<&'a Scope>,
-    /// Its count of unexpected exits.
-    pub exit_count: u64,
-}
-
-impl Limited<'_> {
-    fn processes(&self) -> io::Result<Vec<Process>> {
-        self.scope.map_or(Ok(Vec::new()), Scope::processes)
-    }
-
-    /// Returns a copy for a second limit. If the first limit's `group` is exclusive, the copy has
-    /// no token, so that the processes are not moved out of that group.
-    fn for_second_limit(&self, group: Option<&Group>) -> Self {
-        let must_stay = group.is_some_and(Group::is_exclusive);
-        Limited {
-            token: self.token.filter(|_| !must_stay),
-            ..*self
-        }
-    }
 }
 
 impl NodeLimits {
@@ -267,13 +237,4 @@ fn memory_group(node: &Limited<'_>, headroom_kib: u64) -> Option<Group> {
             None
         }
     }
-}
-
-/// Converts a count to an evidence value.
-fn number(count: u64) -> Value {
-    Value::Int(i64::try_from(count).unwrap_or(i64::MAX))
-}
-
-fn elapsed_ms(since: Instant) -> u64 {
-    u64::try_from(since.elapsed().as_millis()).unwrap_or(u64::MAX)
 }

@@ -18,9 +18,10 @@ use nix::time::ClockId;
 use nix::unistd::Pid;
 
 use super::cgroup::{Controller, Group};
-use super::{Gate, Limited, elapsed_ms, number};
-use crate::node::processes::Scope;
-use crate::watched::Watched;
+use super::gate::Gate;
+use super::limited::{Limited, elapsed_ms, number};
+use crate::process::scope::Scope;
+use crate::process::watched::Watched;
 
 /// The interval at which a governor samples CPU use.
 const STEP: Duration = Duration::from_millis(2);
@@ -284,7 +285,7 @@ mod tests {
     use std::process::Stdio;
 
     use super::*;
-    use crate::watched::Watched;
+    use crate::process::watched::Watched;
 
     /// How long a limit may take to be reached.
     const LIMIT: Duration = Duration::from_secs(30);

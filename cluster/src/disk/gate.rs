@@ -1,0 +1,210 @@
+//! The state of a disk, and the gate at which requests wait during a crash.
+
+use std::sync::mpsc::Sender;
+use std::sync::{Condvar, Mutex, MutexGuard, PoisonError};
+use std::time::{Duration, Instant};
+
+use faults::Crash;
+use fuser::{Notifier, ReplyEmpty};
+use nix::errno::Errno;
+
+use super::files::Files;
+use super::journal::Ino;
+use super::rules::Rules;
+
+/// How long a crash may take to complete.
+pub(super) const CRASH_LIMIT: Duration = Duration::from_secs(15);
+
+/// The state shared by the threads that serve a disk.
+#[derive(Debug)]
+pub(super) struct Shared {
+    pub state: Mutex<State>,
+    pub changed: Condvar,
+    /// Requests that the node be killed.
+    pub crashed: Sender<()>,
+}
+
+#[derive(Debug)]
+pub(super) struct State {
+    pub files: Files,
+    pub rules: Rules,
+    /// Files that the kernel has not released yet. It releases one after its last writeback.
+    pub open_files: u64,
+    /// The number of the node's life; requests of an earlier one are refused.
+    pub life: u64,
+    /// The crash in progress, if any.
+    pub crash: Option<Crashing>,
+    /// Whether the power fails as soon as there is an unsynced change.
+    pub is_armed: bool,
+    /// Whether requests fail instead of blocking during a crash.
+    pub is_dying: bool,
+    pub held: Vec<Held>,
+    pub notifier: Option<Notifier>,
+    pub is_closed: bool,
+}
+
+#[derive(Debug, Clone, Copy)]
+pub(super) struct Crashing {
+    pub what: Crash,
+    /// The fault and the file that triggered the crash.
+    pub by: Option<(u64, Ino)>,
+}
+
+/// A delayed fsync.
+#[derive(Debug)]
+pub(super) struct Held {
+    pub until: Instant,
+    pub fault: u64,
+    pub ino: Ino,
+    pub lies: bool,
+    pub reply: ReplyEmpty,
+}
+
+impl Shared {
+    pub fn lock(&self) -> MutexGuard<'_, State> {
+        // A request that panicked may have left a change half recorded. We can only continue with
+        // that state.
+        self.state.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Waits at the gate, then returns the locked state for a request of this life.
+    pub fn enter(&self, life: u64) -> Result<MutexGuard<'_, State>, Errno> {
+        let mut state = self.lock();
+        if state.life == life && state.fire_if_armed() {
+            self.changed.notify_all();
+        }
+        let state = self
+            .changed
+            .wait_while(state, |state| {
+                state.life == life && state.crash.is_some() && !state.is_dying
+            })
+            .unwrap_or_else(PoisonError::into_inner);
+        if state.life == life && state.crash.is_none() {
+            Ok(state)
+        } else {
+            Err(Errno::EIO)
+        }
+    }
+
+    /// Crashes the node for a fault on this file. Closes the gate, requests the kill, and waits
+    /// until the request may fail.
+    pub fn crash(
+        &self,
+        mut state: MutexGuard<'_, State>,
+        life: u64,
+        (fault, what): (u64, Crash),
+        ino: Ino,
+    ) -> Errno {
+        state.crash = Some(Crashing {
+            what,
+            by: Some((fault, ino)),
+        });
+        drop(state);
+        // If the receiver is gone, the cluster is shutting down and kills the node anyway.
+        let _ = self.crashed.send(());
+        self.enter(life).err().unwrap_or(Errno::EIO)
+    }
+
+    /// Handles the kernel's release of an open file.
+    pub fn release(&self, life: u64, ino: Ino) {
+        let mut state = self.lock();
+        if state.is_life(life) {
+            state.files.release(ino);
+            state.open_files = state.open_files.saturating_sub(1);
+            if state.open_files == 0 {
+                self.changed.notify_all();
+            }
+        }
+    }
+
+    /// Replies to delayed fsyncs when they are due. They take effect only then.
+    pub fn answer_held(&self) {
+        let mut state = self.lock();
+        while !state.is_closed {
+            let now = Instant::now();
+            // Send no replies during a crash.
+            if state.crash.is_none()
+                && let Some(at) = state.held.iter().position(|held| held.until <= now)
+            {
+                let held = state.held.swap_remove(at);
+                match state.sync(held.ino, held.lies) {
+                    Ok(()) => held.reply.ok(),
+                    Err(error) => held.reply.error(fuser::Errno::from_i32(error as i32)),
+                }
+                continue;
+            }
+            let next = state.held.iter().map(|held| held.until).min();
+            let wait = match next.filter(|_| state.crash.is_none()) {
+                Some(next) => next.saturating_duration_since(now),
+                None => CRASH_LIMIT,
+            };
+            (state, _) = self
+                .changed
+                .wait_timeout(state, wait)
+                .unwrap_or_else(PoisonError::into_inner);
+        }
+    }
+
+    /// Answers an fsync later.
+    pub fn hold(
+        &self,
+        mut state: MutexGuard<'_, State>,
+        (delay_ms, fault): (u64, u64),
+        (ino, lies): (Ino, bool),
+        reply: ReplyEmpty,
+    ) {
+        state.held.push(Held {
+            until: Instant::now() + Duration::from_millis(delay_ms),
+            fault,
+            ino,
+            lies,
+            reply,
+        });
+        self.changed.notify_all();
+    }
+}
+
+impl State {
+    /// Makes a file or folder durable. With `lies`, only reports success.
+    pub fn sync(&mut self, ino: Ino, lies: bool) -> Result<(), Errno> {
+        if lies { Ok(()) } else { self.files.sync(ino) }
+    }
+
+    /// Triggers an armed power loss if there are unsynced changes. Returns whether it did.
+    pub fn fire_if_armed(&mut self) -> bool {
+        let fires = self.is_armed && self.crash.is_none() && self.files.has_unsynced();
+        if fires {
+            self.is_armed = false;
+            self.crash = Some(Crashing {
+                what: Crash::PowerLoss,
+                by: None,
+            });
+        }
+        fires
+    }
+
+    /// Returns whether `life` is the node's current life.
+    pub fn is_life(&self, life: u64) -> bool {
+        self.life == life
+    }
+
+    /// Whether this life of the node still has power, even if a crash point is killing it.
+    pub fn has_power(&self, life: u64) -> bool {
+        self.is_life(life) && self.crash.is_none_or(|crash| crash.what == Crash::Kill)
+    }
+
+    pub fn begin_life(&mut self) {
+        self.end_life();
+        self.is_dying = false;
+    }
+
+    pub fn end_life(&mut self) {
+        self.life += 1;
+        self.open_files = 0;
+        self.notifier = None;
+        for held in std::mem::take(&mut self.held) {
+            held.reply.error(fuser::Errno::EIO);
+        }
+        self.files.reset_handles();
+    }
+}

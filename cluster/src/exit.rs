@@ -1,0 +1,51 @@
+//! The unexpected exit of a node.
+
+use std::fmt;
+use std::os::unix::process::ExitStatusExt;
+use std::process::ExitStatus;
+use std::sync::Arc;
+
+use faults::Name;
+
+/// An unexpected exit of a node.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct NodeExit {
+    /// The node's name.
+    pub node: Name,
+    /// The program's exit status. Death by a signal is reported as 128 + the signal's number.
+    pub status: ExitStatus,
+    /// The last lines it wrote since it was started: on standard error, or if it wrote nothing
+    /// there, on standard output.
+    pub last_lines: Vec<String>,
+}
+
+/// Called immediately on every unexpected exit of a node, on that node's watcher thread.
+pub type ExitCallback = Arc<dyn Fn(NodeExit) + Send + Sync>;
+
+impl fmt::Display for NodeExit {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "node {} ended unexpectedly with ", self.node)?;
+        match (self.status.code(), self.status.signal()) {
+            (Some(code), _) if code > 128 => {
+                write!(f, "exit status {code} (signal {})", code - 128)?;
+            }
+            (Some(code), _) => write!(f, "exit status {code}")?,
+            (None, Some(signal)) => write!(f, "signal {signal} to its init")?,
+            (None, None) => write!(f, "{}", self.status)?,
+        }
+        write!(f, "{}", tail_text(&self.last_lines))
+    }
+}
+
+/// Formats log lines for appending to an error message.
+pub(crate) fn tail_text(lines: &[String]) -> String {
+    if lines.is_empty() {
+        return "; it wrote nothing".into();
+    }
+    let mut text = String::from("; its last lines:");
+    for line in lines {
+        text.push_str("\n  | ");
+        text.push_str(line);
+    }
+    text
+}

@@ -1,0 +1,16 @@
+//! A node's processes, from their specification to their exit.
+//!
+//! `spec` says what to run. `running` starts, kills, pauses and limits it, each time in a new `life`
+//! below the init of `stage`. `piped` runs a program below the same init, without a cluster.
+
+mod life;
+mod log;
+pub(crate) mod piped;
+pub(crate) mod running;
+pub(crate) mod spec;
+pub(crate) mod stage;
+pub(crate) mod versions;
+
+pub use crate::exit::{ExitCallback, NodeExit};
+pub use spec::{Check, NodeCommand, NodeSpec, Readiness, User};
+pub use versions::StartCallback;

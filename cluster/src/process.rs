@@ -1,0 +1,17 @@
+//! Processes as the kernel sees them. Nothing here knows of nodes or clusters.
+//!
+//! * [`stage`] starts this program again, and [`lifeline`] ties the child to its parent.
+//! * [`watched`] waits for a child, and [`init`] for a whole tree.
+//! * [`scope`] finds and signals the processes of a tree.
+//! * [`namespaces`], [`uptime`] and [`hold`] prepare the start of a program.
+//! * [`bundled`] finds the programs that came with this one into a container.
+
+pub(crate) mod bundled;
+pub(crate) mod hold;
+pub(crate) mod init;
+pub(crate) mod lifeline;
+pub(crate) mod namespaces;
+pub(crate) mod scope;
+pub(crate) mod stage;
+pub(crate) mod uptime;
+pub(crate) mod watched;
