@@ -7,7 +7,7 @@ pub(crate) mod versions;
 use std::collections::{BTreeMap, BTreeSet};
 use std::io::ErrorKind;
 use std::net::{Ipv4Addr, SocketAddr, TcpListener, TcpStream};
-use std::sync::{Arc, Mutex, OnceLock, PoisonError};
+use std::sync::{Arc, OnceLock};
 use std::thread;
 use std::time::{Duration, Instant};
 
@@ -32,6 +32,7 @@ use crate::node::spec::{NodeCommand, NodeSpec, Readiness};
 use crate::process::scope::{Process, evidence};
 pub(crate) use disks::no_disks;
 use disks::{check_disks, open_disk, watch_crashes};
+use parking_lot::Mutex;
 
 /// The interval between readiness checks.
 const READINESS_POLL: Duration = Duration::from_millis(5);
@@ -284,8 +285,7 @@ impl Cluster {
         for node in self.nodes.iter() {
             outcome = outcome.and(node.kill().map(drop)).and(node.unlimit());
         }
-        let teardown =
-            std::mem::take(&mut *self.teardown.lock().unwrap_or_else(PoisonError::into_inner));
+        let teardown = std::mem::take(&mut *self.teardown.lock());
         for (node, commands) in teardown {
             outcome = outcome.and(self.node(&node).and_then(|node| node.tear_down(&commands)));
         }

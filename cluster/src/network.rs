@@ -6,7 +6,7 @@
 //! end in the switch's own namespace. We hold namespaces only by file descriptors.
 
 use std::os::fd::OwnedFd;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 
 use faults::{Link, Name, NetworkAbility, Rule, RuleCounts, TargetError, Treatment, Unavailable};
 use histories::Value;
@@ -17,6 +17,7 @@ use crate::error::{ClusterError, SystemCall};
 use crate::switch::{CaptureSpec, LinkCounts, Placed, Switch};
 use bridge::Bridge;
 use links::Host;
+use parking_lot::Mutex;
 
 pub use addresses::{Addresses, CONTROL, NODES_MAX};
 pub use entrance::Entrance;
@@ -172,10 +173,7 @@ impl Network {
 
     /// Turns off segmentation offload, so that random faults act on MTU-sized packets.
     fn segment(&self) -> Result<(), TargetError> {
-        let mut is_segmented = self
-            .is_segmented
-            .lock()
-            .unwrap_or_else(PoisonError::into_inner);
+        let mut is_segmented = self.is_segmented.lock();
         if !*is_segmented {
             links::segment_on_hosts(&self.hosts).map_err(|error| TargetError(error.to_string()))?;
             *is_segmented = true;

@@ -9,8 +9,8 @@
 //! checksums, as between two virtual machines. Such a frame counts as one packet. For any treatment
 //! other than a cut, the hosts switch to software segmentation (`links::segment_on_hosts`).
 
+use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Arc, Mutex};
 use std::thread::{self, JoinHandle};
 use std::time::Instant;
 
@@ -20,6 +20,7 @@ use nix::sys::eventfd::{EfdFlags, EventFd};
 use crate::error::{CallContext, SystemCall};
 use capture::Capture;
 use forwarder::Forwarder;
+use parking_lot::Mutex;
 use ports::{Shared, State};
 use socket::PortSocket;
 use table::Table;
@@ -115,12 +116,12 @@ impl Switch {
 
     /// Returns the packet counters from one port to another.
     pub(crate) fn counts(&self, from: usize, to: usize) -> LinkCounts {
-        self.shared.lock().table.counts(from, to)
+        self.shared.state.lock().table.counts(from, to)
     }
 
     /// Returns the counters of one fault's rules.
     pub(crate) fn rule_counts(&self, fault: u64) -> RuleCounts {
-        self.shared.lock().table.rule_counts(fault)
+        self.shared.state.lock().table.rule_counts(fault)
     }
 
     /// Returns how many bytes of one port's frames can wait for the switch.

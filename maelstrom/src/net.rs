@@ -7,7 +7,7 @@ mod inbox;
 
 use std::collections::{BTreeMap, BTreeSet, BinaryHeap};
 use std::sync::mpsc::{Receiver, Sender, SyncSender, channel};
-use std::sync::{Arc, Condvar, Mutex, MutexGuard, OnceLock, PoisonError};
+use std::sync::{Arc, OnceLock};
 use std::thread;
 use std::time::{Duration, Instant};
 
@@ -21,6 +21,7 @@ use crate::message::{Body, Message, is_client};
 use crate::services::{self, SERVICES, Service};
 use crate::stats::{Remark, Stats};
 use inbox::Inbox;
+use parking_lot::{Condvar, Mutex, MutexGuard};
 
 /// The interval between flushes of the message log.
 const FLUSH: Duration = Duration::from_millis(200);
@@ -48,6 +49,9 @@ struct Shared {
     changed: Condvar,
     failure: OnceLock<String>,
 }
+
+// Each step leaves the state consistent, so a panic only loses a message.
+impl std::panic::RefUnwindSafe for Shared {}
 
 struct State {
     is_over: bool,
@@ -167,8 +171,7 @@ impl Net {
             let wait = next_ns.map_or(FLUSH, |next_ns| {
                 Duration::from_nanos(next_ns.saturating_sub(self.now_ns())).min(FLUSH)
             });
-            let waited = self.0.changed.wait_timeout(state, wait);
-            state = waited.unwrap_or_else(PoisonError::into_inner).0;
+            self.0.changed.wait_for(&mut state, wait);
         }
         state.journal.flush();
     }
@@ -303,8 +306,7 @@ impl Net {
     }
 
     fn state(&self) -> MutexGuard<'_, State> {
-        // Ignore poisoning. Each step leaves the state consistent, so a panic only loses a message.
-        self.0.state.lock().unwrap_or_else(PoisonError::into_inner)
+        self.0.state.lock()
     }
 }
 

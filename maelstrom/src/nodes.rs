@@ -6,14 +6,15 @@ use std::fs::{File, OpenOptions};
 use std::io::{self, BufRead, BufReader, Read, Write};
 use std::path::PathBuf;
 use std::process::{ChildStdin, ChildStdout, ExitStatus};
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::mpsc::{Receiver, SyncSender, sync_channel};
-use std::sync::{Arc, Condvar, Mutex, MutexGuard, PoisonError};
 use std::thread;
 use std::time::{Duration, Instant};
 
 use cluster::{Program, ProgramSpec};
 use faults::Name;
+use parking_lot::{Condvar, Mutex};
 use serde_json::json;
 
 use crate::errors::ErrorReply;
@@ -142,7 +143,7 @@ impl Nodes {
     pub fn await_inits(&self) -> Result<(), String> {
         const POLL_INTERVAL: Duration = Duration::from_millis(20);
         let limit = Duration::from_millis(self.spec.init_limit_ms);
-        let mut state = self.inits.state();
+        let mut state = self.inits.state.lock();
         loop {
             if let Some(failure) = self.net.failure() {
                 return Err(failure.to_owned());
@@ -161,8 +162,7 @@ impl Nodes {
                     self.inits.client
                 ));
             }
-            let waited = self.inits.changed.wait_timeout(state, POLL_INTERVAL);
-            state = waited.unwrap_or_else(PoisonError::into_inner).0;
+            self.inits.changed.wait_for(&mut state, POLL_INTERVAL);
         }
     }
 
@@ -171,7 +171,7 @@ impl Nodes {
         let Some((name, incarnation)) = self.incarnations.get_key_value(name) else {
             return Err(cluster::ClusterError::NoSuchNode(name.to_owned()).into());
         };
-        let mut incarnation = locked(incarnation);
+        let mut incarnation = incarnation.lock();
         if let Some(incarnation) = &*incarnation
             && incarnation.program.exit().is_none()
         {
@@ -212,7 +212,7 @@ impl Nodes {
         spawn(format!("{name} stdout"), move || {
             reader.read(stdout, move || {
                 let _ = logger.join();
-                let tail: Vec<String> = locked(&tail).iter().cloned().collect();
+                let tail: Vec<String> = tail.lock().iter().cloned().collect();
                 tail
             });
         })?;
@@ -233,7 +233,7 @@ impl Nodes {
 
     /// Sends `init` ahead of any other message for the node.
     fn send_init(&self, name: &Name, inbox: SyncSender<String>) {
-        let mut state = self.inits.state();
+        let mut state = self.inits.state.lock();
         state.last += 1;
         let number = state.last;
         state.open.insert(name.clone(), (number, Instant::now()));
@@ -255,12 +255,12 @@ impl Nodes {
         act: impl FnOnce(&Program) -> T,
     ) -> Option<T> {
         let (name, incarnation) = self.incarnations.get_key_value(name)?;
-        let incarnation = locked(incarnation);
+        let incarnation = incarnation.lock();
         let incarnation = incarnation.as_ref()?;
         if ends {
             incarnation.is_exit_expected.store(true, Ordering::SeqCst);
             self.net.close_inbox(name);
-            self.inits.state().open.remove(name);
+            self.inits.state.lock().open.remove(name);
         }
         Some(act(&incarnation.program))
     }
@@ -282,17 +282,13 @@ impl Nodes {
 }
 
 impl Inits {
-    fn state(&self) -> MutexGuard<'_, InitState> {
-        locked(&self.state)
-    }
-
     /// Handles replies to `init` until the channel closes.
     fn listen(&self, net: &Net, answers: &Receiver<Message>) {
         for answer in answers {
             if let Some(error) = ErrorReply::of(&answer.body) {
                 net.fail(format!("node {} refused `init`: {error}", answer.src));
             }
-            let mut state = self.state();
+            let mut state = self.state.lock();
             let open = state.open.get(&answer.src);
             match open
                 .filter(|_| answer.kind() == "init_ok")
@@ -346,7 +342,7 @@ fn copy_log(
         if let Some((name, show)) = show {
             show.line(&format!("{name}: {text}"));
         }
-        let mut tail = locked(tail);
+        let mut tail = tail.lock();
         tail.push_back(text);
         if tail.len() > LOG_LINES_QUOTED {
             tail.pop_front();
@@ -471,8 +467,4 @@ fn spawn(
         .name(name)
         .spawn(work)
         .map_err(StartError::Thread)
-}
-
-fn locked<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }

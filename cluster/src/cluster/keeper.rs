@@ -1,9 +1,11 @@
 //! Patches processes that a node starts while its clocks are distorted.
 
+use std::sync::Arc;
 use std::sync::mpsc::{RecvTimeoutError, Sender, channel};
-use std::sync::{Arc, Mutex, PoisonError};
 use std::thread::{self, JoinHandle};
 use std::time::Duration;
+
+use parking_lot::Mutex;
 
 use crate::node::running::Node;
 
@@ -25,7 +27,7 @@ struct Running {
 impl Keeper {
     /// Starts watching these nodes, unless the thread is already running.
     pub fn watch(&self, nodes: &Arc<[Node]>) -> std::io::Result<()> {
-        let mut running = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut running = self.0.lock();
         if running.is_some() {
             return Ok(());
         }

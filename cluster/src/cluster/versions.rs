@@ -41,7 +41,7 @@ impl Cluster {
                 })
             });
             let of_node = of_node.collect::<Result<Vec<_>, ClusterError>>()?;
-            node.versions().set(of_node, on_start.clone());
+            node.versions.lock().set(of_node, on_start.clone());
         }
         self.version_names = versions.iter().map(|one| one.name.clone()).collect();
         Ok(())
@@ -54,7 +54,7 @@ impl Versions for Cluster {
     }
 
     fn choose(&self, node: &str, version: &str) -> Result<(), TargetError> {
-        match self.node(node)?.versions().choose(version) {
+        match self.node(node)?.versions.lock().choose(version) {
             true => Ok(()),
             false => Err(TargetError(format!("{node} has no version {version}"))),
         }

@@ -3,8 +3,8 @@
 use std::collections::HashMap;
 use std::ffi::{OsStr, OsString};
 use std::path::Path;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::SystemTime;
 
 use faults::DiskOperation;
@@ -15,6 +15,7 @@ use fuser::{
 };
 use nix::errno::Errno;
 use nix::sys::statvfs::statvfs;
+use parking_lot::{Mutex, MutexGuard};
 
 use super::conversions::{
     GENERATION, TTL, attributes, file_type, fuse_errno, owner, reply_empty, reply_entry,
@@ -69,7 +70,7 @@ impl Adapter {
     }
 
     fn count_open<T>(&self, opened: Result<T, Errno>) -> Result<T, Errno> {
-        let mut state = self.shared.lock();
+        let mut state = self.shared.state.lock();
         state.open_files += u64::from(opened.is_ok() && state.is_life(self.life));
         opened
     }
@@ -193,10 +194,6 @@ impl Adapter {
         })
     }
 
-    fn listings(&self) -> MutexGuard<'_, HashMap<u64, Vec<Listed>>> {
-        self.listings.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
     fn list(&self, dir: Ino) -> Result<Vec<Listed>, Errno> {
         self.without_faults(|files| {
             let listed = |name: &OsStr, ino| {
@@ -225,7 +222,7 @@ impl Filesystem for Adapter {
 
     fn forget(&self, _: &Request, ino: INodeNo, lookups: u64) {
         // This request has no reply, so it need not wait at the gate.
-        let mut state = self.shared.lock();
+        let mut state = self.shared.state.lock();
         if state.is_life(self.life) {
             state.files.forget(ino.0, lookups);
         }
@@ -436,7 +433,7 @@ impl Filesystem for Adapter {
         if done.is_err() && flags.contains(WriteFlags::FUSE_WRITE_CACHE) {
             // The node has written this mapped page already, and a real page cache would keep it
             // through a failed writeback or a kill.
-            let mut state = self.shared.lock();
+            let mut state = self.shared.state.lock();
             if state.has_power(self.life) {
                 let _ = write(&mut state.files);
             }
@@ -479,7 +476,7 @@ impl Filesystem for Adapter {
         match self.list(dir.0) {
             Ok(listing) => {
                 let handle = self.listing_last.fetch_add(1, Ordering::Relaxed) + 1;
-                self.listings().insert(handle, listing);
+                self.listings.lock().insert(handle, listing);
                 reply.opened(FileHandle(handle), FopenFlags::empty());
             }
             Err(error) => reply.error(fuse_errno(error)),
@@ -497,11 +494,11 @@ impl Filesystem for Adapter {
         if offset == 0 {
             // This may be a rewind, which must show entries added since.
             match self.list(dir.0) {
-                Ok(listing) => drop(self.listings().insert(handle.0, listing)),
+                Ok(listing) => drop(self.listings.lock().insert(handle.0, listing)),
                 Err(error) => return reply.error(fuse_errno(error)),
             }
         }
-        let listings = self.listings();
+        let listings = self.listings.lock();
         let listing = listings.get(&handle.0).into_iter().flatten();
         for (next, entry) in (1..).zip(listing).skip(offset as usize) {
             let is_full = reply.add(INodeNo(entry.ino), next, file_type(entry.kind), &entry.name);
@@ -520,7 +517,7 @@ impl Filesystem for Adapter {
         _: OpenFlags,
         reply: ReplyEmpty,
     ) {
-        self.listings().remove(&handle.0);
+        self.listings.lock().remove(&handle.0);
         reply.ok();
     }
 

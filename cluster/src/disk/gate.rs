@@ -1,12 +1,12 @@
 //! The state of a disk, and the gate at which requests wait during a crash.
 
 use std::sync::mpsc::Sender;
-use std::sync::{Condvar, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
 use faults::Crash;
 use fuser::{Notifier, ReplyEmpty};
 use nix::errno::Errno;
+use parking_lot::{Condvar, Mutex, MutexGuard};
 
 use super::files::Files;
 use super::journal::Ino;
@@ -61,24 +61,26 @@ pub(super) struct Held {
 }
 
 impl Shared {
-    pub fn lock(&self) -> MutexGuard<'_, State> {
-        // A request that panicked may have left a change half recorded. We can only continue with
-        // that state.
-        self.state.lock().unwrap_or_else(PoisonError::into_inner)
+    /// Waits up to `limit` while the condition holds, then returns the locked state.
+    pub fn wait_while(
+        &self,
+        holds: impl FnMut(&mut State) -> bool,
+        limit: Duration,
+    ) -> MutexGuard<'_, State> {
+        let mut state = self.state.lock();
+        self.changed.wait_while_for(&mut state, holds, limit);
+        state
     }
 
     /// Waits at the gate, then returns the locked state for a request of this life.
     pub fn enter(&self, life: u64) -> Result<MutexGuard<'_, State>, Errno> {
-        let mut state = self.lock();
+        let mut state = self.state.lock();
         if state.life == life && state.fire_if_armed() {
             self.changed.notify_all();
         }
-        let state = self
-            .changed
-            .wait_while(state, |state| {
-                state.life == life && state.crash.is_some() && !state.is_dying
-            })
-            .unwrap_or_else(PoisonError::into_inner);
+        self.changed.wait_while(&mut state, |state| {
+            state.life == life && state.crash.is_some() && !state.is_dying
+        });
         if state.life == life && state.crash.is_none() {
             Ok(state)
         } else {
@@ -107,7 +109,7 @@ impl Shared {
 
     /// Handles the kernel's release of an open file.
     pub fn release(&self, life: u64, ino: Ino) {
-        let mut state = self.lock();
+        let mut state = self.state.lock();
         if state.is_life(life) {
             state.files.release(ino);
             state.open_files = state.open_files.saturating_sub(1);
@@ -119,7 +121,7 @@ impl Shared {
 
     /// Replies to delayed fsyncs when they are due. They take effect only then.
     pub fn answer_held(&self) {
-        let mut state = self.lock();
+        let mut state = self.state.lock();
         while !state.is_closed {
             let now = Instant::now();
             // Send no replies during a crash.
@@ -138,10 +140,7 @@ impl Shared {
                 Some(next) => next.saturating_duration_since(now),
                 None => CRASH_LIMIT,
             };
-            (state, _) = self
-                .changed
-                .wait_timeout(state, wait)
-                .unwrap_or_else(PoisonError::into_inner);
+            self.changed.wait_for(&mut state, wait);
         }
     }
 

@@ -8,8 +8,8 @@ use std::fs;
 use std::io;
 use std::os::fd::OwnedFd;
 use std::path::Path;
+use std::sync::Arc;
 use std::sync::mpsc::{Sender, channel};
-use std::sync::{Arc, Condvar, Mutex, PoisonError};
 use std::thread;
 use std::time::{Duration, Instant};
 
@@ -18,6 +18,7 @@ use fuser::{Config, INodeNo, Session, SessionACL};
 use histories::Value;
 use nix::errno::Errno;
 use nix::sched::{CloneFlags, unshare};
+use parking_lot::{Condvar, Mutex};
 
 use super::adapter::Adapter;
 use super::damage;
@@ -108,21 +109,21 @@ impl NodeDisk {
 
     /// Makes directory changes durable now, and on every later fsync of a file.
     pub fn order(&self) {
-        let files = &mut self.shared.lock().files;
+        let files = &mut self.shared.state.lock().files;
         files.is_ordered = true;
         files.sync_names();
     }
 
     /// Makes everything written so far durable.
     pub fn sync_all(&self) {
-        self.shared.lock().files.sync_all();
+        self.shared.state.lock().files.sync_all();
     }
 
     /// Creates a mount for the node's next life, to attach in its mount namespace. A thread serves
     /// it for as long as it exists.
     pub fn mount(&self) -> Result<OwnedFd, SystemCall> {
         let _previous = self.await_writeback();
-        let mut state = self.shared.lock();
+        let mut state = self.shared.state.lock();
         state.begin_life();
         self.shared.changed.notify_all();
         let life = state.life;
@@ -132,39 +133,31 @@ impl NodeDisk {
         let adapter = Adapter::new(Arc::clone(&self.shared), life);
         let session = Session::from_fd(adapter, device, SessionACL::All, Config::default())
             .map_err(|error| SystemCall::from_io("begin to serve a FUSE file system", &error))?;
-        self.shared.lock().notifier = Some(session.notifier());
+        self.shared.state.lock().notifier = Some(session.notifier());
         let named = thread::Builder::new().name("disk".into());
         // The thread exits on unmount. Errors at that point do not matter.
         named
             .spawn(move || drop(session.run()))
             .map_err(|error| SystemCall::from_io("start a thread", &error))?;
         let kept = mount.try_clone().call("keep the disk mounted")?;
-        *self.mount.lock().unwrap_or_else(PoisonError::into_inner) = Some(kept);
+        *self.mount.lock() = Some(kept);
         Ok(mount)
     }
 
     /// Waits until the kernel has written back the dead node's mapped pages, unless its power failed.
     /// Returns the mount. Dropping it may send requests, so the state must not be locked then.
     fn await_writeback(&self) -> Option<OwnedFd> {
-        let mount = self
-            .mount
-            .lock()
-            .unwrap_or_else(PoisonError::into_inner)
-            .take()?;
+        let mount = self.mount.lock().take()?;
         let is_writing = |state: &mut State| {
             state.open_files > 0 && state.crash.is_none_or(|crash| crash.what == Crash::Kill)
         };
-        drop(self.shared.changed.wait_timeout_while(
-            self.shared.lock(),
-            WRITEBACK_LIMIT,
-            is_writing,
-        ));
+        drop(self.shared.wait_while(is_writing, WRITEBACK_LIMIT));
         Some(mount)
     }
 
     /// Closes the gate as soon as there is an unsynced change.
     pub fn arm_power_loss(&self) {
-        let mut state = self.shared.lock();
+        let mut state = self.shared.state.lock();
         state.is_armed = true;
         state.fire_if_armed();
     }
@@ -172,14 +165,8 @@ impl NodeDisk {
     /// Cuts the power: requests get no reply until the node dies. If a power loss is armed, first
     /// waits up to `limit` for it to trigger.
     pub fn cut_power(&self, limit: Duration) {
-        let state = self.shared.lock();
-        let (mut state, _) = self
-            .shared
-            .changed
-            .wait_timeout_while(state, limit, |state| {
-                state.is_armed && state.crash.is_none()
-            })
-            .unwrap_or_else(PoisonError::into_inner);
+        let is_pending = |state: &mut State| state.is_armed && state.crash.is_none();
+        let mut state = self.shared.wait_while(is_pending, limit);
         state.is_armed = false;
         let by = state.crash.and_then(|crash| crash.by);
         state.crash = Some(Crashing {
@@ -191,7 +178,7 @@ impl NodeDisk {
     /// Fails all blocked requests so that the node's processes can exit. Call this only once they
     /// are certain to die, whatever reply they get.
     pub fn fail_blocked_requests(&self) {
-        let mut state = self.shared.lock();
+        let mut state = self.shared.state.lock();
         state.is_dying = true;
         for held in std::mem::take(&mut state.held) {
             held.reply.error(fuser::Errno::EIO);
@@ -202,7 +189,7 @@ impl NodeDisk {
     /// Completes a crash after the node has died. Returns the lost changes if its power failed.
     pub fn finish_crash(&self) -> Result<Option<Loss>, Errno> {
         let _mount = self.await_writeback();
-        let mut state = self.shared.lock();
+        let mut state = self.shared.state.lock();
         state.end_life();
         let crash = state.crash;
         let torn = |of: Ino, crash: Crash| match crash {
@@ -248,23 +235,19 @@ impl NodeDisk {
     pub fn impose(&self, fault: u64, rule: DiskRule) {
         let reads = matches!(&rule, DiskRule::Fail { operation, .. }
             if *operation == faults::DiskOperation::Read);
-        self.shared.lock().rules.impose(fault, rule);
+        self.shared.state.lock().rules.impose(fault, rule);
         if reads {
             // Cached reads would never reach us, so invalidate the page cache.
-            let files = self.shared.lock().files.tree.files();
+            let files = self.shared.state.lock().files.tree.files();
             self.invalidate_cache(files.into_iter().map(|(_, ino)| ino));
         }
     }
 
     /// Waits for any crash in progress, then removes a fault and returns its evidence.
     pub fn lift(&self, fault: u64) -> Result<Value, Errno> {
-        let state = self.shared.lock();
-        let (mut state, limit) = self
-            .shared
-            .changed
-            .wait_timeout_while(state, CRASH_LIMIT, |state| state.crash.is_some())
-            .unwrap_or_else(PoisonError::into_inner);
-        if limit.timed_out() {
+        let is_crashing = |state: &mut State| state.crash.is_some();
+        let mut state = self.shared.wait_while(is_crashing, CRASH_LIMIT);
+        if state.crash.is_some() {
             return Err(Errno::ETIMEDOUT);
         }
         let now = Instant::now();
@@ -277,7 +260,7 @@ impl NodeDisk {
 
     /// Damages matching files and returns their paths and the offsets.
     pub fn damage(&self, path: &str, spots: &[Spot]) -> Result<Value, Errno> {
-        let (done, files) = damage::apply(&self.shared.lock().files, path, spots)?;
+        let (done, files) = damage::apply(&self.shared.state.lock().files, path, spots)?;
         self.invalidate_cache(files.into_iter());
         Ok(done)
     }
@@ -285,7 +268,7 @@ impl NodeDisk {
     /// Invalidates the page cache for these files. The state must not be locked, because the kernel
     /// may send requests first.
     fn invalidate_cache(&self, files: impl Iterator<Item = Ino>) {
-        let notifier = self.shared.lock().notifier.clone();
+        let notifier = self.shared.state.lock().notifier.clone();
         if let Some(notifier) = notifier {
             for ino in files {
                 // It may not know the file, or the node may be gone.
@@ -297,7 +280,7 @@ impl NodeDisk {
 
 impl Drop for NodeDisk {
     fn drop(&mut self) {
-        let mut state = self.shared.lock();
+        let mut state = self.shared.state.lock();
         state.is_closed = true;
         state.files.close();
         self.shared.changed.notify_all();

@@ -1,7 +1,8 @@
 //! Arbitrates stopping and resuming a node's processes. A pause overrides the CPU governor.
 
 use std::io;
-use std::sync::{Mutex, MutexGuard, PoisonError};
+
+use parking_lot::Mutex;
 
 use crate::process::scope::{Process, Scope};
 
@@ -20,7 +21,7 @@ struct State {
 impl Gate {
     /// Stops the processes until [`resume`](Self::resume), and returns their new states.
     pub fn pause(&self, scope: &Scope) -> io::Result<Vec<Process>> {
-        let mut state = self.lock();
+        let mut state = self.0.lock();
         let stopped = scope.stop_all();
         state.is_paused = stopped.as_ref().is_ok_and(|stopped| !stopped.is_empty());
         if !state.is_paused {
@@ -33,7 +34,7 @@ impl Gate {
 
     /// Resumes the processes. The governor may stop them again.
     pub fn resume(&self, scope: &Scope) -> io::Result<Vec<Process>> {
-        let mut state = self.lock();
+        let mut state = self.0.lock();
         (state.is_paused, state.is_held) = (false, false);
         scope.resume_all()
     }
@@ -41,7 +42,7 @@ impl Gate {
     /// Calls `signal` to stop or resume the processes for the governor, unless they are paused or
     /// already in that state. Returns whether it was called.
     pub fn govern(&self, hold: bool, signal: impl FnOnce()) -> bool {
-        let mut state = self.lock();
+        let mut state = self.0.lock();
         let is_due = !state.is_paused && state.is_held != hold;
         if is_due {
             state.is_held = hold;
@@ -52,12 +53,7 @@ impl Gate {
 
     /// Runs `act` while no other thread can stop or resume the processes.
     pub fn while_locked<T>(&self, act: impl FnOnce() -> T) -> T {
-        let _state = self.lock();
+        let _state = self.0.lock();
         act()
-    }
-
-    fn lock(&self) -> MutexGuard<'_, State> {
-        // A panic cannot leave either flag half written.
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }

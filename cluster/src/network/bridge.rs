@@ -11,11 +11,12 @@ use std::net::Ipv4Addr;
 use std::ops::Range;
 use std::path::PathBuf;
 use std::process::{Child, Command, Stdio};
-use std::sync::{Arc, Condvar, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use std::thread::{self, JoinHandle};
 use std::time::{Duration, Instant};
 
 use faults::{Rule, RuleCounts, TargetError, Treatment, Unavailable};
+use parking_lot::{Condvar, Mutex};
 
 use crate::error::{CallContext, SystemCall};
 use crate::network::entrance::Entrance;
@@ -173,7 +174,7 @@ impl Bridge {
             state: Mutex::default(),
             changed: Condvar::new(),
         });
-        shared.run(&mut shared.lock(), &shared.table.base)?;
+        shared.run(&mut shared.state.lock(), &shared.table.base)?;
         let flapping = Arc::clone(&shared);
         let flapper = thread::Builder::new()
             .name("flapper".into())
@@ -187,7 +188,7 @@ impl Bridge {
 
     /// Replaces all cuts with these rules.
     pub fn set_rules(&self, rules: &[Placed<Ipv4Addr>]) -> Result<(), TargetError> {
-        let mut state = self.shared.lock();
+        let mut state = self.shared.state.lock();
         let now = Instant::now();
         let cut = |(rule, pairs): &Placed<Ipv4Addr>| {
             let old = state.cuts.iter().find(|old| old.rule == *rule);
@@ -205,7 +206,7 @@ impl Bridge {
 
     /// Whether the rules are still in the kernel. Another program may have flushed them.
     pub fn is_intact(&self) -> bool {
-        let state = self.shared.lock();
+        let state = self.shared.state.lock();
         let listed = self
             .shared
             .nft(&["list", "table", &self.shared.table.name])
@@ -219,7 +220,7 @@ impl Bridge {
 
     /// Returns how many packets a fault's rule has dropped so far.
     pub fn rule_counts(&self, fault: u64) -> RuleCounts {
-        let is_counted = self.shared.lock().counted.contains(&fault);
+        let is_counted = self.shared.state.lock().counted.contains(&fault);
         let packets = is_counted
             .then(|| self.shared.counter(fault))
             .flatten()
@@ -234,22 +235,18 @@ impl Bridge {
 
 impl Drop for Bridge {
     fn drop(&mut self) {
-        self.shared.lock().is_over = true;
+        self.shared.state.lock().is_over = true;
         self.shared.changed.notify_all();
         if let Some(flapper) = self.flapper.take() {
             let _ = flapper.join();
         }
-        for child in &mut self.shared.lock().exiting {
+        for child in &mut self.shared.state.lock().exiting {
             let _ = child.wait();
         }
     }
 }
 
 impl Shared {
-    fn lock(&self) -> MutexGuard<'_, State> {
-        self.state.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
     /// Installs the cuts that are down at `now`.
     fn apply(&self, state: &mut State, cuts: Vec<Cut>, now: Instant) -> Result<(), TargetError> {
         let down: Vec<&Cut> = cuts.iter().filter(|cut| cut.is_down(now)).collect();
@@ -266,7 +263,7 @@ impl Shared {
 
     /// Toggles flapping cuts on schedule.
     fn flap(&self) {
-        let mut state = self.lock();
+        let mut state = self.state.lock();
         while !state.is_over {
             let now = Instant::now();
             let down: Vec<u64> = state
@@ -281,16 +278,10 @@ impl Shared {
                 let _ = self.apply(&mut state, cuts, now);
             }
             let waits = state.cuts.iter().filter_map(|cut| cut.until_change(now));
-            state = match waits.min() {
-                Some(wait) => {
-                    let waited = self.changed.wait_timeout(state, wait);
-                    waited.unwrap_or_else(PoisonError::into_inner).0
-                }
-                None => {
-                    let waited = self.changed.wait(state);
-                    waited.unwrap_or_else(PoisonError::into_inner)
-                }
-            };
+            match waits.min() {
+                Some(wait) => _ = self.changed.wait_for(&mut state, wait),
+                None => self.changed.wait(&mut state),
+            }
         }
     }
 

@@ -7,7 +7,7 @@ use std::path::absolute;
 use std::process::{Command, ExitStatus, Stdio};
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::mpsc::channel;
-use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
+use std::sync::{Arc, OnceLock};
 use std::time::{Duration, Instant};
 
 use faults::{Clock, Distortion, LimitShown, Resource};
@@ -15,6 +15,7 @@ use histories::Value;
 use nix::sched::{CloneFlags, unshare};
 use nix::sys::signal::Signal;
 use nix::unistd::Pid;
+use parking_lot::Mutex;
 
 use super::life::{Life, PROGRAM_LIMIT};
 use super::log::Logs;
@@ -55,7 +56,7 @@ pub(crate) struct Node {
     /// Lock order: after `current`, which serializes actions on the node's processes.
     clocks: Mutex<NodeClocks>,
     /// Lock order: after `current`.
-    versions: Mutex<Versions>,
+    pub versions: Mutex<Versions>,
     /// The commands for restarts, if they differ from the first start.
     restarted: OnceLock<Vec<NodeCommand>>,
 }
@@ -127,7 +128,7 @@ impl Node {
     pub fn start_booted(&self, uptime: Duration) -> Result<(Pid, Option<Duration>), ClusterError> {
         let init = self.start_as(Some(uptime))?;
         let failed = |error| self.failed("see the uptime of", error);
-        let current = self.current();
+        let current = self.current.lock();
         let Some(life) = current.as_ref().filter(|life| life.init.status().is_none()) else {
             return Ok((init, None));
         };
@@ -140,15 +141,15 @@ impl Node {
     }
 
     fn start_as(&self, booted: Option<Duration>) -> Result<Pid, ClusterError> {
-        let limits = self.limits();
-        let mut current = self.current();
+        let limits = self.limits.lock();
+        let mut current = self.current.lock();
         if let Some(life) = &*current {
             if life.init.status().is_none() {
                 return Ok(life.init.pid());
             }
             life.await_report();
         }
-        let mut clocks = self.clocks();
+        let mut clocks = self.clocks.lock();
         clocks.forget_processes();
         if let Some(uptime) = booted {
             clocks.set_uptime(Uptime::of(uptime));
@@ -158,11 +159,11 @@ impl Node {
             false => Begin::Stopped,
         };
         let failed = |error| self.failed("start", error);
-        let version = self.versions().chosen();
+        let version = self.versions.lock().chosen();
         let commands = version.as_ref().map(|version| &version.commands);
         let restarted = self.restarted.get().unwrap_or(&self.spec.commands);
         let commands = commands.unwrap_or(restarted);
-        self.versions().note_start(&self.spec.name);
+        self.versions.lock().note_start(&self.spec.name);
         let launched = self.launch(commands, begin, &limits, clocks.uptime());
         let life = current.insert(launched.map_err(failed)?);
         if begin == Begin::Stopped {
@@ -205,9 +206,9 @@ impl Node {
     ) -> Result<(), ClusterError> {
         let failed = |error| self.failed(action, error);
         for command in commands {
-            let uptime = self.clocks().uptime();
+            let uptime = self.clocks.lock().uptime();
             let programs = std::slice::from_ref(command);
-            let life = self.launch(programs, Begin::Running, &self.limits(), uptime);
+            let life = self.launch(programs, Begin::Running, &self.limits.lock(), uptime);
             let life = life.map_err(failed)?;
             life.is_end_expected.store(true, Ordering::SeqCst);
             let status = life.init.wait_within(PREPARE_LIMIT);
@@ -236,10 +237,10 @@ impl Node {
         distortions: &[(u64, Distortion)],
     ) -> Result<Value, ClusterError> {
         let failed = |error| self.failed("change the clocks of", error);
-        let current = self.current();
+        let current = self.current.lock();
         let life = current.as_ref().filter(|life| life.init.status().is_none());
         let processes = || life.map_or(Ok(Vec::new()), Life::pids);
-        let set = || self.clocks().set(clock, distortions, processes);
+        let set = || self.clocks.lock().set(clock, distortions, processes);
         let changed = match life {
             Some(life) => life.gate.while_locked(set),
             None => set(),
@@ -253,16 +254,16 @@ impl Node {
 
     /// Returns whether new processes need their clocks patched.
     pub fn has_distortions(&self) -> bool {
-        !self.clocks().is_undistorted()
+        !self.clocks.lock().is_undistorted()
     }
 
     /// Applies the active distortions to new processes.
     pub fn patch_new_processes(&self) -> io::Result<()> {
-        let current = self.current();
+        let current = self.current.lock();
         match current.as_ref().filter(|life| life.init.status().is_none()) {
             Some(life) => life
                 .gate
-                .while_locked(|| self.clocks().patch_new_processes(|| life.pids())),
+                .while_locked(|| self.clocks.lock().patch_new_processes(|| life.pids())),
             None => Ok(()),
         }
     }
@@ -270,7 +271,7 @@ impl Node {
     /// Kills every process of the node and waits until they are gone. After a power failure, also
     /// discards its unsynced changes.
     pub fn kill(&self) -> Result<Killed, ClusterError> {
-        let mut current = self.current();
+        let mut current = self.current.lock();
         let processes = match &mut *current {
             Some(life) => self.end(life)?,
             None => Vec::new(),
@@ -311,7 +312,7 @@ impl Node {
     pub fn terminate(&self, grace: Duration) -> Result<Ended, ClusterError> {
         let failed = |error| self.failed("end", error);
         let begin = Instant::now();
-        let asked = match &*self.current() {
+        let asked = match &*self.current.lock() {
             Some(life) if life.init.status().is_none() => {
                 life.is_end_expected.store(true, Ordering::SeqCst);
                 let gone = life.await_program(grace).map_err(failed)?;
@@ -354,8 +355,8 @@ impl Node {
         amount: Option<u64>,
     ) -> Result<LimitShown, ClusterError> {
         let failed = |error| self.failed("limit", error);
-        let mut limits = self.limits();
-        let mut current = self.current();
+        let mut limits = self.limits.lock();
+        let mut current = self.current.lock();
         let mut life = current.as_mut().filter(|life| {
             let runs = life.init.status().is_none();
             if !runs {
@@ -400,7 +401,7 @@ impl Node {
 
     /// Stops every process of the node and returns their new states.
     pub fn pause(&self) -> Result<Vec<Process>, ClusterError> {
-        let current = self.current();
+        let current = self.current.lock();
         let life = current
             .as_ref()
             .filter(|life| life.init.status().is_none())
@@ -416,7 +417,7 @@ impl Node {
 
     /// Resumes every process of the node and returns them. A dead node has none.
     pub fn resume(&self) -> Result<Vec<Process>, ClusterError> {
-        match &*self.current() {
+        match &*self.current.lock() {
             Some(life) if life.init.status().is_none() => life
                 .gate
                 .resume(&life.scope)
@@ -427,7 +428,7 @@ impl Node {
 
     /// The node's processes now, without the init.
     pub fn processes(&self) -> Result<Vec<Process>, ClusterError> {
-        match &*self.current() {
+        match &*self.current.lock() {
             Some(life) if life.init.status().is_none() => life
                 .scope
                 .processes()
@@ -438,24 +439,19 @@ impl Node {
 
     /// Returns the running program, if the node has versions.
     pub fn running(&self) -> Result<Option<Running>, ClusterError> {
-        match &*self.current() {
+        match &*self.current.lock() {
             Some(life) => self
-                .versions()
+                .versions
+                .lock()
                 .running(life)
                 .map_err(|error| self.failed("see the program of", error)),
             None => Ok(None),
         }
     }
 
-    /// The versions of its programs.
-    pub fn versions(&self) -> MutexGuard<'_, Versions> {
-        // Each update is a single assignment, so poisoning is harmless.
-        self.versions.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
     /// Returns the node's exit, if it was started and has exited.
     pub fn exit(&self) -> Option<NodeExit> {
-        let current = self.current();
+        let current = self.current.lock();
         let life = current.as_ref()?;
         Some(NodeExit {
             node: self.spec.name.clone(),
@@ -466,7 +462,7 @@ impl Node {
 
     /// The last lines that the current process wrote.
     pub fn last_lines(&self) -> Vec<String> {
-        let current = self.current();
+        let current = self.current.lock();
         current
             .as_ref()
             .map_or_else(Vec::new, |life| life.logs.last_lines())
@@ -571,21 +567,6 @@ impl Node {
                 });
             }
         }
-    }
-
-    fn limits(&self) -> MutexGuard<'_, NodeLimits> {
-        // A limit that a panic left half applied is lifted when the node exits.
-        self.limits.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
-    fn current(&self) -> MutexGuard<'_, Option<Life>> {
-        // A life is replaced by a single assignment, so poisoning is harmless.
-        self.current.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
-    fn clocks(&self) -> MutexGuard<'_, NodeClocks> {
-        // If a panic interrupted a change, the next change finds the remaining processes.
-        self.clocks.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     fn failed(&self, action: &'static str, error: io::Error) -> ClusterError {

@@ -5,8 +5,8 @@
 
 use std::io;
 use std::process::{Child, ChildStderr, ChildStdout, Command, ExitStatus};
+use std::sync::Arc;
 use std::sync::mpsc::sync_channel;
-use std::sync::{Arc, Condvar, Mutex, MutexGuard, PoisonError};
 use std::thread;
 use std::time::Duration;
 
@@ -14,6 +14,7 @@ use nix::errno::Errno;
 use nix::sys::signal::{Signal, kill};
 use nix::sys::wait::{Id, WaitPidFlag, waitid};
 use nix::unistd::Pid;
+use parking_lot::{Condvar, Mutex};
 
 use crate::process::init::pid_of;
 
@@ -39,6 +40,9 @@ struct End {
     status: Mutex<Option<ExitStatus>>,
     ended: Condvar,
 }
+
+// The status is written whole or not at all, so a panic cannot tear it.
+impl std::panic::RefUnwindSafe for End {}
 
 impl Watched {
     /// Runs `start` on a new thread, which calls `on_end` once the child is reaped. Also returns
@@ -74,7 +78,7 @@ impl Watched {
 
     /// Sends a signal. Returns `false` if the child has exited.
     pub fn signal(&self, signal: Signal) -> nix::Result<bool> {
-        let status = self.end.lock();
+        let status = self.end.status.lock();
         if status.is_some() {
             return Ok(false);
         }
@@ -83,45 +87,36 @@ impl Watched {
 
     /// Returns the exit status, if the child has exited.
     pub fn status(&self) -> Option<ExitStatus> {
-        *self.end.lock()
+        *self.end.status.lock()
     }
 
     /// Waits until the child has exited and is reaped.
     pub fn wait(&self) -> ExitStatus {
-        let mut status = self.end.lock();
+        let mut status = self.end.status.lock();
         loop {
             if let Some(status) = *status {
                 return status;
             }
-            status = self
-                .end
-                .ended
-                .wait(status)
-                .unwrap_or_else(PoisonError::into_inner);
+            self.end.ended.wait(&mut status);
         }
     }
 
     /// Like `wait`, but returns `None` after `limit`.
     pub fn wait_within(&self, limit: Duration) -> Option<ExitStatus> {
-        let (status, _) = self
-            .end
+        let mut status = self.end.status.lock();
+        let is_running = |status: &mut Option<_>| status.is_none();
+        self.end
             .ended
-            .wait_timeout_while(self.end.lock(), limit, |status| status.is_none())
-            .unwrap_or_else(PoisonError::into_inner);
+            .wait_while_for(&mut status, is_running, limit);
         *status
     }
 }
 
 impl End {
-    fn lock(&self) -> MutexGuard<'_, Option<ExitStatus>> {
-        // The status is written whole or not at all, so a panic elsewhere cannot tear it.
-        self.status.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
     fn await_end(&self, pid: Pid, child: &mut Child) -> ExitStatus {
         let without_reaping = WaitPidFlag::WEXITED | WaitPidFlag::WNOWAIT;
         while waitid(Id::Pid(pid), without_reaping) == Err(Errno::EINTR) {}
-        let mut status = self.lock();
+        let mut status = self.status.lock();
         // Cannot fail: the child exists, is ours, and is reaped nowhere else.
         let how = child.wait().unwrap_or_default();
         *status = Some(how);

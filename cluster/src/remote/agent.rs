@@ -20,13 +20,14 @@ use std::os::unix::net::{SocketAddr, UnixDatagram};
 use std::path::{Path, PathBuf};
 use std::process::{ChildStdin, Stdio};
 use std::sync::mpsc::{Receiver, Sender, channel};
-use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
+use std::sync::{Arc, OnceLock};
 use std::thread;
 use std::time::Duration;
 
 use faults::{Clocks as _, Limits as _, Target as _, Unavailable};
 use nix::fcntl::{FcntlArg, OFlag, fcntl};
 use nix::unistd::{User as Account, geteuid, setsid};
+use parking_lot::Mutex;
 use serde::Serialize;
 use serde_json::Value as Json;
 
@@ -303,7 +304,7 @@ impl Agent {
     }
 
     fn note(&self, note: &Note) -> Result<(), String> {
-        let mut ledger = lock(&self.ledger);
+        let mut ledger = self.ledger.lock();
         let noted = ledger.note(note);
         noted.map_err(|error| format!("failed to write the ledger of undos: {error}"))
     }
@@ -356,18 +357,10 @@ impl Agent {
             problems.push(error.to_string());
         }
         drop((self.network, self.capture));
-        let ledger = self
-            .ledger
-            .into_inner()
-            .unwrap_or_else(PoisonError::into_inner);
+        let ledger = self.ledger.into_inner();
         problems.extend(ledger.apply().problems);
         problems
     }
-}
-
-fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    // Poisoning is harmless: the values are only replaced whole or appended to.
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
 fn needs_root() -> Unavailable {

@@ -4,12 +4,13 @@ mod target;
 
 use std::net::Ipv4Addr;
 use std::path::PathBuf;
-use std::sync::{Arc, Mutex, OnceLock, PoisonError};
+use std::sync::{Arc, OnceLock};
 use std::thread;
 use std::time::{Duration, Instant};
 
 use faults::{Commands, Membership, Name, TargetError, Unavailable};
 use histories::Value;
+use parking_lot::Mutex;
 use serde::de::DeserializeOwned;
 use serde_json::Value as Json;
 
@@ -209,7 +210,7 @@ impl Remote {
                     .map(|log| log.with_file_name("packets.pcap")),
             );
             let logs = Logs::fetch(Arc::clone(&placed.session), files)?;
-            *lock(&placed.logs) = Some(logs);
+            *placed.logs.lock() = Some(logs);
         }
         let hint = match self.lease {
             Some(_) => docker::NOT_REACHED,
@@ -269,7 +270,7 @@ impl Remote {
                 .map_or(0, Vec::len);
             let ended: Result<(), RemoteError> =
                 node.session.ask(Ask::Stop, PREPARE_LIMIT * steps as u32);
-            let fetched = match lock(&node.logs).take() {
+            let fetched = match node.logs.lock().take() {
                 Some(logs) => logs.finish(),
                 None => Ok(()),
             };
@@ -430,9 +431,4 @@ fn forward_exit(on_exit: &OnceLock<ExitCallback>, node: &Name, exit: Exit) {
             last_lines: exit.last_lines,
         });
     }
-}
-
-fn lock<T>(mutex: &Mutex<T>) -> std::sync::MutexGuard<'_, T> {
-    // Poisoning is harmless: the values are only replaced whole.
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }

@@ -3,12 +3,13 @@
 use std::collections::BTreeMap;
 use std::io::{self, Read, Write};
 use std::process::{Child, ChildStderr, ChildStdin};
+use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::mpsc::{RecvTimeoutError, SyncSender, sync_channel};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::thread;
 use std::time::{Duration, Instant};
 
+use parking_lot::Mutex;
 use serde::de::DeserializeOwned;
 use serde_json::Value as Json;
 
@@ -85,6 +86,9 @@ type Waiter = SyncSender<Result<Json, String>>;
 /// Called when a node exits unexpectedly.
 pub(super) type OnExit = Box<dyn Fn(Exit) + Send>;
 
+// Its values are only replaced whole or appended to, so a panic cannot tear them.
+impl std::panic::RefUnwindSafe for Session {}
+
 impl Session {
     pub fn new(
         place: Place,
@@ -110,14 +114,14 @@ impl Session {
     pub fn ask<T: DeserializeOwned>(&self, ask: Ask, extra: Duration) -> Result<T, RemoteError> {
         let id = self.next_id.fetch_add(1, Ordering::Relaxed);
         let (sender, receiver) = sync_channel(1);
-        match &mut *lock(&self.shared.waiting) {
+        match &mut *self.shared.waiting.lock() {
             Some(waiting) => drop(waiting.insert(id, sender)),
             None => return Err(self.lost_error()),
         }
         let line = serde_json::to_vec(&Request { id, ask });
         let sent = line.map_err(io::Error::from).and_then(|mut line| {
             line.push(b'\n');
-            match &mut *lock(&self.stdin) {
+            match &mut *self.stdin.lock() {
                 Some(stdin) => stdin.write_all(&line),
                 None => Err(io::ErrorKind::BrokenPipe.into()),
             }
@@ -161,12 +165,12 @@ impl Session {
     /// Returns the disturbances so far.
     pub fn disturbances(&self) -> Vec<(Instant, String)> {
         let named = |(at, text): &(Instant, String)| (*at, format!("{}: {text}", self.place.name));
-        lock(&self.shared.disturbances).iter().map(named).collect()
+        self.shared.disturbances.lock().iter().map(named).collect()
     }
 
     /// Why the host is lost, if it is.
     pub fn lost(&self) -> Option<RemoteError> {
-        let lost = lock(&self.shared.lost).clone();
+        let lost = self.shared.lost.lock().clone();
         lost.map(|why| RemoteError::Lost {
             place: self.place.name.clone(),
             why,
@@ -200,11 +204,11 @@ impl Session {
 
     /// Closes the connection, which makes the agent exit.
     fn close(&self) {
-        drop(lock(&self.stdin).take());
+        drop(self.stdin.lock().take());
     }
 
     fn await_end(&self) {
-        end(&mut lock(&self.child), LEAVE_LIMIT);
+        end(&mut self.child.lock(), LEAVE_LIMIT);
     }
 }
 
@@ -216,7 +220,7 @@ impl Drop for Session {
             Some(_) => Duration::from_secs(1),
             None => LEAVE_LIMIT,
         };
-        end(&mut lock(&self.child), limit);
+        end(&mut self.child.lock(), limit);
     }
 }
 
@@ -248,11 +252,11 @@ impl Default for Shared {
 impl Shared {
     /// Records a disturbance that began at this time.
     pub fn note(&self, at: Instant, text: String) {
-        lock(&self.disturbances).push((at, text));
+        self.disturbances.lock().push((at, text));
     }
 
     pub fn answered(&self, id: u64, result: Result<Json, String>) {
-        let waiting = match &mut *lock(&self.waiting) {
+        let waiting = match &mut *self.waiting.lock() {
             Some(waiting) => waiting.remove(&id),
             None => None,
         };
@@ -270,18 +274,18 @@ impl Shared {
             }
         };
         self.lose(why);
-        drop(lock(&self.waiting).take());
+        drop(self.waiting.lock().take());
     }
 
     /// Marks the host as lost. Only the first reason is kept.
     fn lose(&self, why: String) {
-        lock(&self.lost).get_or_insert(why);
+        self.lost.lock().get_or_insert(why);
     }
 
     pub fn keep_stderr(&self, mut stderr: ChildStderr) {
         let mut buffer = [0; 1024];
         while let Ok(count @ 1..) = stderr.read(&mut buffer) {
-            let mut kept = lock(&self.stderr);
+            let mut kept = self.stderr.lock();
             kept.extend_from_slice(&buffer[..count]);
             let excess = kept.len().saturating_sub(STDERR_BYTES_MAX);
             kept.drain(..excess);
@@ -292,17 +296,12 @@ impl Shared {
     pub fn last_stderr_line(&self) -> String {
         // Output written just before the exit may not have been read yet.
         let deadline = Instant::now() + POLL * 20;
-        while lock(&self.stderr).is_empty() && Instant::now() < deadline {
+        while self.stderr.lock().is_empty() && Instant::now() < deadline {
             thread::sleep(POLL);
         }
-        let kept = lock(&self.stderr);
+        let kept = self.stderr.lock();
         let text = String::from_utf8_lossy(&kept);
         let last = text.lines().map(str::trim).rfind(|line| !line.is_empty());
         last.unwrap_or_default().to_owned()
     }
-}
-
-fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    // Poisoning is harmless: the values are only replaced whole or appended to.
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }

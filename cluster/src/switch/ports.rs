@@ -1,7 +1,8 @@
 //! The switch's sockets and its table, which the forwarding thread shares with those who set rules.
 
-use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Instant;
+
+use parking_lot::Mutex;
 
 use super::capture::{Capture, Interface};
 use super::link::Dropped;
@@ -24,14 +25,9 @@ pub(super) struct State {
 }
 
 impl Shared {
-    /// Ignores poisoning: a panic can at worst have lost a packet.
-    pub fn lock(&self) -> MutexGuard<'_, State> {
-        self.state.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
     /// Runs `work` with the table locked, so that no other thread forwards packets.
     pub fn with_output<T>(&self, work: impl FnOnce(&mut Table, u64, &mut Sending) -> T) -> T {
-        let mut state = self.lock();
+        let mut state = self.state.lock();
         let State { table, capture } = &mut *state;
         // Read under the lock, so that it never goes back.
         let now_ns = self.zero.elapsed().as_nanos() as u64;

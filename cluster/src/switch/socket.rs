@@ -2,12 +2,12 @@
 
 use std::os::fd::{AsFd, AsRawFd, BorrowedFd, FromRawFd, OwnedFd};
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Mutex, PoisonError};
 
 use nix::errno::Errno;
 use nix::net::if_::if_nametoindex;
 use nix::sys::socket::{getsockopt, sockopt};
 use nix::unistd::{read, write};
+use parking_lot::Mutex;
 
 use super::ring::{Ring, set_option};
 use crate::error::{CallContext, SystemCall};
@@ -97,10 +97,7 @@ impl PortSocket {
     pub fn receive<'b>(&self, buffer: &'b mut [u8]) -> Option<&'b [u8]> {
         loop {
             let outcome = match &self.ring {
-                Some(ring) => ring
-                    .lock()
-                    .unwrap_or_else(PoisonError::into_inner)
-                    .read(buffer),
+                Some(ring) => ring.lock().read(buffer),
                 None => read(&self.socket, buffer),
             };
             match outcome {

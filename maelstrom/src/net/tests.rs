@@ -22,7 +22,7 @@ fn state(mean_ms: u64) -> (State, Receiver<String>) {
     let Ok(shared) = Arc::try_unwrap(net.0) else {
         panic!("it has no other owner");
     };
-    let mut state = shared.state.into_inner().expect("no panic");
+    let mut state = shared.state.into_inner();
     let (sender, inbox) = sync_channel(2);
     let ready = Inbox {
         pipe: Some(sender),

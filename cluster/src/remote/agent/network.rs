@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use faults::{Rule, RuleCounts, Treatment, Unavailable};
 
-use super::{Agent, lock, send_message};
+use super::{Agent, send_message};
 use crate::network::bridge::{Bridge, Nft, Table};
 use crate::network::entrance::Entrance;
 use crate::process::bundled::is_bundled;
@@ -29,11 +29,11 @@ pub(super) struct Network {
 impl Agent {
     /// Checks that links can be cut.
     pub(super) fn try_filter(&self) -> Result<(), Unavailable> {
-        self.filter(&mut lock(&self.network)).map(drop)
+        self.filter(&mut self.network.lock()).map(drop)
     }
 
     pub(super) fn set_rules(&self, mut rules: HostRules) -> Result<(), String> {
-        let network = &mut *lock(&self.network);
+        let network = &mut *self.network.lock();
         self.verify(network);
         rules
             .cuts
@@ -71,7 +71,7 @@ impl Agent {
     }
 
     pub(super) fn counts(&self, fault: u64) -> RuleCounts {
-        let network = lock(&self.network);
+        let network = self.network.lock();
         let of_cut = || {
             network
                 .filter

@@ -11,7 +11,7 @@ use nix::unistd::{Pid, Uid, User as Account};
 use serde_json::Value as Json;
 
 use super::capture::Capture;
-use super::{Agent, Launched, lock, send_message};
+use super::{Agent, Launched, send_message};
 use crate::cluster::{Cluster, ClusterSpec, Teardown};
 use crate::exit::NodeExit;
 use crate::network::{Addresses, NetworkSpec};
@@ -44,7 +44,7 @@ impl Agent {
         logs.extend(launch.logs);
         if let Some((frame_bytes, peers)) = &launch.capture {
             let file = launch.folder.join("packets.pcap");
-            *lock(&self.capture) = Some(Capture::start(self, &file, *frame_bytes, peers)?);
+            *self.capture.lock() = Some(Capture::start(self, &file, *frame_bytes, peers)?);
             logs.push(file);
         }
         let teardown = Teardown::from([(Arc::clone(&name), commands(launch.teardown)?)]);

@@ -9,7 +9,7 @@ use faults::{
 };
 use histories::Value;
 
-use super::{Placed, Remote, for_each, lock};
+use super::{Placed, Remote, for_each};
 use crate::remote::wire::{Ask, DiskRequest, Limited, from_json};
 use crate::remote::{duplicates, netem, placement};
 
@@ -125,7 +125,7 @@ impl faults::Network for Remote {
 
     fn set_rules(&self, rules: &[Rule]) -> Result<(), TargetError> {
         let placed = self.map.place_rules(rules)?;
-        let mut active = lock(&self.rules);
+        let mut active = self.rules.lock();
         match self.send_rules(&placed) {
             Ok(()) => {
                 *active = placed;
