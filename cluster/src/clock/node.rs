@@ -1,7 +1,6 @@
 //! Applies and maintains clock distortions across all processes of a node.
 
 use std::collections::BTreeMap;
-use std::fs;
 use std::io;
 
 use faults::{Clock, Distortion};
@@ -12,6 +11,7 @@ use super::error::ClockError;
 use super::process::{change, is_current};
 use super::reading::{Mappings, Reading};
 use super::settings::ClockSettings;
+use crate::process::scope;
 use crate::process::uptime::Uptime;
 
 /// The maximum number of scans for processes that started while we patched others.
@@ -35,7 +35,7 @@ pub(crate) struct NodeClocks {
 
 /// Identifies one execution of a program under a pid: the process's start time and its stack
 /// address, which every execve(2) randomizes.
-type Program = (String, String);
+type Program = (u64, u64);
 
 /// The outcome of a clock change.
 pub(crate) struct Changed {
@@ -156,7 +156,7 @@ impl NodeClocks {
                     Err(error) => {
                         problems.insert(members[0], error.to_string());
                         let failed = pending.iter().filter(|(pid, _)| members.contains(pid));
-                        self.current.extend(failed.cloned());
+                        self.current.extend(failed.copied());
                     }
                 }
             }
@@ -180,15 +180,8 @@ fn evidence(reading: &Reading) -> Value {
 
 /// Identifies the program that a process runs. Returns `None` if it has exited.
 fn program_of(pid: Pid) -> Option<Program> {
-    let stat = fs::read_to_string(format!("/proc/{pid}/stat")).ok()?;
-    // proc_pid_stat(5): the name in parentheses is the second field, the state the third.
-    let (_, fields) = stat.rsplit_once(')')?;
-    let fields: Vec<&str> = fields.split_ascii_whitespace().collect();
-    let field = |number: usize| fields.get(number - 3).map(|text| (*text).to_owned());
-    if matches!(&*field(3)?, "Z" | "X") {
-        return None;
-    }
-    Some((field(22)?, field(28)?))
+    let stat = scope::stat(pid).filter(|stat| !matches!(stat.state, 'Z' | 'X'))?;
+    Some((stat.starttime, stat.startstack))
 }
 
 /// Groups the processes by address space (vfork(2), clone(2) with CLONE_VM). The members of a group
@@ -230,8 +223,8 @@ mod tests {
     #[test]
     fn a_program_is_identified_by_start_time_and_stack() {
         let own = program_of(nix::unistd::getpid()).unwrap();
-        assert_eq!(program_of(nix::unistd::getpid()), Some(own.clone()));
-        assert!(own.1.parse::<u64>().unwrap() > 0, "{own:?}");
+        assert_eq!(program_of(nix::unistd::getpid()), Some(own));
+        assert!(own.1 > 0, "{own:?}");
         assert_eq!(program_of(Pid::from_raw(i32::MAX)), None);
     }
 }

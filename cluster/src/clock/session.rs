@@ -16,6 +16,7 @@ use super::error::ClockError;
 use super::error::LIMIT;
 use super::ptrace::{self, State};
 use super::rseq;
+use crate::process::scope;
 
 /// How long to wait for a stop before checking whether the thread is blocked in the kernel.
 const BLOCKED_CHECK_DELAY: Duration = Duration::from_millis(1);
@@ -70,8 +71,7 @@ impl Thread {
     /// Returns whether single-stepping is free of side effects. If a program blocks or ignores
     /// SIGTRAP, the kernel changes its signal settings to force delivery.
     fn may_be_stepped(self) -> bool {
-        let path = format!("/proc/{}/task/{}/status", self.process, self.id);
-        let status = fs::read_to_string(path).unwrap_or_default();
+        let status = scope::read(task(self.process, self.id), "status").unwrap_or_default();
         ["SigBlk:", "SigIgn:"].iter().all(|name| {
             let mask = status.lines().find_map(|line| line.strip_prefix(name));
             let mask = mask.and_then(|mask| u64::from_str_radix(mask.trim(), 16).ok());
@@ -453,43 +453,32 @@ fn back_off(polls: &mut u32) {
 }
 
 fn threads_of(process: Pid) -> Result<Vec<Pid>, ClockError> {
-    let failed = |error: &_| ClockError::io(process, "list the threads", error);
-    let mut threads = Vec::new();
-    for entry in fs::read_dir(format!("/proc/{process}/task")).map_err(|error| failed(&error))? {
-        let name = entry.map_err(|error| failed(&error))?.file_name();
-        threads.extend(
-            name.to_str()
-                .and_then(|name| name.parse().ok())
-                .map(Pid::from_raw),
-        );
-    }
-    Ok(threads)
+    scope::numbers_in(&format!("/proc/{process}/task"))
+        .map_err(|error| ClockError::io(process, "list the threads", &error))
 }
 
 /// Returns where a thread will resume, if it is in uninterruptible sleep.
 fn in_kernel(thread: Thread) -> Option<Hold> {
-    let folder = format!("/proc/{}/task/{}", thread.process, thread.id);
-    if state_letter(&folder)? != 'D' {
+    let folder = task(thread.process, thread.id);
+    if scope::stat(&folder)?.state != 'D' {
         return None;
     }
     // proc_pid_syscall(5): "running", or numbers ending with the stack and instruction pointers.
-    let line = fs::read_to_string(format!("{folder}/syscall")).ok()?;
+    let line = scope::read(&folder, "syscall").ok()?;
     let mut numbers = line.split_ascii_whitespace().rev();
     let mut number = || u64::from_str_radix(numbers.next()?.strip_prefix("0x")?, 16).ok();
     let (ip, stack) = (number()?, number()?);
     // It may have returned to user space since the first check.
-    (state_letter(&folder)? == 'D').then_some(Hold::InKernel { ip, stack })
+    (scope::stat(&folder)?.state == 'D').then_some(Hold::InKernel { ip, stack })
 }
 
 fn has_ended(process: Pid, thread: Pid) -> bool {
-    state_letter(&format!("/proc/{process}/task/{thread}"))
-        .is_none_or(|state| matches!(state, 'Z' | 'X'))
+    scope::stat(task(process, thread)).is_none_or(|stat| matches!(stat.state, 'Z' | 'X'))
 }
 
-fn state_letter(folder: &str) -> Option<char> {
-    let stat = fs::read_to_string(format!("{folder}/stat")).ok()?;
-    let (_, fields) = stat.rsplit_once(')')?;
-    fields.trim_start().chars().next()
+/// Returns a thread's folder in /proc.
+fn task(process: Pid, thread: Pid) -> String {
+    format!("{process}/task/{thread}")
 }
 
 /// Fails if another process traces this thread. Waits if the tracer is one of our own threads,
@@ -497,7 +486,7 @@ fn state_letter(folder: &str) -> Option<char> {
 fn refuse_traced(process: Pid, thread: Pid) -> Result<(), ClockError> {
     let deadline = Instant::now() + LIMIT;
     loop {
-        let status = fs::read_to_string(format!("/proc/{process}/task/{thread}/status"))
+        let status = scope::read(task(process, thread), "status")
             .map_err(|error| ClockError::io(process, "read the state", &error))?;
         let tracer = status
             .lines()

@@ -4,7 +4,7 @@
 //! through it, even when statically linked. The mapping is private, so a patch affects no other
 //! process.
 
-use std::fs::{self, File};
+use std::fs::File;
 use std::ops::Range;
 use std::os::unix::fs::FileExt;
 
@@ -13,6 +13,7 @@ use object::{Object, ObjectSection, ObjectSegment, ObjectSymbol, SectionKind};
 
 use super::error::ClockError;
 use super::payload::{FUNCTIONS, PATCH_BYTES};
+use crate::process::scope;
 
 /// The machine code of the instruction `syscall`.
 const SYSCALL: [u8; 2] = [0x0f, 0x05];
@@ -34,7 +35,7 @@ pub(super) struct Vdso {
 impl Vdso {
     /// Finds and parses the vDSO in a process's memory.
     pub fn find(pid: Pid, memory: &File) -> Result<Self, ClockError> {
-        let maps = fs::read_to_string(format!("/proc/{pid}/maps"))
+        let maps = scope::read(pid, "maps")
             .map_err(|error| ClockError::io(pid, "read the mappings", &error))?;
         if maps.is_empty() {
             return Err(ClockError::Ended(pid));

@@ -18,6 +18,7 @@ use std::thread;
 use std::time::{Duration, Instant};
 
 use nix::errno::Errno;
+use procfs::process::MountInfo;
 
 use crate::error::SystemCall;
 use crate::process::scope::Process;
@@ -396,10 +397,10 @@ fn parents_in(controller: Controller, mounts: &str, groups: &str) -> Vec<Parent>
         })
     };
     let mut parents = Vec::new();
-    for mount in mounts.lines().filter_map(parse_mount) {
-        let version = match mount.kind {
+    for mount in mounts.lines().flat_map(MountInfo::from_line) {
+        let version = match &*mount.fs_type {
             "cgroup2" => Version::V2,
-            "cgroup" if mount.has(controller.name()) => Version::V1,
+            "cgroup" if mount.super_options.contains_key(controller.name()) => Version::V1,
             _ => continue,
         };
         let Some(own) = own_group(version) else {
@@ -409,10 +410,10 @@ fn parents_in(controller: Controller, mounts: &str, groups: &str) -> Vec<Parent>
         let below = own.strip_prefix(mount.root.trim_end_matches('/'));
         let below = below.unwrap_or_default().trim_start_matches('/');
         // Collecting the components drops the trailing slash left by joining an empty path.
-        let own: PathBuf = Path::new(mount.point).join(below).components().collect();
+        let own: PathBuf = mount.mount_point.join(below).components().collect();
         let up = own
             .ancestors()
-            .take_while(|folder| folder.starts_with(mount.point));
+            .take_while(|folder| folder.starts_with(&mount.mount_point));
         parents.extend(up.map(|folder| Parent {
             version,
             folder: folder.to_owned(),
@@ -422,34 +423,6 @@ fn parents_in(controller: Controller, mounts: &str, groups: &str) -> Vec<Parent>
     // Prefer v2, regardless of mount order.
     parents.sort_by_key(|parent| parent.version == Version::V1);
     parents
-}
-
-/// A line of /proc/self/mountinfo (proc_pid_mountinfo(5)).
-struct Mount<'a> {
-    root: &'a str,
-    point: &'a str,
-    kind: &'a str,
-    options: &'a str,
-}
-
-impl Mount<'_> {
-    fn has(&self, option: &str) -> bool {
-        self.options.split(',').any(|has| has == option)
-    }
-}
-
-fn parse_mount(line: &str) -> Option<Mount<'_>> {
-    let (before, after) = line.split_once(" - ")?;
-    let mut before = before.split(' ').skip(3);
-    let (root, point) = (before.next()?, before.next()?);
-    let mut after = after.split(' ');
-    let (kind, _source, options) = (after.next()?, after.next()?, after.next()?);
-    Some(Mount {
-        root,
-        point,
-        kind,
-        options,
-    })
 }
 
 /// Moves all processes that `pids` lists into a group, until it lists no new ones.

@@ -11,6 +11,7 @@ use nix::sys::resource::Resource;
 use nix::unistd::Pid;
 
 use super::limited::{Limited, number};
+use crate::process::scope;
 
 /// The limit on rounds. Each round catches processes started during the previous one.
 const ROUNDS_MAX: u32 = 10;
@@ -200,7 +201,7 @@ impl SoftLimit {
     fn use_of(self, pid: Pid, spare: u64) -> Option<Usage> {
         match self {
             SoftLimit::Data => {
-                let status = fs::read_to_string(format!("/proc/{pid}/status")).ok()?;
+                let status = scope::read(pid, "status").ok()?;
                 let used = data_bytes(&status)?;
                 // At least a page.
                 Some(Usage {

@@ -1,5 +1,6 @@
 //! Finds a node's processes in /proc, and stops, resumes or kills them.
 
+use std::fmt::Display;
 use std::fs;
 use std::io;
 use std::path::PathBuf;
@@ -10,6 +11,8 @@ use histories::Value;
 use nix::errno::Errno;
 use nix::sys::signal::{Signal, kill};
 use nix::unistd::Pid;
+use procfs::FromRead;
+use procfs::process::Stat;
 
 use crate::mode::Mode;
 
@@ -52,7 +55,8 @@ impl Scope {
 
     /// The node's processes, without its init.
     pub fn processes(&self) -> io::Result<Vec<Process>> {
-        let all = all_processes()?;
+        // A process may have exited since the listing.
+        let all: Vec<_> = pids()?.into_iter().filter_map(process).collect();
         let mut members: Vec<Process> = match self {
             Scope::PidNamespace { init, namespace } => all
                 .iter()
@@ -162,40 +166,47 @@ pub(crate) fn is_alive(pid: Pid) -> bool {
 }
 
 /// Sends a signal. It is not an error if the process is gone.
-fn send(pid: Pid, signal: Signal) -> io::Result<()> {
+pub(crate) fn send(pid: Pid, signal: Signal) -> io::Result<()> {
     match kill(pid, signal) {
         Ok(()) | Err(Errno::ESRCH) => Ok(()),
         Err(error) => Err(error.into()),
     }
 }
 
-/// Every process of this PID namespace with its parent's pid.
-fn all_processes() -> io::Result<Vec<(Process, Pid)>> {
-    let mut all = Vec::new();
-    for entry in fs::read_dir("/proc")? {
+/// Returns the pids of this PID namespace.
+pub(crate) fn pids() -> io::Result<Vec<Pid>> {
+    numbers_in("/proc")
+}
+
+/// Returns the processes or threads that a folder of /proc lists.
+pub(crate) fn numbers_in(folder: &str) -> io::Result<Vec<Pid>> {
+    let mut found = Vec::new();
+    for entry in fs::read_dir(folder)? {
         let name = entry?.file_name();
-        if let Some(pid) = name.to_str().and_then(|name| name.parse().ok()) {
-            // Skip a process that has exited since the listing.
-            all.extend(process(Pid::from_raw(pid)));
-        }
+        found.extend(
+            name.to_str()
+                .and_then(|name| name.parse().ok())
+                .map(Pid::from_raw),
+        );
     }
-    Ok(all)
+    Ok(found)
 }
 
+/// Reads the `stat` of a process, or of a thread named as `PID/task/TID`. `None` if it is gone.
+pub(crate) fn stat(of: impl Display) -> Option<Stat> {
+    Stat::from_file(format!("/proc/{of}/stat")).ok()
+}
+
+/// Reads a file of a process or thread. The names in it need not be UTF-8.
+pub(crate) fn read(of: impl Display, file: &str) -> io::Result<String> {
+    let bytes = fs::read(format!("/proc/{of}/{file}"))?;
+    Ok(String::from_utf8_lossy(&bytes).into_owned())
+}
+
+/// Returns a process with its parent's pid.
 fn process(pid: Pid) -> Option<(Process, Pid)> {
-    let stat = fs::read_to_string(format!("/proc/{pid}/stat")).ok()?;
-    let (state, parent) = parse_stat(&stat)?;
-    Some((Process { pid, state }, parent))
-}
-
-/// State and parent from /proc/PID/stat (proc_pid_stat(5)). The program's name before them is in
-/// parentheses and may itself contain any character.
-fn parse_stat(stat: &str) -> Option<(char, Pid)> {
-    let (_, fields) = stat.rsplit_once(')')?;
-    let mut fields = fields.split_ascii_whitespace();
-    let state = fields.next()?.chars().next()?;
-    let parent = fields.next()?.parse().ok()?;
-    Some((state, Pid::from_raw(parent)))
+    let Stat { state, ppid, .. } = stat(pid)?;
+    Some((Process { pid, state }, Pid::from_raw(ppid)))
 }
 
 fn is_in(pid: Pid, namespace: &PathBuf) -> bool {
@@ -233,18 +244,26 @@ mod tests {
     use super::*;
 
     #[test]
-    fn state_and_parent_are_found_behind_any_program_name() {
-        let rows = [
-            ("17 (cat) S 4 17 17 0", Some(('S', 4))),
-            ("17 (a) T 9 (b) R 12 1", Some(('R', 12))),
-            ("17 (x y)) T 1 1", Some(('T', 1))),
-            ("17 (cat) S", None),
-            ("17 (cat", None),
-            ("", None),
-        ];
-        for (stat, expected) in rows {
-            let expected = expected.map(|(state, parent)| (state, Pid::from_raw(parent)));
-            assert_eq!(parse_stat(stat), expected, "{stat}");
+    fn a_process_is_found_under_any_name() {
+        use std::os::unix::ffi::OsStrExt;
+        // The kernel cuts a name after 15 bytes, also within a character.
+        for name in [&b"a) T 9 (b"[..], "server-de-donn\u{e9}es".as_bytes()] {
+            let folder = tempfile::tempdir().unwrap();
+            let path = folder.path().join(std::ffi::OsStr::from_bytes(name));
+            std::os::unix::fs::symlink("/bin/sh", &path).unwrap();
+            let mut shell = std::process::Command::new(&path);
+            let mut shell = shell.stdin(std::process::Stdio::piped()).spawn().unwrap();
+            let pid = crate::process::init::pid_of(&shell);
+            // `spawn` can return before the kernel has renamed the process.
+            let named = || fs::read(format!("/proc/{pid}/comm")).unwrap();
+            while !named().starts_with(&name[..9]) {
+                thread::yield_now();
+            }
+            let found = Scope::Descendants { init: Pid::this() }
+                .processes()
+                .unwrap();
+            shell.wait().unwrap();
+            assert!(found.iter().any(|it| it.pid == pid), "{path:?}");
         }
     }
 

@@ -22,6 +22,7 @@ use serde::{Deserialize, Serialize};
 use super::netem;
 use super::wire::Healed;
 use crate::network::bridge::Nft;
+use crate::process::scope::{self, is_alive};
 
 /// The name prefix of every agent's folder.
 pub(super) const PREFIX: &str = "whitewater-";
@@ -253,24 +254,17 @@ pub(super) fn undo(note: &Note, healed: &mut Healed) {
 
 /// Returns a process's start time in clock ticks since boot (proc_pid_stat(5)).
 pub(super) fn began(pid: Pid) -> Option<u64> {
-    let stat = fs::read_to_string(format!("/proc/{pid}/stat")).ok()?;
-    let (_, fields) = stat.rsplit_once(')')?;
-    // `fields` begins at field 3, the state. The start time is field 22.
-    fields.split_ascii_whitespace().nth(19)?.parse().ok()
-}
-
-fn is_running(pid: Pid) -> bool {
-    crate::process::scope::is_alive(pid)
+    Some(scope::stat(pid)?.starttime)
 }
 
 /// Signals a node's init to kill its descendants, as it does when its agent dies.
 fn end_init(pid: Pid, start_ticks: u64) -> Result<Option<String>, String> {
-    if began(pid) != Some(start_ticks) || !is_running(pid) {
+    if began(pid) != Some(start_ticks) || !is_alive(pid) {
         return Ok(None);
     }
     send(pid, Signal::SIGHUP)?;
     let begin = Instant::now();
-    while is_running(pid) && began(pid) == Some(start_ticks) {
+    while is_alive(pid) && began(pid) == Some(start_ticks) {
         if begin.elapsed() > INIT_LIMIT {
             send(pid, Signal::SIGKILL)?;
             break;
@@ -316,22 +310,18 @@ fn end_processes(token: &str) -> Result<Option<String>, String> {
 /// Returns the live processes that have this token in their environment.
 fn processes_of(token: &str) -> Vec<Pid> {
     pids()
-        .filter(|pid| is_running(*pid) && token_of(*pid).is_some_and(|it| it == token))
+        .filter(|pid| is_alive(*pid) && token_of(*pid).is_some_and(|it| it == token))
         .collect()
 }
 
 /// Returns all processes of this host.
 pub(super) fn pids() -> impl Iterator<Item = Pid> {
-    let entries = fs::read_dir("/proc").into_iter().flatten().flatten();
-    entries
-        .filter_map(|entry| entry.file_name().to_str()?.parse().ok())
-        .map(Pid::from_raw)
+    scope::pids().into_iter().flatten()
 }
 
 /// Returns the agent's token in a process's environment. Only root sees those of other users.
 pub(super) fn token_of(pid: Pid) -> Option<String> {
-    let bytes = fs::read(format!("/proc/{pid}/environ")).ok()?;
-    let text = String::from_utf8_lossy(&bytes);
+    let text = scope::read(pid, "environ").ok()?;
     text.split('\0')
         .find_map(|pair| Some(pair.strip_prefix(TOKEN)?.strip_prefix('=')?.to_owned()))
 }
@@ -398,7 +388,7 @@ mod tests {
 
         let held = heal_all(area.path(), Path::new("")).unwrap();
         assert!(held[0].problems[0].contains("under way"), "{held:?}");
-        assert!(is_running(pid));
+        assert!(is_alive(pid));
 
         drop(ledger);
         // The last line was torn.
@@ -410,7 +400,7 @@ mod tests {
         let healed = heal_all(area.path(), Path::new("")).unwrap();
         assert_eq!(healed[0].problems, [""; 0]);
         assert_eq!(healed[0].done[0], format!("ended the processes {pid}"));
-        assert!(!folder.exists() && !is_running(pid));
+        assert!(!folder.exists() && !is_alive(pid));
         noted.wait().unwrap();
         assert!(
             other.try_wait().unwrap().is_none(),
@@ -427,7 +417,7 @@ mod tests {
         let pid = Pid::from_raw(sleep.id().cast_signed());
         let began = began(pid).unwrap();
         assert_eq!(end_init(pid, began + 1), Ok(None));
-        assert!(is_running(pid));
+        assert!(is_alive(pid));
         assert!(end_init(pid, began).unwrap().is_some());
         sleep.wait().unwrap();
     }
