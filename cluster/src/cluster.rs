@@ -30,9 +30,12 @@ use crate::network::{Addresses, CONTROL, Network, NetworkSpec};
 use crate::node::running::Node;
 use crate::node::spec::{NodeCommand, NodeSpec, Readiness};
 use crate::process::scope::{Process, evidence};
+use crate::trace::OrWarn;
+use basics::{Context, Error, Result};
 pub(crate) use disks::no_disks;
 use disks::{check_disks, open_disk, watch_crashes};
 use parking_lot::Mutex;
+use tracing::debug;
 
 /// The interval between readiness checks.
 const READINESS_POLL: Duration = Duration::from_millis(5);
@@ -62,6 +65,20 @@ pub struct ClusterSpec {
 
 /// The commands that each node runs after its last stop.
 pub type Teardown = BTreeMap<Name, Vec<NodeCommand>>;
+
+/// Further options of a cluster. Unlike [`ClusterSpec`], it may get more fields.
+#[derive(Debug, Clone, Default)]
+#[non_exhaustive]
+pub struct ClusterOptions {
+    /// The commands that nodes run after their last stop, also if the start fails.
+    pub teardown: Teardown,
+    /// The commands of nodes that restart otherwise than they first start.
+    pub restarts: BTreeMap<Name, Vec<NodeCommand>>,
+    /// Whether a file's fsync also makes the earlier directory changes on its disk durable, as on ext4.
+    pub ordered_disks: bool,
+    /// An agent runs in plain mode, but as root it can still mount disks.
+    pub(crate) is_agent: bool,
+}
 
 /// A running cluster. Dropping it kills every process of every node.
 ///
@@ -98,26 +115,10 @@ impl Cluster {
     /// Builds the network, starts every node and waits until each is ready.
     ///
     /// [`Mode::Sandbox`] needs to be called inside a [`Sandbox`](crate::Sandbox).
-    pub fn start(spec: ClusterSpec) -> Result<Self, ClusterError> {
-        Self::start_with_teardown(spec, Teardown::new())
-    }
-
-    /// Starts a cluster whose nodes run these commands after their last stop, also if the start fails.
-    pub fn start_with_teardown(
-        spec: ClusterSpec,
-        teardown: Teardown,
-    ) -> Result<Self, ClusterError> {
-        let disks = check_disks(spec.disk_faults, spec.addresses.mode());
-        Self::start_on(spec, teardown, disks)
-    }
-
-    /// Starts a cluster, with FUSE disks if `disks` is `Ok`. Root can have them without a sandbox.
-    pub(crate) fn start_on(
-        spec: ClusterSpec,
-        teardown: Teardown,
-        disks: Result<(), Unavailable>,
-    ) -> Result<Self, ClusterError> {
+    pub fn start_with(spec: ClusterSpec, options: ClusterOptions) -> Result<Self, ClusterError> {
         let addresses = spec.addresses;
+        let can_mount = addresses.mode() == Mode::Sandbox || options.is_agent;
+        let disks = check_disks(spec.disk_faults, can_mount);
         check_names(&addresses, &spec.nodes)?;
         let network = match addresses.mode() {
             Mode::Sandbox => Some(Network::build(&addresses, &spec.network)?),
@@ -165,7 +166,7 @@ impl Cluster {
             membership: None,
             commands: None,
             version_names: Vec::new(),
-            teardown: Mutex::new(teardown),
+            teardown: Mutex::new(options.teardown),
             _janitor: janitor,
         };
         watch_crashes(&cluster.nodes, crashes)?;
@@ -181,7 +182,28 @@ impl Cluster {
         for node in cluster.nodes.iter() {
             cluster.await_node(node, deadline, spec.ready_limit_ms)?;
         }
+        cluster.set_restarts(options.restarts)?;
+        if options.ordered_disks {
+            cluster.set_disks_ordered();
+        }
         Ok(cluster)
+    }
+
+    pub(crate) fn set_restarts(
+        &self,
+        commands: BTreeMap<Name, Vec<NodeCommand>>,
+    ) -> Result<(), ClusterError> {
+        for (node, commands) in commands {
+            self.node(&node)?.restart_with(commands);
+        }
+        Ok(())
+    }
+
+    pub(crate) fn set_disks_ordered(&self) {
+        self.nodes
+            .iter()
+            .filter_map(Node::disk)
+            .for_each(NodeDisk::order);
     }
 
     /// Enables membership changes through the interface of the system under test.
@@ -192,27 +214,6 @@ impl Cluster {
     /// Enables sending these commands to the system under test.
     pub fn set_commands(&mut self, commands: Box<dyn Commands + Send + Sync>) {
         self.commands = Some(commands);
-    }
-
-    /// Sets the commands that these nodes use for all later starts. Call it only once.
-    ///
-    /// # Errors
-    /// There is no such node.
-    pub fn restart_with(
-        &self,
-        commands: BTreeMap<Name, Vec<NodeCommand>>,
-    ) -> Result<(), ClusterError> {
-        for (node, commands) in commands {
-            self.node(&node)?.restart_with(commands);
-        }
-        Ok(())
-    }
-
-    /// Makes an fsync of any file also persist all earlier directory changes on that disk, as on
-    /// ext4. Has no effect on nodes without a FUSE disk.
-    pub fn order_disks(&self) {
-        let disks = self.nodes.iter().filter_map(|node| node.disk());
-        disks.for_each(|disk| disk.order());
     }
 
     /// Returns the address assignments.
@@ -276,11 +277,8 @@ impl Cluster {
     }
 
     /// Kills every process of every node. Their logs remain readable.
-    pub(crate) fn end(&self) -> Result<(), ClusterError> {
-        self.kill_all()
-    }
-
-    fn kill_all(&self) -> Result<(), ClusterError> {
+    pub(crate) fn kill_all(&self) -> Result<(), ClusterError> {
+        debug!("stopping all nodes");
         let mut outcome = Ok(());
         for node in self.nodes.iter() {
             outcome = outcome.and(node.kill().map(drop)).and(node.unlimit());
@@ -321,6 +319,7 @@ impl Cluster {
             .addresses
             .of(name)
             .ok_or_else(|| ClusterError::NoSuchNode(name.to_string()))?;
+        debug!(node = %name, limit_ms, "waiting until it is ready");
         self.control_entrance().run(|| {
             loop {
                 if let Some(exit) = node.exit() {
@@ -333,7 +332,7 @@ impl Cluster {
                     return Err(ClusterError::NotReady {
                         node: name.to_string(),
                         limit_ms,
-                        why,
+                        why: why.into(),
                         tail: tail_text(&node.last_lines()),
                     });
                 }
@@ -487,7 +486,7 @@ impl faults::Limits for Cluster {
 impl Drop for Cluster {
     fn drop(&mut self) {
         // Any process that survives this dies with the controller.
-        let _ = self.kill_all();
+        self.kill_all().or_warn("stop the nodes");
     }
 }
 
@@ -513,23 +512,23 @@ fn entrance(network: Option<&Network>, name: &str) -> Entrance {
 }
 
 /// Checks once whether a node is ready. The error says why not.
-fn try_ready(readiness: &Readiness, address: Ipv4Addr) -> Result<(), String> {
+fn try_ready(readiness: &Readiness, address: Ipv4Addr) -> Result<()> {
     match readiness {
         Readiness::Started => Ok(()),
         Readiness::TcpPort(port) => try_port(address, *port),
         Readiness::Answer(port, check) => {
             try_port(address, *port)?;
-            check(address)
+            check(address).map_err(Error::failed)
         }
     }
 }
 
-fn try_port(address: Ipv4Addr, port: u16) -> Result<(), String> {
+fn try_port(address: Ipv4Addr, port: u16) -> Result<()> {
     let address = SocketAddr::from((address, port));
-    match TcpStream::connect_timeout(&address, CONNECT_LIMIT) {
-        Ok(_) => Ok(()),
-        Err(error) => Err(format!("no connection to {address}: {error}")),
-    }
+    let connected = TcpStream::connect_timeout(&address, CONNECT_LIMIT);
+    connected
+        .map(drop)
+        .or_failed(format_args!("no connection to {address}"))
 }
 
 /// Checks that the nodes' ports are free. Another listener would be mistaken for the node.

@@ -43,7 +43,6 @@ mod served;
 mod tree;
 mod unsynced;
 
-pub(crate) use loss::Loss;
 pub(crate) use served::{NodeDisk, try_in, use_in_trial};
 
 #[cfg(test)]

@@ -16,6 +16,8 @@ use crate::process::stage::{SUBCOMMAND, own_name, stage_command};
 use crate::process::watched::{Watched, with_output};
 use crate::sandbox::Sandbox;
 use advice::{Facts, Topic};
+use basics::{Context, Error, Result};
+use tracing::debug;
 
 mod advice;
 pub(crate) mod trials;
@@ -139,59 +141,42 @@ pub fn examine() -> Vec<Ability> {
 impl Mode {
     /// Tries to create a sandbox. If that fails, returns the plain mode and the reason.
     pub fn detect() -> (Mode, Option<Unavailable>) {
-        match try_sandbox() {
+        match in_sandbox(&SANDBOX_TRIAL) {
             Ok(()) => (Mode::Sandbox, None),
-            Err(why) => (Mode::Plain, Some(why)),
+            Err(cause) => (Mode::Plain, Some(SANDBOX_TRIAL.topic.unavailable(&cause))),
         }
     }
 }
 
-/// Tries the whole sandbox, with a network and a packet through its switch.
-fn try_sandbox() -> Result<(), Unavailable> {
-    in_sandbox(&SANDBOX_TRIAL).map_err(|cause| Unavailable {
-        remedy: SANDBOX_TRIAL.topic.advice(&Facts::of_this_machine()),
-        cause,
-    })
-}
-
 /// Tries to change the clocks of a process.
 pub(crate) fn try_clocks() -> Result<(), Unavailable> {
-    in_own_process(&CLOCK_TRIAL).map_err(|cause| Unavailable {
-        remedy: CLOCK_TRIAL.topic.advice(&Facts::of_this_machine()),
-        cause,
-    })
+    in_own_process(&CLOCK_TRIAL).map_err(|cause| CLOCK_TRIAL.topic.unavailable(&cause))
 }
 
 /// Tries to give a process its own time namespace.
 pub(crate) fn try_boots() -> Result<(), Unavailable> {
-    in_own_process(&BOOT_TRIAL).map_err(|cause| Unavailable {
-        remedy: format!(
-            "a kernel with CONFIG_TIME_NS=y (Linux 5.6 or later); {}",
-            BOOT_TRIAL.topic.advice(&Facts::of_this_machine())
-        ),
-        cause,
+    in_own_process(&BOOT_TRIAL).map_err(|cause| {
+        let mut why = BOOT_TRIAL.topic.unavailable(&cause);
+        why.remedy
+            .insert_str(0, "a kernel with CONFIG_TIME_NS=y (Linux 5.6 or later); ");
+        why
     })
 }
 
 /// Tries to limit processes by cgroups.
 pub(crate) fn try_cgroups() -> Result<(), Unavailable> {
-    in_own_process(&CGROUP_TRIAL).map_err(|cause| Unavailable {
-        remedy: CGROUP_TRIAL.topic.advice(&Facts::of_this_machine()),
-        cause,
-    })
+    in_own_process(&CGROUP_TRIAL).map_err(|cause| CGROUP_TRIAL.topic.unavailable(&cause))
 }
 
 /// Tries to serve and mount a disk.
 pub(crate) fn try_disks() -> Result<(), Unavailable> {
-    disk::mount::try_device().map_err(|error| Unavailable {
-        cause: error.to_string(),
-        remedy: Topic::Device(disk::mount::DEVICE).advice(&Facts::of_this_machine()),
-    })
+    disk::mount::try_device()
+        .map_err(|cause| Topic::Device(disk::mount::DEVICE).unavailable(&cause))
 }
 
 impl Trial {
-    fn ability(&self, outcome: Result<(), String>, facts: &Facts) -> Ability {
-        let cause = outcome.err();
+    fn ability(&self, outcome: Result<()>, facts: &Facts) -> Ability {
+        let cause = outcome.err().map(String::from);
         Ability {
             name: self.name,
             needed_for: self.needed_for,
@@ -203,20 +188,20 @@ impl Trial {
 }
 
 /// Runs a trial as the controller of a sandbox. The error is the trial's message.
-fn in_sandbox(trial: &Trial) -> Result<(), String> {
+fn in_sandbox(trial: &Trial) -> Result<()> {
+    debug!(trial = trial.id, "trying in a sandbox");
     let args = [SUBCOMMAND, "trial", trial.id].map(Into::into);
     let child = Sandbox::new(args)
         .stdout(Stdio::null())
         .stderr(Stdio::piped())
-        .enter()
-        .map_err(|error| error.to_string())?;
+        .enter()?;
     outcome(&child.first, child.stderr)
 }
 
 /// Runs a trial in its own process. The error is the trial's message.
-fn in_own_process(trial: &Trial) -> Result<(), String> {
-    let mut command =
-        stage_command("trial").map_err(|error| format!("cannot start the trial: {error}"))?;
+fn in_own_process(trial: &Trial) -> Result<()> {
+    debug!(trial = trial.id, "trying");
+    let mut command = stage_command("trial").or_failed("cannot start the trial")?;
     command
         .arg(trial.id)
         .stdin(Stdio::null())
@@ -224,16 +209,16 @@ fn in_own_process(trial: &Trial) -> Result<(), String> {
         .stderr(Stdio::piped());
     let name = format!("trial {}", trial.id);
     let (process, (_, stderr)) = Watched::spawn(name, || with_output(command), |_| {})
-        .map_err(|error| format!("cannot start the trial: {error}"))?;
+        .or_failed("cannot start the trial")?;
     outcome(&process, stderr)
 }
 
 /// Waits for a trial to exit. If it failed, returns its standard error as the error.
-fn outcome(process: &Watched, stderr: Option<ChildStderr>) -> Result<(), String> {
+fn outcome(process: &Watched, stderr: Option<ChildStderr>) -> Result<()> {
     let Some(status) = process.wait_within(TRIAL_LIMIT) else {
         // The signal fails harmlessly if the trial has just exited.
         let _ = process.signal(nix::sys::signal::Signal::SIGKILL);
-        return Err(format!("no answer within {TRIAL_LIMIT:?}"));
+        return Err(Error::failed(format!("no answer within {TRIAL_LIMIT:?}")));
     };
     if status.success() {
         return Ok(());
@@ -247,7 +232,7 @@ fn outcome(process: &Watched, stderr: Option<ChildStderr>) -> Result<(), String>
     // Strip the program name that prefixes the message.
     let name = own_name().to_string_lossy().into_owned() + ": ";
     match message.trim().trim_start_matches(&name) {
-        "" => Err(format!("the trial ended with {status}")),
-        message => Err(message.to_owned()),
+        "" => Err(Error::failed(format!("the trial ended with {status}"))),
+        message => Err(Error::failed(message)),
     }
 }

@@ -4,6 +4,7 @@ use std::fmt;
 use std::io;
 use std::net::SocketAddr;
 
+use basics::Error;
 use faults::TargetError;
 use nix::errno::Errno;
 
@@ -41,10 +42,7 @@ pub enum ClusterError {
     #[error("{0}")]
     Unavailable(faults::Unavailable),
     /// In plain mode, another program has a node's address already.
-    #[error(
-        "cannot start node {node}: {address} is in use by another program (hint: end it, or let \
-         the nodes listen on another port)"
-    )]
+    #[error("{}", address_in_use(node, address))]
     AddressInUse {
         /// The node's name.
         node: String,
@@ -144,4 +142,28 @@ impl From<ClusterError> for TargetError {
     fn from(error: ClusterError) -> Self {
         TargetError(error.to_string())
     }
+}
+
+impl From<ClusterError> for Error {
+    fn from(error: ClusterError) -> Self {
+        match error {
+            ClusterError::Names(_) => Error::usage(error),
+            ClusterError::Unavailable(why) => Error::failed(why.cause).with_hint(why.remedy),
+            ClusterError::AddressInUse { node, address } => address_in_use(&node, &address),
+            _ => Error::failed(error),
+        }
+    }
+}
+
+impl From<SystemCall> for Error {
+    fn from(call: SystemCall) -> Self {
+        Error::failed(call.action).with_source(call.error)
+    }
+}
+
+fn address_in_use(node: &str, address: &SocketAddr) -> Error {
+    Error::failed(format!(
+        "cannot start node {node}: {address} is in use by another program"
+    ))
+    .with_hint("end it, or let the nodes listen on another port")
 }

@@ -7,6 +7,8 @@
 use std::ffi::OsString;
 use std::process::ExitCode;
 
+use tracing::debug;
+
 pub use crate::process::stage::{SUBCOMMAND, is_serving};
 use crate::process::stage::{StageError, begin_serving};
 use crate::{doctor, limits, node, remote, sandbox};
@@ -27,6 +29,7 @@ pub fn run(args: impl IntoIterator<Item = OsString>) -> Option<ExitCode> {
     let stage = args.next().unwrap_or_default();
     begin_serving(&stage.to_string_lossy());
     let rest: Vec<OsString> = args.collect();
+    debug!("the stage begins");
     let outcome = match stage.to_str() {
         Some("sandbox") => sandbox::stages::unshared(&name, &rest),
         Some("init") => sandbox::stages::init(&name, &rest),
@@ -38,7 +41,7 @@ pub fn run(args: impl IntoIterator<Item = OsString>) -> Option<ExitCode> {
         Some("trial") => doctor::trials::run(&rest),
         _ => Err(StageError::usage("a stage that exists")),
     };
-    tracing::debug!(?outcome, "the stage ends");
+    debug!(?outcome, "the stage ends");
     Some(match outcome {
         Ok(code) => ExitCode::from(code),
         Err(error) => {

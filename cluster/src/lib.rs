@@ -56,6 +56,8 @@ mod clock;
 #[cfg(target_os = "linux")]
 mod cluster;
 #[cfg(target_os = "linux")]
+mod compat;
+#[cfg(target_os = "linux")]
 mod disk;
 #[cfg(target_os = "linux")]
 mod error;
@@ -71,7 +73,7 @@ mod process;
 #[cfg(target_os = "linux")]
 #[doc(hidden)]
 pub use {
-    cluster::{Cluster, ClusterSpec, Teardown, versions::VersionSpec},
+    cluster::{Cluster, ClusterOptions, ClusterSpec, Teardown, versions::VersionSpec},
     error::{ClusterError, SystemCall},
     mode::Mode,
     network::{Addresses, Backend, Entrance, NetworkSpec},

@@ -17,6 +17,8 @@ use cpu::CpuLimit;
 use limited::{Limited, number};
 use soft::{Soft, SoftLimit};
 
+use crate::trace::OrWarn;
+
 pub(crate) mod cgroup;
 pub(crate) mod cpu;
 pub(crate) mod gate;
@@ -231,9 +233,10 @@ fn memory_group(node: &Limited<'_>, headroom_kib: u64) -> Option<Group> {
         .and_then(|()| group.add_all(|| node.processes()));
     match limited {
         Ok(()) => Some(group),
-        Err(_) => {
+        Err(error) => {
+            tracing::debug!(%error, "the cgroup takes no limit");
             // Fall back to an rlimit. If removal fails, the janitor sweeps the group later.
-            let _ = group.remove();
+            group.remove().or_warn("remove a cgroup");
             None
         }
     }

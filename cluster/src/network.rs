@@ -18,6 +18,7 @@ use crate::switch::{CaptureSpec, LinkCounts, Placed, Switch};
 use bridge::Bridge;
 use links::Host;
 use parking_lot::Mutex;
+use tracing::debug;
 
 pub use addresses::{Addresses, CONTROL, NODES_MAX};
 pub use entrance::Entrance;
@@ -84,6 +85,7 @@ impl Network {
                 namespace: Arc::new(namespace::create()?),
             });
         }
+        debug!(backend = ?spec.backend, hosts = hosts.len(), "building the network");
         links::lay_cables(&switch_namespace, &hosts)?;
         let entrance = Entrance::to(Arc::clone(&switch_namespace));
         let fabric = match spec.backend {

@@ -147,6 +147,12 @@ pub enum SandboxError {
     Start(io::Error),
 }
 
+impl From<SandboxError> for basics::Error {
+    fn from(error: SandboxError) -> Self {
+        basics::Error::failed(error)
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -3,7 +3,7 @@
 //! This binary is the test runner, the program of every node, and every hidden stage of the
 //! sandbox. Root's second pass, as an ordinary user, counts as slow: it needs `--include-ignored`.
 //! Where a machine refuses namespaces the tests that need them are skipped with the reason, unless
-//! `CI` is set: then they fail.
+//! `WHITEWATER_NO_SKIPS` is set: then they fail.
 
 // Everything here is a test, though no `#[test]` says so: it fails by panicking.
 #![allow(clippy::unwrap_used)]
@@ -139,7 +139,7 @@ fn run_suite(filters: &[&str]) -> ExitCode {
         (cluster::Mode::Plain, why) => {
             let why = why.map(|why| why.to_string()).unwrap_or_default();
             println!("skipped as {user}: no sandbox here: {why}");
-            failed += usize::from(std::env::var_os("CI").is_some());
+            failed += usize::from(std::env::var_os("WHITEWATER_NO_SKIPS").is_some());
         }
     }
     if failed == 0 {

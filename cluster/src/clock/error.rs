@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use basics::Error;
 use nix::unistd::Pid;
 
 use crate::error::SystemCall;
@@ -17,18 +18,13 @@ pub(crate) enum ClockError {
     #[error("process {0} has ended or runs another program")]
     Ended(Pid),
     /// Only one process at a time can trace another.
-    #[error(
-        "process {pid} is traced by process {tracer} already (hint: end that debugger or strace)"
-    )]
+    #[error("process {pid} is traced by process {tracer} already")]
     Traced { pid: Pid, tracer: i32 },
     /// The kernel denied ptrace access.
-    #[error(
-        "the kernel refuses ptrace of process {pid}: {error} (hint: `whitewater doctor` says what \
-         forbids it)"
-    )]
+    #[error("the kernel refuses ptrace of process {pid}: {error}")]
     Refused { pid: Pid, error: nix::errno::Errno },
     /// The process did not stop in time, or not at a point where it can be patched.
-    #[error("process {pid} {what} within {limit_ms} ms (hint: is it in a frozen cgroup?)")]
+    #[error("process {pid} {what} within {limit_ms} ms")]
     Stuck {
         pid: Pid,
         what: &'static str,
@@ -78,6 +74,20 @@ impl ClockError {
                 error: nix::errno::Errno::EACCES,
             },
             errno => Self::call(pid, action, errno),
+        }
+    }
+}
+
+impl From<ClockError> for Error {
+    fn from(error: ClockError) -> Self {
+        let failed = Error::failed(&error);
+        match error {
+            ClockError::Traced { .. } => failed.with_hint("end that debugger or strace"),
+            ClockError::Refused { .. } => {
+                failed.with_hint("`whitewater doctor` says what forbids it")
+            }
+            ClockError::Stuck { .. } => failed.with_hint("is it in a frozen cgroup?"),
+            ClockError::Ended(_) | ClockError::Vdso { .. } | ClockError::Call { .. } => failed,
         }
     }
 }

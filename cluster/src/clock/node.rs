@@ -3,9 +3,11 @@
 use std::collections::BTreeMap;
 use std::io;
 
+use basics::Error;
 use faults::{Clock, Distortion};
 use histories::Value;
 use nix::unistd::Pid;
+use tracing::debug;
 
 use super::error::ClockError;
 use super::process::{change, is_current};
@@ -30,7 +32,7 @@ pub(crate) struct NodeClocks {
     /// The processes patched since evidence was last collected.
     since: Vec<Reading>,
     /// The error for each process that could not be patched in that time.
-    missed: BTreeMap<Pid, String>,
+    missed: BTreeMap<Pid, Error>,
 }
 
 /// Identifies one execution of a program under a pid: the process's start time and its stack
@@ -87,12 +89,12 @@ impl NodeClocks {
             evidence.push(("started_since".into(), list(&since)));
         }
         if !missed.is_empty() {
-            let missed = missed.values().map(|why| Value::from(&**why));
+            let missed = missed.values().map(|why| why.to_string().into());
             evidence.push(("missed".into(), Value::List(missed.collect())));
         }
         Ok(Changed {
             evidence: Value::Map(evidence),
-            problems: problems.into_values().collect(),
+            problems: problems.into_values().map(String::from).collect(),
         })
     }
 
@@ -112,7 +114,7 @@ impl NodeClocks {
 
     /// Returns the errors for new processes that could not be patched.
     pub fn missed(&self) -> Vec<String> {
-        self.missed.values().cloned().collect()
+        self.missed.values().map(Error::to_string).collect()
     }
 
     /// Patches outdated processes until none is left, in at most `PASSES_MAX` passes.
@@ -120,7 +122,7 @@ impl NodeClocks {
         &mut self,
         read: Clock,
         processes: impl Fn() -> io::Result<Vec<Pid>>,
-    ) -> io::Result<(Vec<Reading>, BTreeMap<Pid, String>)> {
+    ) -> io::Result<(Vec<Reading>, BTreeMap<Pid, Error>)> {
         let (mut readings, mut problems) = (Vec::new(), BTreeMap::new());
         for _ in 0..PASSES_MAX {
             let listed = processes()?;
@@ -140,7 +142,7 @@ impl NodeClocks {
                     Ok(true) => drop(self.current.insert(pid, program)),
                     Err(ClockError::Ended(_)) => {}
                     Err(error) => {
-                        problems.insert(pid, error.to_string());
+                        problems.insert(pid, error.into());
                         self.current.insert(pid, program);
                     }
                 }
@@ -150,11 +152,12 @@ impl NodeClocks {
             }
             let pids: Vec<Pid> = pending.iter().map(|(pid, _)| *pid).collect();
             for members in group_by_address_space(&pids) {
+                debug!(?members, "stopping processes to change their clocks");
                 match change(&members, &mut self.settings, read, &mut self.mappings) {
                     Ok(reading) => readings.extend(reading),
                     Err(ClockError::Ended(_)) => {}
                     Err(error) => {
-                        problems.insert(members[0], error.to_string());
+                        problems.insert(members[0], error.into());
                         let failed = pending.iter().filter(|(pid, _)| members.contains(pid));
                         self.current.extend(failed.copied());
                     }

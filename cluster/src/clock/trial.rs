@@ -1,5 +1,6 @@
 //! An end-to-end trial of clock faults on one process.
 
+use basics::{Error, Result};
 use faults::{Clock, Distortion};
 use nix::unistd::Pid;
 
@@ -12,17 +13,15 @@ const OFFSET_MS: i64 = 3_600_000;
 
 /// Moves a process's clock an hour ahead, reads it, and restores it. The error describes the failed
 /// step.
-pub(crate) fn attempt(pid: Pid) -> Result<(), String> {
+pub(crate) fn attempt(pid: Pid) -> Result<()> {
     let (mut settings, mut mappings) = (ClockSettings::default(), Mappings::new());
     let mut set = |distortions: &[(u64, Distortion)]| {
         settings.set(Clock::Realtime, distortions);
-        let reading = change(&[pid], &mut settings, Clock::Realtime, &mut mappings)
-            .map_err(|error| error.to_string())?
-            .ok_or("nothing was changed")?;
-        match is_current(pid, &settings) {
-            Ok(true) => Ok(reading.after),
-            Ok(false) => Err("its vDSO was not restored".to_owned()),
-            Err(error) => Err(error.to_string()),
+        let reading = change(&[pid], &mut settings, Clock::Realtime, &mut mappings)?
+            .ok_or_else(|| Error::failed("nothing was changed"))?;
+        match is_current(pid, &settings)? {
+            true => Ok(reading.after),
+            false => Err(Error::failed("its vDSO was not restored")),
         }
     };
     let ahead = set(&[(1, Distortion::Offset { ms: OFFSET_MS })])?;
@@ -31,10 +30,10 @@ pub(crate) fn attempt(pid: Pid) -> Result<(), String> {
     if (ahead.offset_ns - expected_ns).abs() > ahead.within_ns
         || back.offset_ns.abs() > back.within_ns
     {
-        return Err(format!(
+        return Err(Error::failed(format!(
             "a clock that was moved by {OFFSET_MS} ms and back was off by {} and then by {} ns",
             ahead.offset_ns, back.offset_ns
-        ));
+        )));
     }
     Ok(())
 }

@@ -8,6 +8,7 @@ use std::fs::File;
 use std::ops::Range;
 use std::os::unix::fs::FileExt;
 
+use basics::Error;
 use nix::unistd::Pid;
 use object::{Object, ObjectSection, ObjectSegment, ObjectSymbol, SectionKind};
 
@@ -82,19 +83,26 @@ struct Offsets {
 }
 
 impl Offsets {
-    fn of(image: &[u8]) -> Result<Self, String> {
-        let file = object::read::elf::ElfFile64::<object::Endianness>::parse(image)
-            .map_err(|error| format!("its vDSO is not that of a 64-bit program ({error})"))?;
+    fn of(image: &[u8]) -> basics::Result<Self> {
+        let file =
+            object::read::elf::ElfFile64::<object::Endianness>::parse(image).map_err(|error| {
+                Error::failed(format!(
+                    "its vDSO is not that of a 64-bit program ({error})"
+                ))
+            })?;
         let base = file.segments().map(|segment| segment.address()).min();
-        let base = base.ok_or("its vDSO has nothing to load")?;
+        let base = base.ok_or_else(|| Error::failed("its vDSO has nothing to load"))?;
         let mut functions = [0; 3];
         for (function, name) in functions.iter_mut().zip(FUNCTIONS) {
             let symbol = file
                 .dynamic_symbols()
                 .find(|symbol| symbol.name() == Ok(name));
-            let symbol = symbol.ok_or_else(|| format!("its vDSO has no {name}"))?;
+            let symbol = symbol.ok_or_else(|| Error::failed(format!("its vDSO has no {name}")))?;
             if symbol.size() < PATCH_BYTES as u64 {
-                return Err(format!("{name} has only {} bytes", symbol.size()));
+                return Err(Error::failed(format!(
+                    "{name} has only {} bytes",
+                    symbol.size()
+                )));
             }
             *function = symbol.address() - base;
         }
@@ -118,7 +126,7 @@ impl Offsets {
         };
         let mut calls = (0_u64..).zip(image.windows(2));
         let syscall = calls.find(|(at, code)| *code == SYSCALL && !overwritten(*at));
-        let (syscall, _) = syscall.ok_or("its vDSO makes no system call")?;
+        let (syscall, _) = syscall.ok_or_else(|| Error::failed("its vDSO makes no system call"))?;
         Ok(Self {
             functions,
             syscall,
@@ -190,7 +198,7 @@ mod tests {
     #[test]
     fn invalid_images_are_rejected_with_a_message() {
         for image in [&b""[..], b"\x7fELF", &[0; 4096]] {
-            let problem = Offsets::of(image).unwrap_err();
+            let problem = Offsets::of(image).unwrap_err().to_string();
             assert!(
                 problem.contains("not that of a 64-bit program"),
                 "{problem}"

@@ -9,12 +9,12 @@ use faults::{DiskRule, Spot, TargetError, Unavailable};
 use histories::Value;
 
 use super::{Cluster, gone};
-use crate::disk::{Loss, NodeDisk};
+use crate::disk::NodeDisk;
 use crate::doctor;
 use crate::error::ClusterError;
-use crate::mode::Mode;
 use crate::node::running::Node;
 use crate::node::spec::NodeSpec;
+use crate::trace::OrWarn;
 
 impl faults::Disks for Cluster {
     fn arm_power_loss(&self, node: &str) -> Result<(), TargetError> {
@@ -27,7 +27,9 @@ impl faults::Disks for Cluster {
         disk.cut_power(Duration::from_millis(wait_ms));
         let killed = node.kill()?;
         let mut evidence = vec![gone(&killed.processes)];
-        evidence.extend(killed.loss.iter().flat_map(Loss::evidence));
+        if let Value::Map(losses) = histories::to_value(&killed.loss) {
+            evidence.extend(losses);
+        }
         Ok(Value::Map(evidence))
     }
 
@@ -50,11 +52,11 @@ impl faults::Disks for Cluster {
 }
 
 /// Checks that FUSE disks are requested and available.
-pub(super) fn check_disks(are_wanted: bool, mode: Mode) -> Result<(), Unavailable> {
+pub(super) fn check_disks(are_wanted: bool, can_mount: bool) -> Result<(), Unavailable> {
     if !are_wanted {
         return Err(no_disks());
     }
-    if mode == Mode::Plain {
+    if !can_mount {
         return Err(Unavailable {
             cause: "in plain mode nodes have no mount namespaces, and so no disks of their own"
                 .into(),
@@ -92,7 +94,9 @@ pub(super) fn watch_crashes(
         let watch = move || {
             for () in requests {
                 // A failure leaves the crash incomplete, which healing the fault reports.
-                let _ = all.upgrade().map(|all| all[at].kill());
+                if let Some(all) = all.upgrade() {
+                    all[at].kill().or_warn("crash a node");
+                }
             }
         };
         let named = thread::Builder::new().name(format!("crash {name}"));

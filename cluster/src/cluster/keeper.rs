@@ -8,6 +8,7 @@ use std::time::Duration;
 use parking_lot::Mutex;
 
 use crate::node::running::Node;
+use crate::trace::OrWarn;
 
 /// The interval between scans for new processes and execs.
 const POLL: Duration = Duration::from_millis(20);
@@ -37,7 +38,7 @@ impl Keeper {
             while stopped.recv_timeout(POLL) == Err(RecvTimeoutError::Timeout) {
                 for node in nodes.iter().filter(|node| node.has_distortions()) {
                     // If listing the processes fails, the next scan retries.
-                    let _ = node.patch_new_processes();
+                    node.patch_new_processes().or_warn("list new processes");
                 }
             }
         };

@@ -9,6 +9,7 @@ use crate::cluster::Cluster;
 use crate::error::ClusterError;
 use crate::node::spec::NodeCommand;
 use crate::node::versions::{Running, StartCallback, Version};
+use crate::trace::OrWarn;
 
 /// A version of the programs that nodes run.
 #[derive(Clone, Debug)]
@@ -63,7 +64,7 @@ impl Versions for Cluster {
     fn running(&self, node: &str, wait_ms: u64) -> Result<Value, TargetError> {
         if wait_ms > 0 {
             // Continue even if the node is not ready by then.
-            let _ = self.await_ready(node, wait_ms);
+            self.await_ready(node, wait_ms).or_warn("await a version");
         }
         let running = self.node(node)?.running()?;
         let evidence = |running: Running| {

@@ -11,6 +11,7 @@ use super::files::Files;
 use super::journal::Ino;
 use super::tree::FileKind;
 use super::unsynced::{Route, Unsynced};
+use crate::trace::OrWarn;
 
 /// The memory limit for the undo data of unsynced writes. Above it all writes become durable, like
 /// kernel writeback under memory pressure.
@@ -177,7 +178,7 @@ impl Files {
         self.held_bytes += unsynced.record(change);
         if self.held_bytes > HELD_BYTES_MAX {
             // This fails only for files that are no longer readable, so nothing is lost.
-            let _ = self.write_back();
+            self.write_back().or_warn("write changes back");
         }
     }
 

@@ -7,6 +7,7 @@ use faults::Crash;
 use fuser::{Notifier, ReplyEmpty};
 use nix::errno::Errno;
 use parking_lot::{Condvar, Mutex, MutexGuard};
+use tracing::debug;
 
 use super::files::Files;
 use super::journal::Ino;
@@ -101,6 +102,7 @@ impl Shared {
             what,
             by: Some((fault, ino)),
         });
+        debug!(fault, ?what, "the disk crashes its node");
         drop(state);
         // If the receiver is gone, the cluster is shutting down and kills the node anyway.
         let _ = self.crashed.send(());

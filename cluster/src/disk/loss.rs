@@ -3,7 +3,7 @@
 use std::fs;
 use std::os::unix::fs::FileExt;
 
-use histories::Value;
+use faults::evidence::{Losses, NameChange};
 use nix::errno::Errno;
 
 use super::files::{Files, errno};
@@ -17,77 +17,20 @@ const LISTED_MAX: usize = 16;
 /// The buffer for writing zeros.
 const ZEROS: [u8; 4096] = [0; 4096];
 
-/// The changes lost in a power failure.
-#[derive(Debug, Default, PartialEq, Eq)]
-pub(crate) struct Loss {
-    /// The number of written bytes lost, for each affected file.
-    pub files: Vec<(String, u64)>,
-    /// How many of those a failed fsync had stranded, for each file that the node went on using.
-    pub stranded: Vec<(String, u64)>,
-    /// How many truncations are undone.
-    pub truncations: u64,
-    /// The undone directory changes, in their original order.
-    pub names: Vec<String>,
-    /// How many bytes of a torn write survived.
-    pub torn_bytes: u64,
-    /// How often a memory limit had forced a writeback before the failure.
-    pub written_back: u64,
-}
-
-impl Loss {
-    fn bytes(&self) -> u64 {
-        self.files.iter().map(|(_, bytes)| bytes).sum()
-    }
-
-    /// Returns the evidence for `faults::Disks::lose_power`.
-    pub fn evidence(&self) -> Vec<(Value, Value)> {
-        let number = |number: u64| Value::Int(number.cast_signed());
-        let by_file = |files: &[(String, u64)]| {
-            let files = files.iter().take(LISTED_MAX);
-            let files = files.map(|(path, bytes)| (Value::from(&**path), number(*bytes)));
-            Value::Map(files.collect())
-        };
-        let names = self.names.iter().take(LISTED_MAX);
-        let mut evidence = vec![
-            ("lost_bytes".into(), number(self.bytes())),
-            ("lost_names".into(), number(self.names.len() as u64)),
-            ("lost_truncations".into(), number(self.truncations)),
-            ("files".into(), by_file(&self.files)),
-            (
-                "names".into(),
-                Value::List(names.map(|name| Value::from(&**name)).collect()),
-            ),
-        ];
-        for (name, count) in [
-            ("torn_bytes", self.torn_bytes),
-            ("written_back", self.written_back),
-        ] {
-            if count > 0 {
-                evidence.push((name.into(), number(count)));
-            }
-        }
-        if !self.stranded.is_empty() {
-            evidence.push(("stranded".into(), by_file(&self.stranded)));
-        }
-        evidence
-    }
-}
-
 impl Files {
     /// Reverts the folder to its state after a power failure. The file in `torn` keeps part of its
     /// unsynced writes.
-    pub fn lose_unsynced(&mut self, torn: Option<(Ino, Torn)>) -> Result<Loss, Errno> {
-        let mut loss = Loss {
-            written_back: self.written_back,
-            ..Loss::default()
-        };
+    pub fn lose_unsynced(&mut self, torn: Option<(Ino, Torn)>) -> Result<Losses, Errno> {
+        let mut loss = Losses::default();
+        loss.written_back = self.written_back;
         let mut unsynced: Vec<_> = std::mem::take(&mut self.unsynced).into_iter().collect();
         unsynced.sort_by_key(|(ino, _)| *ino);
         self.held_bytes = 0;
         for (ino, unsynced) in unsynced {
             let torn = torn.filter(|(of, _)| *of == ino).map(|(_, torn)| torn);
             let reversal = unsynced.revert(torn);
-            loss.truncations += reversal.lost_truncations;
+            loss.lost_bytes += reversal.lost_bytes;
+            loss.lost_truncations += reversal.lost_truncations;
             loss.torn_bytes += reversal.kept_bytes;
             if reversal.lost_bytes > 0 {
                 loss.files
@@ -103,7 +46,11 @@ impl Files {
             }
         }
         let changes = self.journal.take();
-        loss.names = changes.iter().map(|change| self.describe(change)).collect();
+        loss.files.truncate(LISTED_MAX);
+        loss.stranded.truncate(LISTED_MAX);
+        loss.lost_names = changes.len() as u64;
+        let listed = changes.iter().take(LISTED_MAX);
+        loss.names = listed.map(|change| self.describe(change)).collect();
         for change in changes.into_iter().rev() {
             self.undo(change)?;
         }
@@ -169,12 +116,15 @@ impl Files {
         Ok(())
     }
 
-    fn describe(&self, change: &Change) -> String {
+    fn describe(&self, change: &Change) -> NameChange {
         let name = |(dir, name): &Name| self.visible_name(*dir, name);
         match change {
-            Change::Added { at, .. } => format!("create {}", name(at)),
-            Change::Removed { at, .. } => format!("remove {}", name(at)),
-            Change::Renamed { from, to, .. } => format!("rename {} to {}", name(from), name(to)),
+            Change::Added { at, .. } => NameChange::Create(name(at)),
+            Change::Removed { at, .. } => NameChange::Remove(name(at)),
+            Change::Renamed { from, to, .. } => NameChange::Rename {
+                from: name(from),
+                to: name(to),
+            },
         }
     }
 }

@@ -13,19 +13,20 @@ use std::sync::mpsc::{Sender, channel};
 use std::thread;
 use std::time::{Duration, Instant};
 
+use faults::evidence::Losses;
 use faults::{Crash, DiskRule, Spot};
 use fuser::{Config, INodeNo, Session, SessionACL};
 use histories::Value;
 use nix::errno::Errno;
 use nix::sched::{CloneFlags, unshare};
 use parking_lot::{Condvar, Mutex};
+use tracing::debug;
 
 use super::adapter::Adapter;
 use super::damage;
 use super::files::Files;
 use super::gate::{CRASH_LIMIT, Crashing, Shared, State};
 use super::journal::Ino;
-use super::loss::Loss;
 use super::mount;
 use super::rules::Rules;
 use super::unsynced::Torn;
@@ -148,6 +149,7 @@ impl NodeDisk {
     /// Returns the mount. Dropping it may send requests, so the state must not be locked then.
     fn await_writeback(&self) -> Option<OwnedFd> {
         let mount = self.mount.lock().take()?;
+        debug!("waiting for the writeback of mapped pages");
         let is_writing = |state: &mut State| {
             state.open_files > 0 && state.crash.is_none_or(|crash| crash.what == Crash::Kill)
         };
@@ -187,7 +189,7 @@ impl NodeDisk {
     }
 
     /// Completes a crash after the node has died. Returns the lost changes if its power failed.
-    pub fn finish_crash(&self) -> Result<Option<Loss>, Errno> {
+    pub fn finish_crash(&self) -> Result<Option<Losses>, Errno> {
         let _mount = self.await_writeback();
         let mut state = self.shared.state.lock();
         state.end_life();
@@ -209,7 +211,7 @@ impl NodeDisk {
             None => Ok(None),
             Some(Crashing {
                 what: Crash::Kill, ..
-            }) => Ok(Some(Loss::default())),
+            }) => Ok(Some(Losses::default())),
             Some(Crashing { what, by }) => {
                 let torn = by.and_then(|(_, ino)| torn(ino, what));
                 state.files.lose_unsynced(torn).map(Some)
@@ -223,7 +225,7 @@ impl NodeDisk {
             Ok(Some(loss)),
         ) = (crash, &loss)
         {
-            state.rules.crashed(fault, Value::Map(loss.evidence()));
+            state.rules.crashed(fault, histories::to_value(loss));
         }
         state.crash = None;
         state.is_armed = false;

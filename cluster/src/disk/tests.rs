@@ -7,6 +7,7 @@ use std::fs;
 use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
 
+use faults::evidence::{Losses, NameChange};
 use nix::errno::Errno;
 use nix::unistd::{getegid, geteuid};
 use proptest::collection::vec;
@@ -332,7 +333,7 @@ impl Trial {
                 let before = self.model.paths();
                 self.model.lose_power();
                 let loss = self.files.lose_unsynced(None).unwrap();
-                if loss == super::Loss::default() {
+                if loss == Losses::default() {
                     assert_eq!(self.model.paths(), before, "no loss was reported");
                 }
                 assert!(!self.files.has_unsynced());
@@ -452,7 +453,7 @@ fn initial_content_is_durable() {
     assert_eq!(fs::read_to_string(data.join("d/b")).unwrap(), "onetwo");
     let loss = files.lose_unsynced(None).unwrap();
     assert_eq!(loss.files, [("d/b".to_owned(), 3)]);
-    assert_eq!(loss.names, ["remove a"]);
+    assert_eq!(loss.names, [NameChange::Remove("a".into())]);
     for path in ["a", "d/b"] {
         assert_eq!(fs::read_to_string(data.join(path)).unwrap(), "one");
     }

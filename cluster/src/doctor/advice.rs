@@ -1,8 +1,10 @@
 //! Remedies for features that a machine lacks.
 
+use std::fmt::Display;
 use std::fs;
 use std::path::Path;
 
+use faults::Unavailable;
 use nix::unistd::geteuid;
 
 /// The kernel feature that an ability depends on.
@@ -72,6 +74,14 @@ impl Facts {
 }
 
 impl Topic {
+    /// Returns a failed trial's cause with the remedy for this machine.
+    pub fn unavailable(self, cause: &dyn Display) -> Unavailable {
+        Unavailable {
+            cause: cause.to_string(),
+            remedy: self.advice(&Facts::of_this_machine()),
+        }
+    }
+
     /// Returns the most specific remedy that the facts support.
     pub fn advice(self, facts: &Facts) -> String {
         match self {

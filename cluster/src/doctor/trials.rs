@@ -216,7 +216,7 @@ fn try_clock() -> Result<u8, StageError> {
     // The child exits at the end of its input, but killing it is more reliable.
     let _ = target.kill();
     let _ = target.wait();
-    outcome.map(|()| 0).map_err(failed)
+    outcome.map(|()| 0).map_err(|error| failed(error.into()))
 }
 
 fn wait_for_end_of_input() -> Result<(), ClusterError> {

@@ -54,7 +54,8 @@ const QUOTA_US_MIN: u64 = 1_000;
 const PERIOD_US: u64 = 20_000;
 
 /// A cgroup controller.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, strum::Display, strum::AsRefStr)]
+#[strum(serialize_all = "lowercase")]
 pub(crate) enum Controller {
     Cpu,
     Memory,
@@ -87,13 +88,6 @@ struct Parent {
 impl Controller {
     pub const ALL: [Controller; 2] = [Controller::Cpu, Controller::Memory];
 
-    fn name(self) -> &'static str {
-        match self {
-            Controller::Cpu => "cpu",
-            Controller::Memory => "memory",
-        }
-    }
-
     /// Returns the name of the file that sets the limit.
     fn limit_file(self, version: Version) -> &'static str {
         match (self, version) {
@@ -115,13 +109,10 @@ impl Group {
         let token = token.ok_or_else(|| {
             io::Error::other("there is no janitor to remove the cgroups of a killed controller")
         })?;
-        let name = format!("{PREFIX}{token}-{node}-{}", controller.name());
+        let name = format!("{PREFIX}{token}-{node}-{controller}");
         let mut outcome = Err(io::Error::new(
             io::ErrorKind::NotFound,
-            format!(
-                "no cgroup file system has the controller {}",
-                controller.name()
-            ),
+            format!("no cgroup file system has the controller {controller}"),
         ));
         for parent in parents(controller)? {
             outcome = Self::make_in(controller, parent, &name);
@@ -153,7 +144,7 @@ impl Group {
             true => Ok(()),
             false => write(
                 &parent.folder.join(SUBTREE_CONTROL_FILE),
-                &format!("+{}", controller.name()),
+                &format!("+{controller}"),
             ),
         };
         let limit_file = group.folder.join(controller.limit_file(group.version));
@@ -281,7 +272,7 @@ impl Group {
 pub(crate) fn try_all() -> Result<(), SystemCall> {
     for controller in Controller::ALL {
         let failed = |error: io::Error| {
-            let action = format!("limit {} by a cgroup", controller.name());
+            let action = format!("limit {controller} by a cgroup");
             let errno = error.raw_os_error();
             SystemCall::new(action, errno.map_or(Errno::ENOENT, Errno::from_raw))
         };
@@ -327,7 +318,7 @@ fn has_enabled_marker(parent: &Path, controller: Controller, except: Option<&Pat
 /// Returns the controller that we enabled for this group, according to its name.
 fn enabled_controller(group: &Path) -> Option<Controller> {
     let name = group.file_name()?.to_str()?.strip_suffix(ENABLED_SUFFIX)?;
-    let of_name = |controller: &Controller| name.ends_with(&format!("-{}", controller.name()));
+    let of_name = |controller: &Controller| name.ends_with(&format!("-{controller}"));
     Controller::ALL.into_iter().find(of_name)
 }
 
@@ -341,7 +332,7 @@ fn remove_empty(group: &Path) -> io::Result<()> {
         // Do this first, while the group's name still records the undo.
         write(
             &parent.join(SUBTREE_CONTROL_FILE),
-            &format!("-{}", controller.name()),
+            &format!("-{controller}"),
         )?;
     }
     fs::remove_dir(group)
@@ -374,7 +365,7 @@ fn lists(group: &Path, file: &str, controller: Controller) -> io::Result<bool> {
     let listed = fs::read_to_string(group.join(file))?;
     Ok(listed
         .split_whitespace()
-        .any(|name| name == controller.name()))
+        .any(|name| name == controller.as_ref()))
 }
 
 /// Returns the candidate parents for this controller, nearest to our own group first.
@@ -390,7 +381,9 @@ fn parents_in(controller: Controller, mounts: &str, groups: &str) -> Vec<Parent>
             let (_, rest) = line.split_once(':')?;
             let (controllers, path) = rest.split_once(':')?;
             let is_match = match version {
-                Version::V1 => controllers.split(',').any(|name| name == controller.name()),
+                Version::V1 => controllers
+                    .split(',')
+                    .any(|name| name == controller.as_ref()),
                 Version::V2 => controllers.is_empty(),
             };
             is_match.then_some(path)
@@ -400,7 +393,7 @@ fn parents_in(controller: Controller, mounts: &str, groups: &str) -> Vec<Parent>
     for mount in mounts.lines().flat_map(MountInfo::from_line) {
         let version = match &*mount.fs_type {
             "cgroup2" => Version::V2,
-            "cgroup" if mount.super_options.contains_key(controller.name()) => Version::V1,
+            "cgroup" if mount.super_options.contains_key(controller.as_ref()) => Version::V1,
             _ => continue,
         };
         let Some(own) = own_group(version) else {

@@ -22,6 +22,7 @@ use super::gate::Gate;
 use super::limited::{Limited, elapsed_ms, number};
 use crate::process::scope::Scope;
 use crate::process::watched::Watched;
+use crate::trace::OrWarn;
 
 /// The interval at which a governor samples CPU use.
 const STEP: Duration = Duration::from_millis(2);
@@ -63,9 +64,10 @@ impl CpuLimit {
                 .and_then(|()| group.add_all(|| node.processes()));
             match limited {
                 Ok(()) => Some(group),
-                Err(_) => {
+                Err(error) => {
+                    tracing::debug!(%error, "the cgroup takes no limit");
                     // Fall back to signals. If removal fails, the janitor sweeps the group later.
-                    let _ = group.remove();
+                    group.remove().or_warn("remove a cgroup");
                     None
                 }
             }

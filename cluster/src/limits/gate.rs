@@ -5,6 +5,7 @@ use std::io;
 use parking_lot::Mutex;
 
 use crate::process::scope::{Process, Scope};
+use crate::trace::OrWarn;
 
 /// Tracks whether a pause or the governor has stopped the processes of one life of a node.
 #[derive(Debug, Default)]
@@ -27,7 +28,7 @@ impl Gate {
         if !state.is_paused {
             state.is_held = false;
             // Undo a partial pause.
-            let _ = scope.resume_all();
+            scope.resume_all().or_warn("undo a pause");
         }
         stopped
     }

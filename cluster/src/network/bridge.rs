@@ -22,6 +22,7 @@ use crate::error::{CallContext, SystemCall};
 use crate::network::entrance::Entrance;
 use crate::process::bundled;
 use crate::switch::Placed;
+use crate::trace::OrWarn;
 
 /// Marks packets to drop at the end of the chain, in a namespace where only we set marks.
 const DROPPED_MARK: u32 = 0x77;
@@ -275,7 +276,7 @@ impl Shared {
             if down != state.down {
                 let cuts = state.cuts.clone();
                 // On failure the old state remains until the next change retries.
-                let _ = self.apply(&mut state, cuts, now);
+                self.apply(&mut state, cuts, now).or_warn("flap a cut");
             }
             let waits = state.cuts.iter().filter_map(|cut| cut.until_change(now));
             match waits.min() {

@@ -8,6 +8,7 @@ use nix::errno::Errno;
 use nix::sched::{CloneFlags, unshare};
 
 use crate::error::{CallContext, SystemCall};
+use crate::trace::OrWarn;
 
 /// Makes a new network namespace. It exists as long as the descriptor, a process or a socket in it.
 pub(crate) fn create() -> Result<OwnedFd, SystemCall> {
@@ -31,6 +32,7 @@ pub(crate) fn create() -> Result<OwnedFd, SystemCall> {
 /// switch only floods a few extra packets.
 fn switch_ipv6_off() {
     for scope in ["all", "default"] {
-        let _ = fs::write(format!("/proc/sys/net/ipv6/conf/{scope}/disable_ipv6"), "1");
+        let setting = format!("/proc/sys/net/ipv6/conf/{scope}/disable_ipv6");
+        fs::write(setting, "1").or_warn("switch IPv6 off");
     }
 }

@@ -24,6 +24,7 @@ use crate::process::scope::evidence;
 use crate::process::scope::{Process, Scope, is_alive};
 use crate::process::uptime::Uptime;
 use crate::process::watched::Watched;
+use crate::trace::OrWarn;
 
 /// How long a killed program's processes may take to exit.
 const KILL_LIMIT: Duration = Duration::from_secs(10);
@@ -231,7 +232,7 @@ impl Program {
 impl Drop for Program {
     fn drop(&mut self) {
         // If this fails, the init kills the rest when this process exits.
-        let _ = self.kill();
+        self.kill().or_warn("kill a program");
     }
 }
 

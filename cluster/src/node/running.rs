@@ -10,12 +10,14 @@ use std::sync::mpsc::channel;
 use std::sync::{Arc, OnceLock};
 use std::time::{Duration, Instant};
 
+use faults::evidence::Losses;
 use faults::{Clock, Distortion, LimitShown, Resource};
 use histories::Value;
 use nix::sched::{CloneFlags, unshare};
 use nix::sys::signal::Signal;
 use nix::unistd::Pid;
 use parking_lot::Mutex;
+use tracing::debug;
 
 use super::life::{Life, PROGRAM_LIMIT};
 use super::log::Logs;
@@ -23,7 +25,7 @@ use super::spec::{NodeCommand, NodeSpec};
 use super::stage;
 use super::versions::{Running, Versions, make_path_absolute};
 use crate::clock::NodeClocks;
-use crate::disk::{Loss, NodeDisk};
+use crate::disk::NodeDisk;
 use crate::error::ClusterError;
 use crate::exit::{ExitCallback, NodeExit, tail_text};
 use crate::limits::NodeLimits;
@@ -66,7 +68,7 @@ pub(crate) struct Killed {
     /// The killed processes, excluding the init.
     pub processes: Vec<Process>,
     /// The lost disk changes, if the node's power failed.
-    pub loss: Option<Loss>,
+    pub loss: Option<Losses>,
 }
 
 /// The result of asking a node to terminate.
@@ -292,6 +294,7 @@ impl Node {
         if life.init.status().is_some() {
             return Ok(Vec::new());
         }
+        debug!(node = %self.spec.name, "killing");
         let processes = life.scope.processes().map_err(failed)?;
         life.end(self.disk.as_ref()).map_err(failed)?;
         match processes.iter().find(|process| is_alive(process.pid)) {
@@ -449,6 +452,13 @@ impl Node {
         }
     }
 
+    /// Returns the pid of the node's init, if it runs.
+    pub fn init(&self) -> Option<Pid> {
+        let current = self.current.lock();
+        let init = &current.as_ref()?.init;
+        init.status().is_none().then(|| init.pid())
+    }
+
     /// Returns the node's exit, if it was started and has exited.
     pub fn exit(&self) -> Option<NodeExit> {
         let current = self.current.lock();
@@ -475,6 +485,7 @@ impl Node {
         limits: &NodeLimits,
         uptime: Uptime,
     ) -> io::Result<Life> {
+        debug!(node = %self.spec.name, ?begin, "starting");
         fs::create_dir_all(&self.spec.data_dir)?;
         fs::create_dir_all(&self.spec.log_dir)?;
         let (logs, stdout, stderr) = Logs::open(&self.spec.log_dir)?;
@@ -559,6 +570,7 @@ impl Node {
         let exit_count = Arc::clone(&self.exit_count);
         move |status| {
             if !is_expected.load(Ordering::SeqCst) {
+                debug!(%node, %status, "an unexpected exit");
                 exit_count.fetch_add(1, Ordering::SeqCst);
                 on_exit(NodeExit {
                     node,

@@ -13,6 +13,7 @@ use nix::sys::signal::Signal;
 use nix::sys::stat;
 use nix::sys::wait::waitpid;
 use nix::unistd::{chdir, getcwd, geteuid, getpid, sethostname, setsid, write};
+use tracing::debug;
 
 use crate::disk::mount::attach;
 use crate::error::{CallContext, SystemCall};
@@ -104,6 +105,7 @@ pub(crate) fn run(args: &[OsString]) -> Result<u8, StageError> {
         true => None,
         false => Some(inherited(parse_fd(Some(disk))?)?),
     };
+    let _named = tracing::debug_span!("node", name = %name.display()).entered();
     close_at_exec_from(3);
     // Detach from the terminal. The controller handles Ctrl-C.
     setsid().call("begin a session")?;
@@ -196,6 +198,7 @@ fn set_up_namespaces(name: &str) -> Result<(), SystemCall> {
 /// leaves this namespace when its last process exits.
 fn enter_disk(mount: OwnedFd) -> Result<(), SystemCall> {
     let folder = getcwd().call("find the data folder")?;
+    debug!(folder = %folder.display(), "attaching the disk");
     attach(mount, &folder)?;
     chdir(&folder).call("go to the node's disk")
 }

@@ -8,6 +8,7 @@ use std::process::{Child, Command};
 use nix::sys::signal::{SigSet, SigmaskHow, Signal, kill, sigprocmask};
 use nix::sys::wait::{WaitPidFlag, WaitStatus, waitpid};
 use nix::unistd::Pid;
+use tracing::debug;
 
 use crate::process::hold;
 
@@ -60,6 +61,7 @@ pub(crate) fn run(
         if begin == Begin::Stopped {
             hold::leave_stopped(pid)?;
         }
+        debug!(%pid, program = %program.get_program().display(), "started");
         running.push(pid);
     }
     let (mut first_code, mut is_terminating) = (None, false);
@@ -113,6 +115,7 @@ fn reap(running: &mut Vec<Pid>) -> nix::Result<Option<u8>> {
                     continue;
                 };
                 if let Some(at) = running.iter().position(|program| *program == pid) {
+                    debug!(%pid, code, "a program has exited");
                     running.remove(at);
                     first_code.get_or_insert(code);
                 }

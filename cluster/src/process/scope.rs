@@ -15,6 +15,7 @@ use procfs::FromRead;
 use procfs::process::Stat;
 
 use crate::mode::Mode;
+use crate::trace::OrWarn;
 
 /// How long all processes of a node may take to stop.
 const STOP_LIMIT: Duration = Duration::from_secs(5);
@@ -138,7 +139,7 @@ impl Scope {
     /// Kills every process but the init. Stops them first, so that none can fork in the meantime.
     pub fn kill_all(&self) -> io::Result<()> {
         // Kill even those that did not stop.
-        let _ = self.stop_all();
+        self.stop_all().or_warn("stop processes before a kill");
         for process in self.processes()? {
             send(process.pid, Signal::SIGKILL)?;
         }

@@ -24,17 +24,20 @@ use std::sync::{Arc, OnceLock};
 use std::thread;
 use std::time::Duration;
 
+use basics::{Context, Error, Result};
 use faults::{Clocks as _, Limits as _, Target as _, Unavailable};
 use nix::fcntl::{FcntlArg, OFlag, fcntl};
 use nix::unistd::{User as Account, geteuid, setsid};
 use parking_lot::Mutex;
 use serde::Serialize;
 use serde_json::Value as Json;
+use tracing::debug;
 
 use super::ledger::{self, Ledger, Note, TOKEN};
-use super::wire::PIECE_BYTES_MAX;
-use super::wire::SILENCE_LIMIT;
-use super::wire::{AgentMessage, Ask, Bytes, Examined, Hello, Limited, Request, Tail, to_json};
+use super::wire::{
+    AgentMessage, Ask, Bytes, Examined, Hello, Limited, PIECE_BYTES_MAX, Request, SILENCE_LIMIT,
+    Tail, to_json,
+};
 use super::{command, duplicates, leftovers, netem};
 use crate::cluster::Cluster;
 use crate::error::CallContext;
@@ -176,7 +179,7 @@ impl Agent {
             }
             in_flight.retain(|thread| !thread.is_finished());
             if in_flight.len() >= REQUESTS_MAX {
-                answer::<()>(id, Err("too many requests at once".to_owned()));
+                answer::<()>(id, Err(Error::failed("too many requests at once")));
                 continue;
             }
             let agent = Arc::clone(self);
@@ -185,7 +188,10 @@ impl Agent {
                 .spawn(move || agent.work(id, ask))
             {
                 Ok(thread) => in_flight.push(thread),
-                Err(error) => answer::<()>(id, Err(format!("failed to start a thread: {error}"))),
+                Err(error) => answer::<()>(
+                    id,
+                    Err(Error::failed(format!("failed to start a thread: {error}"))),
+                ),
             }
         };
         for thread in in_flight {
@@ -196,19 +202,20 @@ impl Agent {
     }
 
     fn work(&self, id: u64, ask: Ask) {
+        // The logs are fetched several times a second.
+        if !matches!(ask, Ask::Tail { .. }) {
+            debug!(id, request = <&str>::from(&ask), "working");
+        }
         match ask {
             Ask::Trace { role, filter } => {
                 let started = send_trace(&role, &filter);
-                answer(id, started.map_err(|error| error.to_string()));
+                answer(id, started.map_err(Error::failed));
             }
             Ask::Examine => answer(id, Ok(self.examine())),
             Ask::Sources { peers } => answer(id, sources(&peers)),
             Ask::Meet => {
                 let port = serve_token(self.token.clone());
-                answer(
-                    id,
-                    port.map_err(|error| format!("failed to listen: {error}")),
-                );
+                answer(id, port.or_failed("failed to listen"));
             }
             Ask::Launch(launch) => answer(id, self.launch(*launch)),
             Ask::Kill => answer(id, self.on(|node, name| node.kill(name))),
@@ -222,7 +229,7 @@ impl Agent {
                 id,
                 self.node().and_then(|node| {
                     let shown = node.cluster.limit(&node.name, resource, amount);
-                    let shown = shown.map_err(|error| error.to_string())?;
+                    let shown = shown.map_err(Error::failed)?;
                     Ok(Limited {
                         evidence: to_json(&shown.evidence),
                         was_reached: shown.was_reached,
@@ -240,7 +247,7 @@ impl Agent {
             Ask::Counts { fault } => answer(id, Ok(self.counts(fault))),
             Ask::Reset { peers, ports } => {
                 let reset = connections::reset(&peers, &ports, self.ssh_port);
-                answer(id, reset.map_err(|error| error.to_string()));
+                answer(id, reset.map_err(Error::from));
             }
             Ask::Tail { from } => answer(id, self.tail(&from)),
             Ask::Run { words, limit_ms } => {
@@ -249,8 +256,7 @@ impl Agent {
             }
             Ask::Stop => answer(
                 id,
-                self.node()
-                    .and_then(|node| node.cluster.end().map_err(|error| error.to_string())),
+                self.node().and_then(|node| Ok(node.cluster.kill_all()?)),
             ),
             Ask::Heal => {
                 let area = self.folder.parent().unwrap_or(Path::new("/tmp"));
@@ -260,53 +266,55 @@ impl Agent {
                         .chain(leftovers::remove())
                         .collect::<Vec<_>>()
                 });
-                answer(
-                    id,
-                    healed.map_err(|error| format!("{}: {error}", area.display())),
-                );
+                answer(id, healed.or_failed(area.display()));
             }
             // Handled in `serve`.
             Ask::Leave => {}
         }
     }
 
-    fn node(&self) -> Result<&Launched, String> {
+    fn node(&self) -> Result<&Launched> {
         self.node
             .get()
-            .ok_or_else(|| "there is no node yet".to_owned())
+            .ok_or_else(|| Error::failed("there is no node yet"))
     }
 
     /// Applies `act` to the node and returns its evidence.
     fn on(
         &self,
         act: impl FnOnce(&Cluster, &str) -> Result<histories::Value, faults::TargetError>,
-    ) -> Result<Json, String> {
+    ) -> Result<Json> {
         let node = self.node()?;
-        let evidence = act(&node.cluster, &node.name).map_err(|error| error.to_string())?;
+        let evidence = act(&node.cluster, &node.name).map_err(Error::failed)?;
         Ok(to_json(&evidence))
     }
 
     /// Reserves the host. Clients of two runs would reach each other's nodes, and cuts would hit both.
-    fn claim(&self) -> Result<(), String> {
+    fn claim(&self) -> Result<()> {
         // An abstract socket name is shared by all users and released however its process exits.
         let claim = SocketAddr::from_abstract_name("whitewater-host")
             .and_then(|name| UnixDatagram::bind_addr(&name));
-        let _ = self.claim.set(claim.map_err(|error| match error.kind() {
-            io::ErrorKind::AddrInUse => "another run is using this host (hint: wait for it; the agent of a dead run leaves within a minute)".to_owned(),
-            _ => format!("failed to reserve the host: {error}"),
-        })?);
+        let claim = claim.map_err(|error| match error.kind() {
+            io::ErrorKind::AddrInUse => Error::failed("another run is using this host")
+                .with_hint("wait for it; the agent of a dead run leaves within a minute"),
+            _ => Error::failed("failed to reserve the host").with_source(error),
+        })?;
+        self.claim.get_or_init(|| claim);
         let healed = leftovers::remove().unwrap_or_default();
         healed
             .done
             .into_iter()
             .for_each(|done| send_message(&AgentMessage::Disturbance(done)));
-        healed.problems.into_iter().next().map_or(Ok(()), Err)
+        healed
+            .problems
+            .first()
+            .map_or(Ok(()), |problem| Err(Error::failed(problem)))
     }
 
-    fn note(&self, note: &Note) -> Result<(), String> {
+    fn note(&self, note: &Note) -> Result<()> {
         let mut ledger = self.ledger.lock();
         let noted = ledger.note(note);
-        noted.map_err(|error| format!("failed to write the ledger of undos: {error}"))
+        noted.or_failed("failed to write the ledger of undos")
     }
 
     fn examine(&self) -> Examined {
@@ -338,13 +346,13 @@ impl Agent {
         }
     }
 
-    fn tail(&self, from: &[u64]) -> Result<Tail, String> {
+    fn tail(&self, from: &[u64]) -> Result<Tail> {
         let logs = self.logs.get().map_or(&[][..], |logs| logs);
         let piece = |(path, from): (&PathBuf, &u64)| {
             let piece = read_from(path, *from);
-            piece.map_err(|error| format!("failed to read {}: {error}", path.display()))
+            piece.or_failed(format_args!("failed to read {}", path.display()))
         };
-        let pieces: Result<Vec<Bytes>, String> = logs.iter().zip(from).map(piece).collect();
+        let pieces: Result<Vec<Bytes>> = logs.iter().zip(from).map(piece).collect();
         Ok(Tail { pieces: pieces? })
     }
 
@@ -405,10 +413,9 @@ fn send_trace(role: &str, filter: &str) -> io::Result<()> {
 }
 
 /// Returns the source address used to reach each peer. Sends no packets.
-fn sources(peers: &[Ipv4Addr]) -> Result<Vec<Ipv4Addr>, String> {
+fn sources(peers: &[Ipv4Addr]) -> Result<Vec<Ipv4Addr>> {
     let source = |peer: &Ipv4Addr| {
-        super::tools::source_towards(*peer)
-            .map_err(|error| format!("there is no route to {peer}: {error}"))
+        super::tools::source_towards(*peer).or_failed(format_args!("there is no route to {peer}"))
     };
     peers.iter().map(source).collect()
 }
@@ -445,11 +452,16 @@ fn requests() -> Receiver<Request> {
     requests
 }
 
-fn answer<T: Serialize>(id: u64, outcome: Result<T, String>) {
-    let result = outcome.and_then(|value| {
-        serde_json::to_value(value).map_err(|error| format!("failed to answer: {error}"))
+fn answer<T: Serialize>(id: u64, outcome: Result<T>) {
+    let result =
+        outcome.and_then(|value| serde_json::to_value(value).or_failed("failed to answer"));
+    send_message(&match result {
+        Ok(value) => AgentMessage::Answer { id, value },
+        Err(error) => AgentMessage::Refusal {
+            id,
+            why: error.into(),
+        },
     });
-    send_message(&AgentMessage::Answer { id, result });
 }
 
 fn send_message(message: &AgentMessage) {

@@ -8,6 +8,7 @@ use std::sync::{Arc, OnceLock};
 use std::thread;
 use std::time::{Duration, Instant};
 
+use basics::Error;
 use faults::{Commands, Membership, Name, TargetError, Unavailable};
 use histories::Value;
 use parking_lot::Mutex;
@@ -37,7 +38,7 @@ pub struct Remote {
     /// The active rules of each node's host, kept to roll back a failed change.
     rules: Mutex<Vec<HostRules>>,
     options: OnceLock<HostOptions>,
-    examined: OnceLock<Result<Vec<Examined>, String>>,
+    examined: OnceLock<Result<Vec<Examined>, RemoteError>>,
     membership: Option<Box<dyn Membership + Send + Sync>>,
     commands: Option<Box<dyn Commands + Send + Sync>>,
     on_exit: Arc<OnceLock<ExitCallback>>,
@@ -87,7 +88,7 @@ impl Shell {
 }
 
 /// Runs `work` on each item in parallel and returns the results in order.
-fn for_each<T: Send, R: Send>(
+pub(super) fn for_each<T: Send, R: Send>(
     all: impl IntoIterator<Item = T>,
     work: impl Fn(T) -> R + Sync,
 ) -> Vec<R> {
@@ -305,13 +306,11 @@ impl Remote {
     fn examined(&self) -> Result<&[Examined], Unavailable> {
         let examine = || {
             let ask = |node: &Placed| node.session.ask(Ask::Examine, Duration::ZERO);
-            let all: Result<Vec<Examined>, RemoteError> =
-                for_each(&self.nodes, ask).into_iter().collect();
-            all.map_err(|error| error.to_string())
+            for_each(&self.nodes, ask).into_iter().collect()
         };
         let examined = self.examined.get_or_init(examine).as_deref();
         examined.map_err(|cause| Unavailable {
-            cause: cause.clone(),
+            cause: cause.to_string(),
             remedy: "`whitewater doctor --hosts …` tries each host, `whitewater doctor --docker` \
                      containers"
                 .into(),
@@ -401,11 +400,15 @@ fn map(names: &[Name], addresses: &[Ipv4Addr], sessions: &[Session]) -> Result<M
         if is_nodes(&ours, &map) {
             return Err(RemoteError::NoHost {
                 given: place.clone(),
-                why: format!(
+                why: Error::usage(format!(
                     "clients would reach it from {ours}, the address of a node, and could not be \
-                     told from that node (hint: start the run from a machine that is none of the \
-                     hosts; nodes on this machine need no --hosts)"
-                ),
+                     told from that node"
+                ))
+                .with_hint(
+                    "start the run from a machine that is none of the hosts; nodes on this \
+                     machine need no --hosts",
+                )
+                .into(),
             });
         }
         map.clients.add([ours]);

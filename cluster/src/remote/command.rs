@@ -6,6 +6,7 @@ use std::process::{Command, Stdio};
 use std::thread::{self, JoinHandle};
 use std::time::{Duration, Instant};
 
+use basics::{Context, Error, Result};
 use nix::sys::signal::{Signal, killpg};
 
 use crate::process::init::pid_of;
@@ -23,10 +24,12 @@ pub(super) fn output(
     words: &[String],
     limit: Duration,
     (name, value): (&str, &str),
-) -> Result<String, String> {
-    let (program, args) = words.split_first().ok_or("there is no command")?;
+) -> Result<String> {
+    let (program, args) = words
+        .split_first()
+        .ok_or_else(|| Error::failed("there is no command"))?;
     let path = programs::find(program);
-    let path = path.ok_or_else(|| format!("there is no program {program}"))?;
+    let path = path.ok_or_else(|| Error::failed(format!("there is no program {program}")))?;
     let mut child = Command::new(path)
         .args(args)
         .env(name, value)
@@ -35,7 +38,7 @@ pub(super) fn output(
         .stderr(Stdio::piped())
         .process_group(0)
         .spawn()
-        .map_err(|error| format!("cannot run {program}: {error}"))?;
+        .or_failed(format_args!("cannot run {program}"))?;
     let (stdout, stderr) = (reader(child.stdout.take()), reader(child.stderr.take()));
     let deadline = Instant::now() + limit;
     let status = loop {
@@ -46,10 +49,10 @@ pub(super) fn output(
                 // Kill its children too.
                 let _ = killpg(pid_of(&child), Signal::SIGKILL);
                 let _ = child.wait();
-                return Err(match outcome {
+                return Err(Error::failed(match outcome {
                     Err(error) => format!("cannot wait for {program}: {error}"),
                     Ok(_) => format!("{program} did not end within {} ms", limit.as_millis()),
-                });
+                }));
             }
         }
     };
@@ -57,7 +60,10 @@ pub(super) fn output(
     let (stdout, stderr) = (text(stdout), text(stderr));
     match status.success() {
         true => Ok(stdout),
-        false => Err(format!("{program} ended with {status}: {}", stderr.trim())),
+        false => Err(Error::failed(format!(
+            "{program} ended with {status}: {}",
+            stderr.trim()
+        ))),
     }
 }
 
@@ -90,7 +96,8 @@ mod tests {
             } else {
                 60_000
             };
-            let result = output(&words, Duration::from_millis(limit_ms), ("A", "b"));
+            let result =
+                output(&words, Duration::from_millis(limit_ms), ("A", "b")).map_err(String::from);
             match (result, expected) {
                 (Ok(result), Ok(expected)) => assert_eq!(result, expected),
                 (Err(result), Err(expected)) => assert!(result.contains(expected), "{result}"),
@@ -98,6 +105,9 @@ mod tests {
             }
         }
         let result = output(&["no-such-program".to_owned()], Duration::ZERO, ("A", "b"));
-        assert_eq!(result.unwrap_err(), "there is no program no-such-program");
+        assert_eq!(
+            result.unwrap_err().to_string(),
+            "there is no program no-such-program"
+        );
     }
 }

@@ -6,6 +6,7 @@
 use std::collections::BTreeMap;
 use std::net::Ipv4Addr;
 
+use basics::Result;
 use faults::{RuleCounts, Treatment, Unavailable};
 use serde_json::Value as Json;
 
@@ -30,8 +31,8 @@ impl Duplicates {
         table: &str,
         rules: Vec<Shaping>,
         ssh_port: Option<u16>,
-        note: impl Fn() -> Result<(), String>,
-    ) -> Result<(), String> {
+        note: impl Fn() -> Result<()>,
+    ) -> Result<()> {
         if rules == self.rules {
             return Ok(());
         }

@@ -1,10 +1,12 @@
 //! Errors of remote hosts and containers.
 
+use basics::Error;
+
 /// An error from a remote host or container.
 #[derive(Debug, Clone, thiserror::Error)]
+#[error("{}", Error::from(self.clone()))]
 pub enum RemoteError {
     /// A host argument is invalid.
-    #[error("{given:?} is no host: {why}")]
     NoHost {
         /// The argument.
         given: String,
@@ -12,10 +14,6 @@ pub enum RemoteError {
         why: String,
     },
     /// A host's address could not be resolved.
-    #[error(
-        "failed to find the address of host {host}: {why} (hint: give it as {host}=ADDRESS, the \
-         IPv4 address by which nodes and clients reach it)"
-    )]
     NoAddress {
         /// The host's name.
         host: String,
@@ -23,7 +21,6 @@ pub enum RemoteError {
         why: String,
     },
     /// ssh failed to start or to connect.
-    #[error("failed to connect to host {host} by ssh: {why} (hint: {hint})")]
     NoConnection {
         /// The host's name.
         host: String,
@@ -33,7 +30,6 @@ pub enum RemoteError {
         hint: &'static str,
     },
     /// The agent could not be copied or started.
-    #[error("failed to start an agent on {place}: {why} (hint: {hint})")]
     NoAgent {
         /// The host or container, such as `host a` or `container n1`.
         place: String,
@@ -43,7 +39,6 @@ pub enum RemoteError {
         hint: &'static str,
     },
     /// The agent reported that a request failed.
-    #[error("on {place}: {why}")]
     Refused {
         /// The host or container.
         place: String,
@@ -51,7 +46,6 @@ pub enum RemoteError {
         why: String,
     },
     /// The agent does not answer any more.
-    #[error("{place} was lost: {why}")]
     Lost {
         /// The host or container.
         place: String,
@@ -59,9 +53,6 @@ pub enum RemoteError {
         why: String,
     },
     /// A node serves on its host, and cannot be reached from here.
-    #[error(
-        "node {node} serves on {place}, but {address} cannot be reached from here: {why} (hint: {hint})"
-    )]
     Unreachable {
         /// The node's name.
         node: String,
@@ -75,10 +66,8 @@ pub enum RemoteError {
         hint: &'static str,
     },
     /// A container's agent does not answer at the container's address.
-    #[error("{0}")]
     NotMet(faults::Unavailable),
     /// No Docker engine is available.
-    #[error("there is no Docker engine to use: {why} (hint: {hint})")]
     NoEngine {
         /// The cause.
         why: String,
@@ -86,7 +75,6 @@ pub enum RemoteError {
         hint: &'static str,
     },
     /// An image cannot be used.
-    #[error("cannot use the image {image}: {why} (hint: {hint})")]
     NoImage {
         /// The image's name.
         image: String,
@@ -96,7 +84,6 @@ pub enum RemoteError {
         hint: String,
     },
     /// A `docker` command failed.
-    #[error("failed to {action}: docker said: {said}")]
     Docker {
         /// The attempted action.
         action: String,
@@ -104,6 +91,53 @@ pub enum RemoteError {
         said: String,
     },
     /// Something on this machine failed.
-    #[error("{0}")]
     Here(String),
+}
+
+impl From<RemoteError> for Error {
+    fn from(error: RemoteError) -> Self {
+        use RemoteError as E;
+        let hinted = |message: String, hint: &str| Error::failed(message).with_hint(hint);
+        match error {
+            E::NoHost { given, why } => Error::usage(format!("{given:?} is no host: {why}")),
+            E::NoAddress { host, why } => hinted(
+                format!("failed to find the address of host {host}: {why}"),
+                &format!(
+                    "give it as {host}=ADDRESS, the IPv4 address by which nodes and clients reach it"
+                ),
+            ),
+            E::NoConnection { host, why, hint } => hinted(
+                format!("failed to connect to host {host} by ssh: {why}"),
+                hint,
+            ),
+            E::NoAgent { place, why, hint } => {
+                hinted(format!("failed to start an agent on {place}: {why}"), hint)
+            }
+            E::Refused { place, why } => Error::failed(format!("on {place}: {why}")),
+            E::Lost { place, why } => Error::failed(format!("{place} was lost: {why}")),
+            E::Unreachable {
+                node,
+                place,
+                address,
+                why,
+                hint,
+            } => hinted(
+                format!(
+                    "node {node} serves on {place}, but {address} cannot be reached from here: {why}"
+                ),
+                hint,
+            ),
+            E::NotMet(why) => hinted(why.cause, &why.remedy),
+            E::NoEngine { why, hint } => {
+                hinted(format!("there is no Docker engine to use: {why}"), hint)
+            }
+            E::NoImage { image, why, hint } => {
+                hinted(format!("cannot use the image {image}: {why}"), &hint)
+            }
+            E::Docker { action, said } => {
+                Error::failed(format!("failed to {action}: docker said: {said}"))
+            }
+            E::Here(why) => Error::failed(why),
+        }
+    }
 }

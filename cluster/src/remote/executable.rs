@@ -4,6 +4,7 @@ use std::fs;
 use std::hash::{DefaultHasher, Hasher};
 use std::sync::OnceLock;
 
+use basics::{Context, Error, Result};
 use object::Endianness;
 use object::elf::FileHeader64;
 use object::read::elf::{FileHeader, ProgramHeader};
@@ -17,11 +18,11 @@ pub(super) struct Executable {
 }
 
 /// Reads the executable, once.
-pub(super) fn own() -> Result<&'static Executable, String> {
-    static OWN: OnceLock<Result<Executable, String>> = OnceLock::new();
+pub(super) fn own() -> Result<&'static Executable> {
+    static OWN: OnceLock<Result<Executable>> = OnceLock::new();
     let read = || {
-        let mut bytes = fs::read(OWN_EXECUTABLE)
-            .map_err(|error| format!("failed to read this program's own file: {error}"))?;
+        let mut bytes =
+            fs::read(OWN_EXECUTABLE).or_failed("failed to read this program's own file")?;
         strip(&mut bytes);
         let mut hasher = DefaultHasher::new();
         hasher.write(&bytes);
@@ -30,7 +31,7 @@ pub(super) fn own() -> Result<&'static Executable, String> {
             hash: hasher.finish(),
         })
     };
-    OWN.get_or_init(read).as_ref().map_err(String::clone)
+    OWN.get_or_init(read).as_ref().map_err(Error::clone)
 }
 
 /// Cuts off symbols and debug information, which follow the last segment that is loaded.

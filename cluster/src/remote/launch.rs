@@ -5,6 +5,7 @@ use std::path::PathBuf;
 use std::thread;
 use std::time::{Duration, Instant};
 
+use basics::Error;
 use faults::Name;
 
 use super::error::RemoteError;
@@ -141,13 +142,8 @@ pub(super) fn launch(
     while let Some(Err(why)) = check.map(|check| check(address)) {
         if begin.elapsed() >= limit + preparing {
             let limit_ms = all.ready_limit_ms;
-            return Err(RemoteError::Refused {
-                place: session.place.name.clone(),
-                why: format!(
-                    "node {} was not ready within {limit_ms} ms: {why}",
-                    spec.name
-                ),
-            });
+            let late = format!("node {} was not ready within {limit_ms} ms", spec.name);
+            return Err(session.refused(Error::failed(why).within(late)));
         }
         thread::sleep(REACH_POLL);
     }

@@ -13,11 +13,12 @@ use std::process::Stdio;
 use std::thread;
 use std::time::{Duration, Instant, SystemTime};
 
-use nix::errno::Errno;
+use basics::{Context, Error, Result};
 use nix::fcntl::{Flock, FlockArg};
-use nix::sys::signal::{Signal, kill};
+use nix::sys::signal::Signal;
 use nix::unistd::{Pid, geteuid};
 use serde::{Deserialize, Serialize};
+use tracing::debug;
 
 use super::netem;
 use super::wire::Healed;
@@ -137,10 +138,9 @@ pub(super) fn heal_all(area: &Path, own: &Path) -> io::Result<Vec<Healed>> {
             Ok(_lock) => all.push(apply(&folder)),
             Err(error) if error.kind() == io::ErrorKind::WouldBlock => {
                 let owner = owner(&folder).unwrap_or_default();
-                all.push(report(vec![format!(
-                    "left alone: a run is under way here{owner} (hint: an agent that loses its \
-                     controller ends by itself within a minute)"
-                )]));
+                let why = Error::failed(format!("left alone: a run is under way here{owner}"))
+                    .with_hint("an agent that loses its controller ends by itself within a minute");
+                all.push(report(vec![why.into()]));
             }
             Err(error) if error.kind() == io::ErrorKind::NotFound => {
                 if age(&folder).is_some_and(|age| age > ORPHAN_AGE) {
@@ -238,6 +238,7 @@ fn remove(folder: &Path, healed: &mut Healed) {
 }
 
 pub(super) fn undo(note: &Note, healed: &mut Healed) {
+    debug!(?note, "undoing");
     let outcome = match note {
         Note::Agent { .. } => Ok(None),
         Note::Init { pid, began } => end_init(Pid::from_raw(*pid), *began),
@@ -248,7 +249,7 @@ pub(super) fn undo(note: &Note, healed: &mut Healed) {
     };
     match outcome {
         Ok(done) => healed.done.extend(done),
-        Err(problem) => healed.problems.push(problem),
+        Err(problem) => healed.problems.push(problem.into()),
     }
 }
 
@@ -258,7 +259,7 @@ pub(super) fn began(pid: Pid) -> Option<u64> {
 }
 
 /// Signals a node's init to kill its descendants, as it does when its agent dies.
-fn end_init(pid: Pid, start_ticks: u64) -> Result<Option<String>, String> {
+fn end_init(pid: Pid, start_ticks: u64) -> Result<Option<String>> {
     if began(pid) != Some(start_ticks) || !is_alive(pid) {
         return Ok(None);
     }
@@ -274,15 +275,12 @@ fn end_init(pid: Pid, start_ticks: u64) -> Result<Option<String>, String> {
     Ok(Some(format!("ended the node with its init, process {pid}")))
 }
 
-fn send(pid: Pid, signal: Signal) -> Result<(), String> {
-    match kill(pid, signal) {
-        Ok(()) | Err(Errno::ESRCH) => Ok(()),
-        Err(error) => Err(format!("failed to end process {pid}: {error}")),
-    }
+fn send(pid: Pid, signal: Signal) -> Result<()> {
+    scope::send(pid, signal).or_failed(format_args!("failed to end process {pid}"))
 }
 
 /// Kills processes that have the token in their environment until none is left.
-fn end_processes(token: &str) -> Result<Option<String>, String> {
+fn end_processes(token: &str) -> Result<Option<String>> {
     let begin = Instant::now();
     let mut ended: Vec<Pid> = Vec::new();
     loop {
@@ -293,7 +291,9 @@ fn end_processes(token: &str) -> Result<Option<String>, String> {
         if begin.elapsed() > END_LIMIT {
             let alive: Vec<String> = alive.iter().map(Pid::to_string).collect();
             let which = alive.join(", ");
-            return Err(format!("processes {which} are still there after SIGKILL"));
+            return Err(Error::failed(format!(
+                "processes {which} are still there after SIGKILL"
+            )));
         }
         for pid in alive {
             send(pid, Signal::SIGKILL)?;
@@ -327,20 +327,20 @@ pub(super) fn token_of(pid: Pid) -> Option<String> {
 }
 
 /// Removes a table of the packet filter, if it is there.
-pub(super) fn remove_table(name: &str) -> Result<Option<String>, String> {
-    let nft = Nft::find().map_err(|unavailable| unavailable.to_string())?;
+pub(super) fn remove_table(name: &str) -> Result<Option<String>> {
+    let nft = Nft::find().map_err(|why| Error::failed(why.cause).with_hint(why.remedy))?;
     let run = |args: &[&str]| {
         let mut command = nft.command();
         let output = command.args(args).stdin(Stdio::null()).output();
-        let output = output.map_err(|error| format!("failed to run nft: {error}"))?;
+        let output = output.or_failed("failed to run nft")?;
         if output.status.success() {
             return Ok(String::from_utf8_lossy(&output.stdout).into_owned());
         }
         let message = String::from_utf8_lossy(&output.stderr);
         let message = message.lines().next().unwrap_or_default().to_owned();
-        Err(format!(
+        Err(Error::failed(format!(
             "failed to remove the table {name}: nft said: {message}"
-        ))
+        )))
     };
     let wanted = format!("table {name}");
     if !run(&["list", "tables"])?.lines().any(|line| line == wanted) {
@@ -416,7 +416,7 @@ mod tests {
         let mut sleep = child("nobody");
         let pid = Pid::from_raw(sleep.id().cast_signed());
         let began = began(pid).unwrap();
-        assert_eq!(end_init(pid, began + 1), Ok(None));
+        assert_eq!(end_init(pid, began + 1).unwrap(), None);
         assert!(is_alive(pid));
         assert!(end_init(pid, began).unwrap().is_some());
         sleep.wait().unwrap();

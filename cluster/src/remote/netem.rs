@@ -18,6 +18,7 @@ use faults::{Checksums, RuleCounts, Treatment, Unavailable};
 use self::lane::{Lane, Traffic};
 use super::tools::{run, try_apart};
 use super::wire::Shaping;
+use basics::{Error, Result};
 
 /// The handle by which our queueing discipline is recognised.
 const ROOT: &str = "5757:";
@@ -64,8 +65,8 @@ impl Netem {
         &mut self,
         rules: Vec<Shaping>,
         ssh_port: Option<u16>,
-        note: impl Fn(&str) -> Result<(), String>,
-    ) -> Result<(), String> {
+        note: impl Fn(&str) -> Result<()>,
+    ) -> Result<()> {
         if rules == self.rules {
             return Ok(());
         }
@@ -117,11 +118,7 @@ impl Netem {
         self.trees.keys().all(has_ours)
     }
 
-    fn update(
-        &mut self,
-        ssh_port: Option<u16>,
-        note: impl Fn(&str) -> Result<(), String>,
-    ) -> Result<(), String> {
+    fn update(&mut self, ssh_port: Option<u16>, note: impl Fn(&str) -> Result<()>) -> Result<()> {
         let listed = qdiscs();
         let all_peers: BTreeSet<_> = self.rules.iter().flat_map(|rule| &rule.peers).collect();
         let mut peers: BTreeMap<String, Vec<Ipv4Addr>> = BTreeMap::new();
@@ -145,7 +142,7 @@ impl Netem {
     }
 
     /// Removes all rules, and with them the packets that are held.
-    fn clear(&mut self) -> Result<(), String> {
+    fn clear(&mut self) -> Result<()> {
         self.retired = self.counts();
         self.rules.clear();
         while let Some((device, _)) = self.trees.pop_first() {
@@ -306,7 +303,7 @@ pub(super) fn devices() -> BTreeSet<String> {
 }
 
 /// Removes our queueing discipline from a device. Returns a message if it had one.
-pub(super) fn remove(device: &str) -> Result<Option<String>, String> {
+pub(super) fn remove(device: &str) -> Result<Option<String>> {
     if !devices().contains(device) {
         return Ok(None);
     }
@@ -319,14 +316,14 @@ pub(super) fn remove(device: &str) -> Result<Option<String>, String> {
 }
 
 /// Refuses a device that its administrator has configured. The kernel's defaults have handle 0.
-fn check_is_free(listed: &[Qdisc], device: &str) -> Result<(), String> {
+fn check_is_free(listed: &[Qdisc], device: &str) -> Result<()> {
     let is_own = |it: &&Qdisc| it.device == device && it.parent.is_none() && it.handle != "0:";
     match listed.iter().find(is_own) {
         None => Ok(()),
-        Some(Qdisc { kind, .. }) => Err(format!(
-            "{device} has its own queueing discipline, {kind}, which this fault would replace \
-             (hint: `tc qdisc delete dev {device} root` removes it)"
-        )),
+        Some(Qdisc { kind, .. }) => Err(Error::failed(format!(
+            "{device} has its own queueing discipline, {kind}, which this fault would replace"
+        ))
+        .with_hint(format!("`tc qdisc delete dev {device} root` removes it"))),
     }
 }
 
@@ -345,7 +342,7 @@ fn traffic(listed: &[Qdisc], device: &str, class: u32) -> Traffic {
     netem.map(|qdisc| qdisc.traffic).unwrap_or_default()
 }
 
-fn device_towards(peer: Ipv4Addr) -> Result<String, String> {
+fn device_towards(peer: Ipv4Addr) -> Result<String> {
     let route = run("ip", &["route", "get", &peer.to_string()], "")?;
     let device = route
         .split_whitespace()
@@ -353,7 +350,7 @@ fn device_towards(peer: Ipv4Addr) -> Result<String, String> {
         .nth(1);
     device
         .map(str::to_owned)
-        .ok_or_else(|| format!("there is no route to {peer}"))
+        .ok_or_else(|| Error::failed(format!("there is no route to {peer}")))
 }
 
 /// Reads the text form, because `tc -json` prints invalid JSON if any device has, say, an hfsc.

@@ -8,6 +8,8 @@ use std::sync::mpsc::{Receiver, RecvTimeoutError, channel};
 use std::thread;
 use std::time::{Duration, Instant};
 
+use basics::Error;
+
 use super::session::{LEAVE_LIMIT, OnExit, POLL, Place, Session, Shared, end};
 use super::wire::{AgentMessage, Ask, Hello};
 use crate::trace::{self, OrWarn};
@@ -119,7 +121,8 @@ fn read(
     let mut early = Some(sender);
     for line in BufReader::new(stdout).lines().map_while(Result::ok) {
         match serde_json::from_str(&line).ok() {
-            Some(AgentMessage::Answer { id, result }) => shared.answered(id, result),
+            Some(AgentMessage::Answer { id, value }) => shared.answered(id, Ok(value)),
+            Some(AgentMessage::Refusal { id, why }) => shared.answered(id, Err(Error::failed(why))),
             Some(AgentMessage::Exit(exit)) => on_exit(exit),
             Some(AgentMessage::Disturbance(text)) => shared.note(Instant::now(), text),
             Some(AgentMessage::Trace(line)) => trace::write_line((line + "\n").as_bytes()),

@@ -9,6 +9,7 @@ use std::sync::mpsc::{RecvTimeoutError, SyncSender, sync_channel};
 use std::thread;
 use std::time::{Duration, Instant};
 
+use basics::{Context, Error, Result};
 use parking_lot::Mutex;
 use serde::de::DeserializeOwned;
 use serde_json::Value as Json;
@@ -81,7 +82,7 @@ pub(super) struct Shared {
 }
 
 /// Where an answer goes.
-type Waiter = SyncSender<Result<Json, String>>;
+type Waiter = SyncSender<Result<Json>>;
 
 /// Called when a node exits unexpectedly.
 pub(super) type OnExit = Box<dyn Fn(Exit) + Send>;
@@ -133,14 +134,12 @@ impl Session {
         }
         let limit = ANSWER_LIMIT + extra;
         match receiver.recv_timeout(limit) {
-            Ok(Ok(json)) => serde_json::from_value(json).map_err(|error| RemoteError::Refused {
-                place: self.place.name.clone(),
-                why: format!("its agent sent an invalid answer: {error}"),
-            }),
-            Ok(Err(why)) => Err(RemoteError::Refused {
-                place: self.place.name.clone(),
-                why,
-            }),
+            Ok(answer) => {
+                let read = |json| {
+                    serde_json::from_value(json).or_failed("its agent sent an invalid answer")
+                };
+                answer.and_then(read).map_err(|error| self.refused(error))
+            }
             Err(RecvTimeoutError::Disconnected) => Err(self.lost_error()),
             Err(RecvTimeoutError::Timeout) => {
                 self.shared
@@ -192,14 +191,16 @@ impl Session {
         if problems.is_empty() {
             return Ok(());
         }
-        Err(RemoteError::Refused {
+        let left = Error::failed(problems.join("; ")).within("not everything could be undone");
+        Err(self.refused(left.with_hint(format!("`{}`", self.place.heal))))
+    }
+
+    /// Returns an error that occurred at the agent's place.
+    pub fn refused(&self, why: Error) -> RemoteError {
+        RemoteError::Refused {
             place: self.place.name.clone(),
-            why: format!(
-                "not everything could be undone: {} (hint: `{}`)",
-                problems.join("; "),
-                self.place.heal
-            ),
-        })
+            why: why.into(),
+        }
     }
 
     /// Closes the connection, which makes the agent exit.
@@ -255,7 +256,7 @@ impl Shared {
         self.disturbances.lock().push((at, text));
     }
 
-    pub fn answered(&self, id: u64, result: Result<Json, String>) {
+    pub fn answered(&self, id: u64, result: Result<Json>) {
         let waiting = match &mut *self.waiting.lock() {
             Some(waiting) => waiting.remove(&id),
             None => None,
@@ -279,6 +280,7 @@ impl Shared {
 
     /// Marks the host as lost. Only the first reason is kept.
     fn lose(&self, why: String) {
+        tracing::debug!(why, "a connection is over");
         self.lost.lock().get_or_insert(why);
     }
 

@@ -5,6 +5,8 @@ use std::process::Command;
 use std::sync::mpsc::{RecvTimeoutError, sync_channel};
 use std::time::{Duration, Instant};
 
+use tracing::debug;
+
 use super::error::RemoteError;
 use super::executable;
 use super::host::{login, no_ssh};
@@ -64,7 +66,7 @@ const SUDO: &str = "sudo -n env SSH_CONNECTION=\"$SSH_CONNECTION\" TMPDIR=\"$TMP
 
 /// Connects, sends this executable unless the host has it, and starts it as an agent there.
 pub(super) fn open(host: &str, on_exit: OnExit) -> Result<Session, RemoteError> {
-    let executable = executable::own().map_err(RemoteError::Here)?;
+    let executable = executable::own().map_err(|error| RemoteError::Here(error.into()))?;
     let script = SCRIPT.replace("SIZE", &executable.bytes.len().to_string());
     let script = script
         .replace("HASH", &format!("{:016x}", executable.hash))
@@ -74,9 +76,11 @@ pub(super) fn open(host: &str, on_exit: OnExit) -> Result<Session, RemoteError> 
     command
         .args(OPTIONS)
         .args(["--", login(host), &format!("exec {sudo}sh -c '{script}'")]);
+    debug!(host, "connecting");
     let opening = Opening::start(&mut command, on_exit).map_err(|error| no_ssh(host, &error))?;
     let mut ssh = Ssh { host, opening };
     let (is_cached, folder) = ssh.await_greeting()?;
+    debug!(host, is_cached, "starting the agent");
     let hello = ssh.send(if is_cached { &[] } else { &executable.bytes })?;
     let place = Place::host(host);
     let served = ssh.opening.serve(place, folder, hello);

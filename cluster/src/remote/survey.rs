@@ -1,10 +1,10 @@
 //! Examines the hosts' capabilities and removes the leftovers of dead runs.
 
-use std::thread;
 use std::time::Duration;
 
 use faults::Unavailable;
 
+use super::cluster::for_each;
 use super::error::RemoteError;
 use super::host::Host;
 use super::session::Session;
@@ -74,16 +74,5 @@ fn on_each<R: Send>(
         session.leave()?;
         Ok(answer)
     };
-    thread::scope(|scope| {
-        let on_one = &on_one;
-        let threads: Vec<_> = hosts
-            .iter()
-            .map(|host| scope.spawn(move || on_one(host)))
-            .collect();
-        let joined = threads.into_iter().map(|thread| match thread.join() {
-            Ok(outcome) => outcome,
-            Err(panic) => std::panic::resume_unwind(panic),
-        });
-        joined.collect()
-    })
+    for_each(hosts, on_one)
 }

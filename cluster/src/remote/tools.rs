@@ -5,20 +5,23 @@ use std::net::{Ipv4Addr, UdpSocket};
 use std::process::{Command, Stdio};
 use std::sync::Arc;
 
+use basics::{Context, Error, Result};
+use tracing::debug;
+
 use crate::network::entrance::Entrance;
 use crate::network::namespace;
 use crate::programs;
 
 /// Runs `trial` in a network namespace of its own, which ends with it.
-pub(super) fn try_apart(trial: impl FnOnce() -> Result<(), String> + Send) -> Result<(), String> {
-    namespace::create()
-        .and_then(|namespace| Entrance::to(Arc::new(namespace)).run(trial))
-        .unwrap_or_else(|error| Err(error.to_string()))
+pub(super) fn try_apart(trial: impl FnOnce() -> Result<()> + Send) -> Result<()> {
+    Entrance::to(Arc::new(namespace::create()?)).run(trial)?
 }
 
 /// Returns the program's output, or the first line of its error.
-pub(super) fn run(program: &str, args: &[&str], input: &str) -> Result<String, String> {
-    let path = programs::find(program).ok_or_else(|| format!("there is no program {program}"))?;
+pub(super) fn run(program: &str, args: &[&str], input: &str) -> Result<String> {
+    let path = programs::find(program)
+        .ok_or_else(|| Error::failed(format!("there is no program {program}")))?;
+    debug!(program, ?args, "running");
     let child = Command::new(path)
         .args(args)
         .stdin(Stdio::piped())
@@ -33,17 +36,17 @@ pub(super) fn run(program: &str, args: &[&str], input: &str) -> Result<String, S
             .map(|mut stdin| stdin.write_all(input.as_bytes()));
         child.wait_with_output()
     });
-    match output.map_err(|error| format!("cannot run {program}: {error}"))? {
+    match output.or_failed(format_args!("cannot run {program}"))? {
         output if output.status.success() => {
             Ok(String::from_utf8_lossy(&output.stdout).into_owned())
         }
-        output => Err(format!(
+        output => Err(Error::failed(format!(
             "{program} said: {}",
             String::from_utf8_lossy(&output.stderr)
                 .lines()
                 .next()
                 .unwrap_or_default()
-        )),
+        ))),
     }
 }
 

@@ -19,7 +19,7 @@ pub(super) const PIECE_BYTES_MAX: u64 = 256 << 10;
 pub(super) const SILENCE_LIMIT: Duration = Duration::from_secs(60);
 
 /// A request to an agent. Each is answered once, in order of completion.
-#[derive(Debug, Serialize, Deserialize)]
+#[derive(Debug, Serialize, Deserialize, strum::IntoStaticStr)]
 #[serde(rename_all = "kebab-case")]
 pub(super) enum Ask {
     /// Starts tracing with this filter, under this role. The lines come as [`AgentMessage::Trace`].
@@ -92,10 +92,9 @@ pub(super) enum AgentMessage {
     /// The first message.
     Hello(Hello),
     /// The answer to a request.
-    Answer {
-        id: u64,
-        result: Result<Json, String>,
-    },
+    Answer { id: u64, value: Json },
+    /// A request failed.
+    Refusal { id: u64, why: String },
     /// The node exited unexpectedly.
     Exit(Exit),
     /// Something other than a fault disturbed the host.

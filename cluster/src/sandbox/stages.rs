@@ -6,6 +6,7 @@ use std::process::Command;
 use nix::sys::signal::{SigHandler, Signal, signal};
 use nix::sys::wait::waitpid;
 use nix::unistd::sethostname;
+use tracing::debug;
 
 use crate::error::{CallContext, SystemCall};
 use crate::network::links;
@@ -20,6 +21,7 @@ pub(crate) fn unshared(name: &OsStr, args: &[OsString]) -> Result<u8, StageError
     let parent = ChildEnd::inherited(parse_fd(args.first())?)?;
     parent.tie(Signal::SIGKILL)?;
     set_interrupts(SigHandler::SigIgn)?;
+    debug!("creating the namespaces");
     unshare_all()?;
     // Entering a user namespace changes credentials, which may clear the parent-death signal.
     parent.tie(Signal::SIGKILL)?;

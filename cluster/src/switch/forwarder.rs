@@ -74,7 +74,7 @@ impl Forwarder {
                 Ok(count) => &events[..count],
                 Err(Errno::EINTR) => continue,
                 // The descriptors are ours and stay open, so nothing else can be wrong.
-                Err(_) => return,
+                Err(error) => return tracing::error!(%error, "the switch stops"),
             };
             for event in ready {
                 match (event.data(), usize::try_from(event.data())) {

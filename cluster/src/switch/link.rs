@@ -37,24 +37,14 @@ pub struct LinkCounts {
 }
 
 /// Why a packet is not forwarded.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, strum::Display)]
+#[strum(serialize_all = "lowercase")]
 pub(super) enum Dropped {
     Cut,
     Refused,
     Lost,
+    #[strum(to_string = "queue full")]
     QueueFull,
-}
-
-impl Dropped {
-    /// Returns a short label.
-    pub fn name(self) -> &'static str {
-        match self {
-            Dropped::Cut => "cut",
-            Dropped::Refused => "refused",
-            Dropped::Lost => "lost",
-            Dropped::QueueFull => "queue full",
-        }
-    }
 }
 
 /// A scheduled transmission of a packet or a duplicate.

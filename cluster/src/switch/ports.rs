@@ -78,7 +78,7 @@ impl Output for Sending<'_> {
     fn dropped(&mut self, from: usize, to: usize, frame: &[u8], why: Dropped) {
         if let Some(capture) = &mut self.capture {
             let names = &self.shared.names;
-            let comment = format!("{} {} to {}", why.name(), names[from], names[to]);
+            let comment = format!("{why} {} to {}", names[from], names[to]);
             capture.add(Interface::Dropped, self.now_ns, frame, &comment);
         }
     }

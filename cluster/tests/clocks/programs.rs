@@ -92,7 +92,7 @@ fn skip<T>(what: &str, why: &str) -> Option<T> {
         why.trim().lines().next().unwrap_or_default()
     );
     assert!(
-        std::env::var_os("CI").is_none() || !why.starts_with("cc"),
+        std::env::var_os("WHITEWATER_NO_SKIPS").is_none() || !why.starts_with("cc"),
         "{what}: {why}"
     );
     None

@@ -6,6 +6,8 @@ use std::net::Ipv4Addr;
 use std::path::Path;
 use std::process::{Child, Command, Stdio};
 
+use basics::{Context, Error, Result};
+
 use super::Agent;
 use crate::programs;
 use crate::remote::ledger::TOKEN;
@@ -18,20 +20,16 @@ pub(super) struct Capture(Child);
 
 impl Capture {
     /// Captures the packets to and from these peers, except those of ssh. Returns once it listens.
-    pub fn start(
-        agent: &Agent,
-        file: &Path,
-        frame_bytes: u32,
-        peers: &[Ipv4Addr],
-    ) -> Result<Self, String> {
-        let failed = |error| format!("failed to start tcpdump: {error}");
+    pub fn start(agent: &Agent, file: &Path, frame_bytes: u32, peers: &[Ipv4Addr]) -> Result<Self> {
+        const FAILED: &str = "failed to start tcpdump";
         let hosts: Vec<String> = peers.iter().map(|peer| format!("host {peer}")).collect();
         let filter = format!(
             "({}) and not tcp port {}",
             hosts.join(" or "),
             agent.ssh_port.unwrap_or(0)
         );
-        let program = programs::find("tcpdump").ok_or("--pcap needs the program tcpdump there")?;
+        let program = programs::find("tcpdump")
+            .ok_or_else(|| Error::failed("--pcap needs the program tcpdump there"))?;
         let child = Command::new(program)
             .args(["-i", "any", "-p", "-U", "--immediate-mode", "-w", "-"])
             .args([
@@ -43,10 +41,10 @@ impl Capture {
             ])
             .env(TOKEN, &agent.token)
             .stdin(Stdio::null())
-            .stdout(File::create(file).map_err(failed)?)
+            .stdout(File::create(file).or_failed(FAILED)?)
             .stderr(Stdio::piped())
             .spawn();
-        let mut capture = Capture(child.map_err(failed)?);
+        let mut capture = Capture(child.or_failed(FAILED)?);
         let mut messages = Vec::new();
         let mut lines = capture
             .0
@@ -59,7 +57,10 @@ impl Capture {
         });
         match listens {
             true => Ok(capture),
-            false => Err(format!("failed to capture packets: {}", messages.join(" "))),
+            false => Err(Error::failed(format!(
+                "failed to capture packets: {}",
+                messages.join(" ")
+            ))),
         }
     }
 }

@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
+use basics::{Error, Result};
 use faults::{Rule, RuleCounts, Treatment, Unavailable};
 
 use super::{Agent, send_message};
@@ -13,6 +14,7 @@ use crate::remote::duplicates::{self, Duplicates};
 use crate::remote::ledger::{self, Note};
 use crate::remote::netem::Netem;
 use crate::remote::wire::{AgentMessage, Cut, HostRules};
+use crate::trace::OrWarn;
 
 /// The rules in force.
 #[derive(Default)]
@@ -32,7 +34,7 @@ impl Agent {
         self.filter(&mut self.network.lock()).map(drop)
     }
 
-    pub(super) fn set_rules(&self, mut rules: HostRules) -> Result<(), String> {
+    pub(super) fn set_rules(&self, mut rules: HostRules) -> Result<()> {
         let network = &mut *self.network.lock();
         self.verify(network);
         rules
@@ -49,10 +51,8 @@ impl Agent {
                 .collect();
             let filter = self
                 .filter(network)
-                .map_err(|unavailable| unavailable.to_string())?;
-            filter
-                .set_rules(&placed)
-                .map_err(|error| error.to_string())?;
+                .map_err(|why| Error::failed(why.cause).with_hint(why.remedy))?;
+            filter.set_rules(&placed).map_err(Error::failed)?;
             network.cuts = rules.cuts;
         }
         let shapings = rules.shapings.into_iter();
@@ -96,7 +96,7 @@ impl Agent {
             .is_some()
         {
             // If parts of the table stay, the next cut fails and says why.
-            let _ = ledger::remove_table(&self.table().name);
+            ledger::remove_table(&self.table().name).or_warn("remove a table");
             ended.extend(network.cuts.drain(..).map(|cut| cut.fault));
         }
         for fault in ended
@@ -134,8 +134,8 @@ impl Agent {
                 false => "install it there (Debian, Ubuntu, Fedora: package nftables)".into(),
             },
         })?;
-        let unavailable = |cause| Unavailable {
-            cause,
+        let unavailable = |cause: Error| Unavailable {
+            cause: cause.into(),
             remedy: "a kernel with nf_tables, and a program nft that is as new".into(),
         };
         self.note(&Note::Table {
@@ -143,7 +143,7 @@ impl Agent {
         })
         .map_err(unavailable)?;
         Bridge::start_in(self.table(), nft, Entrance::plain())
-            .map_err(|error| unavailable(error.to_string()))
+            .map_err(|error| unavailable(error.into()))
     }
 }
 

@@ -1,31 +1,31 @@
 //! The agent's node: its folders, its start and its disk.
 
 use std::fs;
-use std::io;
 use std::os::unix::fs::chown;
 use std::path::Path;
 use std::sync::Arc;
 
+use basics::{Context, Error, Result};
 use faults::{Disks as _, Target as _};
-use nix::unistd::{Pid, Uid, User as Account};
+use nix::unistd::{Uid, User as Account};
 use serde_json::Value as Json;
 
 use super::capture::Capture;
 use super::{Agent, Launched, send_message};
-use crate::cluster::{Cluster, ClusterSpec, Teardown};
+use crate::cluster::{Cluster, ClusterOptions, ClusterSpec};
 use crate::exit::NodeExit;
 use crate::network::{Addresses, NetworkSpec};
 use crate::node::spec::{NodeCommand, NodeSpec, Readiness, User};
 use crate::process::bundled::is_bundled;
+use crate::programs;
 use crate::remote::ledger::{self, Note, TOKEN};
-use crate::remote::wire::{self, AgentMessage, DiskRequest, Exit, Launch, to_json};
-use crate::{doctor, programs};
+use crate::remote::wire::{self, AgentMessage, DiskRequest, Exit, Launch};
 
 impl Agent {
-    pub(super) fn launch(&self, launch: Launch) -> Result<(), String> {
+    pub(super) fn launch(&self, launch: Launch) -> Result<()> {
         let name: faults::Name = launch.name.as_str().into();
         let given = [(Arc::clone(&name), launch.address)];
-        let addresses = Addresses::given(&given).map_err(|error| error.to_string())?;
+        let addresses = Addresses::given(&given)?;
         let user = launch.user.as_deref().map(user_of).transpose()?;
         // The ledger is applied in reverse, so processes are killed before their folder is removed.
         self.create_data_dir(&launch)?;
@@ -47,10 +47,11 @@ impl Agent {
             *self.capture.lock() = Some(Capture::start(self, &file, *frame_bytes, peers)?);
             logs.push(file);
         }
-        let teardown = Teardown::from([(Arc::clone(&name), commands(launch.teardown)?)]);
-        let disks = match launch.disk_faults {
-            true => doctor::try_disks(),
-            false => Err(crate::cluster::no_disks()),
+        let options = ClusterOptions {
+            teardown: [(Arc::clone(&name), commands(launch.teardown)?)].into(),
+            ordered_disks: launch.ordered_disk,
+            is_agent: true,
+            ..ClusterOptions::default()
         };
         // A second launch is refused below.
         let _ = self.logs.set(logs);
@@ -70,31 +71,27 @@ impl Agent {
             ready_limit_ms: launch.ready_limit_ms,
             on_exit: Arc::new(|exit: NodeExit| send_message(&AgentMessage::Exit(Exit::of(&exit)))),
         };
-        let cluster =
-            Cluster::start_on(spec, teardown, disks).map_err(|error| error.to_string())?;
-        if launch.ordered_disk {
-            cluster.order_disks();
-        }
+        let cluster = Cluster::start_with(spec, options)?;
         let launched = Launched {
             name: launch.name,
             cluster,
         };
         // A second node is dropped here, which stops it.
         let launched = self.node.set(launched);
-        launched.map_err(|_| "there is a node already".to_owned())?;
-        let init = self.on(|node, name| node.start(name))?;
-        self.note_init(&wire::from_json(&init))
+        launched.map_err(|_| Error::failed("there is a node already"))?;
+        self.note_init()
     }
 
     /// Resolves a command's program and adds the agent's token to its environment.
-    fn command(&self, command: wire::Command, user: Option<User>) -> Result<NodeCommand, String> {
+    fn command(&self, command: wire::Command, user: Option<User>) -> Result<NodeCommand> {
         let mut found = NodeCommand::own(command.args.into_iter().map(Into::into));
         let names = &command.programs;
         if !names.is_empty() {
             let mut programs = names.iter().filter_map(|name| programs::find(name));
             let program = programs.next();
-            found.program =
-                program.ok_or_else(|| format!("there is no program {}", names.join(" or ")))?;
+            found.program = program.ok_or_else(|| {
+                Error::failed(format!("there is no program {}", names.join(" or ")))
+            })?;
         }
         let token = (TOKEN.to_owned(), self.token.clone());
         let env = command.env.into_iter().chain([token]);
@@ -105,37 +102,34 @@ impl Agent {
         Ok(found)
     }
 
-    pub(super) fn start(&self) -> Result<Json, String> {
-        let node = self.node()?;
-        let evidence = node
-            .cluster
-            .start(&node.name)
-            .map_err(|error| error.to_string())?;
-        self.note_init(&evidence)?;
-        Ok(to_json(&evidence))
+    pub(super) fn start(&self) -> Result<Json> {
+        let evidence = self.on(|node, name| node.start(name))?;
+        self.note_init()?;
+        Ok(evidence)
     }
 
     /// Records the node's init process, whose PID is known only once it runs. Until then the token,
     /// which was recorded earlier, identifies it.
-    fn note_init(&self, evidence: &histories::Value) -> Result<(), String> {
-        let pid = evidence.get("init").and_then(histories::Value::as_int);
-        let Some(pid) = pid.and_then(|pid| i32::try_from(pid).ok()) else {
+    fn note_init(&self) -> Result<()> {
+        let node = self.node()?;
+        let Some(init) = node.cluster.node(&node.name)?.init() else {
             return Ok(());
         };
-        match ledger::began(Pid::from_raw(pid)) {
+        let pid = init.as_raw();
+        match ledger::began(init) {
             Some(began) => self.note(&Note::Init { pid, began }),
             None => Ok(()),
         }
     }
 
     /// Creates a data folder outside the agent's own. It must be new, since it may be removed later.
-    fn create_data_dir(&self, launch: &Launch) -> Result<(), String> {
+    fn create_data_dir(&self, launch: &Launch) -> Result<()> {
         let Some(folder) = &launch.data_home else {
             return Ok(());
         };
         let created = fs::create_dir_all(folder.parent().unwrap_or(folder))
             .and_then(|()| fs::create_dir(folder));
-        created.map_err(|error| format!("failed to create {}: {error}", folder.display()))?;
+        created.or_failed(format_args!("failed to create {}", folder.display()))?;
         match launch.keep_data {
             true => Ok(()),
             false => self.note(&Note::Folder {
@@ -144,7 +138,7 @@ impl Agent {
         }
     }
 
-    pub(super) fn on_disk(&self, request: DiskRequest) -> Result<Json, String> {
+    pub(super) fn on_disk(&self, request: DiskRequest) -> Result<Json> {
         self.on(|cluster, node| match request {
             DiskRequest::Arm => cluster.arm_power_loss(node).map(|()| histories::Value::Nil),
             DiskRequest::LosePower { wait_ms } => cluster.lose_power(node, wait_ms),
@@ -157,7 +151,7 @@ impl Agent {
 
 /// Resolves the user name or number for the node's programs. In a container, which is private, they
 /// really run as that user. A host's accounts are not ours, so there a user namespace maps it.
-fn user_of(user: &str) -> Result<User, String> {
+fn user_of(user: &str) -> Result<User> {
     let number = user.parse().ok();
     let found = match number {
         Some(number) => Account::from_uid(Uid::from_raw(number)),
@@ -167,8 +161,12 @@ fn user_of(user: &str) -> Result<User, String> {
         (Ok(Some(found)), _) => (found.uid.as_raw(), found.gid.as_raw()),
         // A UID needs no account entry, and an image may have none at all.
         (_, Some(number)) => (number, number),
-        (Ok(None), None) => return Err(format!("there is no user {user}")),
-        (Err(error), None) => return Err(format!("cannot look up the user {user}: {error}")),
+        (Ok(None), None) => return Err(Error::failed(format!("there is no user {user}"))),
+        (Err(error), None) => {
+            return Err(Error::failed(format!(
+                "cannot look up the user {user}: {error}"
+            )));
+        }
     };
     Ok(match is_bundled() {
         true => User::Real(number, group),
@@ -177,16 +175,15 @@ fn user_of(user: &str) -> Result<User, String> {
 }
 
 /// Creates the node's folders and files.
-fn create_node_files(launch: &Launch, user: Option<User>) -> Result<(), String> {
-    let failed =
-        |path: &Path, error: io::Error| format!("failed to write {}: {error}", path.display());
+fn create_node_files(launch: &Launch, user: Option<User>) -> Result<()> {
+    let failed = |path: &Path| format!("failed to write {}", path.display());
     let own = |path: &Path| match user {
         Some(User::Real(user, group)) => chown(path, Some(user), Some(group)),
         _ => Ok(()),
     };
     for folder in [&launch.folder, &launch.data_dir, &launch.log_dir] {
         let made = fs::create_dir_all(folder).and_then(|()| own(folder));
-        made.map_err(|error| failed(folder, error))?;
+        made.or_failed(failed(folder))?;
     }
     for (path, text) in &launch.files {
         let folder = path.parent().unwrap_or(&launch.folder);
@@ -194,7 +191,7 @@ fn create_node_files(launch: &Launch, user: Option<User>) -> Result<(), String> 
             .and_then(|()| fs::write(path, text))
             .and_then(|()| own(folder))
             .and_then(|()| own(path));
-        written.map_err(|error| failed(path, error))?;
+        written.or_failed(failed(path))?;
     }
     Ok(())
 }

@@ -12,6 +12,7 @@ use histories::Value;
 use super::{Placed, Remote, for_each};
 use crate::remote::wire::{Ask, DiskRequest, Limited, from_json};
 use crate::remote::{duplicates, netem, placement};
+use crate::trace::OrWarn;
 
 impl Target for Remote {
     fn nodes(&self) -> Vec<Name> {
@@ -134,7 +135,7 @@ impl faults::Network for Remote {
             Err(error) => {
                 // Roll back the hosts that applied the rules. If that fails too, their agents
                 // remove the rules on exit.
-                let _ = self.send_rules(&active);
+                self.send_rules(&active).or_warn("roll rules back");
                 Err(TargetError(error.to_string()))
             }
         }

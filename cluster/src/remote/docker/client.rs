@@ -5,6 +5,8 @@ use std::process::{Command, Stdio};
 use std::thread;
 use std::time::{Duration, Instant};
 
+use tracing::debug;
+
 use super::super::error::RemoteError;
 
 /// The time limit for one `docker` command.
@@ -31,6 +33,7 @@ pub(super) fn docker_with_input(
 }
 
 fn run(action: &str, args: &[&str], input: Option<Input<'_>>) -> Result<String, RemoteError> {
+    debug!(action, "running docker");
     let mut child = Command::new("docker")
         .args(args)
         .stdin(match input {

@@ -8,6 +8,7 @@ use std::sync::mpsc::RecvTimeoutError;
 use std::thread;
 use std::time::{Duration, Instant};
 
+use basics::{Error, Result};
 use nix::unistd::{Pid, setsid};
 
 use super::super::error::RemoteError;
@@ -20,6 +21,7 @@ use super::client::{docker, docker_with_input, no_docker};
 use crate::error::CallContext;
 use crate::process::bundled::BUNDLE;
 use crate::process::stage::{SUBCOMMAND, StageError, stage_command};
+use crate::trace::OrWarn;
 
 /// The label whose value is a run's token.
 pub(super) const RUN: &str = "whitewater.run";
@@ -248,9 +250,10 @@ impl Lease {
                 let _ = self.guardian.wait();
                 Ok(())
             }
-            Some(problem) => Err(RemoteError::Here(format!(
-                "{problem} (hint: `whitewater heal --docker`)"
-            ))),
+            Some(problem) => {
+                let left = Error::failed(problem).with_hint("`whitewater heal --docker`");
+                Err(RemoteError::Here(left.into()))
+            }
         }
     }
 }
@@ -258,7 +261,7 @@ impl Lease {
 impl Drop for Lease {
     fn drop(&mut self) {
         // If this fails, the guardian retries.
-        let _ = self.remove();
+        self.remove().or_warn("remove the containers");
     }
 }
 
@@ -296,7 +299,7 @@ pub(super) fn remove(token: &str) -> Healed {
     };
     for (kind, list, remove) in kinds {
         if let Err(problem) = remove_kind(kind, list, remove, &label, &mut healed.done) {
-            healed.problems.push(problem);
+            healed.problems.push(problem.into());
         }
     }
     healed
@@ -308,13 +311,12 @@ fn remove_kind(
     remove: &[&str],
     label: &str,
     done: &mut Vec<String>,
-) -> Result<(), String> {
+) -> Result<()> {
     let deadline = Instant::now() + REMOVE_LIMIT;
     let list = [list, &["--quiet", "--filter", label]].concat();
     let mut problem = None;
     loop {
-        let listed = docker(&format!("list each {kind}"), &list);
-        let listed = listed.map_err(|error| error.to_string())?;
+        let listed = docker(&format!("list each {kind}"), &list)?;
         let mut last = None;
         let all: Vec<&str> = listed.lines().collect();
         if all.is_empty() {
@@ -329,12 +331,14 @@ fn remove_kind(
                 &[remove, &[one]].concat(),
             ) {
                 Ok(_) => done.push(format!("removed the {kind} {one}")),
-                Err(error) => last = Some(error.to_string()),
+                Err(error) => last = Some(error.into()),
             }
         }
         // Retry until the deadline: the engine may already be removing it.
         if Instant::now() >= deadline {
-            problem = Some(last.unwrap_or_else(|| format!("a removed {kind} is still listed")));
+            problem = Some(
+                last.unwrap_or_else(|| Error::failed(format!("a removed {kind} is still listed"))),
+            );
         }
         thread::sleep(REMOVE_POLL);
     }

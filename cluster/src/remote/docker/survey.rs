@@ -3,6 +3,8 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
+use basics::Error;
+
 use super::super::error::RemoteError;
 use super::super::survey::{HostFacts, facts};
 use super::super::wire::{Ask, Examined, Healed};
@@ -55,9 +57,9 @@ pub fn heal() -> Result<Vec<Healed>, RemoteError> {
     Ok(runs()?
         .into_iter()
         .map(|(token, run)| match run.owner() {
-            Some(description) => Healed {
+            Some(why) => Healed {
                 folder: format!("run {token}"),
-                problems: vec![format!("left alone: a run is under way{description}")],
+                problems: vec![why.within("left alone").into()],
                 ..Healed::default()
             },
             None => remove(&token),
@@ -73,19 +75,21 @@ struct Run {
 }
 
 impl Run {
-    /// Describes the run's controller, if the run may still be active.
-    fn owner(&self) -> Option<String> {
+    /// Says who controls the run, if it may still be active.
+    fn owner(&self) -> Option<Error> {
         match is_controller_alive(&self.controller) {
             Some(false) => None,
             Some(true) => {
                 let pid = self.controller.split('.').nth(1).unwrap_or_default();
-                Some(format!(" (controlled by process {pid})"))
+                Some(Error::failed(format!(
+                    "a run is under way (controlled by process {pid})"
+                )))
             }
             // Agents do not outlive their controller for long.
             None => self.has_running.then(|| {
-                ", controlled from another machine (hint: a container that loses its controller \
-                 ends by itself within a minute)"
-                    .to_owned()
+                Error::failed("a run is under way, controlled from another machine").with_hint(
+                    "a container that loses its controller ends by itself within a minute",
+                )
             }),
         }
     }
@@ -151,7 +155,7 @@ mod tests {
                 controller,
                 has_running,
             };
-            let owner = run.owner();
+            let owner = run.owner().map(String::from);
             assert_eq!(owner.is_some(), expected.is_some(), "{run:?}");
             assert!(
                 owner

@@ -198,7 +198,7 @@ fn on_host(test: impl FnOnce(&mut Host) + Send) {
 }
 
 impl Host {
-    fn set(&mut self, rules: &[Shaping]) -> Result<(), String> {
+    fn set(&mut self, rules: &[Shaping]) -> Result<()> {
         let is_duplicate = |rule: &Shaping| duplicates::supports(rule.treatment);
         let (copies, others) = rules.iter().cloned().partition(is_duplicate);
         let ssh = Some(SSH_PORT);
@@ -383,7 +383,10 @@ fn duplication_works_beside_other_faults() {
 fn a_device_with_its_own_discipline_is_refused_and_kept() {
     on_host(|host| {
         tc("qdisc add dev eth0 root pfifo");
-        let error = host.set(&[rule(1, &[2], lose(1000))]).unwrap_err();
+        let error = host
+            .set(&[rule(1, &[2], lose(1000))])
+            .unwrap_err()
+            .to_string();
         assert!(error.contains("own queueing discipline, pfifo"), "{error}");
         assert!(host.netem.ended_early().is_empty());
         host.set(&[]).unwrap();
