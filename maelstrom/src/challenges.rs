@@ -1,26 +1,44 @@
-//! Maelstrom's workloads: their operation generators and request formats.
+//! Maelstrom's workloads. Each is one [`Challenge`] in its file, and one line in [`ALL`].
 
+mod counters;
+mod echo;
 mod kafka;
 mod keyless;
 mod lin_kv;
+mod sets;
 mod txn;
+mod unique_ids;
 
+use basics::Result;
 use faults::Name;
 use histories::Value;
-use seeds::Stream;
-use serde_json::{Map, Value as Json, json};
 use workloads::{
-    Context, Generator, Invocation, KeyRing, LIST_APPEND, Options, RW_REGISTER, Register,
-    TransactionOptions, Values, Workload,
+    Context, Generator, Invocation, KeyRing, Options, TransactionOptions, Values, Workload,
 };
 
+use crate::client::{CallError, Client};
 use crate::session::Session;
-use crate::{CallError, Client, Topology};
+use crate::topology::Topology;
 
-/// How long a node may take to answer `topology`, in milliseconds.
-const TOPOLOGY_LIMIT_MS: u64 = 10_000;
+/// All Maelstrom workloads. Add new ones at the end, because the first ten are released in order.
+pub const ALL: &[&Challenge] = &[
+    &echo::ECHO,
+    &sets::BROADCAST,
+    &sets::G_SET,
+    &counters::G_COUNTER,
+    &counters::PN_COUNTER,
+    &unique_ids::UNIQUE_IDS,
+    &lin_kv::LIN_KV,
+    &txn::LIST_APPEND,
+    &txn::RW_REGISTER,
+    &kafka::KAFKA,
+];
+
 /// The maximum number of keys read at the end of a run.
 const FINAL_READS_MAX: usize = 200;
+
+/// Sends the nodes what they must know before the first operation.
+type SetUp = fn(&[Name], Topology, &mut Client) -> Result<()>;
 
 /// A Maelstrom workload and the requests that implement it.
 #[derive(Debug)]
@@ -28,147 +46,40 @@ pub struct Challenge {
     name: &'static str,
     checks: &'static [&'static str],
     operations: &'static [&'static str],
-    generator_kind: GeneratorKind,
+    /// The operations that change nothing.
+    reads: &'static [&'static str],
     /// Whether the workload is eventually consistent, and needs a pause before the final reads.
     pub settles: bool,
+    /// The workload whose model, transactions and final reads of keys it shares. Without one, each
+    /// generator draws its own final reads.
+    based_on: Option<&'static dyn Workload>,
+    /// The default number of keys in use.
+    keys: u64,
+    /// The default number of uses after which a key retires.
+    ops_per_key: u64,
+    generator: fn(u64, &Context, &Options) -> Box<dyn Generator>,
+    set_up: Option<SetUp>,
     pub(crate) perform: fn(&mut Session, &Invocation) -> Result<Value, CallError>,
 }
-
-/// The kind of generator that a workload uses.
-#[derive(Debug)]
-enum GeneratorKind {
-    /// One kind of update, plus optional reads. The function builds the update's argument from a
-    /// random stream or a unique number.
-    Keyless(fn(&mut Stream, i64) -> Value),
-    Registers,
-    Transactions(&'static dyn Workload),
-    Logs,
-}
-
-/// All Maelstrom workloads.
-pub static CHALLENGES: [Challenge; 10] = [
-    Challenge {
-        name: "echo",
-        checks: &["echo"],
-        operations: &["echo"],
-        generator_kind: GeneratorKind::Keyless(|_, fresh| format!("echo number {fresh}").into()),
-        settles: false,
-        perform: keyless::echo,
-    },
-    Challenge {
-        name: "broadcast",
-        checks: &["set", "eventual-set"],
-        operations: &["broadcast", "read"],
-        generator_kind: GeneratorKind::Keyless(|_, fresh| fresh.into()),
-        settles: true,
-        perform: |session, operation| keyless::set(session, operation, "message", "messages"),
-    },
-    Challenge {
-        name: "g-set",
-        checks: &["set", "eventual-set"],
-        operations: &["add", "read"],
-        generator_kind: GeneratorKind::Keyless(|_, fresh| fresh.into()),
-        settles: true,
-        perform: |session, operation| keyless::set(session, operation, "element", "value"),
-    },
-    Challenge {
-        name: "g-counter",
-        checks: &["final-counter"],
-        operations: &["add", "read"],
-        generator_kind: GeneratorKind::Keyless(|stream, _| stream.below(5).cast_signed().into()),
-        settles: true,
-        perform: keyless::counter,
-    },
-    Challenge {
-        name: "pn-counter",
-        checks: &["final-counter"],
-        operations: &["add", "read"],
-        generator_kind: GeneratorKind::Keyless(|stream, _| {
-            (stream.below(10).cast_signed() - 5).into()
-        }),
-        settles: true,
-        perform: keyless::counter,
-    },
-    Challenge {
-        name: "unique-ids",
-        checks: &["unique-ids"],
-        operations: &["generate"],
-        generator_kind: GeneratorKind::Keyless(|_, _| Value::Nil),
-        settles: false,
-        perform: keyless::generate,
-    },
-    Challenge {
-        name: "lin-kv",
-        checks: &[],
-        operations: &["read", "write", "cas"],
-        generator_kind: GeneratorKind::Registers,
-        settles: false,
-        perform: lin_kv::perform,
-    },
-    Challenge {
-        name: "txn-list-append",
-        checks: &["list-append"],
-        operations: &["txn"],
-        generator_kind: GeneratorKind::Transactions(&LIST_APPEND),
-        settles: false,
-        perform: txn::perform,
-    },
-    Challenge {
-        name: "txn-rw-register",
-        checks: &["rw-register"],
-        operations: &["txn"],
-        generator_kind: GeneratorKind::Transactions(&RW_REGISTER),
-        settles: false,
-        perform: txn::perform_registers,
-    },
-    Challenge {
-        name: "kafka",
-        checks: &["kafka"],
-        operations: &["send", "poll", "commit", "list"],
-        generator_kind: GeneratorKind::Logs,
-        settles: true,
-        perform: kafka::perform,
-    },
-];
 
 impl Challenge {
     /// Returns the workload with this name.
     pub fn by_name(name: &str) -> Option<&'static Challenge> {
-        CHALLENGES.iter().find(|challenge| challenge.name == name)
+        ALL.iter().copied().find(|challenge| challenge.name == name)
     }
 
-    /// Sends setup messages before the first operation. Only `broadcast` has one: the topology.
+    /// Sends the messages that precede the first operation, such as the topology.
     ///
     /// # Errors
-    /// Returns a message naming the node that did not acknowledge it.
-    pub fn introduce(
-        &self,
-        nodes: &[Name],
-        topology: Topology,
-        client: &mut Client,
-    ) -> Result<(), String> {
-        if self.name != "broadcast" {
-            return Ok(());
-        }
-        let neighbours = topology.neighbours(nodes).into_iter();
-        let topology: Map<String, Json> = neighbours
-            .map(|(node, others)| (node.to_string(), json!(others)))
-            .collect();
-        for node in nodes {
-            let reply = client.call(
-                node,
-                "topology",
-                json!({"topology": topology}),
-                TOPOLOGY_LIMIT_MS,
-            );
-            reply.map_err(|error| {
-                format!(
-                    "node {node} did not take its `topology`: {}",
-                    client.explain(&error)
-                )
-            })?;
-        }
-        Ok(())
+    /// Names the node that did not acknowledge one.
+    pub fn set_up(&self, nodes: &[Name], topology: Topology, client: &mut Client) -> Result<()> {
+        self.set_up
+            .map_or(Ok(()), |set_up| set_up(nodes, topology, client))
+    }
+
+    /// Copies a workload while compiling, which `Clone` cannot.
+    pub(crate) const fn copied(&self) -> Self {
+        Challenge { ..*self }
     }
 }
 
@@ -178,9 +89,7 @@ impl Workload for Challenge {
     }
 
     fn model(&self) -> Option<&'static str> {
-        Register
-            .model()
-            .filter(|_| matches!(self.generator_kind, GeneratorKind::Registers))
+        self.based_on?.model()
     }
 
     fn checks(&self) -> &'static [&'static str] {
@@ -188,11 +97,11 @@ impl Workload for Challenge {
     }
 
     fn read(&self) -> Option<&'static str> {
-        self.operations.contains(&"read").then_some("read")
+        self.reads.contains(&"read").then_some("read")
     }
 
     fn is_read(&self, operation: &Invocation) -> bool {
-        matches!(&*operation.f, "read" | "poll" | "list") || operation.is_read_only_txn()
+        self.reads.contains(&&*operation.f) || operation.is_read_only_txn()
     }
 
     fn operations(&self) -> Vec<&'static str> {
@@ -200,30 +109,15 @@ impl Workload for Challenge {
     }
 
     fn defaults(&self) -> Options {
-        let (keys, ops_per_key) = match self.generator_kind {
-            GeneratorKind::Keyless(_) => (1, 1),
-            GeneratorKind::Registers => (3, 200),
-            GeneratorKind::Transactions(_) => (10, 16),
-            GeneratorKind::Logs => (4, 16),
-        };
         Options {
-            keys,
-            ops_per_key,
+            keys: self.keys,
+            ops_per_key: self.ops_per_key,
             values: Values::Unique,
         }
     }
 
     fn generator(&self, seed: u64, context: &Context, options: &Options) -> Box<dyn Generator> {
-        match self.generator_kind {
-            GeneratorKind::Keyless(argument) => {
-                Box::new(keyless::Keyless::new(self, argument, seed, context))
-            }
-            GeneratorKind::Registers => Box::new(lin_kv::Registers(
-                Register.generator(seed, context, options),
-            )),
-            GeneratorKind::Transactions(workload) => workload.generator(seed, context, options),
-            GeneratorKind::Logs => Box::new(kafka::Consumer::new(seed, context)),
-        }
+        (self.generator)(seed, context, options)
     }
 
     fn transactions(
@@ -232,35 +126,14 @@ impl Workload for Challenge {
         context: &Context,
         options: &TransactionOptions,
     ) -> Option<Box<dyn Generator>> {
-        match self.generator_kind {
-            GeneratorKind::Transactions(workload) => workload.transactions(seed, context, options),
-            _ => None,
-        }
+        self.based_on?.transactions(seed, context, options)
     }
 
     fn final_reads(&self, keys: &KeyRing) -> Vec<Invocation> {
-        let mut reads = match self.generator_kind {
-            GeneratorKind::Registers => Register.final_reads(keys),
-            GeneratorKind::Transactions(workload) => workload.final_reads(keys),
-            // Each client reads at its own node.
-            GeneratorKind::Keyless(_) | GeneratorKind::Logs => Vec::new(),
-        };
-        reads.truncate(FINAL_READS_MAX);
-        reads
+        let reads = self
+            .based_on
+            .into_iter()
+            .flat_map(|it| it.final_reads(keys));
+        reads.take(FINAL_READS_MAX).collect()
     }
-}
-
-/// Builds an invocation without a key.
-fn operation(f: &str, value: Value) -> Invocation {
-    Invocation {
-        f: f.into(),
-        key: None,
-        value,
-    }
-}
-
-/// Returns a number that is unique across all clients. `drawn` counts this client's calls.
-fn fresh(context: &Context, drawn: &mut i64) -> i64 {
-    *drawn += 1;
-    (*drawn - 1) * i64::from(context.clients) + i64::from(context.client)
 }

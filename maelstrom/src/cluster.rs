@@ -5,9 +5,11 @@ use std::path::PathBuf;
 use std::time::Instant;
 
 use crate::journal::Journal;
+use crate::journal::Shown;
+use crate::latency::Latency;
 use crate::link::Conditions;
+use crate::net::Net;
 use crate::nodes::{Nodes, NodesSpec, StartError};
-use crate::{Latency, Net, Shown};
 
 /// The configuration of a cluster.
 #[derive(Debug, Clone)]
@@ -49,6 +51,12 @@ pub enum OpenError {
     /// The nodes cannot be set up.
     #[error(transparent)]
     Start(#[from] StartError),
+}
+
+impl From<OpenError> for basics::Error {
+    fn from(error: OpenError) -> Self {
+        basics::Error::failed(error)
+    }
 }
 
 impl Cluster {
@@ -101,6 +109,8 @@ impl Cluster {
 impl Drop for Cluster {
     fn drop(&mut self) {
         // A surviving process is killed by its init when this process exits.
-        let _ = self.stop();
+        if let Err(error) = self.stop() {
+            tracing::warn!("failed to stop the nodes: {error}");
+        }
     }
 }

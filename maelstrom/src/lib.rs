@@ -1,22 +1,27 @@
 //! Runs unmodified Maelstrom node programs, which exchange one JSON message per line on standard
 //! input and output.
 //!
-//! - [`Cluster`] holds the node processes and their network. It is a [`faults::Target`], so kills,
+//! This crate is a part of Whitewater's engine. Programs use the crate `whitewater`.
+//!
+//! - `Cluster` holds the node processes and their network. It is a `faults::Target`, so kills,
 //!   pauses, partitions, loss, delay, duplication and reordering work as on other clusters.
-//! - [`Net`] delivers each message at its deadline. Random decisions about a message depend on the
+//! - `Net` delivers each message at its deadline. Random decisions about a message depend on the
 //!   run's seed, its link and its sequence number on that link.
-//! - [`Client`] sends a request to a node and waits for the reply.
-//! - [`Challenge`] defines a workload and its requests. [`NodeClient`] performs them in a run.
+//! - `Client` sends a request to a node and waits for the reply.
+//! - `Challenge` defines a workload and its requests. `NodeClient` performs them in a run.
 //!
 //! The network also hosts the services `lin-kv`, `seq-kv`, `lww-kv` and `lin-tso`.
 
 // Portable modules have parts that only a run uses.
 #![cfg_attr(not(target_os = "linux"), allow(dead_code))]
 
-mod challenges;
+#[doc(hidden)]
+pub mod challenges;
+
 mod client;
 #[cfg(target_os = "linux")]
 mod cluster;
+mod compat;
 mod errors;
 mod exact;
 mod journal;
@@ -24,6 +29,7 @@ mod latency;
 mod link;
 mod message;
 mod net;
+mod node_client;
 #[cfg(target_os = "linux")]
 mod nodes;
 mod options;
@@ -34,23 +40,28 @@ mod stats;
 #[cfg(target_os = "linux")]
 mod target;
 mod topology;
-#[doc(hidden)]
-#[deprecated(note = "use `Challenge`, which is a `workloads::Workload`, and `NodeClient`")]
-pub mod workloads;
 
+#[doc(hidden)]
+#[allow(deprecated, reason = "its users get the warning")]
+pub use compat::{CHALLENGES, workloads};
 #[cfg(target_os = "linux")]
-pub use crate::cluster::{Cluster, ClusterSpec, OpenError};
-pub use challenges::{CHALLENGES, Challenge};
-pub use client::{CallError, Client};
-pub use errors::ErrorReply;
-pub use journal::Shown;
-pub use latency::{Latency, LatencyDist};
-pub use message::{Body, Malformed, Message};
-pub use net::{NODES_MAX, Net};
-#[cfg(target_os = "linux")]
-pub use nodes::{Nodes, NodesSpec, StartError};
-pub use options::{Availability, MaelstromOptions, Partitions, fraction_ppm};
-pub use print::Print;
-pub use services::SERVICES;
-pub use session::NodeClient;
-pub use topology::Topology;
+#[doc(hidden)]
+pub use {
+    crate::cluster::{Cluster, ClusterSpec, OpenError},
+    nodes::{Nodes, NodesSpec, StartError},
+};
+#[doc(hidden)]
+pub use {
+    challenges::Challenge,
+    client::{CallError, Client},
+    errors::ErrorReply,
+    journal::Shown,
+    latency::{Latency, LatencyDist},
+    message::{Body, Malformed, Message},
+    net::{NODES_MAX, Net},
+    node_client::NodeClient,
+    options::{Availability, MaelstromOptions, Partitions, fraction_ppm},
+    print::Print,
+    services::SERVICES,
+    topology::Topology,
+};

@@ -7,7 +7,7 @@ use cluster::switch::{Decision, LinkRule};
 use faults::RuleCounts;
 use seeds::{Purpose, Stream};
 
-use crate::Latency;
+use crate::latency::Latency;
 
 /// The maximum number of copies of a message, however many rules duplicate it.
 const COPIES_MAX: usize = 8;
@@ -224,7 +224,7 @@ mod tests {
     use faults::{Rule, Treatment};
 
     use super::*;
-    use crate::LatencyDist;
+    use crate::latency::LatencyDist;
 
     fn link(mean_ms: u64, dist: LatencyDist, loss_ppm: u32) -> Link {
         let latency = Latency { mean_ms, dist };

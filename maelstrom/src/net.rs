@@ -201,7 +201,8 @@ impl Net {
 
     /// Marks the run as failed. Only the first reason is kept.
     pub fn fail(&self, why: String) {
-        let _ = self.0.failure.set(why);
+        tracing::debug!(why, "the run fails");
+        self.0.failure.get_or_init(|| why);
     }
 
     /// Registers a client and returns its name and inbox.

@@ -12,6 +12,7 @@ use std::sync::mpsc::{Receiver, SyncSender, sync_channel};
 use std::thread;
 use std::time::{Duration, Instant};
 
+use basics::{Error, Result};
 use cluster::{Program, ProgramSpec};
 use faults::Name;
 use parking_lot::{Condvar, Mutex};
@@ -98,6 +99,15 @@ pub enum StartError {
     Thread(io::Error),
 }
 
+impl From<StartError> for Error {
+    fn from(error: StartError) -> Self {
+        match error {
+            StartError::Cluster(error) => error.into(),
+            _ => Error::failed(error),
+        }
+    }
+}
+
 impl Nodes {
     /// Creates the nodes without starting them.
     ///
@@ -128,39 +138,38 @@ impl Nodes {
     /// Starts every node and waits until each has answered `init`.
     ///
     /// # Errors
-    /// Returns a message that explains which node failed to start or reply.
-    pub fn start_all(&self) -> Result<(), String> {
+    /// Says which node failed to start or reply.
+    pub fn launch_all(&self) -> Result<()> {
         for name in &self.spec.names {
-            self.start(name).map_err(|error| error.to_string())?;
+            self.start(name)?;
         }
-        self.await_inits()
+        self.await_ready()
     }
 
     /// Waits until every node that was started has answered `init`.
     ///
     /// # Errors
-    /// Returns a message that names the node that timed out, or gives the reason the run failed.
-    pub fn await_inits(&self) -> Result<(), String> {
+    /// Names the node that timed out, or gives the reason the run failed.
+    pub fn await_ready(&self) -> Result<()> {
         const POLL_INTERVAL: Duration = Duration::from_millis(20);
         let limit = Duration::from_millis(self.spec.init_limit_ms);
         let mut state = self.inits.state.lock();
         loop {
             if let Some(failure) = self.net.failure() {
-                return Err(failure.to_owned());
+                return Err(Error::failed(failure));
             }
             let Some((node, (_, sent))) = state.open.iter().min_by_key(|(_, (_, sent))| *sent)
             else {
                 return Ok(());
             };
             if sent.elapsed() >= limit {
-                return Err(format!(
-                    "node {node} did not answer `init` within {} ms (hint: it must write \
-                     {{\"src\": \"{node}\", \"dest\": \"{}\", \"body\": {{\"type\": \"init_ok\", \
-                     \"in_reply_to\": …}}}} as one line, and flush its standard output; its log is \
-                     nodes/{node}/stderr.log in the run folder)",
-                    limit.as_millis(),
-                    self.inits.client
-                ));
+                let (limit_ms, client) = (limit.as_millis(), &self.inits.client);
+                let late = format!("node {node} did not answer `init` within {limit_ms} ms");
+                return Err(Error::failed(late).with_hint(format!(
+                    "it must write {{\"src\": \"{node}\", \"dest\": \"{client}\", \"body\": \
+                     {{\"type\": \"init_ok\", \"in_reply_to\": …}}}} as one line, and flush its \
+                     standard output; its log is nodes/{node}/stderr.log in the run folder"
+                )));
             }
             self.inits.changed.wait_for(&mut state, POLL_INTERVAL);
         }
@@ -182,6 +191,7 @@ impl Nodes {
     }
 
     fn launch(&self, name: &Name) -> Result<Incarnation, StartError> {
+        tracing::debug!(node = %name, "starting");
         let log = self.open_log(name)?;
         let (program, pipes) = Program::start(ProgramSpec {
             name: name.clone(),
@@ -378,7 +388,9 @@ impl Reader {
             self.lines += 1;
             let routed = match is_whole {
                 true => self.take(&String::from_utf8_lossy(&line)),
-                false => Err(format!("is longer than {LINE_BYTES_MAX} bytes")),
+                false => Err(Error::failed(format!(
+                    "is longer than {LINE_BYTES_MAX} bytes"
+                ))),
             };
             if let Err(why) = routed {
                 let text = quoted(&String::from_utf8_lossy(&line));
@@ -401,13 +413,13 @@ impl Reader {
     }
 
     /// Parses a line and sends it as a message.
-    fn take(&self, line: &str) -> Result<(), String> {
-        let message = Message::parse(line.trim_end()).map_err(|error| error.to_string())?;
+    fn take(&self, line: &str) -> Result<()> {
+        let message = Message::parse(line.trim_end()).map_err(Error::failed)?;
         let message = Message {
             sender: self.name.clone(),
             ..message
         };
-        self.net.send(message).map_err(|error| error.to_string())
+        self.net.send(message).map_err(Error::failed)
     }
 
     fn report_exit(

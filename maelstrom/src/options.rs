@@ -6,7 +6,8 @@ use std::str::FromStr;
 use serde::{Deserialize, Serialize};
 use workloads::TransactionOptions;
 
-use crate::{Latency, Topology};
+use crate::latency::Latency;
+use crate::topology::Topology;
 
 /// Options for a run that uses Maelstrom's protocol.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]

@@ -48,7 +48,7 @@ impl Stats {
         if message.is_of_client() {
             return;
         }
-        let is_node = |name: &str| !crate::SERVICES.contains(&name);
+        let is_node = |name: &str| !crate::services::SERVICES.contains(&name);
         self.between_nodes += u64::from(
             message.sender != message.dest && is_node(&message.sender) && is_node(&message.dest),
         );

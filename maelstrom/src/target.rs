@@ -8,7 +8,7 @@ use faults::{
 };
 use histories::Value;
 
-use crate::Cluster;
+use crate::cluster::Cluster;
 
 impl Target for Cluster {
     fn nodes(&self) -> Vec<Name> {

@@ -1,14 +1,27 @@
 //! The topologies that the `broadcast` workload sends to the nodes.
 
-use std::fmt;
 use std::str::FromStr;
 
+use basics::Named;
 use faults::Name;
 use serde::{Deserialize, Serialize};
 
 /// A graph of neighbouring nodes.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(
+    Debug,
+    Clone,
+    Copy,
+    Default,
+    PartialEq,
+    Eq,
+    Serialize,
+    Deserialize,
+    strum::Display,
+    strum::VariantArray,
+    strum::IntoStaticStr,
+)]
 #[serde(rename_all = "kebab-case")]
+#[strum(serialize_all = "lowercase")]
 pub enum Topology {
     /// A chain in node order.
     Line,
@@ -35,28 +48,8 @@ impl FromStr for Topology {
     type Err = UnknownTopology;
 
     fn from_str(text: &str) -> Result<Self, UnknownTopology> {
-        Ok(match text {
-            "line" => Topology::Line,
-            "grid" => Topology::Grid,
-            "tree" | "tree2" => Topology::Tree2,
-            "tree3" => Topology::Tree3,
-            "tree4" => Topology::Tree4,
-            "total" => Topology::Total,
-            other => return Err(UnknownTopology(other.to_owned())),
-        })
-    }
-}
-
-impl fmt::Display for Topology {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(match self {
-            Topology::Line => "line",
-            Topology::Grid => "grid",
-            Topology::Tree2 => "tree2",
-            Topology::Tree3 => "tree3",
-            Topology::Tree4 => "tree4",
-            Topology::Total => "total",
-        })
+        let name = if text == "tree" { "tree2" } else { text };
+        Topology::named(name).ok_or_else(|| UnknownTopology(text.to_owned()))
     }
 }
 

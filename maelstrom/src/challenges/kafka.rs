@@ -14,8 +14,9 @@ use seeds::{Purpose, Stream};
 use serde_json::{Value as Json, json};
 use workloads::{Context, Generator, Invocation, Outcome};
 
-use super::{fresh, operation};
-use crate::CallError;
+use super::Challenge;
+use super::keyless::{fresh, operation};
+use crate::client::CallError;
 use crate::session::{Session, json_of, list};
 
 /// The maximum number of logs in one poll or commit.
@@ -23,7 +24,21 @@ const POLLED_MAX: usize = 5;
 /// The maximum number of final polls per client. Their time limit usually comes first.
 const FINAL_POLLS_MAX: usize = 100_000;
 
-pub(super) fn perform(session: &mut Session, operation: &Invocation) -> Result<Value, CallError> {
+pub(super) const KAFKA: Challenge = Challenge {
+    name: "kafka",
+    checks: &["kafka"],
+    operations: &["send", "poll", "commit", "list"],
+    reads: &["poll", "list"],
+    settles: true,
+    based_on: None,
+    keys: 4,
+    ops_per_key: 16,
+    generator: |seed, context, _| Box::new(Consumer::new(seed, context)),
+    set_up: None,
+    perform,
+};
+
+fn perform(session: &mut Session, operation: &Invocation) -> Result<Value, CallError> {
     let value = json_of(&operation.value);
     match &*operation.f {
         "send" => {
@@ -92,7 +107,7 @@ fn entries(
 }
 
 /// A generator that sends to the active logs and polls each from its last read offset.
-pub(super) struct Consumer {
+struct Consumer {
     stream: Stream,
     sent: i64,
     /// The next offset to read in each log.
@@ -103,7 +118,7 @@ pub(super) struct Consumer {
 }
 
 impl Consumer {
-    pub fn new(seed: u64, context: &Context) -> Self {
+    fn new(seed: u64, context: &Context) -> Self {
         Consumer {
             stream: Stream::new(seed, Purpose::Client, context.client),
             sent: 0,

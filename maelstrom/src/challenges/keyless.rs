@@ -1,37 +1,42 @@
-//! The workloads without keys: `echo`, `unique-ids`, `broadcast`, `g-set` and the counters.
+//! The generator of workloads without keys, and what other generators share with it.
 
 use histories::Value;
 use seeds::{Purpose, Stream};
-use serde_json::{Value as Json, json};
-use workloads::{Context, Generator, Invocation, Outcome, Workload};
+use workloads::{Context, Generator, Invocation, Outcome};
 
-use super::{Challenge, fresh, operation};
-use crate::CallError;
-use crate::session::{Session, json_of, value_of};
+/// Builds an update from a random stream or a unique number.
+type Update = fn(&mut Stream, i64) -> Invocation;
 
-/// Generates updates and reads with equal probability. A workload with reads ends with one.
-pub(super) struct Keyless {
-    update: &'static str,
-    argument: fn(&mut Stream, i64) -> Value,
+/// Generates only updates.
+pub(super) fn updates(seed: u64, context: &Context, update: Update) -> Box<dyn Generator> {
+    Keyless::boxed(seed, context, update, None)
+}
+
+/// Generates updates and reads with equal probability, and ends with a read.
+pub(super) fn with_reads(seed: u64, context: &Context, update: Update) -> Box<dyn Generator> {
+    Keyless::boxed(seed, context, update, Some("read"))
+}
+
+struct Keyless {
+    update: Update,
     read: Option<&'static str>,
     stream: Stream,
     drawn: i64,
 }
 
 impl Keyless {
-    pub fn new(
-        challenge: &Challenge,
-        argument: fn(&mut Stream, i64) -> Value,
+    fn boxed(
         seed: u64,
         context: &Context,
-    ) -> Self {
-        Keyless {
-            update: challenge.operations[0],
-            argument,
-            read: challenge.read(),
+        update: Update,
+        read: Option<&'static str>,
+    ) -> Box<Self> {
+        Box::new(Keyless {
+            update,
+            read,
             stream: Stream::new(seed, Purpose::Client, context.client),
             drawn: 0,
-        }
+        })
     }
 }
 
@@ -39,10 +44,7 @@ impl Generator for Keyless {
     fn next(&mut self, context: &Context) -> Invocation {
         match self.read.filter(|_| !self.stream.chance(1, 2)) {
             Some(read) => operation(read, Value::Nil),
-            None => operation(
-                self.update,
-                (self.argument)(&mut self.stream, fresh(context, &mut self.drawn)),
-            ),
+            None => (self.update)(&mut self.stream, fresh(context, &mut self.drawn)),
         }
     }
 
@@ -53,47 +55,17 @@ impl Generator for Keyless {
     fn observe(&mut self, _: &Invocation, _: &Outcome) {}
 }
 
-pub(super) fn echo(session: &mut Session, operation: &Invocation) -> Result<Value, CallError> {
-    let answer = session.call("echo", json!({"echo": json_of(&operation.value)}))?;
-    session.field(&answer, "echo", "what was sent", |echo| {
-        Some(value_of(echo))
-    })
-}
-
-pub(super) fn generate(session: &mut Session, _: &Invocation) -> Result<Value, CallError> {
-    let answer = session.call("generate", json!({}))?;
-    session.field(&answer, "id", "not null", |id| {
-        (!id.is_null()).then(|| value_of(id))
-    })
-}
-
-/// Performs a set operation. `one` names the update's element field; `all` the read reply's list.
-pub(super) fn set(
-    session: &mut Session,
-    operation: &Invocation,
-    one: &str,
-    all: &str,
-) -> Result<Value, CallError> {
-    if &*operation.f != "read" {
-        session.call(&operation.f, json!({one: json_of(&operation.value)}))?;
-        return Ok(Value::Nil);
+/// Builds an invocation without a key.
+pub(super) fn operation(f: &str, value: Value) -> Invocation {
+    Invocation {
+        f: f.into(),
+        key: None,
+        value,
     }
-    let answer = session.call("read", json!({}))?;
-    session.field(&answer, all, "a list of whole numbers", |list| {
-        let elements = crate::session::list(list)?.iter().map(int);
-        elements.collect::<Option<_>>().map(Value::List)
-    })
 }
 
-pub(super) fn counter(session: &mut Session, operation: &Invocation) -> Result<Value, CallError> {
-    if &*operation.f != "read" {
-        session.call("add", json!({"delta": json_of(&operation.value)}))?;
-        return Ok(Value::Nil);
-    }
-    let answer = session.call("read", json!({}))?;
-    session.field(&answer, "value", "a whole number", int)
-}
-
-fn int(json: &Json) -> Option<Value> {
-    json.as_i64().map(Value::Int)
+/// Returns a number that is unique across all clients. `drawn` counts this client's calls.
+pub(super) fn fresh(context: &Context, drawn: &mut i64) -> i64 {
+    *drawn += 1;
+    (*drawn - 1) * i64::from(context.clients) + i64::from(context.client)
 }

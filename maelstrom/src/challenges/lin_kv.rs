@@ -5,13 +5,30 @@
 
 use histories::Value;
 use serde_json::{Value as Json, json};
-use workloads::{Context, Generator, Invocation, Outcome};
+use workloads::{Context, Generator, Invocation, Outcome, Register, Workload};
 
-use crate::CallError;
+use super::Challenge;
+use crate::client::CallError;
 use crate::errors::{KEY_DOES_NOT_EXIST, PRECONDITION_FAILED};
 use crate::session::{Session, json_of, value_of};
 
-pub(super) fn perform(session: &mut Session, operation: &Invocation) -> Result<Value, CallError> {
+pub(super) const LIN_KV: Challenge = Challenge {
+    name: "lin-kv",
+    checks: &[],
+    operations: &["read", "write", "cas"],
+    reads: &["read"],
+    settles: false,
+    based_on: Some(&Register),
+    keys: 3,
+    ops_per_key: 200,
+    generator: |seed, context, options| {
+        Box::new(Registers(Register.generator(seed, context, options)))
+    },
+    set_up: None,
+    perform,
+};
+
+fn perform(session: &mut Session, operation: &Invocation) -> Result<Value, CallError> {
     let key = operation.key.as_ref().map(json_of);
     let value = &operation.value;
     match &*operation.f {
@@ -53,7 +70,7 @@ fn observed(
 
 /// Wraps the `register` generator. The protocol cannot express a compare-and-set that expects a
 /// missing key, so such an operation expects -1, which is never written.
-pub(super) struct Registers(pub Box<dyn Generator>);
+struct Registers(Box<dyn Generator>);
 
 impl Generator for Registers {
     fn next(&mut self, context: &Context) -> Invocation {

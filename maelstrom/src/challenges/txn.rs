@@ -5,13 +5,42 @@
 
 use histories::Value;
 use serde_json::{Value as Json, json};
-use workloads::Invocation;
+use workloads::{Invocation, Workload};
 
-use crate::CallError;
+use super::Challenge;
+use crate::client::CallError;
 use crate::session::{Session, json_of, value_of};
 use crate::stats::Remark;
 
-pub(super) fn perform(session: &mut Session, operation: &Invocation) -> Result<Value, CallError> {
+pub(super) const LIST_APPEND: Challenge = Challenge {
+    name: "txn-list-append",
+    checks: &["list-append"],
+    operations: &["txn"],
+    reads: &[],
+    settles: false,
+    based_on: Some(&workloads::LIST_APPEND),
+    keys: 10,
+    ops_per_key: 16,
+    generator: |seed, context, options| workloads::LIST_APPEND.generator(seed, context, options),
+    set_up: None,
+    perform,
+};
+
+pub(super) const RW_REGISTER: Challenge = Challenge {
+    name: "txn-rw-register",
+    checks: &["rw-register"],
+    operations: &["txn"],
+    reads: &[],
+    settles: false,
+    based_on: Some(&workloads::RW_REGISTER),
+    keys: 10,
+    ops_per_key: 16,
+    generator: |seed, context, options| workloads::RW_REGISTER.generator(seed, context, options),
+    set_up: None,
+    perform: perform_registers,
+};
+
+fn perform(session: &mut Session, operation: &Invocation) -> Result<Value, CallError> {
     let asked = operation.value.as_list().unwrap_or(&[]);
     let answer = session.call("txn", json!({"txn": json_of(&operation.value)}))?;
     let expected = "the transaction that was asked for, with what its reads found";
@@ -20,10 +49,7 @@ pub(super) fn perform(session: &mut Session, operation: &Invocation) -> Result<V
 
 /// Runs a register transaction and treats a read of 0 as a missing key. Go maps return 0 for
 /// missing keys, and no client writes 0.
-pub(super) fn perform_registers(
-    session: &mut Session,
-    operation: &Invocation,
-) -> Result<Value, CallError> {
+fn perform_registers(session: &mut Session, operation: &Invocation) -> Result<Value, CallError> {
     let mut done = perform(session, operation)?;
     if let Value::List(steps) = &mut done {
         for step in steps {

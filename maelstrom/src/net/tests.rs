@@ -4,8 +4,8 @@ use faults::{Delays, Distribution, Link as FaultLink, Treatment};
 use serde_json::json;
 
 use super::*;
+use crate::latency::{Latency, LatencyDist};
 use crate::message::body;
-use crate::{Latency, LatencyDist};
 
 /// Creates a two-node network without a delivery thread, so that the test controls time.
 fn state(mean_ms: u64) -> (State, Receiver<String>) {

@@ -8,8 +8,9 @@ use histories::{Outcome, Value};
 pub use workloads::Invocation as Operation;
 use workloads::{Context, KeyRing, Workload as Current};
 
+use super::CHALLENGES;
 pub use crate::session::Session;
-use crate::{CHALLENGES, Challenge, Client, MaelstromOptions};
+use crate::{Challenge, Client, MaelstromOptions};
 
 pub trait Workload: Sync + std::fmt::Debug {
     fn name(&self) -> &'static str;
