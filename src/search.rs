@@ -1,4 +1,8 @@
-//! Searches that repeat runs: campaigns, their merges, the zoo, shrinking and bisecting.
+//! Searches that repeat runs. All of them make their runs with a [`runner::Runner`].
+//!
+//! A [`campaign`] draws its plans. [`nightly`] keeps one in a store, and [`merge`] joins its shards.
+//! The [`zoo`] and [`known`] behaviours follow a [`recipe`]. [`replay`], [`shrink`] and [`bisect`]
+//! start from a run that failed.
 
 pub(crate) mod bisect;
 pub(crate) mod campaign;
@@ -6,8 +10,12 @@ pub(crate) mod junit;
 pub(crate) mod known;
 pub(crate) mod load;
 pub(crate) mod merge;
+pub(crate) mod nightly;
 pub(crate) mod rate;
+pub(crate) mod recipe;
+pub(crate) mod replay;
+pub(crate) mod run_summary;
+pub(crate) mod runner;
 pub(crate) mod shrink;
 pub(crate) mod signature;
-pub(crate) mod trials;
 pub(crate) mod zoo;

@@ -2,20 +2,21 @@
 
 use std::path::PathBuf;
 
+use basics::{Error, Result};
 use clap::Args;
 
 use super::args::{OutputArgs, StoreArgs};
-use super::run::listen;
-use super::{fail, print, write_junit};
+use super::{complain, interrupt, print, write_junit};
 use crate::exit::Exit;
 use crate::report::json;
 use crate::report::progress::{inform, say};
-use crate::search::junit;
+use crate::search::campaign::report::withdraw;
 use crate::search::known::{self, Behaviour, Listed, Row, Search, Table};
+use crate::search::recipe;
 use crate::units::amount;
 use crate::units::time_ms;
 
-/// `known`.
+/// The options of `known`.
 #[derive(Debug, Clone, Args)]
 pub struct KnownArgs {
     /// The behaviours to run [default: none, they are listed]
@@ -50,30 +51,25 @@ pub struct KnownArgs {
 }
 
 /// Lists the known behaviours, or runs the selected ones and prints the results.
-pub fn known(args: &KnownArgs) -> Exit {
-    crate::search::campaign::report::withdraw(args.junit.as_deref(), None);
-    let table = match Table::builtin() {
-        Ok(table) => table,
-        Err(error) => return fail(Exit::NotRun, error),
-    };
+pub fn known(args: &KnownArgs) -> Result<Exit> {
+    withdraw(args.junit.as_deref(), None);
+    let table = Table::builtin().map_err(Error::failed)?;
     let named: Result<Vec<&Behaviour>, _> = args
         .behaviours
         .iter()
         .map(|name| table.by_name(name))
         .collect();
-    let behaviours = match named {
-        Ok(named) if named.is_empty() => table.behaviours.iter().collect(),
-        Ok(named) => named,
-        Err(error) => return fail(Exit::Usage, error),
-    };
+    let mut behaviours = named.map_err(Error::usage)?;
+    if behaviours.is_empty() {
+        behaviours = table.behaviours.iter().collect();
+    }
     let are_chosen = args.all || !args.behaviours.is_empty();
     if args.fetch {
         return match are_chosen {
-            true => fetch(&behaviours),
-            false => fail(
-                Exit::Usage,
-                "--fetch: no behaviour is named (hint: name some, or --all)",
-            ),
+            true => Ok(fetch(&behaviours)),
+            false => {
+                Err(Error::usage("--fetch: no behaviour is named").with_hint("name some, or --all"))
+            }
         };
     }
     if !are_chosen {
@@ -82,12 +78,8 @@ pub fn known(args: &KnownArgs) -> Exit {
             true => format!("{}\n", json::to_text(&listed())),
             false => known::render_list(&behaviours),
         });
-        return Exit::Valid;
+        return Ok(Exit::Valid);
     }
-    let interrupt = match listen() {
-        Ok(interrupt) => interrupt,
-        Err(exit) => return exit,
-    };
     let search = Search {
         table: &table,
         behaviours: &behaviours,
@@ -96,17 +88,16 @@ pub fn known(args: &KnownArgs) -> Exit {
         time_ms: args.time,
         folder: &args.store.store,
     };
-    let rows = match known::run(&search, &interrupt, &mut report_row) {
-        Ok(rows) => rows,
-        Err(error) => return fail(Exit::NotRun, error),
-    };
+    let rows = known::run(&search, &interrupt()?, &mut report_row)?;
     print(&match args.output.json {
         true => format!("{}\n", json::to_text(&rows)),
         false => known::render(&rows),
     });
     let statuses: Vec<_> = rows.iter().map(|row| row.status).collect();
-    let exit = known::exit(&statuses, behaviours.len());
-    write_junit(args.junit.as_deref(), exit, || junit::render_known(&rows))
+    let exit = recipe::exit(&statuses, behaviours.len());
+    Ok(write_junit(args.junit.as_deref(), exit, || {
+        known::render_junit(&rows)
+    }))
 }
 
 /// Downloads the programs that these behaviours need and prints their paths.
@@ -114,13 +105,13 @@ fn fetch(behaviours: &[&Behaviour]) -> Exit {
     let mut exit = Exit::Valid;
     for known in behaviours {
         let name = &known.name;
-        match known.fetch() {
+        match known.download() {
             None => say(format_args!(
                 "{name}: the program that is installed will do ({})",
                 known.install()
             )),
             Some(Ok(program)) => print(&format!("{name}: {}\n", program.display())),
-            Some(Err(why)) => exit = fail(Exit::NotRun, format_args!("{name}: {why}")),
+            Some(Err(why)) => exit = complain(why.within(name)),
         }
     }
     exit

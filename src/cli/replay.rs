@@ -3,20 +3,20 @@
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
-use checkers::Verdict;
+use basics::{Error, Result};
 use clap::Args;
 
 use super::args::ReplayArgs;
-use super::{not_run, print, print_verdict, run, usage};
+use super::{complain, interrupt, print, print_verdict, run};
 use crate::exit::Exit;
 use crate::plan::Plan;
-use crate::plan::relocate::{self, Places};
+use crate::plan::relocate::{self, Moved, Places};
 use crate::report::json;
 use crate::report::progress::{inform, say};
-use crate::search::campaign::RunSummary;
-use crate::search::rate::Rate;
-use crate::search::trials::Trials;
-use crate::store::RunFolder;
+use crate::search::load;
+use crate::search::replay::{Replays, stored_plan};
+use crate::search::run_summary::RunSummary;
+use crate::search::runner::Runner;
 use crate::terminal::one_line;
 
 // Apart from `ReplayArgs`, which programs may build field by field.
@@ -38,83 +38,44 @@ impl ProgramArgs {
     }
 
     /// Points the plan that was read from `source` at the programs of this machine.
-    pub fn apply(&self, plan: &mut Plan, source: &Path) -> Result<(), Exit> {
-        relocate::choose(&mut plan.system, &self.binary).map_err(usage)?;
+    pub fn apply(&self, plan: &mut Plan, source: &Path) -> Result<()> {
+        relocate::choose(&mut plan.system, &self.binary).map_err(Error::usage)?;
         let places = Places {
             here: self.here.as_deref(),
             ..Places::around(source)
         };
-        find_programs(plan, &places)?;
-        plan.validate().map_err(usage)
+        let moved = relocate::find(&mut plan.system, &places).map_err(Error::usage)?;
+        moved.iter().for_each(tell_moved);
+        plan.validate().map_err(Error::usage)
     }
 }
 
-/// Replaces the paths that this machine lacks, and says so: another program may behave differently.
-pub fn find_programs(plan: &mut Plan, places: &Places<'_>) -> Result<(), Exit> {
-    for moved in relocate::find(&mut plan.system, places).map_err(usage)? {
-        say(format_args!("whitewater: {moved}"));
-    }
-    Ok(())
+/// Says that a path was replaced: another program may behave differently.
+pub fn tell_moved(moved: &Moved) {
+    say(format_args!("whitewater: {moved}"));
 }
 
 /// Replays the run in a new folder, once or `--times` times.
-pub fn replay(args: &ReplayArgs, programs: &ProgramArgs) -> Result<Exit, Exit> {
+pub fn replay(args: &ReplayArgs, programs: &ProgramArgs) -> Result<Exit> {
     let mut plan = stored_plan(&args.run)?;
     programs.apply(&mut plan, &args.run)?;
     let Some(times) = args.times else {
         return Ok(run::make_each([Ok(plan)], &args.store.store, &args.output));
     };
-    let jobs = crate::search::load::jobs(args.jobs.jobs, [&plan]).map_err(usage)?;
-    let trials = Trials {
-        store: &args.store.store,
-        jobs,
-        interrupt: &run::listen()?,
-        keeps_evidence: true,
-    };
-    let (mut runs, mut exit) = (Vec::new(), Exit::Valid);
-    while (runs.len() as u64) < times && !trials.interrupt.asked() && exit == Exit::Valid {
-        match trials.batch(&plan, times - runs.len() as u64) {
-            Ok(made) => {
-                for run in made {
-                    inform(format_args!(
-                        "{}/{times}: {}",
-                        runs.len() + 1,
-                        run.message()
-                    ));
-                    runs.push(run);
-                }
-            }
-            Err(error) => exit = not_run(error),
-        }
-    }
-    print_result(&runs, args);
-    if trials.interrupt.asked() && (runs.len() as u64) < times {
-        exit = not_run("stopped before all runs were made");
-    }
-    Ok(runs
-        .iter()
-        .map(RunSummary::exit)
-        .reduce(Exit::worse)
-        .unwrap_or(Exit::Undecided)
-        .worse(exit))
+    let jobs = load::jobs(args.jobs.jobs, [&plan])?;
+    let mut runner = Runner::new(&args.store.store, jobs, &interrupt()?);
+    let mut replays = Replays::default();
+    let made = replays.make(&mut runner, &plan, times, &mut |number, run| {
+        inform(format_args!("{number}/{times}: {}", run.message()));
+    });
+    print_result(&replays, args);
+    Ok(replays
+        .exit()
+        .worse(made.map_or_else(complain, |()| Exit::Valid)))
 }
 
-/// Reads a plan file, or the plan of a run folder.
-pub fn stored_plan(path: &Path) -> Result<Plan, Exit> {
-    match path.is_file() {
-        true => Plan::read(path).map_err(usage),
-        false => RunFolder::open(path)
-            .and_then(|folder| folder.plan())
-            .map_err(usage),
-    }
-}
-
-fn print_result(runs: &[RunSummary], args: &ReplayArgs) {
-    let mut rate = Rate::default();
-    // A run that could not be made says nothing about the rate.
-    runs.iter()
-        .filter(|run| run.exit() != Exit::NotRun)
-        .for_each(|run| rate.add(run.verdict == Verdict::Invalid));
+fn print_result(replays: &Replays, args: &ReplayArgs) {
+    let (runs, rate) = (&replays.runs, replays.rate());
     if args.output.json {
         return print(
             &(json::to_text(
@@ -123,7 +84,7 @@ fn print_result(runs: &[RunSummary], args: &ReplayArgs) {
         );
     }
     let mut groups: BTreeMap<String, Vec<&RunSummary>> = BTreeMap::new();
-    for run in runs.iter().filter(|run| run.verdict != Verdict::Valid) {
+    for run in runs.iter().filter(|run| !run.is_valid()) {
         groups
             .entry(
                 run.signature

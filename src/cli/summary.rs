@@ -1,34 +1,15 @@
-//! Judges and publishes the summary of `campaign` and `merge`.
+//! Publishes the summary of `campaign` and `merge`.
 
 use std::path::Path;
 
 use super::args::{OutputArgs, SummaryArgs};
-use super::{print, usage};
+use super::print;
 use crate::exit::Exit;
 use crate::report::json;
 use crate::report::progress::{annotate, say};
 use crate::search::campaign::Summary;
 use crate::search::campaign::report;
-use crate::search::merge::{self, objects};
-
-/// Applies `--against` and `--undecided`, and checks `--upload` before any work is done.
-pub fn judge(summary: &mut Summary, args: &SummaryArgs) -> Result<(), Exit> {
-    args.upload
-        .iter()
-        .try_for_each(|url| objects::validate(url))
-        .map_err(|why| usage(format!("--upload: {why}")))?;
-    summary.undecided_percent = args.undecided.unwrap_or(summary.undecided_percent);
-    if let Some(source) = &args.against {
-        match merge::baseline(source).map_err(usage)? {
-            Some(earlier) => summary.compare(&earlier),
-            None => summary
-                .remarks
-                .push(format!("there is no campaign in {source} to compare with")),
-        }
-    }
-    summary.conclude();
-    Ok(())
-}
+use crate::search::nightly::results;
 
 /// Writes, prints and uploads the summary. Returns the command's exit code.
 pub fn publish(
@@ -38,12 +19,7 @@ pub fn publish(
     args: &SummaryArgs,
     output: &OutputArgs,
 ) -> Exit {
-    let mut complaints = report::write(summary, folder, junit);
-    if let Some(path) = &args.summary
-        && let Err(error) = std::fs::write(path, report::markdown(summary))
-    {
-        complaints.push(format!("failed to write {}: {error}", path.display()));
-    }
+    let mut complaints = results::write(summary, folder, junit, args);
     print(&match output.json {
         true => json::to_text(summary) + "\n",
         false => format!(
@@ -60,14 +36,7 @@ pub fn publish(
             .iter()
             .for_each(|it| annotate(it));
     }
-    if let Some(url) = &args.upload
-        && let Err(error) = objects::upload(folder, url, &archive_name(summary))
-    {
-        complaints.push(format!(
-            "failed to upload {} to {url}: {error}",
-            folder.display()
-        ));
-    }
+    complaints.extend(results::upload(summary, folder, args).err());
     for complaint in &complaints {
         say(format_args!("whitewater: {complaint}"));
     }
@@ -77,22 +46,4 @@ pub fn publish(
     } else {
         summary.exit.worse(Exit::NotRun)
     }
-}
-
-/// A resumed campaign replaces its own archive, and no other.
-fn archive_name(summary: &Summary) -> String {
-    let kind = if summary.merged > 0 {
-        "merged"
-    } else {
-        "campaign"
-    };
-    let shard = summary
-        .shard
-        .map(|it| format!("-shard-{}", it.index))
-        .unwrap_or_default();
-    format!(
-        "{kind}-{}{shard}-{}",
-        summary.seed,
-        summary.began.replace(|it: char| !it.is_ascii_digit(), "")
-    )
 }

@@ -2,37 +2,32 @@
 
 use std::str::FromStr;
 
+use basics::{Error, Result};
 use raft_kv::Bug;
 
 use super::args::ZooArgs;
-use super::run::listen;
-use super::{fail, print, write_junit};
+use super::{interrupt, print, write_junit};
 use crate::exit::Exit;
 use crate::report::json;
 use crate::report::progress::inform;
-use crate::search::junit;
+use crate::search::campaign::report::withdraw;
 use crate::search::zoo::{self, Method, Row, Zoo};
 use crate::units::amount;
 
 /// Searches for the bugs, reports each result and prints the table.
-pub fn zoo(args: &ZooArgs) -> Exit {
-    crate::search::campaign::report::withdraw(args.junit.as_deref(), None);
+pub fn zoo(args: &ZooArgs) -> Result<Exit> {
+    withdraw(args.junit.as_deref(), None);
     let named: Result<Vec<Bug>, _> = args.bugs.iter().map(|name| Bug::from_str(name)).collect();
-    let bugs = match named {
-        Ok(named) if named.is_empty() => Bug::ALL.to_vec(),
-        Ok(named) => named,
-        Err(error) => return fail(Exit::Usage, error),
-    };
-    let interrupt = match listen() {
-        Ok(interrupt) => interrupt,
-        Err(exit) => return exit,
-    };
+    let mut bugs = named.map_err(Error::usage)?;
+    if bugs.is_empty() {
+        bugs = Bug::ALL.to_vec();
+    }
     let method = match (args.drawn, args.fixed) {
         (false, _) => Method::Recipes,
         (true, false) => Method::Drawn,
         (true, true) => Method::DrawnFixed,
     };
-    let made = zoo::search(
+    let rows = zoo::search(
         &Zoo {
             bugs: &bugs,
             correct: args.correct,
@@ -43,19 +38,17 @@ pub fn zoo(args: &ZooArgs) -> Exit {
         },
         method,
         args.jobs,
-        &interrupt,
+        &interrupt()?,
         &mut report_row,
-    );
-    let rows = match made {
-        Ok(rows) => rows,
-        Err(error) => return fail(Exit::NotRun, error),
-    };
+    )?;
     match args.output.json {
         true => print(&format!("{}\n", json::to_text(&rows))),
         false => print(&zoo::render(&rows)),
     }
     let exit = zoo::exit(&rows, bugs.len());
-    write_junit(args.junit.as_deref(), exit, || junit::render_zoo(&rows))
+    Ok(write_junit(args.junit.as_deref(), exit, || {
+        zoo::render_junit(&rows)
+    }))
 }
 
 fn report_row(row: &Row) {

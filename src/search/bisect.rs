@@ -3,16 +3,18 @@
 //! One invalid run proves a version bad. A version counts as good after so many passing runs that
 //! a bad one would have failed, going by the rate measured at a bad one.
 
+mod bench;
 mod commits;
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use crate::search::rate::Rate;
+pub(crate) use bench::{Bench, Event, Source};
 pub(crate) use commits::Commits;
 
 /// The result of running one version once or more.
 #[derive(Debug)]
-pub(crate) enum Tried {
+enum Tried {
     /// For each run, whether it failed.
     Runs(Vec<bool>),
     /// The version does not build or start, or its runs stay undecided.
@@ -32,7 +34,7 @@ pub(crate) enum Found {
 
 /// Bisects `count` versions. Both versions of the result get at least `times` runs. `trial` takes
 /// a version and the most runs that are wanted.
-pub(crate) fn bisect<E>(
+fn bisect<E>(
     count: usize,
     times: u64,
     trial: impl FnMut(usize, u64) -> Result<Tried, E>,

@@ -1,6 +1,8 @@
 //! The machine's load. A run under load is another experiment: its timeouts fire earlier.
 
-use crate::plan::{Plan, PlanError};
+use basics::{Error, Result};
+
+use crate::plan::Plan;
 
 /// A cluster and its clients at full speed keep about this many processors busy.
 const PROCESSORS_PER_RUN: u64 = 4;
@@ -9,10 +11,10 @@ const PROCESSORS_PER_RUN: u64 = 4;
 pub(crate) fn jobs<'a>(
     asked: Option<u64>,
     plans: impl IntoIterator<Item = &'a Plan>,
-) -> Result<u64, PlanError> {
+) -> Result<u64> {
     let are_here = plans.into_iter().all(|plan| plan.system.is_here());
     match (asked, are_here) {
-        (Some(2..), false) => Err(PlanError::new(
+        (Some(2..), false) => Err(Error::usage(
             "--jobs: hosts and containers take one run at a time",
         )),
         (_, false) => Ok(1),
@@ -33,19 +35,21 @@ pub(crate) struct Ticks {
 }
 
 impl Ticks {
+    #[cfg(target_os = "linux")]
     pub fn now() -> Option<Self> {
-        let stat = std::fs::read_to_string("/proc/stat").ok()?;
-        // user, nice, system, idle, iowait, irq, softirq, steal: see proc_stat(5).
-        let ticks: Vec<u64> = stat
-            .split_whitespace()
-            .skip(1)
-            .take(8)
-            .map_while(|it| it.parse().ok())
-            .collect();
+        use procfs::CurrentSI;
+        let time = procfs::KernelStats::current().ok()?.total;
+        let idle = time.idle + time.iowait.unwrap_or(0);
+        let others: u64 = [time.irq, time.softirq, time.steal].iter().flatten().sum();
         Some(Ticks {
-            idle: ticks.get(3..5)?.iter().sum(),
-            all: ticks.iter().sum(),
+            idle,
+            all: idle + time.user + time.nice + time.system + others,
         })
+    }
+
+    #[cfg(not(target_os = "linux"))]
+    pub fn now() -> Option<Self> {
+        None
     }
 
     /// Returns how busy the processors have been since.

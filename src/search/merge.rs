@@ -7,16 +7,66 @@ mod sources;
 #[cfg(test)]
 mod tests;
 
-use std::path::Path;
+use std::path::{Path, PathBuf};
+
+use basics::{Error, Result};
 
 use crate::search::campaign::night::gaps;
-use crate::search::campaign::{RUNS_UNLIMITED, Summary};
+use crate::search::campaign::{RUNS_UNLIMITED, SUMMARY_FILE, Summary};
+use crate::store::{self, StoreError};
 pub(crate) use evidence::collect_evidence;
 pub(crate) use sources::Sources;
 
+/// Joins the campaigns in folders, archives and URLs. Their run folders last as long as the sources.
+pub(crate) fn gather(names: &[String]) -> Result<(Summary, Sources)> {
+    let mut sources = Sources::default();
+    let mut skipped = Vec::new();
+    for source in names {
+        let before = (sources.campaigns.len(), sources.problems.len());
+        sources.add(source)?;
+        if before == (sources.campaigns.len(), sources.problems.len()) {
+            skipped.push(format!("there is no campaign in {source}"));
+        }
+    }
+    // An earlier merge would count its runs twice.
+    let (merges, parts): (Vec<_>, Vec<_>) =
+        sources.campaigns.drain(..).partition(|it| it.merged > 0);
+    skipped.extend(
+        merges
+            .first()
+            .map(|_| "earlier merges were left out (hint: --against compares with one)".to_owned()),
+    );
+    if parts.is_empty() {
+        return Err(Error::usage(format!(
+            "nothing to merge: {}",
+            [sources.problems, skipped].concat().join("; ")
+        )));
+    }
+    let mut merged = join(parts);
+    merged.problems.append(&mut sources.problems);
+    merged.remarks.append(&mut skipped);
+    Ok((merged, sources))
+}
+
+/// Creates the folder, or a numbered one beside it if the merge could overwrite something in it.
+pub(crate) fn create_folder(out: &Path, writes_junit: bool) -> Result<PathBuf, StoreError> {
+    let is_written = |name: &str| match name {
+        SUMMARY_FILE | "summary.txt" => true,
+        "junit.xml" => writes_junit,
+        _ => (name.strip_prefix(['F', 'U'])).is_some_and(|it| it.parse::<u64>().is_ok()),
+    };
+    let mut entries = out.read_dir().into_iter().flatten().flatten();
+    let is_in_use = entries.any(|it| is_written(&it.file_name().to_string_lossy()));
+    match (is_in_use, out.parent().zip(out.file_name())) {
+        (false, _) => store::create_dir_all(out).map(|()| out.to_owned()),
+        (true, Some((parent, name))) => store::create_unique(parent, &name.to_string_lossy()),
+        (true, None) => store::create_unique(out, "merged"),
+    }
+}
+
 /// Joins campaigns. Missing and unfinished shards of any night become problems, so the result is
 /// not valid.
-pub(crate) fn join(mut parts: Vec<Summary>) -> Summary {
+fn join(mut parts: Vec<Summary>) -> Summary {
     // A campaign may be given twice, e.g. as a folder and as an archive. The longer copy counts.
     let identity = |it: &Summary| {
         (
@@ -75,14 +125,14 @@ pub(crate) fn join(mut parts: Vec<Summary>) -> Summary {
 }
 
 /// Reads the campaigns to compare with. Returns `None` if there are none, as on the first night.
-pub(crate) fn baseline(source: &str) -> Result<Option<Summary>, String> {
+pub(crate) fn baseline(source: &str) -> Result<Option<Summary>> {
     if !objects::is_url(source) && !Path::new(source).exists() {
         return Ok(None);
     }
     let mut sources = Sources::default();
     sources.add(source)?;
     match sources.problems.pop() {
-        Some(problem) => Err(problem),
+        Some(problem) => Err(Error::usage(problem)),
         None => Ok((!sources.campaigns.is_empty()).then(|| join(sources.campaigns))),
     }
 }

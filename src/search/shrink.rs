@@ -3,14 +3,24 @@
 //! A plan fails with a probability, so each step is decided by a sequential test over repeated
 //! runs. The search starts from guesses that the failing run suggests, and then takes single steps.
 
+mod bench;
 mod goal;
 mod original;
 mod steps;
 #[cfg(test)]
 mod tests;
 
+use std::path::Path;
+
+use basics::{Error, Result};
+use checkers::Verdict;
+
+use crate::judge::parts::Early;
 use crate::plan::Plan;
 use crate::search::rate::Rate;
+use crate::search::signature::{Signature, misses_update};
+use crate::store::{self, RunFolder};
+pub(crate) use bench::Bench;
 pub(crate) use goal::Goal;
 pub(crate) use original::Original;
 
@@ -24,8 +34,29 @@ const DOUBLING_FAULTS: u64 = 10;
 /// About how many election timeouts each fault of a scenario takes.
 const ELECTIONS_PER_FAULT: u64 = 3;
 
+/// Reads the folder of an invalid run. With `accepts_any`, every violation counts as its failure.
+pub(crate) fn read(run: &Path, accepts_any: bool) -> Result<(Original, Goal)> {
+    let plan = RunFolder::open(run)
+        .and_then(|it| it.plan())
+        .map_err(Error::usage)?;
+    let (history, judged) =
+        crate::judge::judge_file(&store::history_in(run), &plan, Early::default())
+            .map_err(Error::usage)?;
+    let report = &judged.report;
+    if report.verdict != Verdict::Invalid {
+        return Err(Error::usage(format!(
+            "{} is {}: only an invalid run can be shrunk",
+            run.display(),
+            report.verdict
+        )));
+    }
+    let signature = Signature::new(&plan, &history, report);
+    let goal = Goal::new(signature, misses_update(report), accepts_any);
+    Ok((Original::new(plan, &history, report), goal))
+}
+
 /// Estimates how long the workload runs. Scenarios are played to their end, whatever the duration.
-pub(crate) fn length_ms(plan: &Plan) -> u64 {
+fn length_ms(plan: &Plan) -> u64 {
     let election_ms = plan
         .faults
         .scenarios
@@ -36,11 +67,11 @@ pub(crate) fn length_ms(plan: &Plan) -> u64 {
 }
 
 /// Runs a plan once or more and says which runs failed. `None` ends the search.
-pub(crate) type Trial<'a> = dyn FnMut(&Plan) -> Option<Vec<bool>> + 'a;
+type Trial<'a> = dyn FnMut(&Plan) -> Option<Vec<bool>> + 'a;
 
 /// The smallest failing plan that was found.
 #[derive(Debug)]
-pub(crate) struct Shrunk {
+struct Shrunk {
     pub plan: Plan,
     /// Whether every further step was tried.
     pub is_complete: bool,
@@ -74,7 +105,7 @@ impl Shrunk {
 }
 
 /// Returns `None` if the failure did not reproduce. `accepted` is told each better plan.
-pub(crate) fn shrink(
+fn shrink(
     original: &Original,
     trial: &mut Trial<'_>,
     accepted: &mut dyn FnMut(&Plan, Rate),

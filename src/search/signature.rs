@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use checkers::{Report, Verdict};
+use checkers::{Analysis, Pattern, Report, Verdict};
 use histories::History;
 use serde::{Deserialize, Serialize};
 
@@ -80,6 +80,21 @@ fn pattern(report: &Report) -> Option<String> {
             None => check.name.to_owned(),
         },
     )
+}
+
+/// Returns whether the violation shows a log that lacks an update. Which of its signs stops a run
+/// is chance.
+pub(crate) fn misses_update(report: &Report) -> bool {
+    match &report.counterexample {
+        Some(found) => matches!(
+            found.pattern(),
+            Some(Pattern::StaleRead | Pattern::LostWrite)
+        ),
+        None => report.leading().is_some_and(|check| {
+            let mut anomalies = check.findings.iter().flat_map(|it| &it.anomalies);
+            check.name == Analysis::Positions.as_str() && anomalies.any(|it| it.is_violation)
+        }),
+    }
 }
 
 impl fmt::Display for Signature {

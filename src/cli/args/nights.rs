@@ -1,93 +1,16 @@
-//! Options for nightly jobs and for the morning after.
+//! The options of the commands that follow a campaign: `merge`, `shrink` and `bisect`.
 
 use std::path::PathBuf;
-use std::time::Duration;
 
-use clap::{Args, ValueEnum, value_parser};
+use clap::{Args, value_parser};
 
 use super::{OutputArgs, StoreArgs};
-use crate::search::campaign::Shard;
+pub use crate::search::campaign::options::{
+    Engine, JobsArgs, RetentionArgs, SpreadArgs, SummaryArgs,
+};
 use crate::units::time_ms;
 
-/// How many runs go side by side.
-#[derive(Debug, Clone, Default, Args)]
-#[non_exhaustive]
-pub struct JobsArgs {
-    /// Number of runs side by side [default: one per four processors]
-    #[arg(long, value_name = "N", value_parser = value_parser!(u64).range(1..=256))]
-    pub jobs: Option<u64>,
-}
-
-/// How a campaign is spread over machines.
-#[derive(Debug, Clone, Default, Args)]
-#[non_exhaustive]
-pub struct SpreadArgs {
-    /// Make only this machine's part of the runs; I may count from 0 or 1 (docs/ci.md)
-    #[arg(long, value_name = "I/N")]
-    pub shard: Option<Shard>,
-    /// Number of shards, with the index from the variables of Kubernetes, Slurm, AWS Batch, GitLab,
-    /// Buildkite or GNU parallel
-    #[arg(long, value_name = "N", value_parser = value_parser!(u64).range(1..=10_000))]
-    pub shards: Option<u64>,
-    /// Print a job that runs this campaign in --shards parts, and run nothing
-    #[arg(long, value_name = "ENGINE")]
-    pub emit: Option<Engine>,
-    /// With --emit github or gitlab: the job is for your own runners, which may run longer
-    #[arg(long, requires = "emit")]
-    pub self_hosted: bool,
-}
-
-/// An engine that runs a job on many machines.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
-#[non_exhaustive]
-pub enum Engine {
-    /// An Indexed Job
-    Kubernetes,
-    /// A job array for sbatch
-    Slurm,
-    /// A workflow for GitHub Actions
-    Github,
-    /// Jobs for .gitlab-ci.yml
-    Gitlab,
-    /// A shell script for GNU parallel
-    Parallel,
-}
-
-/// What the store keeps.
-#[derive(Debug, Clone, Default, Args)]
-#[non_exhaustive]
-pub struct RetentionArgs {
-    /// Delete the store's campaigns of earlier nights that are older than this, e.g. 30d
-    #[arg(long, value_name = "TIME", value_parser = age)]
-    pub keep: Option<Duration>,
-    /// Delete the store's oldest nights, then repeated evidence, beyond this size, e.g. 10G
-    #[arg(long, value_name = "SIZE", value_parser = size)]
-    pub keep_size: Option<u64>,
-}
-
-/// How `campaign` and `merge` judge and publish their summary.
-#[derive(Debug, Clone, Default, Args)]
-#[non_exhaustive]
-pub struct SummaryArgs {
-    /// An earlier campaign or merge, whose failures count as known: a folder, archive or URL
-    #[arg(long, value_name = "SOURCE")]
-    pub against: Option<String>,
-    /// Share of undecided runs to tolerate, e.g. 2% [default: 0%; in a merge, that of the shards]
-    #[arg(long, value_name = "SHARE", value_parser = percent)]
-    pub undecided: Option<f64>,
-    /// Share of a cell's kinds of faults that may never take effect [default: 50% if the time ran
-    /// out; in a merge, that of the shards]
-    #[arg(long, value_name = "SHARE", value_parser = percent)]
-    pub untried: Option<f64>,
-    /// Write a summary in Markdown, for a job's page
-    #[arg(long, value_name = "FILE")]
-    pub summary: Option<PathBuf>,
-    /// At the end, store the folder as an archive under this URL, e.g. s3://bucket/night
-    #[arg(long, value_name = "URL")]
-    pub upload: Option<String>,
-}
-
-/// `merge`.
+/// The options of `merge`.
 #[derive(Debug, Clone, Args)]
 #[non_exhaustive]
 pub struct MergeArgs {
@@ -108,7 +31,7 @@ pub struct MergeArgs {
     pub output: OutputArgs,
 }
 
-/// `shrink`.
+/// The options of `shrink`.
 #[derive(Debug, Clone, Args)]
 #[non_exhaustive]
 pub struct ShrinkArgs {
@@ -138,7 +61,7 @@ pub struct ShrinkArgs {
     pub output: OutputArgs,
 }
 
-/// `bisect`.
+/// The options of `bisect`.
 #[derive(Debug, Clone, Args)]
 #[non_exhaustive]
 pub struct BisectArgs {
@@ -177,27 +100,4 @@ pub struct BisectArgs {
     /// How the result is printed.
     #[command(flatten)]
     pub output: OutputArgs,
-}
-
-/// The sign is required: 0.5 could mean a half or half a percent.
-fn percent(text: &str) -> Result<f64, &'static str> {
-    let number = text.strip_suffix('%').and_then(|it| it.trim().parse().ok());
-    number
-        .filter(|it| (0.0..=100.0).contains(it))
-        .ok_or("expected 0% to 100%, with the percent sign")
-}
-
-/// The parser's own error suggests seconds, which would empty the store.
-fn age(text: &str) -> Result<Duration, &'static str> {
-    humantime::parse_duration(text).map_err(|_| "expected a time with a unit, e.g. 30d for 30 days")
-}
-
-/// The unit is required: a limit of 10 bytes would empty the store.
-fn size(text: &str) -> Result<u64, &'static str> {
-    let size = text
-        .parse::<bytesize::ByteSize>()
-        .ok()
-        .filter(|_| text.ends_with(char::is_alphabetic));
-    size.map(|it| it.as_u64())
-        .ok_or("expected a size with a unit, e.g. 500M or 10G")
 }

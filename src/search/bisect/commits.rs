@@ -4,6 +4,7 @@ use std::fs::File;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
+use basics::{Context, Error, Result};
 use tempfile::TempDir;
 
 use crate::plan::Plan;
@@ -20,7 +21,7 @@ pub(crate) struct Commits {
 
 impl Commits {
     /// Clones the repository of the working directory.
-    pub fn between(good: &str, bad: &str) -> Result<Self, String> {
+    pub fn between(good: &str, bad: &str) -> Result<Self> {
         let root = PathBuf::from(git(Path::new("."), &["rev-parse", "--show-toplevel"])?);
         let resolve = |name| {
             git(
@@ -33,11 +34,13 @@ impl Commits {
                     &format!("{name}^{{commit}}"),
                 ],
             )
-            .map_err(|_| format!("{name} is no commit of {}", root.display()))
+            .map_err(|_| Error::usage(format!("{name} is no commit of {}", root.display())))
         };
         let (first, last) = (resolve(good)?, resolve(bad)?);
         if first == last || git(&root, &["merge-base", "--is-ancestor", &first, &last]).is_err() {
-            return Err(format!("--good {good} is no ancestor of --bad {bad}"));
+            return Err(Error::usage(format!(
+                "--good {good} is no ancestor of --bad {bad}"
+            )));
         }
         let later = git(
             &root,
@@ -49,8 +52,7 @@ impl Commits {
                 &format!("{first}..{last}"),
             ],
         )?;
-        let clone = tempfile::tempdir()
-            .map_err(|error| format!("failed to create a folder for the builds: {error}"))?;
+        let clone = tempfile::tempdir().or_usage("failed to create a folder for the builds")?;
         share(&root, clone.path())?;
         Ok(Commits {
             names: std::iter::once(first)
@@ -62,7 +64,7 @@ impl Commits {
     }
 
     /// Points the plan at the clone. `binary` is the built program, relative to the repository.
-    pub fn redirect(&self, plan: &mut Plan, binary: Option<&Path>) -> Result<(), String> {
+    pub fn redirect(&self, plan: &mut Plan, binary: Option<&Path>) -> Result<()> {
         let system = &mut plan.system;
         if let Some(binary) = binary {
             *system.newest_binary() = Some(self.root.join(binary));
@@ -74,12 +76,16 @@ impl Commits {
         let is_redirected =
             redirect(system.newest_binary()).is_some() | redirect(&mut system.here).is_some();
         is_redirected.then_some(()).ok_or_else(|| {
-            format!("the plan runs nothing from {} (hint: --binary FILE names the program that --build makes)", self.root.display())
+            Error::usage(format!(
+                "the plan runs nothing from {}",
+                self.root.display()
+            ))
+            .with_hint("--binary FILE names the program that --build makes")
         })
     }
 
     /// Checks out a commit and builds it. The build's output goes to a file in `logs`.
-    pub fn build(&self, name: &str, command: &str, logs: &Path) -> Result<(), String> {
+    pub fn build(&self, name: &str, command: &str, logs: &Path) -> Result<()> {
         // A partial clone lacks files, and only it has the remote and the credentials to get them.
         // Counting their lines fetches them in one go.
         let nothing = git(&self.root, &["hash-object", "-t", "tree", "--stdin"])?;
@@ -101,18 +107,18 @@ impl Commits {
         });
         match status {
             Ok(status) if status.success() => Ok(()),
-            Ok(status) => Err(format!(
+            Ok(status) => Err(Error::failed(format!(
                 "the build failed ({status}): see {}",
                 log.display()
-            )),
-            Err(error) => Err(format!("failed to start the build: {error}")),
+            ))),
+            Err(error) => Err(error).or_failed("failed to start the build"),
         }
     }
 }
 
 /// Makes a repository that borrows the objects of `root`. `git clone --shared` would copy those of a
 /// shallow clone, and fail at the first that a partial clone lacks.
-fn share(root: &Path, clone: &Path) -> Result<(), String> {
+fn share(root: &Path, clone: &Path) -> Result<()> {
     let format = git(root, &["rev-parse", "--show-object-format"])?;
     git(
         clone,
@@ -127,7 +133,7 @@ fn share(root: &Path, clone: &Path) -> Result<(), String> {
         let objects = objects.as_os_str().as_encoded_bytes();
         std::fs::write(clone.join(".git/objects/info/alternates"), objects)
     };
-    borrow().map_err(|error| format!("failed to prepare {}: {error}", clone.display()))?;
+    borrow().or_usage(format!("failed to prepare {}", clone.display()))?;
     // Builds take their version from tags, and may compare with branches.
     let refs = [
         "refs/tags/*:refs/tags/*",
@@ -162,17 +168,18 @@ fn in_folder(program: &str, folder: &Path) -> Command {
     command
 }
 
-fn git(folder: &Path, args: &[&str]) -> Result<String, String> {
+fn git(folder: &Path, args: &[&str]) -> Result<String> {
+    tracing::debug!(?folder, command = args[0], "running git");
     let output = in_folder("git", folder)
         .args(args)
         .output()
-        .map_err(|error| format!("failed to start git: {error}"))?;
+        .or_usage("failed to start git")?;
     match output.status.success() {
         true => Ok(String::from_utf8_lossy(&output.stdout).trim().to_owned()),
-        false => Err(format!(
+        false => Err(Error::usage(format!(
             "git {}: {}",
             args[0],
             String::from_utf8_lossy(&output.stderr).trim()
-        )),
+        ))),
     }
 }

@@ -6,10 +6,11 @@ use faults::{Kind, Profile, Scenario, Schedule, Timing};
 
 use super::decks::Decks;
 use super::untried::THIN_PERCENT;
-use super::{RunSummary, Untried, measure, settings};
+use super::{Untried, measure, settings};
 use crate::judge::outcome::Outcome;
 use crate::plan::options::PlanArgs;
 use crate::plan::{self, DiskKind, Plan, PlanError, ScenarioPlan, scenarios};
+use crate::search::run_summary::RunSummary;
 
 /// The length of a short run in election timeouts, clamped to `SHORT_MS`.
 const SHORT_ELECTIONS: u64 = 30;

@@ -6,8 +6,8 @@ use std::time::{Duration, SystemTime};
 
 use serde::{Deserialize, Serialize};
 
-use super::RunSummary;
 use crate::search::rate::Rate;
+use crate::search::run_summary::RunSummary;
 use crate::search::signature::Signature;
 
 /// A rare failure skips some nights, so it stays known for this long after it was last seen.

@@ -7,8 +7,8 @@ use clap::{Arg, Args, Command, FromArgMatches};
 use systems::parse;
 use toml::{Table, Value};
 
+use super::options::CampaignArgs;
 use super::{Cell, Experiments};
-use crate::cli::args::CampaignArgs;
 use crate::plan::PlanError;
 use crate::plan::options::PlanArgs;
 
@@ -156,7 +156,7 @@ impl File<'_> {
         let plan_options = PlanArgs::augment_args(Command::new("run"));
         for key in table.keys() {
             if option(command, key).is_none() || key == "emit" || key == "self-hosted" {
-                let near = parse::nearest(
+                let near = basics::nearest(
                     key,
                     command
                         .get_arguments()

@@ -79,7 +79,9 @@ impl Folder {
     pub fn release(self) {
         // On NFS, a file that is removed while open stays under another name.
         drop(self.locks);
-        let _ = fs::remove_file(self.path.join(LOCK_FILE));
+        if let Err(error) = fs::remove_file(self.path.join(LOCK_FILE)) {
+            tracing::debug!(path = ?self.path, %error, "failed to remove a campaign's lock");
+        }
     }
 
     /// Deletes what the campaign wrote. The folder stays if it holds anything else.

@@ -3,12 +3,14 @@
 use std::collections::BTreeSet;
 use std::path::Path;
 
+use basics::{Context, Error};
 use checkers::Verdict;
 
 use crate::report::markdown::{escaped, fenced};
 use crate::report::replay_command;
 use crate::report::text::not_tried;
-use crate::search::campaign::{RUNS_UNLIMITED, RunSummary, SUMMARY_FILE, Summary};
+use crate::search::campaign::{RUNS_UNLIMITED, SUMMARY_FILE, Summary};
+use crate::search::run_summary::RunSummary;
 use crate::store;
 use crate::terminal::{harmless, one_line, shortened, width};
 use crate::units::amount;
@@ -19,7 +21,7 @@ const LISTED_MAX: usize = 40;
 const REPORT_CHARS_MAX: usize = 8_000;
 
 /// Renders the summary as text.
-pub fn render(summary: &Summary) -> String {
+pub(crate) fn render(summary: &Summary) -> String {
     let mut lines = summary.caveats();
     let is_short = summary.merged == 0 && summary.runs.len() <= LISTED_MAX;
     let listed: Vec<_> = summary
@@ -273,18 +275,21 @@ pub(crate) fn annotations(summary: &Summary) -> Vec<String> {
         .collect()
 }
 
-/// Writes `campaign.json`, `summary.txt` and the JUnit XML. Returns any error messages.
-pub fn write(summary: &Summary, folder: &Path, junit: &Path) -> Vec<String> {
+/// Writes `campaign.json`, `summary.txt` and the JUnit XML. Returns what went wrong.
+pub(crate) fn write(summary: &Summary, folder: &Path, junit: &Path) -> Vec<Error> {
     let mut complaints = save(summary, folder);
-    let xml = crate::search::junit::render_campaign(summary).map_err(std::io::Error::other);
-    if let Err(error) = xml.and_then(|xml| std::fs::write(junit, xml)) {
-        complaints.push(format!("failed to write {}: {error}", junit.display()));
-    }
+    let xml = super::junit::render(summary).map_err(std::io::Error::other);
+    let written = xml.and_then(|xml| std::fs::write(junit, xml));
+    complaints.extend(
+        written
+            .or_failed(format!("failed to write {}", junit.display()))
+            .err(),
+    );
     complaints
 }
 
 /// Like `write`, without the JUnit XML.
-pub(crate) fn save(summary: &Summary, folder: &Path) -> Vec<String> {
+pub(crate) fn save(summary: &Summary, folder: &Path) -> Vec<Error> {
     let files = [
         (SUMMARY_FILE, crate::report::json::to_text(summary)),
         ("summary.txt", render(summary)),
@@ -292,7 +297,7 @@ pub(crate) fn save(summary: &Summary, folder: &Path) -> Vec<String> {
     files
         .iter()
         .filter_map(|(name, text)| store::replace(folder, name, text.as_bytes()).err())
-        .map(|it| it.to_string())
+        .map(Error::from)
         .collect()
 }
 
@@ -305,13 +310,18 @@ pub(crate) fn preview(summary: &Summary, junit: Option<&Path>, page: Option<&Pat
             path.is_symlink() && (path.starts_with("/dev") || path.starts_with("/proc"));
         is_handle || path.metadata().is_ok_and(|it| !it.is_file())
     };
+    let write = |path: &Path, text: String| {
+        if let Err(error) = std::fs::write(path, text) {
+            tracing::debug!(?path, %error, "failed to write the preview of a report");
+        }
+    };
     if let Some(path) = junit.filter(|it| !is_stream(it))
-        && let Ok(xml) = crate::search::junit::render_campaign(summary)
+        && let Ok(xml) = super::junit::render(summary)
     {
-        let _ = std::fs::write(path, xml);
+        write(path, xml);
     }
     if let Some(path) = page.filter(|it| !is_stream(it)) {
-        let _ = std::fs::write(path, markdown(summary));
+        write(path, markdown(summary));
     }
 }
 

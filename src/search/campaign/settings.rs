@@ -112,32 +112,3 @@ pub(super) fn vary_load(
         decks.vary("values", &typed.values, &mut load.values, &values);
     }
 }
-
-/// Formats the varied settings as options of `run`.
-pub(super) fn as_options(plan: &Plan) -> String {
-    let load = &plan.workload;
-    let numbers = [
-        ("nodes", plan.system.nodes.len() as u64),
-        ("clients", load.clients),
-        ("rate", load.rate_per_s),
-        ("keys", load.keys),
-        ("ops-per-key", load.ops_per_key),
-        ("value-bytes", load.mix.value_bytes),
-    ];
-    let given = numbers.iter().filter(|(_, number)| *number > 0);
-    let mut words: Vec<String> = given
-        .map(|(name, number)| format!("--{name} {number}"))
-        .collect();
-    words.extend(
-        load.mix
-            .read_percent
-            .map(|percent| format!("--reads {percent}")),
-    );
-    words.push(format!(
-        "--values {} --timeout {}ms",
-        load.values, load.timeout_ms
-    ));
-    let options = plan.system.options.iter();
-    words.extend(options.map(|(name, value)| format!("--system-option {name}={value}")));
-    words.join(" ")
-}

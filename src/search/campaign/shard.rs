@@ -3,6 +3,7 @@
 use std::fmt;
 use std::str::FromStr;
 
+use basics::{Error, Result};
 use serde::{Deserialize, Serialize};
 
 /// The variables in which array engines give a job its index and, if they do, the number of jobs.
@@ -37,15 +38,15 @@ impl Shard {
     ///
     /// # Errors
     /// Fails if a value is malformed, or only one of index and count is known.
-    pub fn from_variables(
+    pub(crate) fn of_job(
         count: Option<u64>,
         variable: impl Fn(&str) -> Option<String>,
-    ) -> Result<Option<Self>, String> {
+    ) -> Result<Option<Self>> {
         if let Some(text) = variable("WHITEWATER_SHARD") {
             return text
                 .parse()
                 .map(Some)
-                .map_err(|why| format!("WHITEWATER_SHARD: {why}"));
+                .map_err(|why| Error::usage(why).within("WHITEWATER_SHARD"));
         }
         let found = ENGINES
             .iter()
@@ -53,18 +54,18 @@ impl Shard {
         let Some((name, index, total)) = found else {
             let names = ENGINES.map(|(name, _)| name).join(", ");
             return count.map_or(Ok(None), |_| {
-                Err(format!(
-                    "--shards needs an index in one of {names} (hint: --shard I/N)"
-                ))
+                let error = Error::usage(format!("--shards needs an index in one of {names}"));
+                Err(error.with_hint("--shard I/N"))
             });
         };
         let count = count.map(|it| it.to_string()).or(total).ok_or_else(|| {
-            format!("{name} is set, but the number of jobs is unknown (hint: --shards N, or --shard 1/1 for the whole campaign)")
+            Error::usage(format!("{name} is set, but the number of jobs is unknown"))
+                .with_hint("--shards N, or --shard 1/1 for the whole campaign")
         })?;
         format!("{index}/{count}")
             .parse()
             .map(Some)
-            .map_err(|why| format!("{name}: {why}"))
+            .map_err(|why| Error::usage(why).within(name))
     }
 }
 
@@ -161,8 +162,9 @@ mod tests {
                     .split(' ')
                     .find_map(|it| Some(it.strip_prefix(name)?.strip_prefix('=')?.to_owned()))
             };
-            let found = Shard::from_variables(count, variable)
-                .map_or_else(|why| why, |it| it.map_or("none".to_owned(), String::from));
+            let found = Shard::of_job(count, variable).map_or_else(String::from, |it| {
+                it.map_or("none".to_owned(), String::from)
+            });
             assert!(found.starts_with(expected), "{variables}: {found}");
         }
     }

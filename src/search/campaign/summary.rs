@@ -5,11 +5,13 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 use std::time::SystemTime;
 
+use basics::{Context, Error, Result};
 use checkers::Verdict;
 use serde::{Deserialize, Serialize};
 
-use super::{Failure, RunSummary, Shard, Untried};
+use super::{Failure, Shard, Untried};
 use crate::exit::Exit;
+use crate::search::run_summary::RunSummary;
 use crate::search::signature::Signature;
 
 pub(crate) const SUMMARY_FILE: &str = "campaign.json";
@@ -18,6 +20,7 @@ const UNFINISHED: &str = "the campaign has not ended: the same command resumes i
 
 /// The result of a campaign, of one shard, or of a merge.
 #[derive(Debug, Clone, Serialize, Deserialize)]
+#[non_exhaustive]
 pub struct Summary {
     /// The version of this format.
     #[serde(default)]
@@ -30,7 +33,7 @@ pub struct Summary {
     pub began: String,
     /// The worst verdict, apart from tolerated undecided runs. It is never `valid` without runs, or
     /// before the end.
-    #[serde(deserialize_with = "super::run_summary::verdict")]
+    #[serde(deserialize_with = "crate::search::run_summary::verdict")]
     pub verdict: Verdict,
     /// The reason for the verdict.
     pub reason: Option<String>,
@@ -126,23 +129,21 @@ impl Summary {
     }
 
     /// Reads the summary in a campaign's folder, which may have been moved.
-    pub(crate) fn read(folder: &Path) -> Result<Self, String> {
+    pub(crate) fn read(folder: &Path) -> Result<Self> {
         let path = folder.join(SUMMARY_FILE);
-        let failed =
-            |why: &dyn std::fmt::Display| format!("failed to read {}: {why}", path.display());
-        let bytes = std::fs::read(&path).map_err(|why| failed(&why))?;
-        let mut summary: Summary = serde_json::from_slice(&bytes).map_err(|why| failed(&why))?;
+        let what = format!("failed to read {}", path.display());
+        let bytes = std::fs::read(&path).or_usage(&what)?;
+        let mut summary: Summary = serde_json::from_slice(&bytes).or_usage(&what)?;
         match summary.version {
             0 => summary.upgrade(
                 path.metadata()
                     .and_then(|it| it.modified())
-                    .map_err(|why| failed(&why))?,
+                    .or_usage(what)?,
             ),
             VERSION => {}
             later => {
-                return Err(failed(&format!(
-                    "it has version {later}, and this build reads version {VERSION}"
-                )));
+                let why = format!("it has version {later}, and this build reads version {VERSION}");
+                return Err(Error::usage(why).within(what));
             }
         }
         let of_runs = summary.runs.iter_mut().map(|run| &mut run.folder);

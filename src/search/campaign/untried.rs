@@ -4,8 +4,8 @@ use std::collections::BTreeSet;
 
 use serde::{Deserialize, Serialize};
 
-use super::RunSummary;
 use crate::plan::Plan;
+use crate::search::run_summary::RunSummary;
 use crate::units::amount;
 
 /// A cell has shown little if a larger share of its kinds of faults never took effect.

@@ -4,6 +4,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
+use basics::{Context, Error, Result};
 use cluster::programs;
 use serde::Deserialize;
 
@@ -106,20 +107,23 @@ impl Package {
     ///
     /// # Errors
     /// Fails if no client is installed, the client fails, or the hash does not match.
-    pub fn fetch(&self) -> Result<(), String> {
+    pub fn fetch(&self) -> Result<()> {
         let name = self.name;
         if std::env::consts::ARCH != ARCHITECTURE {
-            return Err(format!(
-                "{name} is for {ARCHITECTURE}, and this machine is {} (hint: `whitewater run --binary FILE` \
-                 takes a program that you built yourself)",
-                std::env::consts::ARCH
+            let here = std::env::consts::ARCH;
+            let error = Error::failed(format!(
+                "{name} is for {ARCHITECTURE}, and this machine is {here}"
+            ));
+            return Err(error.with_hint(
+                "`whitewater run --binary FILE` takes a program that you built yourself",
             ));
         }
         let clients = self.registry.clients();
         let client = clients.iter().find_map(|client| programs::find(client));
         let client = client.ok_or_else(|| {
             let (clients, install) = (clients.join(" or "), self.registry.install());
-            format!("{name} needs {clients}, and there is none here (hint: {install})")
+            Error::failed(format!("{name} needs {clients}, and there is none here"))
+                .with_hint(install)
         })?;
         let folder = PathBuf::from(expand_home(&format!("{CACHE}{name}")));
         // Leftovers from an interrupted download would block this one.
@@ -127,20 +131,22 @@ impl Package {
             .and_then(|()| self.run(&client, &folder))
             .and_then(|()| self.verify(&folder));
         fetched.map_err(|why| {
-            let _ = remove(&folder);
-            format!("failed to get {name}: {why}")
+            if let Err(error) = remove(&folder) {
+                tracing::debug!(%error, "a broken download stays in the cache");
+            }
+            why.within(format!("failed to get {name}"))
         })
     }
 
-    fn run(&self, client: &Path, folder: &Path) -> Result<(), String> {
+    fn run(&self, client: &Path, folder: &Path) -> Result<()> {
         let mut command = Command::new(client);
         // pip accepts hashes only in a requirements file.
-        let mut wanted = tempfile::NamedTempFile::new().map_err(|error| error.to_string())?;
+        let mut wanted = tempfile::NamedTempFile::new().map_err(Error::failed)?;
         match self.registry {
             Registry::Pypi => {
                 use std::io::Write;
                 writeln!(wanted, "{} --hash=sha256:{}", self.name, self.sha256)
-                    .map_err(|error| error.to_string())?;
+                    .map_err(Error::failed)?;
                 let options = ["install", "--no-deps", "--require-hashes", "--target"];
                 command.args(options).arg(folder);
                 command.arg("--requirement").arg(wanted.path());
@@ -158,29 +164,32 @@ impl Package {
             .status();
         match output {
             Ok(status) if status.success() => Ok(()),
-            Ok(status) => Err(format!("{} ended with {status}", client.display())),
-            Err(error) => Err(format!("cannot run {}: {error}", client.display())),
+            Ok(status) => Err(Error::failed(format!(
+                "{} ended with {status}",
+                client.display()
+            ))),
+            Err(error) => Err(error).or_failed(format!("cannot run {}", client.display())),
         }
     }
 
     /// Checks that this is the package with which the behaviours were observed. pip has already
     /// checked the hash. Conda clients check the archive against the channel's hash and record it.
-    fn verify(&self, folder: &Path) -> Result<(), String> {
+    fn verify(&self, folder: &Path) -> Result<()> {
         if self.registry == Registry::Pypi {
             return Ok(());
         }
         let name = self.name.replace('=', "-");
         let path = folder.join(format!("conda-meta/{name}.json"));
-        let text = fs::read_to_string(&path);
-        let text = text.map_err(|error| format!("cannot read {}: {error}", path.display()))?;
-        let record: Record = serde_json::from_str(&text)
-            .map_err(|error| format!("{} is no record: {error}", path.display()))?;
+        let text =
+            fs::read_to_string(&path).or_failed(format!("cannot read {}", path.display()))?;
+        let record: Record =
+            serde_json::from_str(&text).or_failed(format!("{} is no record", path.display()))?;
         match record.sha256 == self.sha256 {
             true => Ok(()),
-            false => Err(format!(
+            false => Err(Error::failed(format!(
                 "its SHA-256 is {}, expected {}",
                 record.sha256, self.sha256
-            )),
+            ))),
         }
     }
 }
@@ -191,10 +200,10 @@ struct Record {
     sha256: String,
 }
 
-fn remove(folder: &Path) -> Result<(), String> {
+fn remove(folder: &Path) -> Result<()> {
     match fs::remove_dir_all(folder) {
         Err(error) if error.kind() != std::io::ErrorKind::NotFound => {
-            Err(format!("cannot remove {}: {error}", folder.display()))
+            Err(error).or_failed(format!("cannot remove {}", folder.display()))
         }
         _ => Ok(()),
     }
@@ -235,14 +244,17 @@ mod tests {
             fs::write(&record, format!("{{\"sha256\":\"{sha256}\",\"size\":1}}")).expect("ours");
             package.verify(folder.path())
         };
-        assert_eq!(verified(package.sha256), Ok(()));
-        let why = verified("00ff").expect_err("a wrong hash");
+        verified(package.sha256).expect("the right hash");
+        let why = verified("00ff").expect_err("a wrong hash").to_string();
         assert!(
             why.contains("00ff") && why.contains(package.sha256),
             "{why}"
         );
         fs::remove_file(&record).expect("ours");
-        let why = package.verify(folder.path()).expect_err("no record");
+        let why = package
+            .verify(folder.path())
+            .expect_err("no record")
+            .to_string();
         assert!(why.starts_with("cannot read "), "{why}");
     }
 }

@@ -4,7 +4,9 @@ use checkers::{Analysis, AnalysisContext, Cancel, Findings, Limits};
 use histories::History;
 
 use super::*;
+use crate::plan;
 use crate::plan::criteria::Criteria;
+use crate::plan::programs::Found;
 
 #[test]
 fn every_behaviour_has_a_valid_plan_and_known_checks() {
@@ -129,23 +131,6 @@ fn every_schedule_is_used() {
         let is_used = |known: &Behaviour| known.schedule == schedule.name;
         assert!(table.behaviours.iter().any(is_used), "{}", schedule.name);
     }
-}
-
-#[test]
-fn success_requires_every_expected_result() {
-    use Status::{AsKnown, Failed, NotAsKnown, Stopped, Unavailable, Undecided};
-    for (statuses, expected) in [
-        (&[AsKnown, AsKnown][..], Exit::Valid),
-        (&[AsKnown, Unavailable], Exit::Undecided),
-        (&[AsKnown, Undecided], Exit::Undecided),
-        (&[AsKnown, Stopped], Exit::Undecided),
-        (&[Unavailable, Failed], Exit::NotRun),
-        (&[Failed, NotAsKnown], Exit::Violation),
-        (&[], Exit::NotRun),
-    ] {
-        assert_eq!(exit(statuses, statuses.len()), expected, "{statuses:?}");
-    }
-    assert_eq!(exit(&[AsKnown], 2), Exit::Undecided, "one was not begun");
 }
 
 #[test]

@@ -28,7 +28,8 @@ mod without {
     use super::Result;
 
     pub fn validate(_: &str) -> Result<()> {
-        Err("this build has no object stores (hint: install with `--features cloud`)".into())
+        let error = basics::Error::usage("this build has no object stores");
+        Err(error.with_hint("install with `--features cloud`").into())
     }
 
     pub fn download(url: &str, folder: &Path, _: &mut Vec<String>) -> Result<PathBuf> {

@@ -4,6 +4,7 @@ use std::fs::File;
 use std::io::{self, Read};
 use std::path::{Path, PathBuf};
 
+use basics::{Context, Error, Result};
 use tempfile::TempDir;
 
 use super::archives::{self, Allowance, Kind};
@@ -28,22 +29,22 @@ pub(crate) struct Sources {
 
 impl Sources {
     /// Adds all campaigns below a path or URL.
-    pub fn add(&mut self, source: &str) -> Result<(), String> {
-        let failed = |why: &dyn std::fmt::Display| format!("failed to read {source}: {why}");
+    pub fn add(&mut self, source: &str) -> Result<()> {
+        let what = format!("failed to read {source}");
         let path = match objects::is_url(source) {
             true => {
-                let folder = self.new_scratch().map_err(|why| failed(&why))?;
+                let folder = self.new_scratch().or_usage(&what)?;
                 objects::download(source, &folder, &mut self.problems)
-                    .map_err(|why| failed(&why))?
+                    .map_err(|why| Error::usage(why).within(&what))?
             }
             false => PathBuf::from(source),
         };
-        path.metadata().map_err(|why| failed(&why))?;
+        path.metadata().or_usage(&what)?;
         match path.parent().filter(|_| path.ends_with(SUMMARY_FILE)) {
             Some(folder) => self.search(folder, 0),
             None if path.is_file() && Kind::of(&path).is_none() => {
                 if let Err(why) = self.recognise(&path) {
-                    self.problems.push(failed(&why));
+                    self.problems.push(format!("{what}: {why}"));
                 }
             }
             None => self.search(&path, 0),
@@ -86,7 +87,7 @@ impl Sources {
         if path.join(SUMMARY_FILE).is_file() {
             match Summary::read(path) {
                 Ok(summary) => self.campaigns.push(summary),
-                Err(problem) => self.problems.push(one_line(&problem)),
+                Err(error) => self.problems.push(one_line(&error.to_string())),
             }
         } else if let Err(error) = self.descend(path, nesting) {
             let problem = format!("failed to read {}: {error}", path.display());

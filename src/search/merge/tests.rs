@@ -3,9 +3,10 @@ use checkers::Verdict;
 use super::*;
 use crate::exit::Exit;
 use crate::plan::Plan;
+use crate::search::campaign::CellSummary;
+use crate::search::campaign::junit;
 use crate::search::campaign::report;
-use crate::search::campaign::{CellSummary, RunSummary};
-use crate::search::junit;
+use crate::search::run_summary::RunSummary;
 use crate::search::signature::Signature;
 
 /// A finished shard with the cells `a` and `b`. A run is its cell and `.` for valid, `?` for
@@ -64,7 +65,7 @@ fn a_merge_is_valid_only_if_complete() {
         let all = join(parts.into_iter().cloned().collect());
         assert_eq!((all.runs.len(), all.reason.as_deref()), (runs, reason));
         assert_eq!(
-            junit::render_campaign(&all).unwrap().contains("<error"),
+            junit::render(&all).unwrap().contains("<error"),
             reason.is_some()
         );
     }
@@ -242,7 +243,7 @@ fn an_unfinished_campaign_is_valid_in_no_report() {
         assert_eq!(summary.exit, exit);
         assert!(report::render(&summary).starts_with("the campaign has not ended"));
         assert!(!report::markdown(&summary).starts_with("## Whitewater: valid"));
-        assert!(junit::render_campaign(&summary).unwrap().contains("<error"));
+        assert!(junit::render(&summary).unwrap().contains("<error"));
     }
 }
 
@@ -273,7 +274,7 @@ fn a_policy_decides_on_a_night_that_showed_little() {
             part("2/2", &[second], stored),
         ]);
         all.allow_untried(typed);
-        let (text, xml) = (report::render(&all), junit::render_campaign(&all).unwrap());
+        let (text, xml) = (report::render(&all), junit::render(&all).unwrap());
         assert_eq!(
             (all.exit, xml.contains("<error")),
             (exit, exit != Exit::Valid)

@@ -3,20 +3,14 @@
 use std::collections::BTreeMap;
 
 use crate::search::rate::Rate;
+use crate::search::run_summary::RunSummary;
 use crate::search::signature::Signature;
-
-/// Patterns that show a log without an update. Which of them stops a run is chance.
-const MISSED_UPDATE: [&str; 5] = [
-    "stale read",
-    "lost write",
-    "positions: went back",
-    "positions: one position twice",
-    "positions: two positions",
-];
 
 /// The original failure, and a count of the runs so far.
 pub(crate) struct Goal {
-    signature: Signature,
+    pub signature: Signature,
+    /// Whether it shows a log that lacks an update.
+    misses_update: bool,
     accepts_any: bool,
     pub all: Rate,
     /// The invalid runs that did not count.
@@ -24,18 +18,21 @@ pub(crate) struct Goal {
 }
 
 impl Goal {
-    pub fn new(signature: Signature, accepts_any: bool) -> Self {
+    pub fn new(signature: Signature, misses_update: bool, accepts_any: bool) -> Self {
         Goal {
             signature,
+            misses_update,
             accepts_any,
             all: Rate::default(),
             others: BTreeMap::new(),
         }
     }
 
-    /// Counts a run by its signature, and returns whether it showed the failure.
-    pub fn count(&mut self, found: Option<&Signature>) -> bool {
-        let has_failed = found.is_some_and(|it| self.accepts_any || self.resembles(it));
+    /// Counts a run, and returns whether it showed the failure.
+    pub fn count(&mut self, run: &RunSummary) -> bool {
+        let found = run.signature.as_ref();
+        let has_failed =
+            found.is_some_and(|it| self.accepts_any || self.resembles(it, run.misses_update));
         if let Some(other) = found.filter(|_| !has_failed) {
             *self.others.entry(other.clone()).or_default() += 1;
         }
@@ -44,10 +41,11 @@ impl Goal {
     }
 
     /// One bug often shows in several ways. A frequent bug must still not replace a rare one.
-    fn resembles(&self, other: &Signature) -> bool {
-        let misses = |it: &Signature| MISSED_UPDATE.contains(&&*it.pattern);
+    fn resembles(&self, other: &Signature, misses_update: bool) -> bool {
         let own = &self.signature;
-        own.pattern == other.pattern || own.cause == other.cause || (misses(own) && misses(other))
+        own.pattern == other.pattern
+            || own.cause == other.cause
+            || (self.misses_update && misses_update)
     }
 
     /// Explains a search that found no smaller plan.
@@ -75,15 +73,23 @@ mod tests {
             ..Signature::unexplained("raft-kv", "register")
         };
         let runs = [
-            None,
-            Some(signature("stale read", "leader-change")),
-            Some(signature("lost update", "restart")),
-            Some(signature("positions: one position twice", "unknown")),
-            Some(signature("recovery", "no-leader")),
+            (None, false),
+            (Some(signature("stale read", "leader-change")), true),
+            (Some(signature("lost update", "restart")), false),
+            (
+                Some(signature("positions: one position twice", "unknown")),
+                true,
+            ),
+            (Some(signature("recovery", "no-leader")), false),
         ];
-        let goal = |accepts_any| Goal::new(signature("stale read", "restart"), accepts_any);
+        let runs = runs.map(|(signature, misses_update)| RunSummary {
+            signature,
+            misses_update,
+            ..RunSummary::default()
+        });
+        let goal = |accepts_any| Goal::new(signature("stale read", "restart"), true, accepts_any);
         let (mut strict, mut any) = (goal(false), goal(true));
-        let counted = |goal: &mut Goal| runs.each_ref().map(|run| goal.count(run.as_ref()));
+        let counted = |goal: &mut Goal| runs.each_ref().map(|run| goal.count(run));
         assert_eq!(counted(&mut strict), [false, true, true, true, false]);
         assert_eq!(counted(&mut any), [false, true, true, true, true]);
         let why = strict.why_not_reached();

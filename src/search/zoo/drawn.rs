@@ -3,75 +3,82 @@
 use checkers::Verdict;
 use raft_kv::Bug;
 
-use super::{Row, Status, Zoo};
-use crate::interrupt::Interrupt;
-use crate::plan::{self, PlanError};
-use crate::search::campaign::{CampaignError, Cell, Experiments, Rules, Runner, Summary};
+use super::Zoo;
+use crate::plan::{self, Plan};
+use crate::search::campaign::{Campaign, CampaignError, Cell, Experiments, Job, Rules};
+use crate::search::recipe::{Begun, Finding, Search, Searched, Status};
+use crate::search::runner::Finished;
 use crate::store::StoreError;
 
-/// Searches until a run is invalid or the budget is spent. `is_fixed` acts as `campaign --fixed`.
-pub(super) fn look_for(
-    zoo: &Zoo<'_>,
-    bug: Bug,
-    is_fixed: bool,
-    interrupt: &Interrupt,
-) -> Result<Row, StoreError> {
-    let mut row = Row::new(bug, bug.topic());
-    // Give each bug its own seed, so that the results are not correlated.
-    let seed = (zoo.first_seed % 1_000_000_000) * 100 + bug as u64;
-    match campaign_for(zoo, bug, seed, is_fixed, interrupt) {
-        Ok(summary) => apply_summary(&mut row, summary, zoo.correct, interrupt),
-        Err(CampaignError::Plan(error)) => {
-            (row.status, row.reason) = (Status::Failed, Some(error.to_string()))
-        }
-        Err(CampaignError::Store(error)) => return Err(error),
-    }
-    Ok(row)
+/// A campaign that ends at its first invalid run.
+struct Drawn {
+    campaign: Campaign,
+    /// The run under way.
+    job: Option<Job>,
+    is_correct: bool,
 }
 
-fn campaign_for(
-    zoo: &Zoo<'_>,
-    bug: Bug,
-    seed: u64,
-    is_fixed: bool,
-    interrupt: &Interrupt,
-) -> Result<Summary, CampaignError> {
+/// Begins the search for a bug. `is_fixed` acts as `campaign --fixed`.
+pub(super) fn begin(zoo: &Zoo<'_>, bug: Bug, is_fixed: bool) -> Begun<'static> {
+    // Give each bug its own seed, so that the results are not correlated.
+    let seed = (zoo.first_seed % 1_000_000_000) * 100 + bug as u64;
     let options: Vec<&str> = bug.topic().split_whitespace().collect();
-    let mut args = plan::parse_options(&options).map_err(PlanError::new)?.plan;
+    let parsed = plan::parse_options(&options);
+    let mut args = parsed
+        .map_err(|why| Finding::new(Status::Failed, why))?
+        .plan;
     args.bugs
         .extend((!zoo.correct).then(|| bug.name().to_owned()));
-    let (plan, experiments) = Experiments::or_fixed(&args, None, seed, is_fixed)?;
-    let cell = Cell::new(plan, experiments);
-    let summary = Summary::new(seed, zoo.seeds_max, vec![cell.summary.clone()]);
+    let (plan, experiments) = Experiments::or_fixed(&args, None, seed, is_fixed)
+        .map_err(|why| Finding::new(Status::Failed, why))?;
     let rules = Rules {
         time_ms: zoo.time_ms,
         fail_fast: true,
         ..Rules::default()
     };
-    let (summary, error) =
-        Runner::new(vec![cell], rules, zoo.folder, summary).run(interrupt, &mut |_| {});
-    error.map_or(Ok(summary), Err)
+    Ok(Box::new(Drawn {
+        campaign: Campaign::of_cell(Cell::new(plan, experiments), zoo.seeds_max, rules),
+        job: None,
+        is_correct: zoo.correct,
+    }))
 }
 
-fn apply_summary(row: &mut Row, mut summary: Summary, is_correct: bool, interrupt: &Interrupt) {
-    (row.runs, row.elapsed_ms) = (summary.runs.len() as u64, summary.elapsed_ms);
-    row.reason = summary.reason.filter(|_| summary.verdict != Verdict::Valid);
-    if let Some(run) = summary.runs.pop_if(|run| run.verdict == Verdict::Invalid) {
-        row.status = if is_correct {
-            Status::Blamed
-        } else {
-            Status::Found
+impl Search for Drawn {
+    fn next_plan(&mut self) -> Option<Plan> {
+        self.job = self.campaign.next_job();
+        Some(Plan::clone(&self.job.as_ref()?.plan))
+    }
+
+    fn record(&mut self, run: Finished) -> Result<(), StoreError> {
+        let job = self.job.take();
+        job.map_or(Ok(()), |job| self.campaign.record(&job, run, &mut |_| {}))
+    }
+
+    fn finish(self: Box<Self>, is_stopped: bool) -> Searched {
+        let (mut summary, error) = self.campaign.finish(is_stopped);
+        if let Some(CampaignError::Plan(error)) = error {
+            return Finding::new(Status::Failed, error).into();
+        }
+        let runs = summary.runs.len() as u64;
+        let invalid = summary.runs.pop_if(|run| run.verdict == Verdict::Invalid);
+        let status = match (invalid.is_some(), self.is_correct) {
+            (true, false) => Status::AsKnown,
+            (true, true) => Status::NotAsKnown,
+            _ if is_stopped => Status::Stopped,
+            _ if summary.runs.iter().any(|run| run.is_refused) => Status::Unavailable,
+            _ if summary.runs.iter().all(|run| run.failure.is_some()) => Status::Failed,
+            (false, true) => Status::AsKnown,
+            (false, false) => Status::NotAsKnown,
         };
-        row.counterexample_operations = run.counterexample_operations;
-        (row.seed, row.folder, row.text, row.reason) =
-            (Some(run.seed), run.folder, run.text, run.reason);
-    } else if interrupt.asked() {
-        row.status = Status::Stopped;
-    } else if summary.runs.iter().any(|run| run.is_refused) {
-        row.status = Status::Unavailable;
-    } else if summary.runs.iter().all(|run| run.failure.is_some()) {
-        row.status = Status::Failed;
-    } else if is_correct {
-        row.status = Status::NotBlamed;
+        let reason = match &invalid {
+            Some(run) => run.reason.clone(),
+            None => summary.reason.filter(|_| summary.verdict != Verdict::Valid),
+        };
+        Searched {
+            finding: Finding { status, reason },
+            runs,
+            elapsed_ms: summary.elapsed_ms,
+            last: invalid,
+        }
     }
 }

@@ -1,7 +1,11 @@
 //! Job definitions that spread a campaign over the machines of an array engine.
 
-use super::Cell;
-use crate::cli::args::{CampaignArgs, Engine};
+use std::fmt::Display;
+
+use basics::{Error, Result};
+
+use crate::search::campaign::Cell;
+use crate::search::campaign::options::{CampaignArgs, Engine};
 use crate::search::merge::objects;
 use crate::terminal::{harmless, one_line};
 
@@ -14,50 +18,29 @@ const MARGIN_MINUTES_MIN: u64 = 15;
 const SET_BY_JOB: [&str; 4] = ["--emit", "--shard", "--shards", "--store"];
 const CREDENTIALS: &str = "# The shards need a Whitewater with `--features cloud`, and the object store's credentials in their environment.\n";
 
-/// Why the job would not work.
-#[derive(Debug, thiserror::Error)]
-pub(crate) enum Refusal {
-    #[error("--runs is 0, expected at least 1")]
-    NoRuns,
-    #[error("--runs is {runs} for all shards together, expected at least {shards}")]
-    IdleShards { runs: u64, shards: u64 },
-    #[error("--emit: --runs is {runs}, so some of the {cells} cells would have no run")]
-    IdleCells { runs: u64, cells: usize },
-    #[error("--emit: no run of {0} fits into --time (hint: --run-time, --time)")]
-    TooShort(String),
-    #[error(
-        "--emit: {who} ends a job after {hours} h, and --time must leave {MARGIN_MINUTES_MIN} minutes of that \
-         (hint: less --time and more --shards; --self-hosted is for your own runners)"
-    )]
-    TooLong { who: &'static str, hours: u64 },
-    #[error("--emit: {why}, so --shards must be at most {max}")]
-    TooManyShards { why: &'static str, max: u64 },
-    #[error("--emit: all shards would use the same --hosts at once (hint: --shards 1)")]
-    SharedHosts,
-    #[error("--emit: every job would make the shard that the file names (hint: remove `shard`)")]
-    FixedShard,
-    #[error("--emit: {url}: {why}")]
-    Url { url: String, why: String },
-    #[error("--emit: `{}` contains a line break or another character that a job cannot hold", one_line(.0))]
-    Unprintable(String),
+/// Says why the job would not work.
+fn refusal(why: impl Display) -> Error {
+    Error::usage(why).within("--emit")
 }
 
 /// Checks that each shard gets a run.
-pub(crate) fn validate_runs(runs: u64, shards: u64) -> Result<(), Refusal> {
+pub(super) fn validate_runs(runs: u64, shards: u64) -> Result<()> {
     match runs {
-        0 => Err(Refusal::NoRuns),
-        _ if runs < shards => Err(Refusal::IdleShards { runs, shards }),
+        0 => Err(Error::usage("--runs is 0, expected at least 1")),
+        _ if runs < shards => Err(Error::usage(format!(
+            "--runs is {runs} for all shards together, expected at least {shards}"
+        ))),
         _ => Ok(()),
     }
 }
 
 /// Returns a job that runs the typed campaign in shards.
-pub(crate) fn emit(
+pub(super) fn emit(
     engine: Engine,
     args: &CampaignArgs,
     typed: &[String],
     cells: &[Cell],
-) -> Result<String, Refusal> {
+) -> Result<String> {
     let template = match engine {
         Engine::Kubernetes => include_str!("jobs/kubernetes.yaml"),
         Engine::Slurm => include_str!("jobs/slurm.sh"),
@@ -71,7 +54,10 @@ pub(crate) fn emit(
     validate_work(args, shards, cells)?;
     validate_shards(engine, shards)?;
     if spread.shard.is_some() && without(typed, &["--shard"]).len() == typed.len() {
-        return Err(Refusal::FixedShard);
+        return Err(
+            refusal("every job would make the shard that the file names")
+                .with_hint("remove `shard`"),
+        );
     }
     let minutes = minutes(engine, args)?;
     let needs_cloud = needs_cloud(engine, args)?;
@@ -120,23 +106,30 @@ pub(crate) fn emit(
 }
 
 /// Checks that the campaign can pass on any engine.
-fn validate_work(args: &CampaignArgs, shards: u64, cells: &[Cell]) -> Result<(), Refusal> {
+fn validate_work(args: &CampaignArgs, shards: u64, cells: &[Cell]) -> Result<()> {
     let runs = args.runs;
     validate_runs(runs, shards)?;
     if runs < cells.len() as u64 {
         let cells = cells.len();
-        return Err(Refusal::IdleCells { runs, cells });
+        return Err(refusal(format!(
+            "--runs is {runs}, so some of the {cells} cells would have no run"
+        )));
     }
     if shards > 1 && cells.iter().any(|it| !it.plan.system.hosts.is_empty()) {
-        return Err(Refusal::SharedHosts);
+        return Err(
+            refusal("all shards would use the same --hosts at once").with_hint("--shards 1")
+        );
     }
     match cells.iter().find(|it| it.least_ms() > args.total_time) {
-        Some(cell) => Err(Refusal::TooShort(cell.summary.name.clone())),
+        Some(cell) => Err(
+            refusal(format!("no run of {} fits into --time", cell.summary.name))
+                .with_hint("--run-time, --time"),
+        ),
         None => Ok(()),
     }
 }
 
-fn validate_shards(engine: Engine, shards: u64) -> Result<(), Refusal> {
+fn validate_shards(engine: Engine, shards: u64) -> Result<()> {
     let (why, max) = match engine {
         Engine::Github => ("a matrix on GitHub has at most 256 jobs", 256),
         Engine::Gitlab => (
@@ -146,13 +139,13 @@ fn validate_shards(engine: Engine, shards: u64) -> Result<(), Refusal> {
         _ => return Ok(()),
     };
     match shards > max {
-        true => Err(Refusal::TooManyShards { why, max }),
+        true => Err(refusal(format!("{why}, so --shards must be at most {max}"))),
         false => Ok(()),
     }
 }
 
 /// Returns the time limit of a shard's job.
-fn minutes(engine: Engine, args: &CampaignArgs) -> Result<u64, Refusal> {
+fn minutes(engine: Engine, args: &CampaignArgs) -> Result<u64> {
     let minutes = args.total_time.div_ceil(60_000);
     let (who, hours) = match (engine, args.spread.self_hosted) {
         (Engine::Github, false) => ("a runner hosted by GitHub", 6),
@@ -161,27 +154,25 @@ fn minutes(engine: Engine, args: &CampaignArgs) -> Result<u64, Refusal> {
         _ => return Ok(minutes + MARGIN_MINUTES),
     };
     match minutes + MARGIN_MINUTES_MIN > hours * 60 {
-        true => Err(Refusal::TooLong { who, hours }),
+        true => Err(refusal(format!("{who} ends a job after {hours} h, and --time must leave {MARGIN_MINUTES_MIN} minutes of that")).with_hint("less --time and more --shards; --self-hosted is for your own runners")),
         false => Ok((minutes + MARGIN_MINUTES).min(hours * 60)),
     }
 }
 
 /// Returns whether the shards use an object store, and checks that they can.
-fn needs_cloud(engine: Engine, args: &CampaignArgs) -> Result<bool, Refusal> {
+fn needs_cloud(engine: Engine, args: &CampaignArgs) -> Result<bool> {
     let against = args.results.against.iter().filter(|it| objects::is_url(it));
     let urls: Vec<&String> = against.chain(&args.results.upload).collect();
     // The other engines get another build, and their credentials later.
     let runs_this_build = matches!(engine, Engine::Slurm | Engine::Parallel);
     for url in &urls {
-        let checked = match (objects::has_known_scheme(url), runs_this_build) {
-            (false, _) => {
-                Err("expected a URL of an object store, e.g. s3://bucket/night".to_owned())
-            }
-            (true, true) => objects::validate(url).map_err(|why| why.to_string()),
-            (true, false) => Ok(()),
-        };
-        let url = url.to_string();
-        checked.map_err(|why| Refusal::Url { url, why })?;
+        if !objects::has_known_scheme(url) {
+            let expected = "expected a URL of an object store, e.g. s3://bucket/night";
+            return Err(refusal(format!("{url}: {expected}")));
+        }
+        if runs_this_build {
+            objects::validate(url).map_err(|why| refusal(format!("{url}: {why}")))?;
+        }
     }
     Ok(!urls.is_empty())
 }
@@ -202,8 +193,13 @@ fn without(words: &[String], options: &[&str]) -> Vec<String> {
 /// Quotes a word for a shell, and closes the quotes after each `$` and `#`. So the engines, which
 /// read the line first, see no `${{ }}` or `##[ ]` (GitHub), `$[[ ]]` (GitLab), `$( )` or `$$`
 /// (Kubernetes).
-fn quoted(word: &str) -> Result<String, Refusal> {
-    let unprintable = || Refusal::Unprintable(word.to_owned());
+fn quoted(word: &str) -> Result<String> {
+    let unprintable = || {
+        refusal(format!(
+            "`{}` contains a line break or another character that a job cannot hold",
+            one_line(word)
+        ))
+    };
     if harmless(word) != word || word.contains(['\n', '\u{feff}', '\u{fffe}', '\u{ffff}']) {
         return Err(unprintable());
     }

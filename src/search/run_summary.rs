@@ -1,4 +1,4 @@
-//! One run of a campaign, in brief.
+//! One run of a search, in brief.
 
 use std::collections::BTreeSet;
 use std::path::PathBuf;
@@ -7,17 +7,17 @@ use checkers::Verdict;
 use faults::Scenario;
 use serde::{Deserialize, Deserializer, Serialize};
 
-use super::settings;
 use crate::exit::Exit;
 use crate::judge::lacking_kinds;
 use crate::judge::outcome::Outcome;
 use crate::notice::UnavailableFault;
 use crate::plan::Plan;
 use crate::report::text::not_tried;
-use crate::search::signature::Signature;
+use crate::search::signature::{Signature, misses_update};
 
 /// The result of one run.
 #[derive(Debug, Clone, Serialize, Deserialize)]
+#[non_exhaustive]
 pub struct RunSummary {
     /// The run's place in the campaign over all shards, from 1.
     #[serde(default)]
@@ -75,6 +75,9 @@ pub struct RunSummary {
     /// Whether the run was refused because this machine lacks a requested capability.
     #[serde(skip)]
     pub is_refused: bool,
+    /// Whether the violation shows a log that lacks an update.
+    #[serde(skip)]
+    pub(crate) misses_update: bool,
 }
 
 pub(super) fn verdict<'de, D: Deserializer<'de>>(from: D) -> Result<Verdict, D::Error> {
@@ -85,8 +88,38 @@ pub(super) fn verdict<'de, D: Deserializer<'de>>(from: D) -> Result<Verdict, D::
     found.ok_or_else(|| serde::de::Error::custom(format!("{name:?} is no verdict")))
 }
 
+impl Default for RunSummary {
+    fn default() -> Self {
+        RunSummary {
+            number: 0,
+            cell: String::new(),
+            seed: 0,
+            signature: None,
+            load_percent: None,
+            interrupted: false,
+            exercised: Vec::new(),
+            system: String::new(),
+            workload: String::new(),
+            settings: String::new(),
+            scenarios: Vec::new(),
+            verdict: Verdict::Unknown,
+            reason: None,
+            failure: None,
+            unavailable: Vec::new(),
+            lacking: Vec::new(),
+            operations: 0,
+            elapsed_ms: 0,
+            folder: None,
+            text: None,
+            counterexample_operations: None,
+            is_refused: false,
+            misses_update: false,
+        }
+    }
+}
+
 impl RunSummary {
-    /// Verdict and reason in one line.
+    /// Returns the verdict and its reason in one line.
     pub fn message(&self) -> String {
         if self.verdict == Verdict::Unknown && !self.cell.is_empty() && !self.lacking.is_empty() {
             let kinds = self.lacking.join(", ");
@@ -137,6 +170,10 @@ impl RunSummary {
             .map_or("", String::as_str)
     }
 
+    pub(crate) fn is_valid(&self) -> bool {
+        self.verdict == Verdict::Valid
+    }
+
     pub(crate) fn exit(&self) -> Exit {
         match (self.verdict, &self.failure) {
             (Verdict::Unknown, Some(_)) => Exit::NotRun,
@@ -147,28 +184,10 @@ impl RunSummary {
     /// Creates the summary of a run that has not begun.
     pub(crate) fn of_plan(plan: &Plan) -> Self {
         RunSummary {
-            number: 0,
-            cell: String::new(),
             seed: plan.seed,
-            signature: None,
-            load_percent: None,
-            interrupted: false,
-            exercised: Vec::new(),
             system: plan.system.name.clone(),
             workload: plan.workload.name.clone(),
-            settings: String::new(),
-            scenarios: Vec::new(),
-            verdict: Verdict::Unknown,
-            reason: None,
-            failure: None,
-            unavailable: Vec::new(),
-            lacking: Vec::new(),
-            operations: 0,
-            elapsed_ms: 0,
-            folder: None,
-            text: None,
-            counterexample_operations: None,
-            is_refused: false,
+            ..RunSummary::default()
         }
     }
 
@@ -178,6 +197,7 @@ impl RunSummary {
         let text = if is_valid { None } else { outcome.text() };
         RunSummary {
             signature: Signature::of_run(outcome),
+            misses_update: judged.is_some_and(|(_, judged)| misses_update(&judged.report)),
             interrupted: outcome.stopped
                 && !outcome.online.stopped
                 && outcome.verdict() != Verdict::Invalid,
@@ -187,7 +207,7 @@ impl RunSummary {
                 .filter(|it| it.is_exercised())
                 .map(|it| it.kind.clone())
                 .collect(),
-            settings: settings::as_options(&outcome.plan),
+            settings: as_options(&outcome.plan),
             scenarios: scenarios_begun(outcome),
             counterexample_operations: judged
                 .and_then(|(_, judged)| Some(judged.report.counterexample.as_ref()?.core.len())),
@@ -204,6 +224,35 @@ impl RunSummary {
             ..RunSummary::of_plan(&outcome.plan)
         }
     }
+}
+
+/// Formats the settings that a campaign varies as options of `run`.
+fn as_options(plan: &Plan) -> String {
+    let load = &plan.workload;
+    let numbers = [
+        ("nodes", plan.system.nodes.len() as u64),
+        ("clients", load.clients),
+        ("rate", load.rate_per_s),
+        ("keys", load.keys),
+        ("ops-per-key", load.ops_per_key),
+        ("value-bytes", load.mix.value_bytes),
+    ];
+    let given = numbers.iter().filter(|(_, number)| *number > 0);
+    let mut words: Vec<String> = given
+        .map(|(name, number)| format!("--{name} {number}"))
+        .collect();
+    words.extend(
+        load.mix
+            .read_percent
+            .map(|percent| format!("--reads {percent}")),
+    );
+    words.push(format!(
+        "--values {} --timeout {}ms",
+        load.values, load.timeout_ms
+    ));
+    let options = plan.system.options.iter();
+    words.extend(options.map(|(name, value)| format!("--system-option {name}={value}")));
+    words.join(" ")
 }
 
 /// Returns the scenarios that started during a run.

@@ -1,21 +1,19 @@
-//! Makes the runs of a campaign, side by side where that is allowed.
+//! A campaign under way: which run comes next, and what its result adds to the summary.
 
 use std::collections::{BTreeSet, VecDeque};
-use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
 use std::path::Path;
-use std::sync::mpsc::{self, Sender};
-use std::thread;
+use std::sync::Arc;
 use std::time::Instant;
 
 use checkers::Verdict;
 
 use super::sequence::{Sequence, needed_ms};
-use super::{CampaignError, Cell, RunSummary, Summary, Untried};
+use super::{CampaignError, Cell, Summary, Untried};
 use crate::interrupt::Interrupt;
-use crate::judge::outcome::Outcome;
 use crate::notice::Notice;
 use crate::plan::Plan;
-use crate::search::load::Ticks;
+use crate::search::run_summary::RunSummary;
+use crate::search::runner::{Finished, Runner};
 use crate::search::signature::Signature;
 use crate::store::StoreError;
 use crate::units::ms;
@@ -33,7 +31,7 @@ pub(crate) struct Rules {
     pub replays: u64,
 }
 
-/// What a runner reports as it goes.
+/// What a campaign reports as it goes.
 pub(crate) enum Progress<'a> {
     Notice(&'a Plan, &'a Notice),
     /// A run was added to the summary.
@@ -43,10 +41,9 @@ pub(crate) enum Progress<'a> {
 }
 
 /// A campaign under way.
-pub(crate) struct Runner<'a> {
+pub(crate) struct Campaign {
     cells: Vec<Cell>,
     rules: Rules,
-    folder: &'a Path,
     summary: Summary,
     sequence: Sequence,
     /// The runs made before the campaign was resumed, and their time.
@@ -58,30 +55,24 @@ pub(crate) struct Runner<'a> {
     error: Option<CampaignError>,
 }
 
+/// A run or a replay that is due.
 #[derive(Clone)]
-struct Job {
+pub(crate) struct Job {
+    pub plan: Arc<Plan>,
     number: u64,
     cell: usize,
-    plan: std::sync::Arc<Plan>,
     replay_of: Option<Signature>,
 }
 
-/// A finished run.
-struct FinishedRun {
-    outcome: Outcome,
-    run: RunSummary,
-    /// The cluster's start-up time.
-    start_ms: u64,
-}
+impl Campaign {
+    /// Prepares a new campaign of one cell, with the seed of its plan.
+    pub fn of_cell(cell: Cell, runs_max: u64, rules: Rules) -> Self {
+        let summary = Summary::new(cell.plan.seed, runs_max, vec![cell.summary.clone()]);
+        Campaign::new(vec![cell], rules, summary)
+    }
 
-enum Message {
-    Notice(Job, Notice),
-    Ended(Job, Box<thread::Result<Result<FinishedRun, StoreError>>>),
-}
-
-impl<'a> Runner<'a> {
     /// Prepares to make the runs that `summary` lacks.
-    pub fn new(mut cells: Vec<Cell>, rules: Rules, folder: &'a Path, summary: Summary) -> Self {
+    pub fn new(mut cells: Vec<Cell>, rules: Rules, summary: Summary) -> Self {
         for cell in &mut cells {
             for run in summary
                 .runs
@@ -91,7 +82,7 @@ impl<'a> Runner<'a> {
                 cell.experiments.iter_mut().for_each(|it| it.learn(run));
             }
         }
-        Runner {
+        Campaign {
             sequence: Sequence::new(summary.seed, summary.runs_asked),
             finished: summary.runs.iter().map(|run| run.number).collect(),
             earlier_ms: summary.elapsed_ms,
@@ -101,7 +92,6 @@ impl<'a> Runner<'a> {
             error: None,
             cells,
             rules,
-            folder,
             summary,
         }
     }
@@ -109,52 +99,36 @@ impl<'a> Runner<'a> {
     /// Runs to the end. A run that cannot begin ends the campaign, and its error is returned too.
     pub fn run(
         mut self,
+        folder: &Path,
         interrupt: &Interrupt,
         on_progress: &mut dyn FnMut(Progress<'_>),
     ) -> (Summary, Option<CampaignError>) {
-        let (sender, messages) = mpsc::channel();
-        let (folder, mut active) = (self.folder, 0);
-        thread::scope(|scope| {
-            loop {
-                while active < self.summary.jobs
-                    && !interrupt.asked()
-                    && let Some(job) = self.next_job()
-                {
-                    let sender = &sender;
-                    scope.spawn(move || {
-                        let finished = catch_unwind(AssertUnwindSafe(|| {
-                            execute(&job, folder, interrupt, sender)
-                        }));
-                        let _ = sender.send(Message::Ended(job, Box::new(finished)));
-                    });
-                    active += 1;
-                }
-                match (active > 0).then(|| messages.recv().ok()).flatten() {
-                    None => return,
-                    Some(Message::Notice(job, notice)) => {
-                        on_progress(Progress::Notice(&job.plan, &notice))
-                    }
-                    Some(Message::Ended(job, finished)) => {
-                        active -= 1;
-                        self.summary.elapsed_ms = self.elapsed_ms();
-                        let finished = finished.unwrap_or_else(|panic| resume_unwind(panic));
-                        if let Err(error) =
-                            finished.and_then(|finished| self.record(&job, finished, on_progress))
-                        {
-                            self.abort(job.cell, job.plan.seed, error.into());
-                        }
-                    }
-                }
+        let mut runner = Runner::new(folder, self.summary.jobs, interrupt);
+        loop {
+            while runner.has_room()
+                && let Some(job) = self.next_job()
+            {
+                let plan = job.plan.clone();
+                runner.start(job, plan);
             }
-        });
-        self.finish(interrupt)
+            let ended =
+                runner.wait(&mut |plan, notice| on_progress(Progress::Notice(plan, notice)));
+            let Some((job, run)) = ended else {
+                return self.finish(interrupt.asked());
+            };
+            if let Err(error) = run.and_then(|run| self.record(&job, run, on_progress)) {
+                self.summary.elapsed_ms = self.elapsed_ms();
+                self.abort(job.cell, job.plan.seed, error.into());
+            }
+        }
     }
 
     fn elapsed_ms(&self) -> u64 {
         self.earlier_ms + ms(self.start.elapsed())
     }
 
-    fn next_job(&mut self) -> Option<Job> {
+    /// Returns the next run or replay, or `None` if none is due now.
+    pub fn next_job(&mut self) -> Option<Job> {
         let is_last = |run: &RunSummary| run.verdict == Verdict::Invalid || run.is_refused;
         if self.error.is_some() || self.rules.fail_fast && self.summary.runs.iter().any(is_last) {
             return None;
@@ -186,17 +160,15 @@ impl<'a> Runner<'a> {
         }
     }
 
-    fn record(
+    /// Adds a run to the summary, and learns from it.
+    pub fn record(
         &mut self,
         job: &Job,
-        finished: FinishedRun,
+        mut finished: Finished,
         on_progress: &mut dyn FnMut(Progress<'_>),
     ) -> Result<(), StoreError> {
-        let FinishedRun {
-            outcome,
-            mut run,
-            start_ms,
-        } = finished;
+        self.summary.elapsed_ms = self.elapsed_ms();
+        let run = &mut finished.summary;
         if let Some(signature) = &job.replay_of {
             self.replayed_ms += run.elapsed_ms;
             if let Some(failure) = self
@@ -207,20 +179,19 @@ impl<'a> Runner<'a> {
                 failure.replays.add(run.verdict == Verdict::Invalid);
             }
             on_progress(Progress::Replayed(&self.summary));
-            return outcome.folder.remove();
+            return finished.close(false).map(drop);
         }
         let cell = &mut self.cells[job.cell];
         (run.number, run.cell) = (job.number, cell.summary.name.clone());
+        run.load_percent = finished.load_percent;
         run.excuse(&self.summary.exercised(&run.cell));
         if let Some(experiments) = &mut cell.experiments {
-            experiments.learn(&run);
-            experiments.measure(&outcome, start_ms);
-            run.excuse_optional(&outcome.plan);
+            experiments.learn(run);
+            experiments.measure(&finished.outcome, finished.start_ms);
+            run.excuse_optional(&finished.outcome.plan);
         }
-        match self.rules.keep_all || run.verdict != Verdict::Valid {
-            true => run.folder = Some(outcome.folder.path().to_owned()),
-            false => outcome.folder.remove()?,
-        }
+        let is_evidence = self.rules.keep_all || !run.is_valid();
+        let run = finished.close(is_evidence)?;
         if run
             .signature
             .as_ref()
@@ -253,9 +224,10 @@ impl<'a> Runner<'a> {
         self.error.get_or_insert(error);
     }
 
-    fn finish(mut self, interrupt: &Interrupt) -> (Summary, Option<CampaignError>) {
+    /// Completes the summary. A campaign that was stopped can be resumed.
+    pub fn finish(mut self, is_stopped: bool) -> (Summary, Option<CampaignError>) {
         let summary = &mut self.summary;
-        summary.unfinished = interrupt.asked();
+        summary.unfinished = is_stopped;
         for (at, cell) in self.cells.iter().enumerate() {
             let (name, is_out_of_time) = (&cell.summary.name, self.sequence.is_closed(at));
             let untried = match &cell.experiments {
@@ -283,32 +255,10 @@ impl<'a> Runner<'a> {
     }
 }
 
-fn execute(
-    job: &Job,
-    folder: &Path,
-    interrupt: &Interrupt,
-    sender: &Sender<Message>,
-) -> Result<FinishedRun, StoreError> {
-    let (begun, ticks, mut start_ms) = (Instant::now(), Ticks::now(), 0);
-    let outcome = crate::run::run(&job.plan, folder, interrupt, &mut |notice| {
-        if let Notice::Ready { after_ms } = notice {
-            start_ms = *after_ms;
-        }
-        let _ = sender.send(Message::Notice(job.clone(), notice.clone()));
-    })?;
-    let mut run = RunSummary::new(&outcome, ms(begun.elapsed()));
-    run.load_percent = ticks.and_then(Ticks::busy_percent);
-    Ok(FinishedRun {
-        outcome,
-        run,
-        start_ms,
-    })
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::search::campaign::{render, write};
+    use crate::search::campaign::report::{render, write};
 
     #[test]
     fn an_unwritable_store_still_gives_a_summary_and_junit() {
@@ -317,13 +267,8 @@ mod tests {
             time_ms: 600_000,
             ..Rules::default()
         };
-        let runner = Runner::new(
-            vec![Cell::new(Plan::default(), None)],
-            rules,
-            file.path(),
-            Summary::new(1, 5, Vec::new()),
-        );
-        let (summary, error) = runner.run(&Interrupt::default(), &mut |_| {});
+        let campaign = Campaign::of_cell(Cell::new(Plan::default(), None), 5, rules);
+        let (summary, error) = campaign.run(file.path(), &Interrupt::default(), &mut |_| {});
         assert!(error.is_some() && render(&summary).contains("1 of 5 runs"));
         assert_eq!(write(&summary, file.path(), junit.path()).len(), 2);
         assert!(

@@ -1,0 +1,78 @@
+//! A campaign's summary as JUnit XML.
+
+use std::time::Duration;
+
+use checkers::Verdict;
+use quick_junit::{NonSuccessKind, SerializeError, TestCase, TestCaseStatus, TestSuite};
+
+use super::Summary;
+use crate::search::junit::document;
+
+/// Renders one test case per cell and one per failure, with names that stay from night to night.
+pub(crate) fn render(summary: &Summary) -> Result<String, SerializeError> {
+    let mut suite = TestSuite::new("whitewater");
+    let error = |message: String| {
+        let mut status = TestCaseStatus::non_success(NonSuccessKind::Error);
+        status.set_message(message).set_type("unknown");
+        status
+    };
+    for (cell, runs) in summary.by_cell() {
+        let status = match summary.shortfall(cell, &runs) {
+            Some((_, why)) => error(why),
+            None if runs.is_empty() => TestCaseStatus::skipped(),
+            None => TestCaseStatus::success(),
+        };
+        let listed = runs
+            .iter()
+            .filter(|run| run.verdict != Verdict::Valid || !run.unavailable.is_empty());
+        let lines: String = listed
+            .map(|run| format!("seed {}: {}\n", run.seed, run.message()))
+            .collect();
+        let mut case = TestCase::new(format!("{cell} is decided"), status);
+        case.set_classname("whitewater.cells")
+            .set_system_out(format!("{} runs\n{lines}", runs.len()));
+        case.set_time(
+            runs.iter()
+                .map(|run| Duration::from_millis(run.elapsed_ms))
+                .sum(),
+        );
+        suite.add_test_case(case);
+    }
+    for failure in &summary.failures {
+        let mut status = if failure.is_seen() {
+            TestCaseStatus::non_success(NonSuccessKind::Failure)
+        } else {
+            TestCaseStatus::success()
+        };
+        let folder = failure
+            .folder
+            .as_ref()
+            .map(|it| format!("; {}", it.display()))
+            .unwrap_or_default();
+        status
+            .set_message(format!(
+                "{}: {}{folder}",
+                failure.status(),
+                failure.describe()
+            ))
+            .set_type("invalid");
+        status.set_description(failure.text.as_deref().unwrap_or_default());
+        let mut case = TestCase::new(failure.signature.to_string(), status);
+        case.set_classname(format!(
+            "{}.{}",
+            failure.signature.system, failure.signature.workload
+        ))
+        .set_time(Duration::ZERO);
+        suite.add_test_case(case);
+    }
+    if !summary.problems.is_empty() {
+        let mut case = TestCase::new(
+            "the campaign is complete",
+            error(summary.problems.join("; ")),
+        );
+        case.set_classname("whitewater.campaign")
+            .set_time(Duration::ZERO);
+        suite.add_test_case(case);
+    }
+    document("whitewater campaign", suite)
+}

@@ -1,0 +1,177 @@
+//! The options of a campaign. They are the keys of a campaign file too.
+
+use std::path::PathBuf;
+use std::time::Duration;
+
+use clap::builder::ArgPredicate::IsPresent;
+use clap::{Args, ValueEnum, value_parser};
+
+use super::Shard;
+use crate::options::{OutputArgs, StoreArgs};
+use crate::plan::options::PlanArgs;
+use crate::units::time_ms;
+
+/// The options of `campaign`.
+#[derive(Debug, Clone, Args)]
+pub struct CampaignArgs {
+    /// A campaign file: these options in TOML, with lists for several cells (docs/campaigns.md)
+    #[arg(value_name = "FILE")]
+    pub file: Option<PathBuf>,
+    /// Maximum number of runs over all shards; with --time alone, as many as fit
+    #[arg(
+        long,
+        value_name = "N",
+        default_value_t = 20,
+        default_value_if("total_time", IsPresent, "1000000")
+    )]
+    pub runs: u64,
+    /// Time budget for all runs, e.g. 15m
+    #[arg(long = "time", value_name = "TIME", value_parser = time_ms, default_value = "15m")]
+    pub total_time: u64,
+    /// Workload duration of each run [default: mostly short runs, and a few long ones]
+    #[arg(long, value_name = "TIME", value_parser = time_ms)]
+    pub run_time: Option<u64>,
+    /// Change only the seed from run to run, and keep the defaults of `run` (docs/campaigns.md)
+    #[arg(long)]
+    pub fixed: bool,
+    /// Stop after the first run with a violation
+    #[arg(long)]
+    pub fail_fast: bool,
+    /// Keep the folders of valid runs too
+    #[arg(long)]
+    pub keep_all: bool,
+    /// Where to write the JUnit XML [default: junit.xml in the campaign's folder]
+    #[arg(long, value_name = "FILE")]
+    pub junit: Option<PathBuf>,
+    /// How often to replay a new failure, within a quarter of the time
+    #[arg(long, value_name = "N", default_value_t = 10, value_parser = value_parser!(u64).range(..=1_000))]
+    pub replays: u64,
+    /// The system's version in summaries, e.g. its commit [default: its version and a checksum]
+    #[arg(long, value_name = "TEXT")]
+    pub label: Option<String>,
+    /// Start anew, even if the same command was stopped or killed within the last 12 hours
+    #[arg(long)]
+    pub fresh: bool,
+    /// How many runs go side by side.
+    #[command(flatten)]
+    pub jobs: JobsArgs,
+    /// How the runs are spread over machines.
+    #[command(flatten)]
+    pub spread: SpreadArgs,
+    /// What the store keeps.
+    #[command(flatten)]
+    pub retention: RetentionArgs,
+    /// How the summary is judged and published.
+    #[command(flatten)]
+    pub results: SummaryArgs,
+    /// The options of each run.
+    #[command(flatten)]
+    pub plan: PlanArgs,
+    /// Where the campaign's folder is made.
+    #[command(flatten)]
+    pub store: StoreArgs,
+    /// How the summary is printed.
+    #[command(flatten)]
+    pub output: OutputArgs,
+}
+
+/// How many runs go side by side.
+#[derive(Debug, Clone, Default, Args)]
+#[non_exhaustive]
+pub struct JobsArgs {
+    /// Number of runs side by side [default: one per four processors]
+    #[arg(long, value_name = "N", value_parser = value_parser!(u64).range(1..=256))]
+    pub jobs: Option<u64>,
+}
+
+/// How a campaign is spread over machines.
+#[derive(Debug, Clone, Default, Args)]
+#[non_exhaustive]
+pub struct SpreadArgs {
+    /// Make only this machine's part of the runs; I may count from 0 or 1 (docs/ci.md)
+    #[arg(long, value_name = "I/N")]
+    pub shard: Option<Shard>,
+    /// Number of shards, with the index from the variables of Kubernetes, Slurm, AWS Batch, GitLab,
+    /// Buildkite or GNU parallel
+    #[arg(long, value_name = "N", value_parser = value_parser!(u64).range(1..=10_000))]
+    pub shards: Option<u64>,
+    /// Print a job that runs this campaign in --shards parts, and run nothing
+    #[arg(long, value_name = "ENGINE")]
+    pub emit: Option<Engine>,
+    /// With --emit github or gitlab: the job is for your own runners, which may run longer
+    #[arg(long, requires = "emit")]
+    pub self_hosted: bool,
+}
+
+/// An engine that runs a job on many machines.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
+#[non_exhaustive]
+pub enum Engine {
+    /// An Indexed Job
+    Kubernetes,
+    /// A job array for sbatch
+    Slurm,
+    /// A workflow for GitHub Actions
+    Github,
+    /// Jobs for .gitlab-ci.yml
+    Gitlab,
+    /// A shell script for GNU parallel
+    Parallel,
+}
+
+/// What the store keeps.
+#[derive(Debug, Clone, Default, Args)]
+#[non_exhaustive]
+pub struct RetentionArgs {
+    /// Delete the store's campaigns of earlier nights that are older than this, e.g. 30d
+    #[arg(long, value_name = "TIME", value_parser = age)]
+    pub keep: Option<Duration>,
+    /// Delete the store's oldest nights, then repeated evidence, beyond this size, e.g. 10G
+    #[arg(long, value_name = "SIZE", value_parser = size)]
+    pub keep_size: Option<u64>,
+}
+
+/// How `campaign` and `merge` judge and publish their summary.
+#[derive(Debug, Clone, Default, Args)]
+#[non_exhaustive]
+pub struct SummaryArgs {
+    /// An earlier campaign or merge, whose failures count as known: a folder, archive or URL
+    #[arg(long, value_name = "SOURCE")]
+    pub against: Option<String>,
+    /// Share of undecided runs to tolerate, e.g. 2% [default: 0%; in a merge, that of the shards]
+    #[arg(long, value_name = "SHARE", value_parser = percent)]
+    pub undecided: Option<f64>,
+    /// Share of a cell's kinds of faults that may never take effect [default: 50% if the time ran
+    /// out; in a merge, that of the shards]
+    #[arg(long, value_name = "SHARE", value_parser = percent)]
+    pub untried: Option<f64>,
+    /// Write a summary in Markdown, for a job's page
+    #[arg(long, value_name = "FILE")]
+    pub summary: Option<PathBuf>,
+    /// At the end, store the folder as an archive under this URL, e.g. s3://bucket/night
+    #[arg(long, value_name = "URL")]
+    pub upload: Option<String>,
+}
+
+/// The sign is required: 0.5 could mean a half or half a percent.
+fn percent(text: &str) -> Result<f64, &'static str> {
+    let number = text.strip_suffix('%').and_then(|it| it.trim().parse().ok());
+    number
+        .filter(|it| (0.0..=100.0).contains(it))
+        .ok_or("expected 0% to 100%, with the percent sign")
+}
+
+/// The parser's own error suggests seconds, which would empty the store.
+fn age(text: &str) -> Result<Duration, &'static str> {
+    humantime::parse_duration(text).map_err(|_| "expected a time with a unit, e.g. 30d for 30 days")
+}
+
+/// The unit is required: a limit of 10 bytes would empty the store.
+fn size(text: &str) -> Result<u64, &'static str> {
+    let size = text
+        .parse::<bytesize::ByteSize>()
+        .ok()
+        .filter(|_| text.ends_with(char::is_alphabetic));
+    size.map(|it| it.as_u64())
+        .ok_or("expected a size with a unit, e.g. 500M or 10G")
+}

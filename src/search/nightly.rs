@@ -1,0 +1,207 @@
+//! A campaign as a job runs it: planned from options, kept in a store, and resumed after a kill.
+
+mod jobs;
+pub(crate) mod results;
+
+use std::collections::BTreeSet;
+use std::path::{Path, PathBuf};
+
+use basics::{Error, Result};
+
+use super::campaign::file::{self, Request};
+use super::campaign::folders::{Folder, Retention};
+use super::campaign::options::CampaignArgs;
+use super::campaign::report::{preview, save, withdraw};
+use super::campaign::{Campaign, Cell, Progress, Rules, Shard, Summary};
+use super::load;
+use crate::interrupt::Interrupt;
+use crate::notice::Notice;
+use crate::plan::Plan;
+
+/// What a nightly campaign reports as it goes.
+pub(crate) enum Event<'a> {
+    /// This job is one of an array, but was not asked to divide the runs.
+    Undivided(Shard),
+    /// The campaign in this folder goes on, after the runs of its summary.
+    Resumed(&'a Path, &'a Summary),
+    Began(&'a Summary),
+    /// The limits of the store made something go.
+    Pruned(&'a str),
+    /// A notice of the only run under way.
+    Notice(&'a Plan, &'a Notice),
+    /// The last run of the summary has ended.
+    Ran(&'a Summary),
+}
+
+/// A campaign that was asked for.
+pub(crate) struct Nightly {
+    requests: Vec<Request>,
+    cells: Vec<Cell>,
+    typed: Vec<String>,
+    is_fresh: bool,
+}
+
+/// A campaign that has ended. Its folder is still locked.
+pub(crate) struct Ended {
+    pub summary: Summary,
+    pub folder: Folder,
+    pub junit: PathBuf,
+}
+
+impl Nightly {
+    /// Plans the cells. `typed` holds the options as words. `fresh_seed` applies unless they give one.
+    pub fn plan(args: &CampaignArgs, typed: &[String], fresh_seed: u64) -> Result<Self> {
+        // The campaign that --fresh began is resumed without it.
+        let typed = Vec::from_iter(typed.iter().filter(|it| *it != "--fresh").cloned());
+        withdraw_reports(args);
+        let requests = file::requests(args, &typed).map_err(Error::usage)?;
+        // The file may name others.
+        withdraw_reports(&requests[0].args);
+        Ok(Nightly {
+            cells: plan_cells(&requests, fresh_seed)?,
+            is_fresh: args.fresh || requests[0].args.fresh,
+            requests,
+            typed,
+        })
+    }
+
+    /// Returns the options that all cells share, with those of the file.
+    pub fn args(&self) -> &CampaignArgs {
+        &self.requests[0].args
+    }
+
+    /// Returns the job that `--emit` asks for.
+    pub fn job(&self) -> Result<Option<String>> {
+        let emit = |engine| jobs::emit(engine, self.args(), &self.typed, &self.cells);
+        self.args().spread.emit.map(emit).transpose()
+    }
+
+    /// Returns the summary of the campaign before its first run.
+    pub fn empty_summary(&self, tell: &mut dyn FnMut(Event<'_>)) -> Result<Summary> {
+        let (args, cells) = (self.args(), &self.cells);
+        let mut summary = Summary::new(
+            cells[0].plan.seed,
+            args.runs,
+            cells.iter().map(|it| it.summary.clone()).collect(),
+        );
+        summary.shard = shard(args, tell)?.filter(|it| it.count > 1);
+        summary.jobs = load::jobs(args.jobs.jobs, cells.iter().map(|it| &it.plan))?;
+        jobs::validate_runs(args.runs, summary.shard.map_or(1, |it| it.count))?;
+        results::judge(&mut summary, &args.results)?;
+        Ok(summary)
+    }
+
+    /// Runs the `wanted` campaign, or resumes it if the store has it unfinished.
+    pub fn run(
+        &mut self,
+        wanted: Summary,
+        interrupt: &Interrupt,
+        tell: &mut dyn FnMut(Event<'_>),
+    ) -> Result<Ended> {
+        let (folder, mut summary) = self.open(wanted, tell)?;
+        tell(Event::Began(&summary));
+        let (cells, args) = (std::mem::take(&mut self.cells), self.args());
+        let junit = (args.junit.clone()).unwrap_or_else(|| folder.path.join("junit.xml"));
+        let retention = Retention {
+            age: args.retention.keep,
+            bytes: args.retention.keep_size,
+        };
+        let prune = |summary: &mut Summary, tell: &mut dyn FnMut(Event<'_>)| {
+            for line in retention.apply(&args.store.store, summary) {
+                tell(Event::Pruned(&line));
+            }
+        };
+        // Saved after each run, so that a kill loses only the runs under way.
+        let checkpoint = |summary: &Summary| {
+            for error in save(summary, &folder.path) {
+                tracing::debug!(%error, "failed to save the campaign so far");
+            }
+            preview(summary, Some(&junit), args.results.summary.as_deref());
+        };
+        prune(&mut summary, tell);
+        checkpoint(&summary);
+        let rules = Rules {
+            time_ms: args.total_time,
+            fail_fast: args.fail_fast,
+            keep_all: args.keep_all,
+            replays: args.replays,
+        };
+        let is_alone = summary.jobs == 1;
+        let on_progress = &mut |progress: Progress<'_>| match progress {
+            Progress::Notice(plan, notice) if is_alone => tell(Event::Notice(plan, notice)),
+            Progress::Notice(..) => {}
+            Progress::Replayed(summary) => checkpoint(summary),
+            Progress::Ran(summary) => {
+                if summary.runs.last().is_some_and(|run| run.folder.is_some()) {
+                    prune(summary, tell);
+                }
+                checkpoint(summary);
+                tell(Event::Ran(summary));
+            }
+        };
+        // An error is among the summary's problems too.
+        let (mut summary, _) =
+            Campaign::new(cells, rules, summary).run(&folder.path, interrupt, on_progress);
+        summary.allow_untried(args.results.untried);
+        Ok(Ended {
+            summary,
+            folder,
+            junit,
+        })
+    }
+
+    fn open(
+        &mut self,
+        wanted: Summary,
+        tell: &mut dyn FnMut(Event<'_>),
+    ) -> Result<(Folder, Summary)> {
+        let store = &self.args().store.store;
+        let Some((folder, mut earlier)) = Folder::resume(store, &wanted).filter(|_| !self.is_fresh)
+        else {
+            return Ok((Folder::create(store, wanted.seed)?, wanted));
+        };
+        tell(Event::Resumed(&folder.path, &earlier));
+        self.cells = plan_cells(&self.requests, earlier.seed)?;
+        earlier.conclude();
+        Ok((folder, earlier))
+    }
+}
+
+fn withdraw_reports(args: &CampaignArgs) {
+    if args.spread.emit.is_none() {
+        withdraw(args.junit.as_deref(), args.results.summary.as_deref());
+    }
+}
+
+fn plan_cells(requests: &[Request], seed: u64) -> Result<Vec<Cell>> {
+    let mut cells: Vec<Cell> = requests
+        .iter()
+        .map(|it| it.cell(seed))
+        .collect::<Result<_, _>>()
+        .map_err(Error::usage)?;
+    let mut names = BTreeSet::new();
+    for (number, cell) in (1..).zip(&mut cells) {
+        // E.g. two definition files that give their systems one name.
+        if !names.insert(cell.summary.name.clone()) {
+            cell.summary.name += &format!(" #{number}");
+        }
+    }
+    Ok(cells)
+}
+
+fn shard(args: &CampaignArgs, tell: &mut dyn FnMut(Event<'_>)) -> Result<Option<Shard>> {
+    if args.spread.shard.is_some() {
+        return Ok(args.spread.shard);
+    }
+    let variable = |name: &str| std::env::var(name).ok().filter(|it| !it.is_empty());
+    let found = Shard::of_job(args.spread.shards, variable);
+    if args.file.is_some() || args.spread.shards.is_some() || variable("WHITEWATER_SHARD").is_some()
+    {
+        return found;
+    }
+    // The jobs of a matrix may each run a campaign of their own, which must not lose runs.
+    if let Ok(Some(shard)) = found {
+        tell(Event::Undivided(shard));
+    }
+    Ok(None)
+}

@@ -1,0 +1,66 @@
+//! Runs a stored plan again and again, to see how often it fails.
+
+use std::path::Path;
+
+use basics::{Error, Result};
+use checkers::Verdict;
+
+use super::rate::Rate;
+use super::run_summary::RunSummary;
+use super::runner::{Keep, Runner};
+use crate::exit::Exit;
+use crate::plan::Plan;
+use crate::store::RunFolder;
+
+/// Reads a plan file, or the plan of a run folder.
+pub(crate) fn stored_plan(path: &Path) -> Result<Plan> {
+    match path.is_file() {
+        true => Plan::read(path).map_err(Error::usage),
+        false => RunFolder::open(path)
+            .and_then(|it| it.plan())
+            .map_err(Error::usage),
+    }
+}
+
+/// The runs of one plan.
+#[derive(Debug, Default)]
+pub(crate) struct Replays {
+    pub runs: Vec<RunSummary>,
+}
+
+impl Replays {
+    /// Adds runs until there are `times`. `on_run` gets each with its number.
+    pub fn make(
+        &mut self,
+        runner: &mut Runner,
+        plan: &Plan,
+        times: u64,
+        on_run: &mut dyn FnMut(usize, &RunSummary),
+    ) -> Result<()> {
+        while let left @ 1.. = times.saturating_sub(self.runs.len() as u64) {
+            if runner.is_stopped() {
+                return Err(Error::failed("stopped before all runs were made"));
+            }
+            for run in runner.repeat(plan, left, Keep::NotValid)? {
+                on_run(self.runs.len() + 1, &run);
+                self.runs.push(run);
+            }
+        }
+        Ok(())
+    }
+
+    /// Returns how many runs were invalid. One that could not be made does not count.
+    pub fn rate(&self) -> Rate {
+        let mut rate = Rate::default();
+        for run in self.runs.iter().filter(|run| run.exit() != Exit::NotRun) {
+            rate.add(run.verdict == Verdict::Invalid);
+        }
+        rate
+    }
+
+    /// Returns the exit code of the worst run.
+    pub fn exit(&self) -> Exit {
+        let exits = self.runs.iter().map(RunSummary::exit);
+        exits.reduce(Exit::worse).unwrap_or(Exit::Undecided)
+    }
+}

@@ -1,0 +1,220 @@
+//! Makes runs side by side. A search starts plans while there is room, and waits for their ends.
+
+use std::collections::BTreeMap;
+use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+use std::sync::mpsc::{self, Receiver, Sender};
+use std::thread;
+use std::time::Instant;
+
+use super::load::Ticks;
+use super::run_summary::RunSummary;
+use crate::interrupt::Interrupt;
+use crate::judge::outcome::Outcome;
+use crate::notice::Notice;
+use crate::plan::Plan;
+use crate::store::StoreError;
+use crate::units::ms;
+
+/// The runs under way. Each has a tag `T`, by which its search knows it again.
+///
+/// Dropping a runner waits for its runs, so that no cluster outlives its search.
+pub(crate) struct Runner<T = ()> {
+    store: PathBuf,
+    jobs: u64,
+    interrupt: Interrupt,
+    started: u64,
+    active: BTreeMap<u64, (T, Arc<Plan>)>,
+    sender: Sender<(u64, Message)>,
+    messages: Receiver<(u64, Message)>,
+}
+
+enum Message {
+    Notice(Notice),
+    Ended(Box<thread::Result<Result<Finished, StoreError>>>),
+}
+
+/// A run that has ended, and still has its folder.
+pub(crate) struct Finished {
+    pub outcome: Outcome,
+    pub summary: RunSummary,
+    /// How long the cluster took to start.
+    pub start_ms: u64,
+    /// How busy the machine's processors were.
+    pub load_percent: Option<u64>,
+}
+
+impl Finished {
+    /// Keeps the run's folder if it is evidence, and removes it otherwise.
+    pub fn close(mut self, is_evidence: bool) -> Result<RunSummary, StoreError> {
+        match is_evidence {
+            true => self.summary.folder = Some(self.outcome.folder.path().to_owned()),
+            false => self.outcome.folder.remove()?,
+        }
+        Ok(self.summary)
+    }
+}
+
+impl<T> Runner<T> {
+    /// Prepares to make up to `jobs` runs at a time, with their folders in `store`.
+    pub fn new(store: &Path, jobs: u64, interrupt: &Interrupt) -> Self {
+        let (sender, messages) = mpsc::channel();
+        Runner {
+            store: store.to_owned(),
+            jobs,
+            interrupt: interrupt.clone(),
+            started: 0,
+            active: BTreeMap::new(),
+            sender,
+            messages,
+        }
+    }
+
+    /// Returns whether the user has asked to stop.
+    pub fn is_stopped(&self) -> bool {
+        self.interrupt.asked()
+    }
+
+    /// Returns whether another run may start now.
+    pub fn has_room(&self) -> bool {
+        (self.active.len() as u64) < self.jobs && !self.is_stopped()
+    }
+
+    /// Starts a run on a thread of its own.
+    pub fn start(&mut self, tag: T, plan: Arc<Plan>) {
+        self.started += 1;
+        self.active.insert(self.started, (tag, plan.clone()));
+        let (store, interrupt) = (self.store.clone(), self.interrupt.clone());
+        spawn(self.started, plan, store, interrupt, self.sender.clone());
+    }
+
+    /// Waits until a run ends, and passes on the notices of all. Returns `None` if none is under
+    /// way. A run has an error only if its folder could not be created.
+    pub fn wait(
+        &mut self,
+        watch: &mut dyn FnMut(&Plan, &Notice),
+    ) -> Option<(T, Result<Finished, StoreError>)> {
+        while !self.active.is_empty() {
+            match self.messages.recv().ok()? {
+                (id, Message::Notice(notice)) => watch(&self.active[&id].1, &notice),
+                (id, Message::Ended(ended)) => {
+                    let (tag, _) = self.active.remove(&id)?;
+                    return Some((tag, ended.unwrap_or_else(|panic| resume_unwind(panic))));
+                }
+            }
+        }
+        None
+    }
+}
+
+impl<T> Drop for Runner<T> {
+    fn drop(&mut self) {
+        let messages = self.messages.iter();
+        let ends = messages.filter(|(_, it)| matches!(it, Message::Ended(_)));
+        ends.take(self.active.len()).for_each(drop);
+    }
+}
+
+/// Which folders of repeated runs stay.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Keep {
+    Nothing,
+    NotValid,
+}
+
+impl Runner {
+    /// Makes up to `wanted` runs of one plan, all at once. Runs that were cut short are left out.
+    pub fn repeat(
+        &mut self,
+        plan: &Plan,
+        wanted: u64,
+        keep: Keep,
+    ) -> Result<Vec<RunSummary>, StoreError> {
+        let plan = Arc::new(plan.clone());
+        while (self.active.len() as u64) < wanted && self.has_room() {
+            self.start((), plan.clone());
+        }
+        let close = |run: Finished| {
+            let shown = PathBuf::from(run.outcome.shown_path());
+            let is_evidence = keep == Keep::NotValid && !run.summary.is_valid();
+            let mut summary = run.close(is_evidence)?;
+            summary.folder = is_evidence.then_some(shown);
+            Ok(summary)
+        };
+        // All runs are closed, even after an error.
+        let mut runs = Vec::new();
+        while let Some(((), ended)) = self.wait(&mut |_, _| {}) {
+            runs.push(ended.and_then(close));
+        }
+        runs.retain(|it| !it.as_ref().is_ok_and(|run| run.interrupted));
+        runs.into_iter().collect()
+    }
+}
+
+fn spawn(
+    id: u64,
+    plan: Arc<Plan>,
+    store: PathBuf,
+    interrupt: Interrupt,
+    sender: Sender<(u64, Message)>,
+) {
+    thread::spawn(move || {
+        // The runner outlives its runs, so it gets every message.
+        let send = |message| drop(sender.send((id, message)));
+        let watch = &|notice: &Notice| send(Message::Notice(notice.clone()));
+        let ended = catch_unwind(AssertUnwindSafe(|| make(&plan, &store, &interrupt, watch)));
+        send(Message::Ended(Box::new(ended)));
+    });
+}
+
+fn make(
+    plan: &Plan,
+    store: &Path,
+    interrupt: &Interrupt,
+    watch: &dyn Fn(&Notice),
+) -> Result<Finished, StoreError> {
+    tracing::debug!(seed = plan.seed, "a run of the search begins");
+    let (begun, ticks, mut start_ms) = (Instant::now(), Ticks::now(), 0);
+    let outcome = crate::run::run(plan, store, interrupt, &mut |notice| {
+        if let Notice::Ready { after_ms } = notice {
+            start_ms = *after_ms;
+        }
+        watch(notice);
+    })?;
+    let summary = RunSummary::new(&outcome, ms(begun.elapsed()));
+    tracing::debug!(seed = plan.seed, verdict = %summary.verdict, "a run of the search ended");
+    Ok(Finished {
+        outcome,
+        summary,
+        start_ms,
+        load_percent: ticks.and_then(Ticks::busy_percent),
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn each_run_takes_room_until_its_tag_comes_back() {
+        // No run folder can be created in a file, so no cluster starts.
+        let file = tempfile::NamedTempFile::new().unwrap();
+        let mut runner = Runner::new(file.path(), 2, &Interrupt::default());
+        let (mut waiting, mut ended) = (0..5, Vec::new());
+        loop {
+            while runner.has_room()
+                && let Some(tag) = waiting.next()
+            {
+                runner.start(tag, Arc::default());
+            }
+            assert_eq!(runner.active.len(), 2.min(5 - ended.len()));
+            match runner.wait(&mut |_, _| {}) {
+                Some((tag, run)) => ended.push((tag, run.is_err())),
+                None => break,
+            }
+        }
+        ended.sort_unstable();
+        assert_eq!(ended, [0, 1, 2, 3, 4].map(|tag| (tag, true)));
+    }
+}
