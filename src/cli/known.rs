@@ -6,9 +6,8 @@ use basics::{Error, Result};
 use clap::Args;
 
 use super::args::{OutputArgs, StoreArgs};
-use super::{complain, interrupt, print, write_junit};
+use super::{complain, interrupt, print, print_json, write_junit};
 use crate::exit::Exit;
-use crate::report::json;
 use crate::report::progress::{inform, say};
 use crate::search::campaign::report::withdraw;
 use crate::search::known::{self, Behaviour, Listed, Row, Search, Table};
@@ -73,11 +72,10 @@ pub fn known(args: &KnownArgs) -> Result<Exit> {
         };
     }
     if !are_chosen {
-        let listed = || -> Vec<Listed<'_>> { behaviours.iter().map(|one| (*one).into()).collect() };
-        print(&match args.output.json {
-            true => format!("{}\n", json::to_text(&listed())),
-            false => known::render_list(&behaviours),
-        });
+        match args.output.json {
+            true => print_json(&Vec::from_iter(behaviours.into_iter().map(Listed::from))),
+            false => print(&known::render_list(&behaviours)),
+        }
         return Ok(Exit::Valid);
     }
     let search = Search {
@@ -89,10 +87,10 @@ pub fn known(args: &KnownArgs) -> Result<Exit> {
         folder: &args.store.store,
     };
     let rows = known::run(&search, &interrupt()?, &mut report_row)?;
-    print(&match args.output.json {
-        true => format!("{}\n", json::to_text(&rows)),
-        false => known::render(&rows),
-    });
+    match args.output.json {
+        true => print_json(&rows),
+        false => print(&known::render(&rows)),
+    }
     let statuses: Vec<_> = rows.iter().map(|row| row.status).collect();
     let exit = recipe::exit(&statuses, behaviours.len());
     Ok(write_junit(args.junit.as_deref(), exit, || {

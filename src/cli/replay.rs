@@ -5,14 +5,14 @@ use std::path::{Path, PathBuf};
 
 use basics::{Error, Result};
 use clap::Args;
+use serde_json::json;
 
 use super::args::ReplayArgs;
-use super::{complain, interrupt, print, print_verdict, run};
+use super::{complain, interrupt, print_json, print_verdict, remark, run};
 use crate::exit::Exit;
 use crate::plan::Plan;
 use crate::plan::relocate::{self, Moved, Places};
-use crate::report::json;
-use crate::report::progress::{inform, say};
+use crate::report::progress::inform;
 use crate::search::load;
 use crate::search::replay::{Replays, stored_plan};
 use crate::search::run_summary::RunSummary;
@@ -52,7 +52,7 @@ impl ProgramArgs {
 
 /// Says that a path was replaced: another program may behave differently.
 pub fn tell_moved(moved: &Moved) {
-    say(format_args!("whitewater: {moved}"));
+    remark(moved.to_string());
 }
 
 /// Replays the run in a new folder, once or `--times` times.
@@ -77,11 +77,7 @@ pub fn replay(args: &ReplayArgs, programs: &ProgramArgs) -> Result<Exit> {
 fn print_result(replays: &Replays, args: &ReplayArgs) {
     let (runs, rate) = (&replays.runs, replays.rate());
     if args.output.json {
-        return print(
-            &(json::to_text(
-                &serde_json::json!({ "rate": rate, "interval": rate.interval(), "runs": runs }),
-            ) + "\n"),
-        );
+        return print_json(&json!({ "rate": rate, "interval": rate.interval(), "runs": runs }));
     }
     let mut groups: BTreeMap<String, Vec<&RunSummary>> = BTreeMap::new();
     for run in runs.iter().filter(|run| !run.is_valid()) {

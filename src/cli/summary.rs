@@ -3,10 +3,10 @@
 use std::path::Path;
 
 use super::args::{OutputArgs, SummaryArgs};
-use super::print;
+use super::{print, remark};
 use crate::exit::Exit;
 use crate::report::json;
-use crate::report::progress::{annotate, say};
+use crate::report::progress::annotate;
 use crate::search::campaign::Summary;
 use crate::search::campaign::report;
 use crate::search::nightly::results;
@@ -38,7 +38,7 @@ pub fn publish(
     }
     complaints.extend(results::upload(summary, folder, args).err());
     for complaint in &complaints {
-        say(format_args!("whitewater: {complaint}"));
+        remark(complaint.to_string());
     }
     // A nightly job must not pass without its report.
     if complaints.is_empty() {

@@ -6,9 +6,8 @@ use basics::{Error, Result};
 use raft_kv::Bug;
 
 use super::args::ZooArgs;
-use super::{interrupt, print, write_junit};
+use super::{interrupt, print, print_json, write_junit};
 use crate::exit::Exit;
-use crate::report::json;
 use crate::report::progress::inform;
 use crate::search::campaign::report::withdraw;
 use crate::search::zoo::{self, Method, Row, Zoo};
@@ -42,7 +41,7 @@ pub fn zoo(args: &ZooArgs) -> Result<Exit> {
         &mut report_row,
     )?;
     match args.output.json {
-        true => print(&format!("{}\n", json::to_text(&rows))),
+        true => print_json(&rows),
         false => print(&zoo::render(&rows)),
     }
     let exit = zoo::exit(&rows, bugs.len());

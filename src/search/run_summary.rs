@@ -227,7 +227,7 @@ impl RunSummary {
 }
 
 /// Formats the settings that a campaign varies as options of `run`.
-fn as_options(plan: &Plan) -> String {
+pub(super) fn as_options(plan: &Plan) -> String {
     let load = &plan.workload;
     let numbers = [
         ("nodes", plan.system.nodes.len() as u64),

@@ -105,3 +105,6 @@ impl fmt::Display for Signature {
         }
     }
 }
+
+#[cfg(test)]
+mod tests;

@@ -11,6 +11,7 @@ use crate::plan::Plan;
 use crate::plan::relocate::{self, Moved, Places};
 use crate::search::run_summary::RunSummary;
 use crate::search::runner::{Keep, Runner};
+use crate::store::StoreError;
 
 /// A version is skipped after this many undecided runs in a row.
 const UNDECIDED_MAX: u64 = 5;
@@ -28,6 +29,12 @@ pub(crate) enum Event<'a> {
     Building,
     Ran(&'a RunSummary),
     Skipped(Error),
+}
+
+/// Why a bisection ends without a result.
+enum Halt {
+    Stopped,
+    Store(StoreError),
 }
 
 /// A plan, and the versions that it runs on.
@@ -94,7 +101,7 @@ impl<'a> Bench<'a> {
     ) -> Result<Option<Found>> {
         let found = bisect(self.names.len(), times, |version, wanted| {
             if runner.is_stopped() {
-                return Err(None);
+                return Err(Halt::Stopped);
             }
             let name = self.names[version].clone();
             let tell = &|event: Event<'_>| tell(&name, event);
@@ -104,13 +111,13 @@ impl<'a> Bench<'a> {
             }
             let runs = runner
                 .repeat(&self.plan, wanted, Keep::NotValid)
-                .map_err(Some)?;
+                .map_err(Halt::Store)?;
             Ok(self.count(&runs, tell))
         });
         match found {
             Ok(found) => Ok(Some(found)),
-            Err(None) => Ok(None),
-            Err(Some(error)) => Err(error.into()),
+            Err(Halt::Stopped) => Ok(None),
+            Err(Halt::Store(error)) => Err(error.into()),
         }
     }
 

@@ -317,3 +317,12 @@ fn a_merge_names_only_its_own_copies() {
         ]
     );
 }
+
+#[test]
+fn the_released_summary_has_the_same_json() {
+    let summary = shard("1/2", "ax a? b! b.");
+    let text = serde_json::to_string(&summary).unwrap();
+    let released: crate::campaign::Summary = serde_json::from_str(&text).unwrap();
+    assert_eq!(serde_json::to_string(&released).unwrap(), text);
+    assert_eq!(crate::campaign::render(&released), report::render(&summary));
+}

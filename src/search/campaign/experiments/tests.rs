@@ -1,4 +1,5 @@
 use super::*;
+use crate::search::run_summary::as_options;
 
 fn experiments(options: &str) -> Result<Experiments, PlanError> {
     let words: Vec<&str> = options.split_whitespace().collect();
@@ -43,7 +44,7 @@ fn unset_options_vary_and_scenarios_rotate() {
         [0, 100, 1_500]
     );
     assert_eq!(values(&made, |plan| plan.disk_faults), [false, true]);
-    assert_eq!(values(&made, settings::as_options).len(), 32);
+    assert_eq!(values(&made, as_options).len(), 32);
     let long: Vec<usize> = (0..32)
         .filter(|at| made[*at].duration_ms > 10_000)
         .collect();
@@ -72,7 +73,7 @@ fn unset_options_vary_and_scenarios_rotate() {
 fn explicit_options_do_not_vary() {
     let load = "--nodes 7 --clients 3 --rate 77 --keys 9 --ops-per-key 11 --reads 5 --values few:2 --timeout 123ms";
     for plan in plans(&format!("{load} --system-option heartbeat-ms=100"), 12) {
-        assert!(settings::as_options(&plan).starts_with(load));
+        assert!(as_options(&plan).starts_with(load));
         assert!(
             plan.faults
                 .scenarios
